@@ -241,14 +241,36 @@ it('a pinned database has a quota of its own, and can be drained when it is full
   expect(world.shard.evictions).toBe(0)
 })
 
-it('full disks refuse a program that stores a value, but not one that deletes', async () => {
+it('full disks refuse a program that stores a value, but not one that shrinks or deletes one', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('k', 'v'))
   await world.cluster.fill(...world.cluster.machines.map(({ disk }) => disk))
   await world.cluster.run(2_000)
   await world.connect()
   expect(await world.wait(world.write('n', increment('n')))).toBe('refused DISK_FULL')
+  expect(await world.wait(world.write('k', () => ({ effects: [put('k', '')] })))).toBe('OK')
   expect(await world.wait(world.write('k', () => ({ effects: [{ op: 'delete', key: bytes('k') }] })))).toBe(
     'OK',
   )
+})
+
+it('the oldest program of a session does not wait for the large replies after it', async () => {
+  const world = await ProgramWorld.start()
+  const send = (sequence, length) =>
+    world.wait(world.write('n', () => ({ reply: 'x'.repeat(length) }), { sequence }))
+  expect(await send(2, 2_000_000)).toHaveLength(2_000_000)
+  expect(await send(3, 200_000)).toBe('SESSION_WINDOW')
+  expect(await send(1, 200_000)).toHaveLength(200_000)
+})
+
+it('a program is not given up for the work of others in its batch', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('cold', '1'))
+  await world.restart()
+  const replies = [
+    world.write('n', increment('n', 5)),
+    world.write('cold', increment('cold')),
+    world.write('other', () => ({ work: 2_000_000 })),
+  ]
+  expect(await world.wait(Promise.all(replies))).toEqual(['1', '2', 'OK'])
 })

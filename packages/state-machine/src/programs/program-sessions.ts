@@ -9,6 +9,8 @@ import type { SlotTable } from '../slots/slot-table.ts'
  * snapshot's frame after a full window of small answers.
  */
 const SESSION_BYTES_MAX = 2_097_152
+/** 640 KiB more for the oldest unacknowledged program. The later replies cannot be acknowledged before it, so it must not wait for them. */
+const OLDEST_BYTES = 655_360
 /** Large replies stop at half of the size at which the shard would refuse every write. */
 const SHARD_BYTES_MAX = limits.storedAnswersBytesPerShard / 2
 
@@ -56,7 +58,9 @@ export class ProgramSessions {
     const session = this.#sessionOf(attempt)
     if (session === undefined) return false
     if (this.#sessions.answerBytes + this.#replyBytes + bytes > SHARD_BYTES_MAX) return false
-    const kept = session.applied.answers.bytesAbove(Math.max(session.ackedUpTo, attempt.ackedUpTo))
+    const ackedUpTo = Math.max(session.ackedUpTo, attempt.ackedUpTo)
+    const kept =
+      session.applied.answers.bytesAbove(ackedUpTo) - (attempt.sequence === ackedUpTo + 1 ? OLDEST_BYTES : 0)
     return kept + session.replyBytes + bytes <= SESSION_BYTES_MAX
   }
 

@@ -21,7 +21,7 @@ import type { ProgramQueue } from './program-queue.ts'
 const ROWS = 256
 const SEARCH_SLOTS = 256
 /** This many collections are handled at a time, so that they share log entries. */
-const WORKERS = 16
+const WORKERS = 64
 /** The pause between two steps of a search or a deletion, which leaves the shard to its clients. */
 const PAUSE_MS = 5
 const RETRY_MS = 100

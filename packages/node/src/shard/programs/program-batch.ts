@@ -105,7 +105,7 @@ export class ProgramBatch {
     this.#sessions = deps.state.programSessions(stamp)
   }
 
-  /** Decides about at least the first program. */
+  /** Decides about at least one program, unless several together exhaust the limits of fetching. The first must then run alone. */
   *run(): BatchSteps {
     for (let fetches = 1; ; fetches += 1) {
       const confirmed = this.runs.length
@@ -121,7 +121,7 @@ export class ProgramBatch {
       if (fetches >= FETCHES_MAX || this.work > WORK_MAX || this.rows.fetchedBytes > READ_BYTES_MAX) break
     }
     const [first] = this.#programs
-    if (this.runs.length === 0 && first !== undefined)
+    if (this.#programs.length === 1 && first !== undefined)
       this.#add(withoutEffects(first, withoutReply('tooLarge'), null))
   }
 

@@ -20,6 +20,8 @@ const WAITING_BYTES_MAX = 16_777_216
 const OVERHEAD_BYTES = 1_024
 /** A script that yields continues after a timer, so that other shards get several turns in between. */
 const YIELD_MS = 1
+/** On a full disk, a program that begins with a removal may still grow by this much, so that workers can take and finish jobs. */
+const MOVE_GROWTH_MAX = 4_096
 
 export interface ProgramQueueDeps {
   readonly host: Pick<ReplicaHost, 'store' | 'turn' | 'timers' | 'memory' | 'eligibility'>
@@ -52,6 +54,8 @@ export class ProgramQueue {
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
+  /** True after a batch that decided about no program. */
+  #runsAlone = false
 
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
@@ -94,7 +98,7 @@ export class ProgramQueue {
     const { replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
-    const programs = this.#waiting.slice(0, limits.sectionCommands)
+    const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
     const deps = { state, runner: executor.runner, settings: this.#deps.settings(), admit: this.#admit }
     const batch = new ProgramBatch(deps, programs, stamp)
     this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
@@ -103,7 +107,10 @@ export class ProgramQueue {
 
   readonly #admit = (growth: ProgramGrowth): ProgramAdmission => {
     const { host, replica, evictor } = this.#deps
-    if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) return 'DISK_FULL'
+    // A pop rewrites its collection's head, but is a deletion for the purposes of rule 15.
+    const frees = growth.bytes < 0 || (growth.removesFirst && growth.bytes <= MOVE_GROWTH_MAX)
+    if (!frees && (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)))
+      return 'DISK_FULL'
     return evictor.admitProgram(growth)
   }
 
@@ -153,6 +160,7 @@ export class ProgramQueue {
     const { replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
+    this.#runsAlone = runs.length === 0
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
     const isEmpty = runs.every(
       ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),

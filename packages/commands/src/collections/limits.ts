@@ -43,6 +43,7 @@ export function checkWork(work: number): void {
 export function checkCollectionSize(bytes: number, bytesMax: number): void {
   if (bytes > bytesMax)
     throw new CommandError(
-      `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: raise the limit, or use one of the databases 16 to 31`,
+      `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
+        'raise the limit, or use one of the databases 16 to 31',
     )
 }

@@ -31,8 +31,10 @@ export function formatScore(score: number): string {
   if (Number.isSafeInteger(score)) return String(score)
   if (!Number.isFinite(score)) return score < 0 ? '-inf' : 'inf'
   if (score < 0) return `-${formatScore(-score)}`
-  // JavaScript rounds a tie up, whereas C rounds it to the even digit.
-  const tie = /^(\d\.\d{15}[02468])50+e(.+)$/.exec(score.toExponential(2 * DIGITS))
+  // JavaScript rounds a tie up, whereas C rounds it to the even digit. A tie has 18 digits, and thus at most 25 binary places.
+  const tie = Number.isInteger(score * 2 ** 25)
+    ? /^(\d\.\d{15}[02468])50+e(.+)$/.exec(score.toExponential(2 * DIGITS))
+    : null
   const [mantissa = '', power = ''] = tie?.slice(1) ?? score.toExponential(DIGITS - 1).split('e')
   const exponent = Number(power)
   if (exponent < -4 || exponent >= DIGITS)

@@ -6,6 +6,8 @@ import { formatScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../tree/page.ts'
 
+const FORMAT_WORK = 1.5
+
 export const openSortedSet = (host: CollectionHost, key: Buffer = NO_BYTES): SortedSet =>
   new SortedSet(Collection.open(host, key, 'zset'))
 
@@ -14,8 +16,15 @@ export const scoreReply = (score: number | null): Reply =>
 
 export const pairOf = ({ name, score }: ScoredMember): [Buffer, Reply] => [name, scoreReply(score)]
 
-export const membersReply = (members: readonly ScoredMember[], hasScores: boolean): Reply =>
-  hasScores ? new PairsReply(members.map(pairOf)) : members.map(({ name }) => name)
+export function membersReply(
+  host: CollectionHost,
+  members: readonly ScoredMember[],
+  hasScores: boolean,
+): Reply {
+  if (!hasScores) return members.map(({ name }) => name)
+  host.charge(members.length * FORMAT_WORK)
+  return new PairsReply(members.map(pairOf))
+}
 
 /** Replaces the key, whatever its type, by a sorted set of these members. Returns their number. */
 export function storeMembers(host: CollectionHost, key: Buffer, members: readonly ScoredMember[]): number {

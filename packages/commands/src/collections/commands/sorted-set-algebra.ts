@@ -133,7 +133,7 @@ function withStore(name: string, combine: Combine, options: readonly string[]): 
     const members = combine(query, host)
     host.charge(members.length * SORT_WORK)
     members.sort((left, right) => left.score - right.score || compareBytes(left.name, right.name))
-    return membersReply(members, query.hasScores)
+    return membersReply(host, members, query.hasScores)
   }
   const store: Handler = ([destination = NO_BYTES, ...args], host) =>
     storeMembers(host, destination, combine(parseQuery(host, `${name}store`, args, options), host))

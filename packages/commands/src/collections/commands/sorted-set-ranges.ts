@@ -114,7 +114,7 @@ const range =
   (implied: Implied): Handler =>
   (args, host) => {
     const query = parseQuery(args, implied)
-    return membersReply(select(host, args, query), query.hasScores)
+    return membersReply(host, select(host, args, query), query.hasScores)
   }
 
 const storeRange: Handler = ([destination = NO_BYTES, ...args], host) =>

@@ -95,7 +95,7 @@ const pop =
   ([key = NO_BYTES, count, extra], host) => {
     if (extra !== undefined) syntaxError()
     const members = popFirst(host, [key], side, count === undefined ? 1 : countOf(count))?.members ?? []
-    return count === undefined ? members.flatMap(pairOf) : membersReply(members, true)
+    return count === undefined ? members.flatMap(pairOf) : membersReply(host, members, true)
   }
 
 const blockingPop =
@@ -149,6 +149,6 @@ export const sortedSetCommands: KeyCommands = {
   zrandmember: reading(1, Infinity, ([key, ...options], host) => {
     const { count, hasOption } = parseSample(options, 'WITHSCORES')
     const members = sample(openSortedSet(host, key).collection, count ?? 1, scoredMemberOf)
-    return count === null ? (members[0]?.name ?? null) : membersReply(members, hasOption)
+    return count === null ? (members[0]?.name ?? null) : membersReply(host, members, hasOption)
   }),
 }

@@ -1,5 +1,6 @@
 // The table of named runs: `npm run bench -- run NAME`.
 import type { NamedRun } from '@quorate/harness'
+import { collectionBenchmark } from './collections.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
 import { largeSlot } from './large-slot.ts'
@@ -17,6 +18,7 @@ export const namedRuns: readonly NamedRun[] = [
   largeSlot,
   limitBenchmark,
   lockBenchmark,
+  collectionBenchmark,
   near,
   inProcessClients,
   pageCost,

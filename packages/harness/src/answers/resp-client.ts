@@ -8,12 +8,14 @@ const BACKSLASH = '\\'
 
 /** Formats bytes as a quoted string. Bytes outside printable ASCII are escaped as `\x` and two hex digits. */
 const quoted = (bytes: Buffer): string => {
-  const shown = [...bytes].map((byte) => {
-    const character = String.fromCodePoint(byte)
-    if (character === QUOTE || character === BACKSLASH) return BACKSLASH + character
-    return byte >= 0x20 && byte < 0x7f ? character : `\\x${byte.toString(16).padStart(2, '0')}`
-  })
-  return `${QUOTE}${shown.join('')}${QUOTE}`
+  const shown = bytes
+    .toString('latin1')
+    .replaceAll(/["\\]|[^ -~]/g, (character) =>
+      character === QUOTE || character === BACKSLASH
+        ? BACKSLASH + character
+        : `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    )
+  return `${QUOTE}${shown}${QUOTE}`
 }
 
 /** Splits a command at spaces. A quoted argument may contain spaces and the escapes that `quoted` produces. */

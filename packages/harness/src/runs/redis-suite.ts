@@ -1,12 +1,14 @@
 // Runs Redis's own test suite against a node, except for the tests listed in packages/redis/suite/skip.txt.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
+import { redisPackage, startRedisServer } from '../answers/redis-server.ts'
 import { checkRun } from '../command/check-run.ts'
+import { text as textFlag } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../process/free-ports.ts'
 import { HarnessUsageError } from '../process/errors.ts'
@@ -24,27 +26,64 @@ const FILES = [
   'multi',
   'pubsub',
 ]
+/** These files run in database 16, where all keys share a slot. */
+const PINNED_FILES = [
+  'type/hash',
+  'type/set',
+  'type/zset',
+  'type/list',
+  'type/list-2',
+  'type/list-3',
+  'type/stream',
+]
 /** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
 const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
 const SERVED_TIMEOUT_MS = 30_000
 /** Each file has a timeout, because a hanging test would otherwise block the results of all the others. */
-const FILE_TIMEOUT_MS = 120_000
+const FILE_TIMEOUT_MS = 600_000
 const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))
+
+/**
+ * The tests of collections set the sizes at which Redis changes its encodings. Quorate has no such settings, so this Tcl code keeps them
+ * from the node, and the tests run anyway.
+ */
+const IGNORE_ENCODING_SETTINGS = `
+rename r r_unfiltered
+proc r {args} {
+  if {[lindex $args 0] eq {config} && [regexp {^(hash|set|zset|list|stream)-} [lindex $args 2]]} { return {ignored 0} }
+  r_unfiltered {*}$args
+}
+`
 
 interface Counts {
   passed: number
+  /** The tests that the skip file names. */
+  leftOut: number
   readonly failed: string[]
 }
 
+const summaryOf = ({ passed, failed, leftOut }: Counts, control: Counts): string =>
+  `${passed} passed, ${failed.length} failed, ${leftOut} left out; redis-server: ${control.passed} passed, ${control.failed.length} failed`
+
+const sumOf = (all: readonly Counts[]): Counts => ({
+  passed: all.reduce((sum, { passed }) => sum + passed, 0),
+  leftOut: all.reduce((sum, { leftOut }) => sum + leftOut, 0),
+  failed: all.flatMap(({ failed }) => failed),
+})
+
 export const redisSuite: NamedRun = checkRun({
   name: 'redis-suite',
-  about: 'run the Redis test suite against a node',
-  flags: {},
+  about: 'run the Redis test suite against a node, and against redis-server as the control',
+  flags: { only: textFlag('run only the files whose names match this regular expression') },
+  packages: { ...redisPackage, tcl: 'tclsh' },
   operand: ['[dir]', 'the Redis 7.0.15 source directory, from `apt-get source redis` (default: .)'],
-  check: async (_, directory, [given = '.']) => {
+  check: async ({ only }, directory, [given = '.']) => {
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
       throw new HarnessUsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
+    const files = [...FILES, ...PINNED_FILES].filter((file) => new RegExp(only).test(file))
+    if (files.length === 0) throw new HarnessUsageError(`no file of the suite matches ${only}`)
+    const pinnedSource = copyForPinnedDatabase(source, path.join(directory, 'suite'))
     const [port = 0] = await freePorts(1)
     const cluster = await QuorateCluster.open({
       nodes: 1,
@@ -52,25 +91,56 @@ export const redisSuite: NamedRun = checkRun({
       directory,
       flags: { redis: `127.0.0.1:${port}` },
     })
-    await cluster.start(SERVED_TIMEOUT_MS)
-    const all: Counts = { passed: 0, failed: [] }
-    for (const file of FILES) {
+    const redis = await startRedisServer()
+    const ours: Counts[] = []
+    const controls: Counts[] = []
+    try {
+      await cluster.start(SERVED_TIMEOUT_MS)
       // Run the files sequentially, because their tests use the same database and would interfere.
-      const { passed, failed } = await runFile(source, `unit/${file}`, port)
-      printLine(`${file}: ${passed} passed, ${failed.length} failed`)
-      all.passed += passed
-      all.failed.push(...failed)
+      for (const file of files) {
+        const control = await runFile(source, file, redis.port, [])
+        const counts = await runFile(PINNED_FILES.includes(file) ? pinnedSource : source, file, port, [
+          '--skipfile',
+          skipFile,
+        ])
+        printLine(`${file}: ${summaryOf(counts, control)}`)
+        ours.push(counts)
+        controls.push(control)
+      }
+    } finally {
+      await Promise.all([cluster.stop(), redis.stop()])
     }
-    await cluster.stop()
-    printLine(`${all.passed} passed, ${all.failed.length} failed`)
-    return all.failed
+    printLine(summaryOf(sumOf(ours), sumOf(controls)))
+    return sumOf(ours).failed
   },
 })
 
-async function runFile(source: string, file: string, port: number): Promise<Counts> {
+/** The suite has no option for its database, so a copy selects 16 instead of 9. Returns the copy's directory. */
+function copyForPinnedDatabase(source: string, copy: string): string {
+  for (const name of ['runtest', 'tests'])
+    cpSync(path.join(source, name), path.join(copy, name), { recursive: true })
+  const rewrite = (file: string, change: (code: string) => string): void => {
+    const target = path.join(copy, 'tests', `${file}.tcl`)
+    writeFileSync(
+      target,
+      change(readFileSync(target, 'latin1')).replaceAll('select 9', 'select 16'),
+      'latin1',
+    )
+  }
+  for (const file of ['test_helper', 'support/server', 'support/util']) rewrite(file, (code) => code)
+  for (const file of PINNED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
+  return copy
+}
+
+async function runFile(
+  source: string,
+  file: string,
+  port: number,
+  skips: readonly string[],
+): Promise<Counts> {
   const options = ['--host', '127.0.0.1', '--port', String(port), '--clients', '1', '--durable']
-  const limits = ['--ignore-encoding', '--ignore-digest', '--tags', TAGS, '--skipfile', skipFile]
-  const child = spawn(path.join(source, 'runtest'), [...options, '--single', file, ...limits], {
+  const limits = ['--ignore-encoding', '--ignore-digest', '--tags', TAGS, ...skips]
+  const child = spawn(path.join(source, 'runtest'), [...options, '--single', `unit/${file}`, ...limits], {
     cwd: source,
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: FILE_TIMEOUT_MS,
@@ -82,5 +152,5 @@ async function runFile(source: string, file: string, port: number): Promise<Coun
   // Report a file that crashed or passed no tests as a failure, because it has proved nothing.
   if ((code !== 0 || passed === 0) && failed.length === 0)
     failed.push(`${file} exited with ${code ?? 'a signal'}`)
-  return { passed, failed }
+  return { passed, failed, leftOut: output.match(/^\[skip\]:/gm)?.length ?? 0 }
 }

@@ -24,6 +24,7 @@ import { redisAnswers } from './redis-answers.ts'
 import { bullmqSuite } from './queues/bullmq-suite.ts'
 import { confirmedJobs } from './queues/confirmed-jobs.ts'
 import { redisLibraries } from './redis-libraries.ts'
+import { redisCompare } from './redis-compare.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
@@ -45,6 +46,7 @@ const checks = [
   nextJs,
   install,
   redisAnswers,
+  redisCompare,
   redisSuite,
   redisPackages,
   redisLibraries,

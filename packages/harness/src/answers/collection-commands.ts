@@ -1,0 +1,126 @@
+// Generates commands on collections from a grammar, for the comparison with redis-server.
+import type { Random } from '@quorate/runtime'
+
+// In a template, a lower-case word names a rule, `a|b` is a choice, and `a,b` a sequence. A term that ends in `?` is optional, and a term
+// that ends in `...` repeats. Commands with random results occur only with counts that make them deterministic.
+const templates = `
+HSET h name,value...; HSET h name,value...; HMSET h name,value...; HSETNX h name value; HDEL h name name?; HGET|HEXISTS|HSTRLEN h name
+HMGET h name...; HLEN|HKEYS|HVALS|HGETALL h; HINCRBY h name long; HINCRBYFLOAT h FLOAT 0.5|-2.25|3|1e2|INF|X
+HRANDFIELD h 0|5000 WITHVALUES?
+SADD s name...; SADD s name...; SREM s name name?; SMOVE s s name; SCARD|SMEMBERS s; SISMEMBER s name; SMISMEMBER s name...
+SINTER|SUNION|SDIFF s s? s?; SINTERSTORE|SUNIONSTORE|SDIFFSTORE s s s?; SINTERCARD 2 s s LIMIT,count?; SRANDMEMBER|SPOP s 0|0|0|5000
+LPUSH|RPUSH l name...; LPUSH|RPUSH|LPUSHX|RPUSHX l name...; LPOP|RPOP l count?; LLEN l; LINDEX l index; LRANGE l index index; LRANGE l 0 -1
+LSET l index name; LINSERT l BEFORE|AFTER name name; LREM l index name; LTRIM l count,-2|count,-1|index,index; RPOPLPUSH l l
+LMOVE l l side side; LPOS l name RANK,index? COUNT,count? MAXLEN,index?; LMPOP 2 l l side COUNT,count?; BLPOP|BRPOP l l? timeout
+BRPOPLPUSH l l timeout; BLMOVE l l side side timeout; BLMPOP timeout 1 l side COUNT,count?
+ZADD z score,name...; ZADD z score,name...; ZADD z NX|XX? GT|LT? CH? score,name...; ZADD z NX|XX|GT|LT? INCR score name
+ZINCRBY z score name
+ZREM z name name?; ZCARD z; ZSCORE|ZRANK|ZREVRANK z name; ZMSCORE z name...; ZPOPMIN|ZPOPMAX z count?; ZMPOP 2 z z MIN|MAX COUNT,count?
+BZPOPMIN|BZPOPMAX z z? timeout; BZMPOP timeout 1 z MIN|MAX COUNT,count?; ZRANDMEMBER z 0|5000 WITHSCORES?; ZRANGE z 0 -1 WITHSCORES
+ZRANGE|ZREVRANGE z index index REV? WITHSCORES?; ZRANGE z bound bound BYSCORE REV? limit? WITHSCORES?; ZCOUNT|ZREMRANGEBYSCORE z bound bound
+ZRANGEBYSCORE|ZREVRANGEBYSCORE z bound bound WITHSCORES? limit?; ZREMRANGEBYRANK z index index
+ZRANGESTORE z z index,index|bound,bound,BYSCORE REV? limit?; ZINTERCARD 2 z z|s LIMIT,count?; ZDIFF 2 z z|s WITHSCORES?
+ZDIFFSTORE z 2 z|s z
+ZUNION|ZINTER 2 z z|s WEIGHTS,score,score? aggregate? WITHSCORES?; ZUNIONSTORE|ZINTERSTORE z 2 z|s z WEIGHTS,score,score? aggregate?
+ZADD LEX 0,name...; ZRANGE LEX lex lex BYLEX REV? limit?; ZRANGEBYLEX|ZREVRANGEBYLEX LEX lex lex limit?
+ZLEXCOUNT|ZREMRANGEBYLEX LEX lex lex
+XADD x next name,value...; XADD x next name value; XADD x next name value; XADD x NOMKSTREAM? trim? next|id name value; XLEN x
+XDEL x id id?
+XTRIM x trim; XRANGE|XREVRANGE x edge edge COUNT,count?; XREAD COUNT,count? STREAMS x x id|$ id; XINFO STREAM x FULL|FULL,COUNT,count?
+XSETID x id ENTRIESADDED,index? MAXDELETEDID,id?; TYPE|EXISTS|GET|STRLEN|PERSIST|MGET key; EXPIRE key 9000; DEL key|TEXT; SET TEXT name
+RENAME|RENAMENX h,h|s,s|l,l|z,z|x,x; COPY h,h|s,s|l,l|z,z|x,x REPLACE?`
+  .trim()
+  .split(/\n|; /)
+
+const choices: Readonly<Record<string, string>> = {
+  key: 'h|s|l|z|x',
+  value: 'name|index|long',
+  long: 'index|index|9223372036854775807|-9223372036854775808|9007199254740993',
+  count: '0|1|1|2|3|5|12|-1',
+  score: 'index|index|index|fraction|fraction|extreme',
+  extreme: '+inf|-inf|1e17|1.5e-7|1e300|.5|0x10|1234567890123456.25|7205759403792793600',
+  side: 'LEFT|RIGHT',
+  timeout: '0|1|0.5|-1',
+  limit: 'LIMIT,count,count',
+  aggregate: 'AGGREGATE,SUM|AGGREGATE,MIN|AGGREGATE,MAX',
+  trim: 'MAXLEN,index|MAXLEN,=,40|MINID,id',
+}
+
+const misfits = [
+  '',
+  'X',
+  '-1',
+  '1.5',
+  '01',
+  'NaN',
+  '(',
+  '9223372036854775808',
+  'COUNT',
+  'LIMIT',
+  'WITHSCORES',
+]
+/** A misplaced argument could make the results of these commands random or unspecified, or test a command on strings. */
+const NEVER_GARBLED = /RAND|SPOP|LEX|FLOAT|XINFO|key|TEXT/
+
+export class CommandGenerator {
+  readonly #random: Random
+  readonly #padding: string
+  readonly #names: number
+  #time = 0
+  readonly #rules: Readonly<Record<string, () => string>> = {
+    name: () => {
+      const number = this.#below(this.#names)
+      return [`${number}`, `\u00FF\0${number}${this.#padding}`][number % 4] ?? `${this.#padding}m${number}`
+    },
+    index: () => String(this.#below(50) - 20),
+    fraction: () => String((this.#below(4000) - 1000) / 100),
+    bound: () => this.pick(['', '(']) + this.#word('score|score|-inf|+inf'),
+    lex: () => this.pick(['-', '+', ...['[', '[', '(', '('].map((start) => start + this.#word('name'))]),
+    next: () => `${(this.#time += this.#below(2))}-${this.pick(['*', '*', '1'])}`,
+    id: () => `${this.#below(this.#time + 2)}${this.pick(['', '-0', '-1'])}`,
+    edge: () => this.pick(['', '', '(']) + this.#word('id|id|-|+'),
+  }
+
+  /** Each generator has its own number and length of names. Long names make trees of several levels from few members. */
+  constructor(random: Random) {
+    this.#random = random
+    this.#padding = 'p'.repeat(this.pick([0, 40, 400, 2100]))
+    this.#names = this.pick([8, 60, 400])
+  }
+
+  /** One command in eight has a wrong, missing or surplus argument. */
+  next(): string[] {
+    const template = this.pick(templates)
+    const words = template.split(' ').flatMap((term) => this.#expand(term))
+    if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return words
+    const added = this.#below(3) === 0 ? [] : [this.pick(misfits)]
+    return words.toSpliced(1 + this.#below(words.length), this.#below(2), ...added)
+  }
+
+  pick<Option>(options: readonly Option[]): Option {
+    return options[this.#below(options.length)] as Option
+  }
+
+  #expand(term: string): string[] {
+    if (term.endsWith('?')) return this.#below(2) === 0 ? [] : this.#expand(term.slice(0, -1))
+    if (term.endsWith('...'))
+      return Array.from({ length: this.pick([1, 2, 5, 40]) }, () => this.#expand(term.slice(0, -3))).flat()
+    return this.pick(term.split('|'))
+      .split(',')
+      .flatMap((word) => {
+        const choice = choices[word]
+        if (choice !== undefined) return this.#expand(choice)
+        if (/^[hslzx]$/.test(word))
+          return this.#below(30) === 0 ? this.pick(['TEXT', 'MIXED']) : `${word}${this.#below(2)}`
+        return this.#rules[word]?.() ?? word
+      })
+  }
+
+  #word(term: string): string {
+    return this.#expand(term).join('')
+  }
+
+  #below(end: number): number {
+    return Math.floor(this.#random.next() * end)
+  }
+}

@@ -106,6 +106,8 @@ function sourcesOf(context: CommandContext, names: readonly Buffer[]): Buffer[] 
     if (bytes > SOURCE_BYTES_MAX)
       throw new CommandError(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
     context.budget.charge(text.length / COMBINED_BYTES_PER_WORK)
+    // The objects of native clients are slow to decode, and the command cannot yield.
+    if (context.budget.isExhausted) throw new CommandError('ERR the source values take too long to read')
     return text
   })
 }

@@ -1,6 +1,5 @@
 // Sends runaway scripts to the leader of a shard, and meanwhile reads from another shard that the same node leads.
 import { type Cache, connect } from '@quorate/client'
-import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RespClient, splitArgs } from '../../answers/resp-client.ts'
@@ -15,7 +14,6 @@ import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { runawayScripts } from './runaway-scripts.ts'
 
 const SERVED_TIMEOUT_MS = 30_000
-const STABLE_MS = 5_000
 const READ_INTERVAL_MS = 2
 const LIMIT_ERROR = '-ERR the script failed and nothing was done: '
 
@@ -23,6 +21,15 @@ interface Placement {
   readonly leader: Machine
   readonly scriptKey: string
   readonly otherKey: string
+}
+
+interface RunawayOutcome {
+  readonly reply: string
+  /** The value of the script's key afterwards. */
+  readonly value: string
+  readonly elapsedMs: number
+  readonly waitMs: number
+  readonly peakBytes: number
 }
 
 export const luaRunaways: NamedRun = checkRun({
@@ -36,11 +43,11 @@ export const luaRunaways: NamedRun = checkRun({
       shards: 4,
       directory,
       extraPorts: ['redis'],
-      flags: (machine) => ({ redis: machine.address('redis').listen }),
+      // A planned transfer of leadership would look like an election.
+      flags: (machine) => ({ 'balance-leaders-ms': 0, redis: machine.address('redis').listen }),
     })
     try {
       await cluster.start(SERVED_TIMEOUT_MS)
-      await waitForStableLeaders(cluster)
       await using cache = await connect(cluster.endpoints)
       return await sendAll(cluster, cache, wait)
     } finally {
@@ -53,13 +60,13 @@ async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number)
   const violations: string[] = []
   const rows: string[][] = []
   for (const [name, script] of Object.entries(runawayScripts)) {
-    const before = termsOf(await cluster.statuses())
+    const before = await termsOf(cluster)
     const { reply, value, elapsedMs, waitMs, peakBytes } = await measure(
       script,
       await place(cluster, cache),
       cache,
     )
-    const after = termsOf(await cluster.statuses())
+    const after = await termsOf(cluster)
     if (!reply.startsWith(LIMIT_ERROR)) violations.push(`${name}: the reply is ${reply.slice(0, 200)}`)
     if (value !== '"before"') violations.push(`${name}: the key has changed to ${value}`)
     if (after !== before) violations.push(`${name}: the terms have changed from ${before} to ${after}`)
@@ -71,7 +78,11 @@ async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number)
   return violations
 }
 
-async function measure(script: string, { leader, scriptKey, otherKey }: Placement, cache: Cache) {
+async function measure(
+  script: string,
+  { leader, scriptKey, otherKey }: Placement,
+  cache: Cache,
+): Promise<RunawayOutcome> {
   const client = await RespClient.open(Number(new URL(`redis://${leader.address('redis').listen}`).port))
   const evaluate = (source: string): Promise<string> =>
     client.request(['eval', source, '1', scriptKey].map((word) => Buffer.from(word)))
@@ -115,21 +126,10 @@ async function place(cluster: QuorateCluster, cache: Cache): Promise<Placement> 
   throw new Error('no node leads two shards')
 }
 
-/** A new cluster balances its leaders, and such a transfer would look like an election. */
-async function waitForStableLeaders(cluster: QuorateCluster): Promise<void> {
-  let last = { terms: '', sinceMs: 0 }
-  const isStable = (statuses: readonly NodeStatus[]): boolean => {
-    const terms = termsOf(statuses)
-    if (terms !== last.terms) last = { terms, sinceMs: performance.now() }
-    return performance.now() - last.sinceMs >= STABLE_MS
-  }
-  await cluster.waitFor('the leaders stay the same', SERVED_TIMEOUT_MS, isStable, STABLE_MS / 10)
-}
-
 /** Lists the highest term of each group. An election would raise it. */
-function termsOf(statuses: readonly NodeStatus[]): string {
+async function termsOf(cluster: QuorateCluster): Promise<string> {
   const terms: number[] = []
-  for (const { shards } of statuses)
+  for (const { shards } of await cluster.statuses())
     for (const { group, term } of shards) terms[group] = Math.max(terms[group] ?? 0, term)
   return terms.join()
 }

@@ -154,8 +154,10 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
   return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
-/** The memory store has no tags, so tags-workload.test.ts covers that workload. */
-const names = workloads.map(({ name }) => name).filter((name) => name !== 'tags')
+/** The memory store has no tags or programs, so tags-workload.test.ts and program-workloads.test.ts cover those workloads. */
+const names = workloads
+  .map(({ name }) => name)
+  .filter((name) => !['tags', 'scripts', 'queues'].includes(name))
 
 it('each workload has a store that it finds', () => {
   expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))

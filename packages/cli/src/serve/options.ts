@@ -66,6 +66,7 @@ export const settingNames = [
   'stateHashEvery',
   'balanceLeadersMs',
   'scrubMs',
+  'pageBytes',
 ] as const
 
 type TuningFlags = Partial<Pick<NodeSettings, (typeof settingNames)[number]>>

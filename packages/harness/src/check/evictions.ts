@@ -59,11 +59,16 @@ export class Evictions {
 
   /** Checks that no replica of a bounded shard holds more than its leader may admit. */
   observe({ id, shards }: NodeStatus): void {
-    for (const { group, bytes, bytesMax } of shards)
-      if (bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX)
-        this.#violate(
-          `${id} has ${bytes} bytes in group ${group}, more than 25% over the limit of ${bytesMax}`,
-        )
+    for (const { group, bytes, bytesMax, databases = [] } of shards) {
+      const ownBytes = databases.reduce((left, database) => left - database.bytes, bytes)
+      this.#checkSize(id, `group ${group}`, ownBytes, bytesMax)
+      for (const one of databases) this.#checkSize(id, `database ${one.database}`, one.bytes, one.bytesMax)
+    }
+  }
+
+  #checkSize(node: string, place: string, bytes: number, bytesMax: number): void {
+    if (bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX)
+      this.#violate(`${node} has ${bytes} bytes in ${place}, more than 25% over the limit of ${bytesMax}`)
   }
 
   /** Checks that every evicted key was used by a client, because no workload would check the eviction of any other key. */

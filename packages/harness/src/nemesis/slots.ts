@@ -1,5 +1,5 @@
 // Moves slots between shards, and adds and removes shards, while other faults are active.
-import { META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
+import { isPinnedDatabaseSlot, META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
 import { milliseconds, nodeArguments, operation, integer } from '../schedule/argument.ts'
 import { slotsOf } from '../workload/key-slots.ts'
 import { keysOf, registerShape } from '../workload/plan.ts'
@@ -30,7 +30,7 @@ export const slotsAndBack: Fault = fault({
   strike: async (context, { from, to }) => {
     const { operator } = context
     const owned = (await operator.slotOwners()).flatMap((shard, slot) => (shard === from ? [slot] : []))
-    const half = owned.slice(0, owned.length / 2)
+    const half = owned.filter((slot, at) => at + 1 <= owned.length / 2 || isPinnedDatabaseSlot(slot))
     const moveTo = (shard: number): PlanChange => ({
       shards: { do: 'move', to: shard, slots: half },
       maxPauseMs: PAUSE_MS_MAX,
@@ -57,6 +57,8 @@ const CANCEL_PROBABILITY = 0.2
 const NAMED_SLOTS_PROBABILITY = 0.6
 /** The probability that a change adds, removes or reweights shards instead of only moving slots. */
 const SHARD_CHANGE_PROBABILITY = 0.3
+/** The probability that a run with programs moves one of their slots alone, which is how a large slot moves. */
+const PROGRAM_SLOT_PROBABILITY = 0.9
 /** The maximum number of shards added to the initial count. With more, the nodes would have little time for other work. */
 const OPENED_MAX = 4
 const workloadSlots = slotsOf(keysOf(registerShape))
@@ -70,11 +72,24 @@ export const slots: Fault = virtualFault({
     const { random } = context
     const node = claimOne(context)
     if (node === null) return null
+    const alone = programSlotMove(context)
+    if (alone !== null)
+      return { node, operation: { do: 'change' as const, change: alone }, for: random.wholeBetween(200, 600) }
     const change = { ...changeOf(context), maxPauseMs: random.pick(PAUSES_MS) }
     return { node, operation: { do: 'change' as const, change }, for: random.wholeBetween(500, 4_000) }
   },
   strike: (context, args) => retryOperation(context, args.node, args.operation),
 })
+
+function programSlotMove({ random, cluster }: VirtualContext): PlanChange | null {
+  if (cluster.programSlots.length === 0 || !random.chance(PROGRAM_SLOT_PROBABILITY)) return null
+  const slot = random.pick(cluster.programSlots)
+  const owns = (group: number): boolean =>
+    cluster.machines.some((machine) => machine.slotOwner(group, slot)?.state === 'owned')
+  const shards = Array.from({ length: cluster.initialShards }, (_, at) => at + 1)
+  const to = random.shuffle(shards).find((group) => !owns(group)) ?? 1
+  return { shards: { do: 'move', to, slots: [slot] }, maxPauseMs: random.pick(PAUSES_MS) }
+}
 
 function changeOf({ random, cluster }: VirtualContext): PlanChange {
   const led = cluster.leaders().flatMap(({ group }) => (group === META_GROUP ? [] : [group]))

@@ -57,7 +57,10 @@ export class InvariantMonitor {
     this.#evictions = evictions
     this.#crashPoints = new CrashPoints(cluster)
     if (plan.slotPauseMsMean !== undefined) world.nodeDying = (name) => this.#crashPoints.dying(name)
-    this.#slots = plan.slotPauseMsMean === undefined ? [] : slotsOf(keysOf(registerShape))
+    this.#slots =
+      plan.slotPauseMsMean === undefined
+        ? []
+        : [...new Set([...slotsOf(keysOf(registerShape)), ...cluster.programSlots])]
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     // Check a restarted node's recovered state before any peer message can update it.
     world.nodeStarted = (name) => {

@@ -32,6 +32,10 @@ import { World } from './world.ts'
 const BOOT_BUDGET_MS = 30_000
 /** How long the load continues after the cluster has been healed. */
 const HEALED_LOAD_MS = 3_000
+/** Runs with programs are short, so their clients get this long to make data before the first fault. */
+const WARM_UP_MS = 400
+/** A single fault can keep near caches empty throughout a shorter run. */
+const NEAR_FLOOR_FROM_MS = 4_000
 /** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
 const STOP_BUDGET_MS = 15_000
 const FINAL_READS_BUDGET_MS = 60_000
@@ -150,15 +154,17 @@ class SeedRun {
       return world.fail(`the cluster did not form: ${cluster.describe()}`)
     world.note('world', 'served')
 
-    this.#loadFromMs = world.time.nowMs
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
     const mix = drawWorkloads(world.seed, plan, this.#options)
     clients.start(mix, evictions)
+    if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
+    this.#loadFromMs = world.time.nowMs
     this.#nemesis.start()
     await world.pass(plan.durationMs)
     await this.#nemesis.stop()
     await heal(cluster, plan)
-    await world.pass(HEALED_LOAD_MS)
+    // The final calls of workloads with programs are writes, which show as well that the cluster has healed.
+    if (plan.programSlots === undefined) await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
     if (plan.operatorPauseMsMean !== undefined) await waitForPlan(cluster, plan)
@@ -225,19 +231,29 @@ class SeedRun {
   #checkFloor(): Violation[] {
     const { histories } = this.#clients
     const reads = countRelaxed([...histories.values()].flat())
-    const near = this.#options.near === true ? checkNearFloor(reads, this.#invariants.barrierWaits.total) : []
+    const near =
+      this.#options.near === true && this.#plan.durationMs >= NEAR_FLOOR_FROM_MS
+        ? checkNearFloor(reads, this.#invariants.barrierWaits.total)
+        : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Only count operations of the `combined` workload that reached a node, so that optional workloads and near cache hits cannot mask a
       // low count.
       completedOperations: countAnswered(
-        (histories.get(combined.name) ?? []).filter(({ isFromMemory }) => isFromMemory !== true),
+        (histories.get(combined.name) ?? [...histories.values()].flat()).filter(
+          ({ isFromMemory }) => isFromMemory !== true,
+        ),
       ),
       effectiveFaults: this.#nemesis.total,
       comparedStates: this.#invariants.compared.hashes,
       durableWrites: this.#invariants.compared.durable,
     }
-    return [...checkFloor(size, floorFor(this.#plan.durationMs / 1_000)), ...near]
+    const floor = floorFor(this.#plan.durationMs / 1_000)
+    // Only `combined` is sure to write values that can be recognized on the disks.
+    return [
+      ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
+      ...near,
+    ]
   }
 }
 

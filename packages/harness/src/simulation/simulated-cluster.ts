@@ -11,6 +11,8 @@ export interface ClusterOptions {
   readonly shards: number
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
+  readonly memory?: number
+  readonly programSlots?: readonly number[]
   readonly removed: NonNullable<NodeOptions['removed']>
   /** Whether nodes may restart at different addresses. */
   readonly relocations?: boolean
@@ -21,6 +23,7 @@ export interface ClusterOptions {
 export class SimulatedCluster {
   readonly machines: readonly SimulatedMachine[]
   readonly relocations: boolean
+  readonly programSlots: readonly number[]
   readonly #world: World
   /** The number of shards with which the cluster was bootstrapped. */
   readonly initialShards: number
@@ -30,6 +33,7 @@ export class SimulatedCluster {
   constructor(world: World, options: ClusterOptions) {
     this.#world = world
     this.initialShards = options.shards
+    this.programSlots = options.programSlots ?? []
     this.relocations = options.relocations === true
     this.#shardsChange = options.shardsChange === true
     const all = nodeNames(options.nodes + options.spares)

@@ -69,6 +69,7 @@ export interface MachineOptions {
   readonly shards: number
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
+  readonly memory?: number
   readonly removed: NonNullable<NodeOptions['removed']>
 }
 
@@ -228,7 +229,7 @@ export class SimulatedMachine {
     const process = new SimulatedProcess(name, world.time)
     this.#process = process
     this.#runId += 1
-    const { bootstrap, hostOf, shards, settings } = this.#options
+    const { bootstrap, hostOf, shards, settings, memory } = this.#options
     const node = createNode({
       name,
       dataDirectory: DATA_DIRECTORY,
@@ -237,6 +238,7 @@ export class SimulatedMachine {
       bootstrap: bootstrap.map((other) => ({ name: other, address: `${hostOf(other)}:${PEER_PORT}` })),
       shards,
       maxBytes: this.#options.maxBytes,
+      ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
       // The cluster begins like an upgraded one, so that the first use of a feature raises the level under faults.
       settings: { initialLevel: levels.plan, ...settings, shardBytesMin: SHARD_BYTES_MIN },

@@ -23,6 +23,10 @@ export interface RunPlan {
   readonly durationMs: number
   /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
+  /** Each node's memory for clean entries, in bytes. Absent if all entries fit. */
+  readonly memory?: number
+  /** The slots in which programs run. Absent if there are none. */
+  readonly programSlots?: readonly number[]
   /** The mean time between operator requests, in ms. Absent if the run has no operators. */
   readonly operatorPauseMsMean?: number
   /** The mean time between changes to shards or slot ownership, in ms. Absent if the run has no slot moves. */
@@ -94,12 +98,16 @@ const RETIRE_MS = 12_000
 const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 
+const PAGE_BYTES = [96, 128, 256]
+/** With the first size, every row is fetched again after each checkpoint. */
+const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]
+
 /** One run in ten has tiny limits, so that it hits boundary cases constantly. */
 const TINY_PROBABILITY = 0.1
 
 /** Generates a run's plan from its seed. Settings that `overrides` does not mention get the same values as without overrides. */
 export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
-  const drawn = drawPlan(new SeededRandom(seed, 'plan'), overrides)
+  const drawn = withPrograms(drawPlan(new SeededRandom(seed, 'plan'), overrides), seed, overrides)
   const sized = overrides.shards === undefined ? drawn : withShards(drawn, overrides.shards)
   const plan =
     overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
@@ -121,8 +129,10 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
     .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
+  // Workloads with programs make their own native calls.
+  const always = plan.programSlots === undefined ? [combined] : []
   // Workloads are identified by name, so a requested module replaces a randomly picked workload of the same name.
-  const byName = new Map([combined, ...drawn, ...requested].map((workload) => [workload.name, workload]))
+  const byName = new Map([...always, ...drawn, ...requested].map((workload) => [workload.name, workload]))
   return [...byName.values()].map((workload) => ({
     workload,
     clients: workload === combined ? combinedClients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
@@ -169,6 +179,24 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     : plan.settings
   const drawn = { ...plan, settings, shards, maxBytes }
   return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
+}
+
+/** Returns the plan with tiny pages and little memory, if a requested workload runs programs. */
+function withPrograms(plan: RunPlan, seed: number, { workloads: requested = [] }: RunOverrides): RunPlan {
+  const programSlots = [...new Set(requested.flatMap(({ simulated }) => simulated?.programSlots ?? []))]
+  if (programSlots.length === 0) return plan
+  const random = new SeededRandom(seed, 'programs')
+  // Rows leave memory only at a checkpoint.
+  const settings = {
+    ...plan.settings,
+    pageBytes: random.pick(PAGE_BYTES),
+    checkpointMsMin: 300,
+    checkpointMsMax: 600,
+    stateHashEvery: 8,
+  }
+  // Programs run at the leader alone, so more nodes would only slow the run.
+  const spares = Math.min(1, plan.spares + plan.nodes - 3)
+  return { ...plan, nodes: 3, spares, settings, memory: random.pick(MEMORY_BYTES), programSlots }
 }
 
 /** Returns the plan with slot moves enabled. */

@@ -18,6 +18,7 @@ const UNDER_TEST: Flags = {
   'checkpoint-log-bytes': 65_536,
   'checkpoint-ms-min': 200,
   'checkpoint-ms-max': 1_000,
+  'page-bytes': 128,
   // With the default interval, damage in a file that is never read would take a day to be detected.
   'scrub-ms': 10_000,
 }

@@ -8,6 +8,7 @@ import type { NearCacheHosts } from './near-clients.ts'
 import type { PlannedOperation } from './plan.ts'
 import {
   type OperationSpec,
+  type Outcome,
   type Step,
   unanswered,
   type Worker,
@@ -229,7 +230,7 @@ export class ClientGroup implements Clients {
       host: client.process.host,
       clock: client.process.clock,
       random: client.process.random,
-      run: (operation) => this.#run(client, name, operation),
+      run: (operation, execute) => this.#run(client, name, operation, execute),
       record: (operation) => this.#record(operation),
       crashAfter: (delayMs) => this.#reportFailureOf(this.#crashAfter(client, delayMs)),
     }
@@ -239,9 +240,14 @@ export class ClientGroup implements Clients {
     { process, connection, calls }: RunningClient,
     name: string,
     plan: OperationSpec,
+    execute?: () => Promise<Outcome>,
   ): Promise<Operation> {
     const isLease =
-      process.isNear && plan.f === 'get' && plan.how === undefined && process.random.chance(LEASE_FRACTION)
+      execute === undefined &&
+      process.isNear &&
+      plan.f === 'get' &&
+      plan.how === undefined &&
+      process.random.chance(LEASE_FRACTION)
     const planned: PlannedOperation = {
       argument: null,
       expectedVersion: null,
@@ -250,7 +256,7 @@ export class ClientGroup implements Clients {
     }
     const call = { process: name, ...planned, callMs: process.clock.nowMs() }
     calls.add(call)
-    const outcome = await connection.execute(planned)
+    const outcome = await (execute?.() ?? connection.execute(planned))
     // If the client crashed meanwhile, the operation is already recorded as unknown, so never resolve.
     if (!calls.delete(call)) return new Promise(() => {})
     const operation = {

@@ -47,8 +47,8 @@ export interface Worker {
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock
   readonly random: SeededRandom
-  /** Runs an operation and records it. Never rejects; the result's `type` gives the outcome. */
-  readonly run: (operation: OperationSpec) => Promise<Operation>
+  /** Runs an operation and records it. Never rejects; the result's `type` gives the outcome. `execute` replaces the client's own call. */
+  readonly run: (operation: OperationSpec, execute?: () => Promise<Outcome>) => Promise<Operation>
   /** Records an operation that did not go through `run`. */
   readonly record: (operation: Operation) => void
   /** Crashes the client after the delay and starts a replacement. Has no effect outside the simulator. */

@@ -37,6 +37,11 @@ export interface SimulatedLoad {
   readonly isExclusive?: boolean
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number
+  /**
+   * The slots in which it runs programs. A run that requests it moves them often, has tiny pages and little memory, and omits
+   * `combined`. Default: none.
+   */
+  readonly programSlots?: readonly number[]
   /** Identifies its keys that may be evicted although they appear in no recorded operation. Default: none. */
   readonly toleratesEviction?: (key: string) => boolean
 }

@@ -6,8 +6,10 @@ import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
 import { locks } from './locks.ts'
 import { overload } from './overload.ts'
+import { queues } from './queues.ts'
 import { readers } from './readers.ts'
 import { scan } from './scan.ts'
+import { scripts } from './scripts.ts'
 import { set } from './set.ts'
 import { tags } from './tags.ts'
 import { transfers } from './transfers.ts'
@@ -61,6 +63,8 @@ export const workloads: readonly Workload[] = [
   transfers,
   fills,
   tags,
+  scripts,
+  queues,
   locks,
   watch,
   large,

@@ -1,0 +1,146 @@
+// Sends Redis commands as programs through the native client, as the Redis port does, and records them in the history.
+import { decodeProgramReply, encodeProgram, ErrorReply, MapReply, type Reply } from '@quorate/commands'
+import {
+  pinnedDatabases,
+  type Program,
+  type ProgramResult,
+  QuorateError,
+  type RawClient,
+  slotOf,
+} from '@quorate/protocol'
+import { cacheOf } from './cache-of.ts'
+import type { ClientsOptions } from './clients.ts'
+import type { Operation } from './history.ts'
+import { type OperationSpec, type Outcome, type Step, unanswered, type Worker } from './worker.ts'
+import type { SimulatedLoad, WorkloadContext } from './workload.ts'
+
+export type Argv = readonly (string | number)[]
+
+export interface ProgramCall {
+  /** Several commands form a transaction. */
+  readonly commands: readonly Argv[]
+  readonly database?: number
+  readonly isReadOnly?: boolean
+  /** Nothing runs unless the operation's key has this version. */
+  readonly watchedVersion?: number
+}
+
+export const PINNED_DATABASE = 16
+/** The faults that move slots favour the slots of these two keys. */
+export const HOT_TAGS: readonly string[] = ['key-0', 'key-1']
+/** A script that fails on purpose has this in its error. */
+export const PLANNED_ERROR = 'PLANNED'
+const BURST_MAX = 5
+const THINK_MS = 250
+const FINAL_ATTEMPTS = 10
+const FINAL_RETRY_MS = 200
+
+const storedKey = (database: number, key: string): Buffer =>
+  Buffer.concat([
+    pinnedDatabases.find(({ number }) => number === database)?.prefix ?? Buffer.alloc(0),
+    Buffer.from(key),
+  ])
+
+export const programsSimulated: SimulatedLoad = {
+  share: 0,
+  isExclusive: true,
+  judgesEvictions: true,
+  programSlots: [storedKey(PINNED_DATABASE, ''), ...HOT_TAGS.map((tag) => storedKey(0, tag))].map((key) =>
+    slotOf(key),
+  ),
+}
+
+/** Runs several steps at once, so that their programs share batches. */
+export const inBursts =
+  (step: Step): Step =>
+  (worker) =>
+    Promise.all(Array.from({ length: 1 + worker.random.below(BURST_MAX) }, () => step(worker)))
+
+/** Simulated runs with programs last only seconds, so their clients are not slowed down. */
+export const paceOf = ({ slowdown }: WorkloadContext): ClientsOptions => ({
+  workers: 2,
+  thinkMs: THINK_MS / slowdown,
+})
+
+export const evalOf = (script: string, keys: Argv, args: Argv = []): Argv => [
+  'EVAL',
+  script,
+  keys.length,
+  ...keys,
+  ...args,
+]
+
+/**
+ * Runs the program in the slot of `spec.key`, and records it as that operation. `reply` is that of the last command, or undefined unless
+ * the operation is `ok`. Rejects on an error reply that a correct store would not give.
+ */
+export async function callProgram(
+  { client, run }: Worker,
+  spec: OperationSpec,
+  call: ProgramCall,
+): Promise<{ readonly operation: Operation; readonly reply: Reply | undefined }> {
+  let reply: Reply | undefined
+  const operation = await run(spec, async (): Promise<Outcome> => {
+    try {
+      const replies = repliesOf(
+        await (cacheOf(client) as unknown as RawClient).runProgram(programOf(spec.key, call)),
+      )
+      if (typeof replies === 'string') return unanswered('fail', replies)
+      reply = replies.at(-1)
+      const seen = { value: typeof reply === 'number' ? reply : null, version: null }
+      return { type: 'ok', applied: spec.f !== 'get', seen, position: null, shard: null, error: null }
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error
+      return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
+    }
+  })
+  return { operation, reply }
+}
+
+/** Repeats one of the final calls until it resolves with something other than undefined. */
+export async function untilAnswered<Result>(
+  { clock }: Worker,
+  call: () => Promise<Result | undefined>,
+): Promise<Result> {
+  for (let attempt = 0; attempt < FINAL_ATTEMPTS; attempt += 1) {
+    const result = await call()
+    if (result !== undefined) return result
+    await clock.sleep(FINAL_RETRY_MS)
+  }
+  throw new Error(`the healed cluster refused a program ${FINAL_ATTEMPTS} times`)
+}
+
+/** Flattens a reply of strings and numbers. */
+export function stringsIn(reply: Reply): string[] {
+  if (Buffer.isBuffer(reply) || typeof reply === 'number') return [reply.toString()]
+  if (reply instanceof MapReply) return stringsIn(reply.entries)
+  if (Array.isArray(reply)) return reply.flatMap(stringsIn)
+  throw new Error(`unexpected reply ${JSON.stringify(reply)}`)
+}
+
+function programOf(
+  name: string,
+  { commands, database = 0, isReadOnly = false, watchedVersion }: ProgramCall,
+): Program {
+  const key = storedKey(database, name)
+  const body = encodeProgram({
+    commands: commands.map((argv) => ({ database, argv: argv.map((one) => Buffer.from(String(one))) })),
+    isTransaction: commands.length > 1,
+    watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
+  })
+  return { key, body, isReadOnly, raisesLevel: !isReadOnly }
+}
+
+/** Returns the replies, or the reason why the program changed nothing. */
+function repliesOf(result: ProgramResult | null): readonly Reply[] | string {
+  if (result === null) return 'LEVEL_TOO_LOW'
+  if (result.status !== 'replied') return result.status
+  const reply = decodeProgramReply(result.reply)
+  if (reply.type === 'watchFailed') return 'WATCH'
+  if (reply.type !== 'ran') throw new Error(`a program did not run: ${JSON.stringify(reply)}`)
+  const error = reply.replies.find((one) => one instanceof ErrorReply)
+  if (error === undefined) return reply.replies
+  const expected = [PLANNED_ERROR, 'OOM'].find((word) => error.text.includes(word))
+  if (expected === undefined) throw new Error(`a program failed: ${error.text}`)
+  return expected
+}

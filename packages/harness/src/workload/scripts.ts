@@ -1,0 +1,151 @@
+// Scripts and transactions on few hot keys, mixed with native writes and near caches (docs/contributing/testing.md, "Programs").
+import { checkLinearizable } from '../check/linearizable.ts'
+import type { Violation } from '../check/violation.ts'
+import { groupBy, type Operation } from './history.ts'
+import {
+  callProgram,
+  evalOf,
+  HOT_TAGS,
+  inBursts,
+  paceOf,
+  PINNED_DATABASE,
+  PLANNED_ERROR,
+  programsSimulated,
+  stringsIn,
+} from './program-calls.ts'
+import type { Step, Worker } from './worker.ts'
+import { requireCoverage, withEvictions, type Workload } from './workload.ts'
+
+/** Clients switch to new counters this often, so that no key's history has too many unknown outcomes to check. */
+const ROTATION_MS = 10_000
+/** A loop of this length yields at least once. */
+const LONG_LOOP = 400_000
+const LEASE_MS = 200
+
+/** Reads and writes apart, so that a write that came in between would be lost. */
+const INCREMENT = `local count = (redis.call('GET', KEYS[1]) or 0) + 1
+  for _ = 1, tonumber(ARGV[1]) do end
+  redis.call('SET', KEYS[1], count)
+  return count`
+const FAIL = `redis.call('INCRBY', KEYS[1], 1000000) error('${PLANNED_ERROR}')`
+const READ = `return tonumber(redis.call('GET', KEYS[1]))`
+
+/**
+ * KEYS[1] is a lease, and KEYS[2] remembers its deadline for ever. Returns the time and both values, or 0 for a missing one. With an
+ * argument, it then takes the lease if that is free.
+ */
+const LEASE = `local time = redis.call('TIME')
+  local now = time[1] * 1000 + math.floor(time[2] / 1000)
+  local lease, deadline = redis.call('GET', KEYS[1]), redis.call('GET', KEYS[2])
+  if ARGV[1] and not lease then
+    redis.call('SET', KEYS[1], now + ARGV[1], 'PX', ARGV[1])
+    redis.call('SET', KEYS[2], now + ARGV[1])
+  end
+  return { now, lease or 0, deadline or 0 }`
+
+const isCounter = ({ key }: Operation): boolean => key.includes('}script-count-')
+
+export const scripts: Workload = {
+  name: 'scripts',
+  about: 'Lua scripts, WATCH and MULTI beside native writes: linearizable, and exactly once',
+  needs: ['quorate'],
+  simulated: { ...programsSimulated, extraShardBytes: 500 },
+  start: async (context) => {
+    const steps = new ScriptSteps()
+    const keys = (): string[] =>
+      HOT_TAGS.map((tag) => `{${tag}}script-count-${Math.floor(context.clock.nowMs() / ROTATION_MS)}`)
+    const step: Step = (worker) => steps.step(worker, worker.random.pick(keys()))
+    const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts: { keys } })
+    const counted = (): Operation[] => clients.history.filter(isCounter)
+    return {
+      stop: () => clients.stop(),
+      judge: async () => {
+        await clients.once(async ({ run }) => {
+          for (const key of new Set(counted().map((one) => one.key))) await run({ f: 'get', key })
+        })
+        const history = withEvictions(counted(), context).map(withoutPosition)
+        return [...steps.violations, ...checkLinearizable(groupBy(history, ({ key }) => key))]
+      },
+      lacks: () => requireCoverage(steps.tally['scripts answered'] > 0, 'scripts', 'no script was answered'),
+      tally: () => steps.tally,
+    }
+  },
+}
+
+/**
+ * A program's answer has no position, so the checker must search for an order. An eviction takes effect when it is reported, or later for
+ * a near cache.
+ */
+function withoutPosition(operation: Operation): Operation {
+  const plain = { ...operation, position: null }
+  return plain.f === 'evict' ? { ...plain, type: 'info', callMs: plain.returnMs ?? 0, returnMs: null } : plain
+}
+
+class ScriptSteps {
+  readonly violations: Violation[] = []
+  readonly tally = { 'scripts answered': 0, 'long scripts answered': 0, 'WATCH held': 0, 'WATCH failed': 0 }
+  /** The latest deadline of a lease that an answer has shown as expired. */
+  #expiredUpTo = 0
+
+  step(worker: Worker, key: string): Promise<unknown> {
+    const { random, run } = worker
+    const increment = { f: 'incr', key, argument: 1 } as const
+    return random.pick<() => Promise<unknown>>([
+      () => run(increment),
+      () => run({ f: 'get', key }),
+      () => this.#increment(worker, key),
+      () => this.#increment(worker, key),
+      () => Promise.all([this.#transact(worker, key), this.#transact(worker, key)]),
+      () => callProgram(worker, increment, { commands: [evalOf(FAIL, [key])] }),
+      () =>
+        callProgram(
+          worker,
+          { f: 'get', key },
+          { commands: [evalOf(READ, [key])], isReadOnly: random.chance(0.7) },
+        ),
+      () => this.#lease(worker),
+    ])()
+  }
+
+  async #increment(worker: Worker, key: string): Promise<void> {
+    const isLong = worker.random.chance(0.1)
+    const commands = [evalOf(INCREMENT, [key], [isLong ? LONG_LOOP : 0])]
+    const { reply } = await callProgram(worker, { f: 'incr', key, argument: 1 }, { commands })
+    if (reply !== undefined) this.tally[isLong ? 'long scripts answered' : 'scripts answered'] += 1
+  }
+
+  /** Writes back what it has read, plus one. Only WATCH makes that an increment. */
+  async #transact(worker: Worker, key: string): Promise<void> {
+    const { seen } = await worker.run({ f: 'get', key })
+    if (seen?.version == null) return
+    const commands = [
+      ['SET', key, Number(seen.value)],
+      ['INCR', key],
+    ]
+    const { operation } = await callProgram(
+      worker,
+      { f: 'incr', key, argument: 1 },
+      { commands, watchedVersion: seen.version },
+    )
+    if (operation.type === 'ok') this.tally['WATCH held'] += 1
+    else if (operation.error === 'WATCH') this.tally['WATCH failed'] += 1
+  }
+
+  async #lease(worker: Worker): Promise<void> {
+    const isReadOnly = worker.random.chance(0.5)
+    const expiredBefore = this.#expiredUpTo
+    const commands = [evalOf(LEASE, ['lease', 'lease-deadline'], isReadOnly ? [] : [LEASE_MS])]
+    const spec = { f: isReadOnly ? 'get' : 'set', key: 'lease' } as const
+    const { operation, reply } = await callProgram(worker, spec, {
+      database: PINNED_DATABASE,
+      commands,
+      isReadOnly,
+    })
+    if (reply === undefined) return
+    const [now = 0, lease = 0, deadline = 0] = stringsIn(reply).map(Number)
+    if (lease === 0) this.#expiredUpTo = Math.max(this.#expiredUpTo, deadline)
+    if (lease === (deadline > Math.max(now, expiredBefore) ? deadline : 0)) return
+    const message = `at ${now} a script saw the lease ${lease} with the deadline ${deadline}, after ${expiredBefore} had expired`
+    this.violations.push({ checker: 'scripts', message, operations: [operation] })
+  }
+}

@@ -63,6 +63,8 @@ export class Draft {
   readonly messages: ChannelMessage[] = []
   /** How often a key of the slot has been used. Undoing does not lower it. */
   accesses = 0
+  /** How many more bytes of pages the program may delete together with their heads. It is 0 in the fallback, which reads no pages. */
+  freeableBytes = 0
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
   readonly #rows = new Map<string, Row>()

@@ -1,6 +1,7 @@
 // One collection, from its opening by a command until the command saves it (docs/internals/collections.md).
 import type { CollectionType } from '@quorate/protocol'
 import { CommandError, wrongType } from '../errors.ts'
+import { freePages } from './free-pages.ts'
 import { decodeHead, emptyHead, encodeHead, type Head, totalBytes } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkCollectionSize, checkPageSize } from './limits.ts'
@@ -64,9 +65,11 @@ export class Collection {
     return collection
   }
 
-  /** Starts an empty collection, which replaces the key's value and deadline when it is saved. */
+  /** Starts an empty collection, which must be saved. It replaces the key's value and deadline, so read all inputs first. */
   static replace(host: CollectionHost, name: Buffer, type: CollectionType): Collection {
-    return new Collection(host, host.keyOf(name), emptyHead(type), false)
+    const key = host.keyOf(name)
+    freePages(host, key)
+    return new Collection(host, key, emptyHead(type), false)
   }
 
   get openedBytes(): number {

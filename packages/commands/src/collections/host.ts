@@ -100,6 +100,20 @@ export class CollectionHost {
     draft.setInternal(key, bytes === null ? null : { value: { type: 'bytes', bytes }, expiresAt: 0, pinned })
   }
 
+  /** Returns the head that a write to the key would replace, or null. This needs no right to read. */
+  replacedHead(key: Buffer): Buffer | null {
+    const bytes = bytesOf(this.#context.draft.get(key, 'write')?.value)
+    return bytes !== null && isCollectionHead(bytes) ? bytes : null
+  }
+
+  /** Returns false if the program must leave this many bytes of pages to the garbage collector. */
+  reserveFreeing(bytes: number): boolean {
+    const { draft } = this.#context
+    if (bytes > draft.freeableBytes) return false
+    draft.freeableBytes -= bytes
+    return true
+  }
+
   noteRemoval(): void {
     this.#context.draft.noteRemoval()
   }

@@ -1,6 +1,7 @@
-// What RENAME, COPY, OBJECT and MEMORY need to know about a collection. Keys include the prefix of their database, and hold heads.
+// What DEL, RENAME, COPY, OBJECT and MEMORY need to know about a collection. Keys include the prefix of their database.
 import type { CommandContext } from '../command.ts'
 import { Collection } from './collection.ts'
+import { freePages } from './free-pages.ts'
 import { withHost } from './host.ts'
 
 /** The closest encodings of Redis 7.0, for a collection without and with hashed names. */
@@ -11,6 +12,11 @@ const encodings = {
   list: ['quicklist', 'quicklist'],
   stream: ['stream', 'stream'],
 } as const
+
+/** Call this before a key of any type is deleted or overwritten. */
+export function discardPages(context: CommandContext, key: Buffer): void {
+  if (context.draft.freeableBytes > 0) withHost(context, (host) => freePages(host, key))
+}
 
 /** Gives the pages to the target. The caller then moves the head like any other value. */
 export function transferPages(context: CommandContext, source: Buffer, target: Buffer): void {

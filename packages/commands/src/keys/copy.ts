@@ -1,6 +1,6 @@
 // RENAME, RENAMENX and COPY. The target gets the source's value and deadline, but does not become a lock.
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
-import { copyCollection, transferPages } from '../collections/whole-key.ts'
+import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { parseDatabase, storedKey } from '../databases.ts'
 import { CommandError } from '../errors.ts'
@@ -18,6 +18,7 @@ function rename(
   if (entry === null) throw new CommandError('ERR no such key')
   if (keepsTarget && draft.get(target) !== null) return 0
   if (!source.equals(target)) {
+    discardPages(context, target)
     if (!isString(entry.value)) transferPages(context, source, target)
     draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
     draft.delete(source)
@@ -38,6 +39,7 @@ function copy(
   if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
   const entry = draft.get(source)
   if (entry === null || (!options.has('REPLACE') && draft.get(target) !== null)) return 0
+  discardPages(context, target)
   if (isString(entry.value))
     draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
   else {

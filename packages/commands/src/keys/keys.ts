@@ -1,6 +1,7 @@
 // Commands on keys of any type, including expiry.
 import { decodeCollectionHeader } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
+import { discardPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
 import { type Reply, StatusReply } from '../reply.ts'
@@ -9,7 +10,12 @@ import { ttlOf, type Unit } from './ttl.ts'
 const del: KeyCommand = {
   keys: 'all',
   arguments: [1, Infinity],
-  run: (names, context) => names.filter((name) => context.draft.delete(keyOf(context, name))).length,
+  run: (names, context) =>
+    names.filter((name) => {
+      const key = keyOf(context, name)
+      discardPages(context, key)
+      return context.draft.delete(key)
+    }).length,
 }
 
 /** A key that is listed twice is counted twice. */

@@ -27,6 +27,8 @@ interface ExecutionDeps {
 
 /** Outside a transaction, no further command begins after 256 KiB of replies and writes, so that the program fits a log entry. */
 const SHARED_BYTES_MAX = 262_144
+/** 2 MiB. The garbage collector frees the rest, so that deleting many collections stays within the limits of a program. */
+const FREED_BYTES_MAX = 2_097_152
 const PROGRAM_WORK = 5
 const REPLY_VALUE_WORK = 0.2
 
@@ -55,6 +57,7 @@ export class ProgramExecution {
     this.#host = host
     this.#isAtLeader = place === 'leader'
     this.#draft = new Draft(host, this.#budget)
+    if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
     this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
   }
 

@@ -99,7 +99,9 @@ it('the stored form stays as it was released', () => {
   host.send('RPUSH', '{a}l', ...range(40), 'x'.repeat(200))
   host.send('XADD', '{a}x', '5-7', 'field', 'value')
   const stored = Buffer.concat(rowsOf(host).flatMap(({ key, value }) => [key, value]))
-  expect(createHash('sha1').update(stored).digest('hex')).toMatchInlineSnapshot(`"0c5e8e1df79ba58d806e270f526a8d607e3f1884"`)
+  expect(createHash('sha1').update(stored).digest('hex')).toMatchInlineSnapshot(
+    `"0c5e8e1df79ba58d806e270f526a8d607e3f1884"`,
+  )
 })
 
 it('a change of one leaf rewrites the head too, and keeps its deadline', () => {
@@ -125,6 +127,20 @@ it.each([
       add === 'ZADD' ? ['0', '999'] : ['998', '999', '999'],
     )
     expect(checkRows(host)).toBeGreaterThan(100)
+  },
+)
+
+it.each(['DEL {a}', 'RENAME {a}new {a}', 'COPY {a}new {a} REPLACE', 'SUNIONSTORE {a} {a} {a}new'])(
+  '%s frees few pages at once, and leaves many to the collector',
+  (command) => {
+    const leavesPages = (members: number): boolean => {
+      const host = hostWith()
+      host.send('SADD', '{a}', ...range(members))
+      host.send('SADD', '{a}new', ...range(20))
+      host.send(...command.split(' '))
+      return checkRows(host) > 0
+    }
+    expect([leavesPages(30), leavesPages(200)]).toEqual([false, true])
   },
 )
 
@@ -158,6 +174,7 @@ it('a head reaches pages only while their owner record is alive and names its ke
   for (const { name, value } of rowsOf(host)) if (name === '{a}') host.entries.set('{a}other', entryOf(value))
   expect(host.send('LPOP', '{a}other')).toContain('belongs to another key')
   expect(host.send('RENAME', '{a}other', '{a}third')).toContain('belongs to another key')
+  expect(host.send('DEL', '{a}other')).toBe(1)
   expect(host.send('LPOP', '{a}')).toBe('0')
   const dead = entryOf(encodeOwnerRecord({ key: bytes('{a}'), isDead: true, keepUntil: 0 }))
   for (const { name, key } of rowsOf(host)) if (isOwnerKey(key)) host.entries.set(name, dead)
@@ -194,22 +211,22 @@ describe('a collection that is only on disk', () => {
     const disk = hostWith({ pageBytes: 400 })
     disk.send('ZADD', '{a}', ...twice(range(2000)))
     const fetched = new Set<string>()
+    let reply: unknown
+    let guessed: string[] = []
     for (let fetches = 0; fetches <= fetchesMax; fetches += 1) {
-      const guessed: string[] = []
+      guessed = []
       const read = (key: Uint8Array): ProgramEntry | null => {
         if (fetched.has(key.join())) return disk.read(key)
         guessed.push(key.join())
         return null
       }
-      const reply = hostWith({ pageBytes: 400, read }).send(...words)
-      if (guessed.length === 0) return checkSameReply(reply, disk.send(...words))
+      reply = hostWith({ pageBytes: 400, read }).send(...words)
+      if (guessed.length === 0) break
       for (const name of guessed) fetched.add(name)
     }
-    expect.unreachable(`more than ${fetchesMax} fetches`)
+    expect([guessed.length, reply]).toEqual([0, disk.send(...words)])
   })
 })
-
-const checkSameReply = (reply: unknown, expected: unknown): void => expect(reply).toEqual(expected)
 
 describe('limits', () => {
   function expectRefusal(host: MemoryHost, words: readonly string[], text: string): void {

@@ -23,7 +23,7 @@ class MemoryPages implements PageStore {
     this.pageBytes = pageBytes
   }
 
-  read(number: number): Buffer | null {
+  read(number: number) {
     return this.pages.get(number) ?? null
   }
 
@@ -33,7 +33,7 @@ class MemoryPages implements PageStore {
     return this.#next
   }
 
-  write(number: number, page: Buffer | null): void {
+  readonly write: PageStore['write'] = (number, page) => {
     if (page === null) this.pages.delete(number)
     else this.pages.set(number, page)
   }

@@ -15,17 +15,7 @@ import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 
-const FILES = [
-  'type/string',
-  'type/incr',
-  'expire',
-  'keyspace',
-  'protocol',
-  'scan',
-  'quit',
-  'multi',
-  'pubsub',
-]
+const FILES = ['type/string', 'type/incr', 'expire', 'keyspace', 'protocol', 'scan', 'quit', 'pubsub']
 /** These files run in database 16, where all keys share a slot. */
 const PINNED_FILES = [
   'type/hash',
@@ -35,6 +25,8 @@ const PINNED_FILES = [
   'type/list-2',
   'type/list-3',
   'type/stream',
+  'multi',
+  'scripting',
 ]
 /** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
 const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
@@ -129,6 +121,8 @@ function copyForPinnedDatabase(source: string, copy: string): string {
   }
   for (const file of ['test_helper', 'support/server', 'support/util']) rewrite(file, (code) => code)
   for (const file of PINNED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
+  // Most tests of scripts run a second time as functions, which Quorate does not have.
+  rewrite('unit/scripting', (code) => code.replace('is_eval {0 1}', 'is_eval {1}'))
   return copy
 }
 

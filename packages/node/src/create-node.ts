@@ -238,6 +238,10 @@ class Node implements QuorateNode {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
+  hasLevel(level: number): boolean {
+    return (this.#deps?.plan.record.plan.level ?? 0) >= level
+  }
+
   openShare(address: string, resume: () => void): CommandFlow | null {
     return this.#deps?.fairQueuing.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }

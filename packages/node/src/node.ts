@@ -169,6 +169,11 @@ export interface QuorateNode {
    * @internal
    */
   openShare(address: string, resume: () => void): CommandFlow | null
+  /**
+   * Returns true if this node knows that the cluster has reached the level.
+   * @internal
+   */
+  hasLevel(level: number): boolean
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

@@ -75,6 +75,10 @@ export interface Context {
   readonly earlierAnswered?: () => Promise<void>
   /** Tells the connection that its command has begun to wait. `client.unblock` must be set. */
   readonly blocked: () => void
+  /** Returns true once the client has closed its side, or the connection is closing. */
+  readonly isEnding: () => boolean
+  /** Returns true if the cluster is known to have the level. */
+  readonly hasLevel: (level: number) => boolean
   readonly client: ClientState
   readonly subscriber: Subscriber
   /**

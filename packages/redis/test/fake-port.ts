@@ -35,6 +35,7 @@ export async function connectFake(cluster: FakeCluster, deps: Partial<Connection
       allowsAnonymous: () => true,
       serverInfoFor: () => ({ isCluster: false }),
       keyMutex: new KeyMutex(),
+      hasLevel: () => true,
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(),

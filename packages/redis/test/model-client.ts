@@ -23,6 +23,7 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
     keyMutex: new KeyMutex(),
     server: { isCluster: false },
+    hasLevel: () => true,
     now: () => 0,
     ...deps,
   } as unknown as Context

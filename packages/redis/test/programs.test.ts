@@ -119,13 +119,31 @@ it('a worker that has left pops nothing, also with many commands behind its pop'
   const worker = client()
   await worker.ping()
   const closed = once(worker.stream, 'close')
-  worker.stream.write('BLPOP q 0\r\n')
+  worker.stream.write('blpop q 0\r\n')
   await blocked(1)
   worker.stream.end('LPOP q\r\n'.repeat(100_000))
   await blocked(0)
   await closed
   await redis.rpush('q', 'a')
   expect(await redis.blpop('q', 0)).toEqual(['q', 'a'])
+})
+
+it('a worker that leaves during its first look at the key pops nothing', async () => {
+  const { leader, server, client, redis } = await open()
+  await redis.rpush('q', 'a')
+  const worker = client()
+  await worker.ping()
+  const hasLeft = until(() => server.clients())
+    .toHaveLength(1)
+    .then(() => undefined)
+  leader.before = async ({ isReadOnly }, [name]) => {
+    if (!isReadOnly || name !== 'blpop') return
+    worker.stream.resetAndDestroy()
+    await hasLeft
+  }
+  worker.stream.write('blpop q 0\r\n')
+  await hasLeft
+  expect([await redis.llen('q'), leader.writes]).toEqual([1, [['rpush']]])
 })
 
 it('blocked clients wait through an election, and XREAD $ misses no entry that came between two polls', async () => {
@@ -138,7 +156,12 @@ it('blocked clients wait through an election, and XREAD $ misses no entry that c
   await blocked(2)
   const refusals = new Set(['xread', 'llen', 'brpoplpush'])
   leader.before = async (_, [name = '']) => {
-    if (refusals.delete(name)) throw new QuorateError('NO_LEADER', 'not-done', 'an election runs')
+    if (refusals.delete(name))
+      throw new QuorateError(
+        name === 'llen' ? 'REPLICA_STOPPED' : 'NO_LEADER',
+        'not-done',
+        'an election runs',
+      )
   }
   await redis.multi().xadd('s', '2-1', 'f', 'new').rpush('q', 'a').exec()
   expect([await replies, refusals.size]).toEqual([[[['s', [['2-1', ['f', 'new']]]]], 'a'], 0])

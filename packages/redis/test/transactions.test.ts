@@ -122,3 +122,9 @@ describe.each(places)('%s', (place) => {
     expect([await send('del', ...keys), store.state.size, store.commits.length]).toEqual([1_001, 0, 2])
   })
 })
+
+it('below the level of programs, a write of strings goes straight to the fallback', async () => {
+  const store = new ModelStore()
+  store.runProgram = () => Promise.reject(new QuorateError('TIMEOUT', 'unknown', 'the leader has died'))
+  expect(await modelClient(store, { hasLevel: () => false }).send('append', 'a', 'x')).toBe(1)
+})

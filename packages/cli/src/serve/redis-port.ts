@@ -22,7 +22,10 @@ export interface RedisPortDeps {
     ServeFlags,
     `tls${'Cert' | 'Key' | 'Ca' | 'Optional'}` | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`
   >
-  readonly node: Pick<QuorateNode, 'admits' | 'clientAddress' | 'measures' | 'openMessages' | 'openShare'>
+  readonly node: Pick<
+    QuorateNode,
+    'admits' | 'clientAddress' | 'hasLevel' | 'measures' | 'openMessages' | 'openShare'
+  >
   readonly log: (event: NodeEvent) => void
 }
 
@@ -79,6 +82,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
             connectionsMax: Math.min(CONNECTIONS_MAX, openSockets.max),
           }),
       }),
+    hasLevel: (level) => node.hasLevel(level),
     allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),

@@ -63,6 +63,8 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
   const skipsProbe = context.client.hasJustPopped && pops.length === 1
   const probes = skipsProbe ? null : await Promise.all(pops.map((pop) => mayFind(context, pop)))
   for (const [at, pop] of pops.entries()) {
+    // An earlier step can last as long as an election. If the worker has died meanwhile, its element would be lost.
+    if (context.isEnding()) break
     const reply = probes?.[at] === false ? null : await runOne(context, pop)
     if (!isNothing(reply)) return reply
   }
@@ -71,7 +73,7 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
 
 /** A pop that finds an element fails as a read-only program, because it tries to write. */
 async function mayFind(context: Context, pop: PreparedCommand): Promise<boolean> {
-  const reply = await runAtLeader(context.cache, programOf([pop]), { isReadOnly: true })
+  const reply = await runAtLeader(context, programOf([pop]), { isReadOnly: true })
   return reply?.type !== 'ran' || !reply.replies.every(isNothing)
 }
 

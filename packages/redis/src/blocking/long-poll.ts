@@ -9,19 +9,20 @@ import { runCommands } from '../programs/run-program.ts'
 /** A cluster that is too old for programs answers at once, and so may one that fails. */
 const INTERVAL_MS_MIN = 100
 
-const TRANSIENT_CODES = new Set([
-  'NO_LEADER',
-  'NOT_LEADER',
-  'LEADERSHIP_LOST',
-  'WRONG_SHARD',
-  'CANNOT_CONNECT',
-  'TIMEOUT',
-  'OVERLOADED',
+/** Waiting does not help against these errors. The others come from elections, slot moves and overload. */
+const PERMANENT_CODES = new Set([
+  'NOT_ALLOWED',
+  'CLOSED',
+  'KEY_INVALID',
+  'ARGUMENT_INVALID',
+  'DISK_FULL',
+  'MIXED_VERSIONS',
+  'WRONG_CLUSTER',
 ])
 
 /** Returns true if nothing was done, for a reason that ends by itself. */
 export const isTransient = (error: unknown): boolean =>
-  error instanceof QuorateError && error.outcome === 'not-done' && TRANSIENT_CODES.has(error.code)
+  error instanceof QuorateError && error.outcome === 'not-done' && !PERMANENT_CODES.has(error.code)
 
 /** Repeats a read until it finds something. Resolves with null once `isWanted` returns false. */
 export async function longPoll(

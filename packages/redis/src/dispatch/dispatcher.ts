@@ -15,7 +15,7 @@ import { errorReplyOf, failureOf } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
 import { startShared } from './shared-program.ts'
 
-export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now'> {
+export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now' | 'hasLevel'> {
   readonly clientPool: ClientPool
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
@@ -32,6 +32,7 @@ export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | '
 export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
   readonly client: ClientState
   readonly subscriber: Subscriber
+  readonly isEnding: boolean
   blocked(): void
   tokenChanged(token: string | null): void
 }
@@ -198,6 +199,8 @@ export class Dispatcher implements DirectOwner {
       server,
       topology,
       plainTopology: () => plainTopologyOf(cache),
+      hasLevel: this.#deps.hasLevel,
+      isEnding: () => this.#owner.isEnding,
       blocked: () => this.#owner.blocked(),
       client,
       subscriber,

@@ -12,11 +12,10 @@ import {
   type PublishedMessage,
   type Reply,
 } from '@quorate/commands'
-import { type Program, programLimits } from '@quorate/protocol'
+import { levels, pinnedDatabaseOf, type Program, programLimits } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
 import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
-import type { Store } from '../keyspace/store.ts'
 import { runInFallback } from './fallback.ts'
 import { onlyReads, type PortProgram, prepareCommand, programOf, withScripts } from './prepare.ts'
 
@@ -71,14 +70,14 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
   let program: PortProgram = { ...given, seed: Math.floor(Math.random() * 2 ** 30) }
   for (let changes = 1; ; changes += 1) {
     const isReadOnly = onlyReads(program)
-    let reply = await runAtLeader(context.cache, program, { isReadOnly })
+    let reply = await runAtLeader(context, program, { isReadOnly })
     if (reply?.type === 'tooLarge' && isShared(program)) return runProgram(context, firstOnly(program))
     if (reply === null || reply.type === 'tooLarge') {
       const mayRetry = reply === null || isReadOnly
       reply = await runInFallback(context, program)
       // A writing program may yield, and it raises the cluster's level for the first collection.
       if (reply === null && mayRetry)
-        reply = await runAtLeader(context.cache, program, { isReadOnly: false, raisesLevel: true })
+        reply = await runAtLeader(context, program, { isReadOnly: false, raisesLevel: true })
     }
     if (reply?.type === 'ran') return reply
     if (reply?.type === 'watchFailed') return null
@@ -90,15 +89,18 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
 
 /** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
 export async function runAtLeader(
-  cache: Store,
+  context: Context,
   program: PortProgram,
   options: Omit<Program, 'key' | 'body'>,
   body: ProgramBody = program,
 ): Promise<ProgramReply | null> {
   const { key } = program
   if (key === null) return null
+  const lacksLevel = !options.isReadOnly && options.raisesLevel !== true && !context.hasLevel(levels.programs)
+  // The leader would refuse the program. If it died first, the outcome would stay unknown, and the fallback could not be taken.
+  if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
   if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
-  const result = await cache.runProgram({ key, body: encodeProgram(body), ...options })
+  const result = await context.cache.runProgram({ key, body: encodeProgram(body), ...options })
   if (result === null) return null
   if (result.status === 'tooLarge') return TOO_LARGE
   if (result.status !== 'replied')
@@ -106,7 +108,7 @@ export async function runAtLeader(
   const reply = decodeProgramReply(result.reply)
   if (reply.type !== 'scriptMissing') return reply
   assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
-  return runAtLeader(cache, program, options, withScripts(program))
+  return runAtLeader(context, program, options, withScripts(program))
 }
 
 const isShared = ({ isTransaction, commands }: PortProgram): boolean =>

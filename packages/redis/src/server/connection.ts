@@ -132,6 +132,10 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     return this.#dispatcher.token
   }
 
+  get isEnding(): boolean {
+    return this.#hasInputEnded || this.#isClosing || this.#socket.destroyed
+  }
+
   get report(): ConnectionReport {
     const { address, since } = this.client
     const { inFlight, answered: done } = this.#pipeline
@@ -160,7 +164,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   /** Keeps reading the socket. A paused socket does not report its end, and a worker that has died would pop one more job. */
   #whileBlocked(unblock: (reply: PortReply) => void): void {
-    if (this.#hasInputEnded || this.#isClosing || this.#socket.destroyed) {
+    if (this.isEnding) {
       // No later command may run, because the client would take its reply for that of the blocking command.
       if (!this.#isClosing) this.#closeAfterAnswers(() => this.#end())
       unblock(NO_REPLY)

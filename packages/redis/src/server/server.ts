@@ -31,6 +31,8 @@ export interface RedisServerOptions
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. By default, no token is required. */
   readonly allowsAnonymous?: () => boolean
+  /** Returns true if the cluster is known to have the level. By default, each program asks its leader. */
+  readonly hasLevel?: (level: number) => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
   readonly plainEndpointOf?: TopologyDeps['endpointOf']
   /**
@@ -67,6 +69,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const deps = {
     clientPool: new ClientPool(connect),
     allowsAnonymous,
+    hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
     plainTopologyOf: (cache: Cache) => plainTopologies.of(cache.shardMap()),
     serverInfoFor: (token: string | null) => ({

@@ -19,7 +19,7 @@ const COMPANION_PREFIXES = [...DATABASE_PREFIXES, FILL_LEASE_PREFIX, ENDED_SESSI
 const SLASH = 0x2f
 const KEYV_MARK = /\/(?:generation\/|apart\/(\d{1,4})\/)/
 
-/** A key that the Keyv adapter stores outside its usual `PREFIX:` key range (docs/guide/adapters.md, "Stored format"). */
+/** A key that the Keyv adapter stores outside its usual `PREFIX:` key range (docs/internals/adapters.md, "Stored format"). */
 export interface KeyvCompanion {
   readonly type: 'generation' | 'apart'
   /** The adapter's `prefix` option. */

@@ -1,4 +1,4 @@
-// Parses and rewrites entries stored by the Keyv adapter (docs/guide/adapters.md, "Stored format").
+// Parses and rewrites entries stored by the Keyv adapter (docs/internals/adapters.md, "Stored format").
 import { resolveCodec } from '@quorate/client'
 import type { KeyvCompanion } from '@quorate/protocol'
 

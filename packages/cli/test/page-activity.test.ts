@@ -46,6 +46,9 @@ test('the size limit comes from the node with the newest map', () => {
 
 test('the databases 16 to 31 count against their own limits only', () => {
   const databases = [{ database: 16, bytes: 300, bytesMax: 500 }]
-  const totals = cacheTotals([node('n1', 'leader', { bytes: 400, databases })], { groups: [], bytesMax: 1000 })
+  const totals = cacheTotals([node('n1', 'leader', { bytes: 400, databases })], {
+    groups: [],
+    bytesMax: 1000,
+  })
   expect(totals).toMatchObject({ bytes: 100, maxBytes: 1000, databases })
 })

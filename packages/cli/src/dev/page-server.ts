@@ -14,9 +14,6 @@ import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
 import { DemoLoad } from './demo-load.ts'
 
-/** Long enough for an election of the meta group, and shorter than the browser's own timeout. */
-const CHANGE_TIMEOUT_MS = 8000
-
 export interface DevPageDeps {
   /** The address to listen on, `127.0.0.1:port`. */
   readonly address: string
@@ -115,9 +112,7 @@ async function executeAction(
       return nodes.start(query.get('node') ?? '')
     case '/page/add-shard':
       return monitor
-        .withClient(({ admin }, call) =>
-          admin.apply({ shards: { do: 'add' } }, { ...call, timeout: CHANGE_TIMEOUT_MS }),
-        )
+        .withClient(({ admin }, call) => admin.apply({ shards: { do: 'add' } }, call))
         .then(() => null, messageOf)
     case '/page/load':
       if (query.get('on') === 'true') await load.start()

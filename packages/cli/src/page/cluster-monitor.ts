@@ -7,6 +7,8 @@ import { locationsOf } from './placement.ts'
 
 /** A node that does not respond within this time is shown as unreachable. */
 const POLL_TIMEOUT_MS = 2000
+/** The timeout of other requests. It outlasts an election, and ends before the browser gives up. */
+const REQUEST_TIMEOUT_MS = 8000
 /** The cluster connection is closed after this long without a request from the page. */
 const IDLE_MS = 15_000
 /** An unreadable cluster plan is only reported after this long, because it is also unreadable while the meta group elects a leader. */
@@ -37,7 +39,7 @@ export class PageClusterMonitor {
   /** Runs another request from the page on the monitor's cluster connection. */
   async withClient<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
     this.#resetIdleTimer()
-    return work(await this.#connected(), { timeout: POLL_TIMEOUT_MS, signal: this.#closed.signal })
+    return work(await this.#connected(), { timeout: REQUEST_TIMEOUT_MS, signal: this.#closed.signal })
   }
 
   /** Resolves with an overview that is at most one second old, or older for a large cluster. Rejects if the cluster is unreachable. */

@@ -5,6 +5,8 @@ import path from 'node:path'
 import { type BrowserPage, desktop, type Screen } from './devtools.ts'
 import { printLine } from './report.ts'
 
+const require = createRequire(import.meta.url)
+
 const phone: Screen = { width: 390, height: 844, colors: 'light', isPhone: true }
 const otherScreens: Readonly<Record<string, Screen>> = {
   dark: { ...desktop, colors: 'dark' },
@@ -28,7 +30,7 @@ export class PageCamera {
     if (Number(await page.value('document.documentElement.scrollWidth')) > width)
       this.violations.push(`${name} is wider than the screen`)
     if ((await page.value('"axe" in window')) === false)
-      await page.value(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
+      await page.value(readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8'))
     const found = (await page.value(axeCheck)) as readonly { impact: string; text: string }[]
     printLine(
       `${name}.png: axe-core finds ${found.map(({ impact, text }) => `${text} (${impact})`).join('; ') || 'nothing'}`,

@@ -5,6 +5,7 @@ import type { EntryPage, EntryRow } from '../entries.ts'
 import { bytes, formatDuration, formatInteger, percent, pluralize } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
+import { fillPage } from '../search.ts'
 import { Entry, typeBadge } from './entry.ts'
 import { Pager } from './pager.ts'
 import {
@@ -33,8 +34,8 @@ function KeyBrowser({ query }: { readonly query: Query }): Markup {
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
   useEffect(() => setTyped(match), [match])
-  const { data, error, isLoading } = useRequest(
-    () => fetchEntries({ db, match, cursor }),
+  const { data, error, isLoading } = useRequest<EntryPage>(
+    (onProgress) => fillPage((from) => fetchEntries({ db, match, cursor: from }), cursor, onProgress),
     [db, match, cursor, round],
   )
   const search = (event: Event): void => {
@@ -62,8 +63,8 @@ function KeyBrowser({ query }: { readonly query: Query }): Markup {
     ${errorBanner(error)}
     <div class=${key === '' ? 'browser' : 'browser open'}>
       <section class="panel key-list" aria-busy=${isLoading}>
-        ${data && html`<${KeyTable} key=${data.rows[0]?.id} page=${data} query=${query} />`}
-        ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
+        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} query=${query} />`}
+        ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${(isLoading ? 'Searching… ' : '') + describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
       </section>
       ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${Entry} key=${key} query=${query} />`}
     </div>`
@@ -82,10 +83,7 @@ function KeyTable({
           query['cursor'] === undefined ? 'No keys found' : 'No more keys',
           'A search matches the beginning of a key. To match anywhere, type *text*.',
         )
-      : emptyState(
-          'No match so far',
-          'A search pauses after a moment, to spare the cluster. Next continues it.',
-        )
+      : emptyState('No match so far', 'A long search pauses, to spare the cluster. Next continues it.')
   const link = ({ id, name, database }: EntryRow): Markup =>
     html`<a href=${linkTo('keys', { ...query, key: id, from: '' })} aria-current=${id === query['key']}>
       ${query['db'] === 'all' && database > 0 && badge(`db ${database}`)}${name === '' ? badge('empty name') : literal(name)}

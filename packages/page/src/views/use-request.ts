@@ -2,14 +2,17 @@
 import { useEffect, useState } from 'preact/hooks'
 
 export interface RequestState<T> {
-  /** While a request runs, this is still the result of the previous one, so the view does not flicker. */
+  /** While a request runs, this is its partial result or the previous result, so the view does not flicker. */
   readonly data?: T
   readonly error: string | null
   readonly isLoading: boolean
 }
 
 /** Sends the request whenever one of `inputs` changes. The answer to an outdated request is dropped. */
-export function useRequest<T>(request: () => Promise<T>, inputs: readonly unknown[]): RequestState<T> {
+export function useRequest<T>(
+  request: (onProgress: (data: T) => boolean) => Promise<T>,
+  inputs: readonly unknown[],
+): RequestState<T> {
   const key = JSON.stringify(inputs)
   const [answer, setAnswer] = useState<{ key: string; data?: T; error: string | null }>({
     key: '',
@@ -17,7 +20,11 @@ export function useRequest<T>(request: () => Promise<T>, inputs: readonly unknow
   })
   useEffect(() => {
     let isCurrent = true
-    request().then(
+    const onProgress = (data: T): boolean => {
+      if (isCurrent) setAnswer({ key: '', data, error: null })
+      return isCurrent
+    }
+    request(onProgress).then(
       (data) => isCurrent && setAnswer({ key, data, error: null }),
       (error: unknown) =>
         isCurrent && setAnswer({ key, error: error instanceof Error ? error.message : String(error) }),

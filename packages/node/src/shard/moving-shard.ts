@@ -73,5 +73,5 @@ export const noKey: Uint8Array = new Uint8Array(0)
 
 /** A page of rows is complete once it reaches 256 KiB. */
 export const PAGE_BYTES = 262_144
-/** A page of changed rows is complete at 1 MiB. It is larger, because the copy must outpace the clients. With one more value it fits a section. */
+/** A page of changed rows is complete at 1 MiB, so that the copy outpaces the clients. With one more value it still fits a section. */
 export const CHANGES_BYTES = 1_048_576

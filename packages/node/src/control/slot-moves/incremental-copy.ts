@@ -3,7 +3,7 @@
 import type { SlotAnswer } from '@quorate/protocol'
 import { type CopyDeps, copyPages, copySlots } from './copy-slots.ts'
 
-/** The slot is frozen after this many rounds in which the backlog did not shrink by a tenth, because clients write as fast as it is copied. */
+/** The slot is frozen after this many rounds in which writes kept the backlog from shrinking by a tenth. */
 const STALLED_ROUNDS_MAX = 3
 /** The slot is frozen and compared once the source has lost track of its changes this many times. */
 const LOSSES_MAX = 3

@@ -1,12 +1,13 @@
 // Nodes of a release become today's under load, one by one: no operation fails, and one history explains all. The load comes from
-// clients of today and of each release. What the release founded moves to other shards once all nodes are upgraded.
+// clients of today and of each release. What the release founded moves to other shards once all nodes are upgraded. Then the
+// upgrade is finalized, and the release refuses to start.
 import { expect, test } from 'vitest'
 import { lastRelease } from '../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../src/process/work-directory.ts'
 import { runBuilt } from './run-built.ts'
 
 test.each([
-  { from: lastRelease, steps: 'n1,n2,n1,n2,n1,n2,n3' },
+  { from: lastRelease, steps: 'n1,n2,n3,n1,n2,n1,n2' },
   // The oldest release that can run beside today's nodes.
   { from: '02fa112', steps: 'n1,n1,n1,n2,n3' },
 ])(
@@ -18,6 +19,8 @@ test.each([
     expect(output).toContain('verdict: ok')
     expect(output).toContain('upgraded nodes at the end: n1, n2, n3\n')
     expect(output).toMatch(/^\d\d slots move: \d/m)
+    expect(output).toContain(`n1 refuses to start as ${from}: `)
+    expect(output.includes('Redis scripts and transactions, each applied once')).toBe(from === lastRelease)
     expect(code).toBe(0)
     removeWorkDirectory(out)
   },

@@ -21,6 +21,8 @@ export interface Scenario extends ClusterOptions {
   /** The number of machines still running after the last step. Default: all. */
   readonly survivors?: number
   readonly clients: number
+  /** The names of each machine's ports in addition to `client` and `peer`. */
+  readonly extraPorts?: readonly string[]
   /** Starts the clients. Called once all bootstrap nodes respond and every shard is served. */
   start(context: ScriptContext, cluster: QuorateCluster): Promise<ScriptedLoad>
 }
@@ -37,9 +39,11 @@ export function scriptedRun<Table extends FlagTable>(scripted: Scripted<Table>):
     run: async (values: Values<Table> & Values<typeof trialFlags>) => {
       const scenario = scripted.scenario(values)
       const { nodes, clients, bootstrapNodes = nodes } = scenario
+      const store = quorateStore()
       const verdict = await runOnce({
         store: {
-          ...quorateStore(),
+          ...store,
+          ports: [...store.ports, ...(scenario.extraPorts ?? [])],
           command: (machine, machines) => serveCommand(machine, machines.slice(0, bootstrapNodes), scenario),
           settle: (machines, timeoutMs) => compareStates(machines, scenario, timeoutMs),
         },

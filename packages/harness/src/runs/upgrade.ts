@@ -1,6 +1,7 @@
 // Upgrades a cluster node by node from the last release to the current build, and back, while clients of all versions write the same keys.
 // Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
-// upgraded, the slots of these keys are then moved to another shard.
+// upgraded, the slots of these keys are then moved to another shard, the upgrade is finalized, and the release must refuse to start.
+// Redis clients run scripts and transactions throughout.
 import { connect } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
@@ -22,23 +23,29 @@ import {
 } from '../process/released-build.ts'
 import { type ReleasedLoad, startReleasedLoad } from '../process/released-load.ts'
 import { printLine } from '../process/report.ts'
+import { outputOf } from '../process/restartable-process.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../workload/history.ts'
 import { slotsOf } from '../workload/key-slots.ts'
 import { mixedShape } from '../workload/plan.ts'
+import { RedisCounters } from '../workload/redis-counters.ts'
 import { applyShardChange } from './apply-shard-change.ts'
 
 const POLL_MS = 100
 /** The number of operations that each version's clients must complete before every step, and after the last step. */
 const OPERATIONS_BETWEEN = 100
+/** The same for the Redis client of each node. */
+const INCREMENTS_BETWEEN = 6
+/** The oldest release that runs beside today's nodes. It runs only the scripts that it knows by their hash. */
+const RELEASE_WITHOUT_LUA = '02fa112'
 
 const currentBuild = releaseIn(thisCheckout, 'today')
 
 export const upgrade: NamedRun = scriptedRun({
   name: 'upgrade',
-  about: 'do a rolling upgrade from the last release under load, then roll back or move slots',
+  about: 'do a rolling upgrade from the last release under load, then roll back or finalize it',
   flags: {
     from: text(
       'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',
@@ -64,6 +71,8 @@ export const upgrade: NamedRun = scriptedRun({
       nodes: 3,
       shards,
       launcher: released.launcher,
+      extraPorts: ['redis'],
+      flags: (machine: Machine) => ({ redis: machine.address('redis').listen }),
       clients: Math.ceil(clients / builds.length),
       start: (context, cluster) => start(context, cluster, { builds, released, order: steps.split(',') }),
     }
@@ -77,6 +86,12 @@ interface Plan {
   readonly released: ReleasedBuild
   /** The nodes to switch to the other version, in order. */
   readonly order: readonly string[]
+}
+
+interface Clients {
+  readonly loads: readonly ReleasedLoad[]
+  /** Null if the release has no Lua. */
+  readonly redis: RedisCounters | null
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
@@ -95,16 +110,25 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   const keys = keyed.keys()
   const options = { endpoints: cluster.endpoints, clients: context.clients, shape: mixedShape }
   const loads = await Promise.all(plan.builds.map((build) => startReleasedLoad(build, options, record)))
+  const redis = plan.released.name === RELEASE_WITHOUT_LUA ? null : new RedisCounters()
+  for (const node of cluster.machines) redis?.connect(node)
+  const stopRedis = (): Promise<unknown> =>
+    Promise.all(cluster.machines.map(async (node) => redis?.disconnect(node)))
+  const clients = { loads, redis }
   let movesFromMs = Infinity
   return {
     play: async (steps) => {
-      const upgraded = await changeVersions(cluster, steps, loads, plan)
-      if (upgraded < cluster.machines.length) return
-      movesFromMs = performance.now()
-      await moveSlotsToOneShard(cluster, steps, keys)
-      await waitForWork(loads)
+      const upgraded = await changeVersions(cluster, steps, clients, plan)
+      if (upgraded === cluster.machines.length) {
+        movesFromMs = performance.now()
+        await moveSlotsToOneShard(cluster, steps, [...keys, ...(redis?.keys ?? [])])
+        await finalize(cluster, steps, clients, plan)
+        await waitForWork(cluster, clients)
+      }
+      await stopRedis()
+      if (redis !== null) printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
     },
-    stop: async () => void (await Promise.all(loads.map((load) => load.stop()))),
+    stop: async () => void (await Promise.all([stopRedis(), ...loads.map((load) => load.stop())])),
     judge: () => keyed.judge(),
     // Clients of 0.1.0 (named `c1`, `c2` and so on) do not know about slot moves. They may resend an in-flight operation to the slot's new
     // shard under a new id, and then cannot determine the outcome of the first attempt.
@@ -117,23 +141,62 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
 async function changeVersions(
   cluster: QuorateCluster,
   steps: ScriptSteps,
-  loads: readonly ReleasedLoad[],
+  clients: Clients,
   { released, order }: Plan,
 ): Promise<number> {
   const upgraded = new Set<string>()
   for (const name of order) {
-    await waitForWork(loads)
+    await waitForWork(cluster, clients)
     const isBack = upgraded.delete(name)
     if (!isBack) upgraded.add(name)
     const [from, to] = isBack ? [currentBuild, released] : [released, currentBuild]
-    await steps.run(`${name} restarts as ${to.name}`, [name], () =>
-      replace(cluster, cluster.machine(name), from, to),
-    )
+    const node = cluster.machine(name)
+    await clients.redis?.disconnect(node)
+    await steps.run(`${name} restarts as ${to.name}`, [name], async () => {
+      await restartAs(cluster, node, to)
+      await waitUntilHealthy(cluster, node, from, to)
+    })
+    clients.redis?.connect(node)
   }
-  await waitForWork(loads)
+  await waitForWork(cluster, clients)
   printLine(`${order.length} restarts with another version`)
   printLine(`upgraded nodes at the end: ${[...upgraded].toSorted().join(', ') || 'none'}`)
   return upgraded.size
+}
+
+/** Raises the cluster's level, which no client may have done, and checks that a node can no longer go back. */
+async function finalize(
+  cluster: QuorateCluster,
+  steps: ScriptSteps,
+  clients: Clients,
+  { released }: Plan,
+): Promise<void> {
+  await steps.run('the upgrade is finalized', [], async () => {
+    const args = ['finalize-upgrade', '--yes', '-o', 'json', '--endpoints', cluster.endpoints.join()]
+    const output = await outputOf(process.execPath, [
+      currentBuild.launcher,
+      ...args,
+      '--timeout',
+      `${SERVED_TIMEOUT_MS}ms`,
+    ])
+    const { from, to } = JSON.parse(output) as { from: number; to: number }
+    if (from >= to) throw new Error(`the level had risen to ${from} without an operator`)
+    await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
+      all.every(({ level }) => level?.cluster === to),
+    )
+  })
+  await waitForWork(cluster, clients)
+  const node = cluster.machine('n1')
+  await clients.redis?.disconnect(node)
+  await steps.run(`${node.name} refuses to start as ${released.name}`, [node.name], async () => {
+    await restartAs(cluster, node, released)
+    await waitUntil(() => !node.running, `${released.name} runs on a directory of a higher level`)
+    if (!node.logTail().includes('NEWER_FORMAT')) throw node.unexpectedExitError()
+    cluster.install(node, { launcher: currentBuild.launcher })
+    node.start()
+    await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
+  })
+  clients.redis?.connect(node)
 }
 
 /** Moves the slots of all the clients' keys to a single shard. */
@@ -151,25 +214,42 @@ async function moveSlotsToOneShard(
 }
 
 /** Waits until each version's clients have completed `OPERATIONS_BETWEEN` more operations. */
-async function waitForWork(loads: readonly ReleasedLoad[]): Promise<void> {
+async function waitForWork({ machines }: QuorateCluster, { loads, redis }: Clients): Promise<void> {
+  const goals = [
+    ...loads.map((load) => goalOf(() => load.completed(), OPERATIONS_BETWEEN)),
+    ...(redis === null
+      ? []
+      : machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN))),
+  ]
+  await waitUntil(() => goals.every((isReached) => isReached()), 'the clients are making no progress')
+}
+
+function goalOf(completed: () => number, more: number): () => boolean {
+  const goal = completed() + more
+  return () => completed() >= goal
+}
+
+async function waitUntil(condition: () => boolean, failure: string): Promise<void> {
   const untilMs = performance.now() + SERVED_TIMEOUT_MS
-  const goals = loads.map((load) => ({ load, goal: load.completed() + OPERATIONS_BETWEEN }))
-  while (goals.some(({ load, goal }) => load.completed() < goal)) {
-    if (performance.now() > untilMs) throw new Error('the clients are making no progress')
+  while (!condition()) {
+    if (performance.now() > untilMs) throw new Error(failure)
     await sleep(POLL_MS)
   }
 }
 
-/** Stops a node gracefully and restarts it as version `to`. Waits until `quorate health` of version `from` reports a healthy cluster. */
-async function replace(
+async function restartAs(cluster: QuorateCluster, node: Machine, { launcher }: ReleasedBuild): Promise<void> {
+  if (!(await node.stop())) throw node.unexpectedExitError()
+  cluster.install(node, { launcher })
+  node.start()
+}
+
+/** Waits until `quorate health` of version `from` reports a healthy cluster, after the node has restarted as version `to`. */
+async function waitUntilHealthy(
   cluster: QuorateCluster,
   node: Machine,
   from: ReleasedBuild,
   to: ReleasedBuild,
 ): Promise<void> {
-  if (!(await node.stop())) throw node.unexpectedExitError()
-  cluster.install(node, { launcher: to.launcher })
-  node.start()
   const startedMs = performance.now()
   // Poll in-process first, which is cheaper than spawning `quorate health` for each attempt.
   await cluster.waitUntilServed(SERVED_TIMEOUT_MS)

@@ -62,6 +62,13 @@ export const limits: readonly Limit[] = [
     sentence: 'In another cluster, all tagged entries are misses.',
   },
   {
+    columns: ['import', 'import --prefix'],
+    rows: /, collections$/,
+    outcome: 'lost',
+    page: 'operations/files.md',
+    sentence: 'Redis hashes, sets, sorted sets, lists and streams are left out',
+  },
+  {
     columns: ['FLUSHDB', 'FLUSHALL'],
     rows: /^lock$|One cron job|--once/,
     outcome: 'kept',
@@ -98,7 +105,7 @@ export const limits: readonly Limit[] = [
   },
   {
     columns: ['full cluster'],
-    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis database/,
+    rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis (script|database (?!16|31))/,
     outcome: 'lost',
     page: 'guide/client.md',
     sentence: 'A full cluster evicts entries that were not used recently',

@@ -30,4 +30,70 @@ const mark: Row = {
   outcomes: { kept: ['OK', null], lost: ['OK', 'OK'] },
 }
 
-export const redis: readonly Row[] = [mark, ...Array.from({ length: 16 }, (_, number) => database(number))]
+const LIMITER =
+  "local count = redis.call('incr', KEYS[1]) if count == 1 then redis.call('expire', KEYS[1], 3600) end return count"
+
+const script: Row = {
+  name: 'Redis script',
+  prefix: 'visits:',
+  write: async (writer) => {
+    await writer.redis().eval(LIMITER, 1, 'visits:1')
+    return async (app) => {
+      const connection = app.redis()
+      return [await connection.eval(LIMITER, 1, 'visits:1'), (await connection.ttl('visits:1')) > 0]
+    }
+  },
+  outcomes: { kept: [2, true], lost: [1, true] },
+}
+
+/** The set fits into its head. The other four types have pages. */
+function collections(number: number): Row {
+  const prefix = `collections-${number}:`
+  const members = Array.from({ length: 100 }, (_, at) => `${at}`.padStart(60, '.'))
+  const [list, hash, zset, set, stream] = [
+    `${prefix}list`,
+    `${prefix}hash`,
+    `${prefix}zset`,
+    `${prefix}set`,
+    `${prefix}stream`,
+  ]
+  return {
+    name: `Redis database ${number}, collections`,
+    prefix,
+    write: async (writer) => {
+      const connection = writer.redis(number)
+      await Promise.all([
+        connection.rpush(list, ...members),
+        connection.expire(list, 3_600),
+        connection.hset(hash, ...members.flatMap((member) => [member, member])),
+        connection.zadd(zset, ...members.flatMap((member, at) => [at, member])),
+        connection.sadd(set, 'one'),
+        connection.xadd(stream, '1-1', ...members),
+      ])
+      return (app) => {
+        const reader = app.redis(number)
+        return Promise.all([
+          reader.ttl(list).then((ttl) => ttl > 0),
+          reader.lpop(list, members.length),
+          reader.hdel(hash, ...members),
+          reader.zrange(zset, '0', '-1'),
+          reader.smembers(set),
+          reader.xrange(stream, '-', '+'),
+        ])
+      }
+    },
+    outcomes: {
+      kept: [true, members, members.length, members, ['one'], [['1-1', members]]],
+      lost: [false, null, 0, [], [], []],
+    },
+  }
+}
+
+const newer = [database(16), database(31), collections(0), collections(16)]
+
+export const redis: readonly Row[] = [
+  mark,
+  script,
+  ...Array.from({ length: 16 }, (_, number) => database(number)),
+  ...newer.map((row) => Object.assign(row, { isUnreleased: true })),
+]

@@ -1,0 +1,87 @@
+// Redis clients of every node increment the same two counters, by scripts and by transactions. Every increment must be atomic,
+// happen once, and follow all that were confirmed before it began.
+import { Redis } from 'ioredis'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Machine } from '../lab/machine.ts'
+
+const KEYS = ['{counters}left', '{counters}right'] as const
+const SCRIPT = "return { redis.call('incr', KEYS[1]), redis.call('incr', KEYS[2]) }"
+/** Leaves most of the CPU to the nodes, and lets each client win some conflicts. */
+const PAUSE_MS = 30
+
+export class RedisCounters {
+  readonly keys: readonly string[] = KEYS
+  readonly #clients = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>()
+  readonly #completed = new Map<string, number>()
+  readonly #confirmed = new Set<number>()
+  #highest = 0
+  #failure: Error | null = null
+
+  connect(node: Machine): void {
+    const stop = new AbortController()
+    const ended = this.#work(node, stop.signal).catch((cause: unknown) => {
+      this.#failure ??= new Error(`the Redis client of ${node.name} failed: ${String(cause)}`, { cause })
+    })
+    this.#clients.set(node.name, { stop, ended })
+  }
+
+  /** Lets the client finish its command, so that no outcome is unknown when its node stops. */
+  async disconnect({ name }: Machine): Promise<void> {
+    const client = this.#clients.get(name)
+    client?.stop.abort()
+    await client?.ended
+  }
+
+  /** Returns the number of increments through this node. Throws if any client has failed. */
+  completed({ name }: Machine): number {
+    if (this.#failure !== null) throw this.#failure
+    return this.#completed.get(name) ?? 0
+  }
+
+  /** Returns the number of increments, or throws if the counters differ from it. All clients must be disconnected. */
+  verify(): number {
+    if (this.#failure !== null) throw this.#failure
+    const { size } = this.#confirmed
+    if (size !== this.#highest) throw new Error(`${size} Redis increments made the counters ${this.#highest}`)
+    return size
+  }
+
+  async #work(node: Machine, signal: AbortSignal): Promise<void> {
+    const redis = new Redis(`redis://${node.address('redis').listen}`, {
+      autoResendUnfulfilledCommands: false,
+      commandTimeout: 60_000,
+    })
+    // The port may open after the node is served, so the client keeps dialling. A command that fails rejects by itself.
+    redis.on('error', () => {})
+    try {
+      while (!signal.aborted) {
+        const count = this.completed(node)
+        const before = this.#highest
+        const replies = await (count % 2 === 0 ? byScript(redis) : byTransaction(redis)).catch(
+          (error: unknown) => [error],
+        )
+        if (replies.some(isConflict)) continue
+        const [left, right] = replies
+        if (typeof left !== 'number' || left !== right || left <= before || this.#confirmed.has(left))
+          throw new Error(`an increment after ${before} returned ${String(left)} and ${String(right)}`)
+        this.#confirmed.add(left)
+        this.#highest = Math.max(this.#highest, left)
+        this.#completed.set(node.name, count + 1)
+        await sleep(PAUSE_MS)
+      }
+    } finally {
+      redis.disconnect()
+    }
+  }
+}
+
+/** Below level 11, a port gives up after many conflicts. It has then changed nothing, which `verify` checks. */
+const isConflict = (reply: unknown): boolean => reply instanceof Error && reply.message.startsWith('TRYAGAIN')
+
+const byScript = async (redis: Redis): Promise<unknown[]> =>
+  (await redis.eval(SCRIPT, KEYS.length, ...KEYS)) as unknown[]
+
+async function byTransaction(redis: Redis): Promise<unknown[]> {
+  const replies = await redis.multi().incr(KEYS[0]).incr(KEYS[1]).exec()
+  return (replies ?? []).map(([error, reply]) => error ?? reply)
+}

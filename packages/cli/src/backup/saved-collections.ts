@@ -1,4 +1,4 @@
-// Finds the Redis collections in a backup, and joins each head with its pages (docs/operations/backup.md, "The file").
+// Finds the Redis collections in a backup, and joins each head with its pages (docs/internals/backup-format.md).
 import {
   type CollectionHeader,
   collectionIdOf,

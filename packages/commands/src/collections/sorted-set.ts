@@ -5,7 +5,7 @@ import { checkSortedMember } from './limits.ts'
 import { readScore, SCORE_BYTES, scoreKey } from './score.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
-import { type Item, itemBytes, type ItemCursor, NO_BYTES } from './tree/page.ts'
+import { compareBytes, type Item, itemBytes, type ItemCursor, NO_BYTES } from './tree/page.ts'
 import { compareEdits, removalAt, type Tree } from './tree/tree.ts'
 
 export interface ScoredMember {
@@ -60,6 +60,20 @@ export class SortedSet {
   /** Returns the number of members that sort before this score and name. */
   rankOf(score: number, name: Buffer): number {
     return this.tree.seek(scoreKey(score, name)).rank
+  }
+
+  /** Returns the number of members with a smaller name. The set must not be empty and, as in Redis, its names must ascend. */
+  rankOfName(name: Buffer): number {
+    const memberAt = (rank: number): ScoredMember => this.tree.at(rank, scoredMemberOf)
+    const { score } = memberAt(0)
+    if (score === memberAt(this.length - 1).score) return this.rankOf(score, name)
+    let low = 0
+    for (let high = this.length; low < high;) {
+      const middle = Math.floor((low + high) / 2)
+      if (compareBytes(memberAt(middle).name, name) < 0) low = middle + 1
+      else high = middle
+    }
+    return low
   }
 
   /** Returns the number of members with at most this score. */

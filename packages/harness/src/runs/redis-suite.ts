@@ -36,13 +36,13 @@ const FILE_TIMEOUT_MS = 600_000
 const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))
 
 /**
- * The tests of collections set the sizes at which Redis changes its encodings. Quorate has no such settings, so this Tcl code keeps them
- * from the node, and the tests run anyway.
+ * The tests of collections set the sizes at which Redis changes its encodings, and turn its snapshots off. Quorate has no such
+ * settings, so this Tcl code keeps them from the node, and the tests run anyway.
  */
 const IGNORE_ENCODING_SETTINGS = `
 rename r r_unfiltered
 proc r {args} {
-  if {[lindex $args 0] eq {config} && [regexp {^(hash|set|zset|list|stream)-} [lindex $args 2]]} { return {ignored 0} }
+  if {[lindex $args 0] eq {config} && [regexp {^(hash|set|zset|list|stream)-|^save$} [lindex $args 2]]} { return {ignored 0} }
   r_unfiltered {*}$args
 }
 `

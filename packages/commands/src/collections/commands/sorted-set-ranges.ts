@@ -4,7 +4,7 @@ import type { KeyCommands } from '../../command.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseDouble } from '../score.ts'
-import { type ScoredMember, scoredMemberOf, type SortedSet } from '../sorted-set.ts'
+import type { ScoredMember, SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../tree/page.ts'
 import { longOf, type Ranks, ranksOf, refuse, takeRanks } from './parsing.ts'
 import { membersReply, openSortedSet, storeMembers } from './scored-members.ts'
@@ -40,7 +40,6 @@ function scoreBound(argument: Buffer, side: 'min' | 'max'): Bound {
     : (set) => set.rankOf(score, NO_BYTES)
 }
 
-/** As in Redis, the result is specified only if all members have the same score. */
 function nameBound(argument: Buffer, side: 'min' | 'max'): Bound {
   const start = argument.toString('latin1', 0, 2)
   if (start === '-') return () => 0
@@ -48,7 +47,7 @@ function nameBound(argument: Buffer, side: 'min' | 'max'): Bound {
   if (!/^[([]/.test(start)) refuse('ERR min or max not valid string range item')
   const name = argument.subarray(1)
   const first = start.startsWith('(') === (side === 'min') ? Buffer.concat([name, Buffer.of(0)]) : name
-  return (set) => set.rankOf(set.tree.at(0, scoredMemberOf).score, first)
+  return (set) => set.rankOfName(first)
 }
 
 /** Resolves `key min max`, or `key max min` for a reversed range. */

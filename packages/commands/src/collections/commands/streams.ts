@@ -47,7 +47,9 @@ function trim(stream: Stream, { threshold, isApproximate, limit }: TrimOptions):
   if (isApproximate) {
     const nodeEntries = nodeEntriesOf(stream)
     if (limit !== 0) removed = Math.min(removed, limit ?? TRIMMED_NODES_DEFAULT * nodeEntries)
-    if (removed < length) removed -= removed % nodeEntries
+    // Nodes are counted from the first entry that the stream ever had.
+    const intoNode = (Number(stream.entriesAdded) - length + removed) % nodeEntries
+    if (removed < length) removed = Math.max(0, removed - intoNode)
   }
   stream.collection.trim(removed, length)
   return removed

@@ -17,7 +17,7 @@ const allowed: Record<string, readonly string[]> = {
   transport: ['protocol', 'runtime'],
   // A tool for operators and tests. No other package needs its libraries while it runs.
   certificates: [],
-  node: ['cluster', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
+  node: ['cluster', 'commands', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport'],
   client: ['protocol', 'runtime', 'transport'],
   testing: ['client', 'node', 'protocol', 'runtime', 'storage', 'transport'],
   // It runs in a browser.
@@ -26,6 +26,7 @@ const allowed: Record<string, readonly string[]> = {
   cli: [
     'certificates',
     'client',
+    'commands',
     'lua',
     'node',
     'page',

@@ -13,7 +13,7 @@ const prefixes: readonly Buffer[] = [
   ...pinnedDatabases.map(({ prefix }) => Buffer.from(prefix)),
 ]
 
-export const DATABASES: number = prefixes.length
+export const DATABASES = 32
 
 export const isPinnedDatabase = (database: number): boolean => database >= EVICTABLE_DATABASES
 

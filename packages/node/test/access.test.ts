@@ -23,7 +23,7 @@ import {
 } from '../src/server/access/caller.ts'
 import { SessionOwnership } from '../src/server/native/session-ownership.ts'
 import type { NodeEvent } from '../src/index.ts'
-import { mayList, mayPublish, mayReceive } from '../src/server/pubsub/channel-rights.ts'
+import { mayList, mayPublish, mayReceive } from '../src/server/access/channel-rights.ts'
 
 const here = '127.0.0.1:5000'
 const elsewhere = '10.0.0.9:5000'

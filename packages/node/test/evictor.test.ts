@@ -132,6 +132,7 @@ it('a hand that has more to look at is asked again at once, however long it find
       current: null,
     },
     () => 0,
+    () => 0,
   ).roleChanged()
   while (given.length > 0) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()

@@ -12,7 +12,7 @@ import { expect, test } from 'vitest'
 import { anonymousAdmin } from '../src/server/access/access.ts'
 import { Broker, type BrokerDeps } from '../src/server/pubsub/broker.ts'
 import { BrokerClient } from '../src/server/pubsub/broker-client.ts'
-import { mayList, mayReceive, maySubscribe } from '../src/server/pubsub/channel-rights.ts'
+import { mayList, mayReceive, maySubscribe } from '../src/server/access/channel-rights.ts'
 import { BusStream } from '../src/server/pubsub/bus-stream.ts'
 import { notificationsOf } from '../src/shard/notifications.ts'
 import { OverloadCounts } from '../src/base/overloads.ts'
@@ -236,6 +236,7 @@ test.each<[Partial<EntryChange>, string]>([
   const plain = {
     kind: 'set',
     key: Buffer.from('k'),
+    value: Uint8Array.of(0),
     before: 'value',
     after: 'value',
     deadline: 0,

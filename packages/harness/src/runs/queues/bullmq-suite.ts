@@ -51,13 +51,11 @@ export const bullmqSuite: NamedRun = checkRun({
     const run = (name: string, port: number): Promise<Map<string, TestResult>> =>
       runSuite(suite, args, port, path.join(directory, `${name}.json`))
     const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory })
-    const ours = await run('quorate', portOf(cluster.machine('n1'), 'redis').port).finally(() =>
-      cluster.kill(),
-    )
+    const ours = await run('quorate', portOf(cluster.machine('n1'), 'redis').port)
+    await cluster.kill()
     const redis = await startServers(singleRedis({ databases: 32 }), 1, path.join(directory, 'redis'))
-    const control = await run('redis', portOf(machineNamed(redis.machines, 'n1'), 'client').port).finally(
-      () => redis.kill(),
-    )
+    const control = await run('redis', portOf(machineNamed(redis.machines, 'n1'), 'client').port)
+    await redis.kill()
     return compare(ours, control)
   },
 })

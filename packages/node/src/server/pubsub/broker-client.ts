@@ -14,7 +14,7 @@ import {
 import type { AccessControl } from '../access/access.ts'
 import { type Caller, haveSameReadAccess } from '../access/caller.ts'
 import type { Broker } from './broker.ts'
-import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from './channel-rights.ts'
+import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from '../access/channel-rights.ts'
 import type { Job } from './jobs.ts'
 import { topicMessage } from './cluster-bus.ts'
 import { idOf, type Receiver, type Topic } from './topics.ts'

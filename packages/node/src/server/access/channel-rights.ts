@@ -1,7 +1,7 @@
 // Permission checks for channels. A channel is treated like a key of the same name, and a keyspace notification like the key that it
 // describes.
 import { type ChannelMessage, Glob, startsWith, type TopicKind } from '@quorate/protocol'
-import { type Caller, mayRead } from '../access/caller.ts'
+import { type Caller, mayRead } from './caller.ts'
 
 /** Common prefix of all keyspace notification channels. */
 const NOTIFICATIONS = Buffer.from('__key')

@@ -26,7 +26,7 @@ export function cacheTotals(
   return {
     keys: sum(contents.map(({ keys }) => keys)),
     bytes: sum(contents.map((shard) => (shard.bytes ?? 0) - databaseBytes(shard))),
-    // A client gets no new map when only the limit changes, so its map is just the fallback for older nodes.
+    // Prefer the limit that the nodes report, because a client gets no new map when only the limit changes. Older nodes report none.
     maxBytes: newest?.maxBytes ?? map.bytesMax,
     // Only the replica that answers a read counts it. That may be a follower or a former leader.
     hits: sum(copies.map(({ hits }) => hits)) + nearHits,

@@ -71,7 +71,10 @@ export class AnswerDecoder {
     }
   }
 
-  /** Describes a Redis collection instead of throwing, because the caller did not ask for this value and must be able to go on. */
+  /**
+   * Decodes a value. For a Redis collection it returns a summary instead of throwing, because the caller did not ask for this particular
+   * value and must be able to continue.
+   */
   #decodedOrSummary(value: Value): unknown {
     try {
       return this.#decoded(value)

@@ -3,7 +3,7 @@ import { CommandError } from './errors.ts'
 import { UnsupportedReply } from './reply.ts'
 import { parseInteger } from './values.ts'
 
-/** The default for an argument that the check of the argument count has already guaranteed. */
+/** A default for destructured arguments that are known to be present, because the argument count has been checked. */
 export const EMPTY_BUFFER: Buffer = Buffer.alloc(0)
 
 export const notInteger = (): never => {

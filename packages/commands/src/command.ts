@@ -8,9 +8,9 @@ import type { Reply } from './reply.ts'
 export interface CommandContext {
   readonly draft: Draft
   readonly host: Pick<ProgramHost, 'now' | 'slot' | 'random' | 'pageBytes' | 'collectionBytesMax'>
-  /** A command charges any work beyond its arguments, its reply and its calls of the draft. */
+  /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */
   readonly budget: WorkBudget
-  /** A script's SELECT changes it for the rest of that script. */
+  /** The selected database. A SELECT in a script changes it for the rest of that script. */
   database: number
   /** The ARGV of the calling script, or null outside a script. */
   readonly scriptArgs: readonly Buffer[] | null
@@ -33,7 +33,7 @@ export interface CommandSpec {
 }
 
 export interface KeyCommand extends CommandSpec {
-  /** @throws CommandError, upon which the caller undoes the command's writes. */
+  /** Runs the command. @throws CommandError, in which case the caller undoes the command's writes. */
   readonly run: (args: readonly Buffer[], context: CommandContext) => Reply
 }
 
@@ -57,7 +57,7 @@ export function keysIn({ keyAt, keys }: CommandSpec, args: readonly Buffer[]): r
   return keys === 'every second' ? args.filter((_, at) => at % 2 === 0) : keys(args)
 }
 
-/** Describes keys that follow their number, which is the argument at `countAt`. */
+/** Builds the key selector for a command of the form `numkeys key...`, where `numkeys` is the argument at index `countAt`. */
 export const countedKeys =
   (countAt: number) =>
   (args: readonly Buffer[]): readonly Buffer[] =>

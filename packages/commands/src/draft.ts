@@ -31,21 +31,24 @@ type Access = 'read' | 'write'
 
 interface Row {
   readonly key: Buffer
-  /** Undefined until the host has been asked. A plain write does not ask, so that it causes no conflict in the fallback. */
+  /** The host's entry, or undefined until it is read. A plain write skips the read, so that it causes no conflict in the fallback. */
   stored: DraftEntry | null | undefined
   /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
   written: DraftEntry | null | undefined
 }
 
 interface Savepoint {
-  /** What `written` was, for each row that has changed since. */
+  /** The previous value of `written` for each row that has changed since the savepoint. */
   before: Map<Row, Row['written']> | null
   readonly messages: number
   readonly messageBytes: number
   readonly removesFirst: boolean | null
 }
 
-/** 256 MiB. A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects only after the run. */
+/**
+ * The limit on one program's writes (256 MiB). 256 MiB. A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
+ * only after the run.
+ */
 const WRITTEN_BYTES_MAX = 268_435_456
 /** 16 MiB for the messages of one transaction, including the overhead of each. */
 export const PUBLISHED_BYTES_MAX = 16_777_216
@@ -61,7 +64,7 @@ export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =
 
 export class Draft {
   readonly messages: ChannelMessage[] = []
-  /** How often a key of the slot has been used. Undoing does not lower it. */
+  /** The number of key accesses so far, including those that were rolled back. */
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 in the fallback, which reads no pages. */
   freeableBytes = 0
@@ -73,7 +76,7 @@ export class Draft {
   readonly #savepoints: Savepoint[] = []
   #writtenBytes = 0
   #messageBytes = 0
-  /** Null until the first write. */
+  /** Whether the program's first write removed something. Null until the first write. */
   #removesFirst: boolean | null = null
 
   constructor(host: ProgramHost, budget: WorkBudget) {
@@ -243,7 +246,7 @@ export class Draft {
     this.#assign(row, entry)
   }
 
-  /** Keeps only the oldest state of each row, so that a loop over one large value needs no more memory than two copies. */
+  /** Records a row's state for rollback. Only the oldest state is kept, so a loop that rewrites a large value holds just two copies. */
   #remember(row: Row, written: Row['written']): void {
     const savepoint = this.#savepoints.at(-1)
     if (savepoint === undefined) return

@@ -15,15 +15,15 @@ export class CommandError extends Error {
   }
 }
 
-/** Also ends and undoes the script and the transaction that contain the command. */
+/** An error that also aborts and rolls back the enclosing script and transaction. */
 export class TransactionAbort extends CommandError {}
 
-/** Libraries recognize the first sentence, which is that of Redis. */
+/** The error for keys in different slots. Its first sentence matches Redis's, because client libraries look for it. */
 export const crossSlot: ErrorReply = new ErrorReply(
   "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, or use one of the databases 16 to 31",
 )
 
-/** Also ends and undoes the script that called the command. */
+/** The error for a key outside the program's slot. It also aborts and rolls back the calling script. */
 export class CrossSlotError extends CommandError {
   readonly key: Buffer
 

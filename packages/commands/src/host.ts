@@ -17,7 +17,7 @@ export interface ProgramHost {
    */
   read(key: Uint8Array): ProgramEntry | null
   may(access: 'read' | 'write', key: Uint8Array): boolean
-  /** Returns null if the token may not publish the message. */
+  /** Returns the number of subscribers that would receive the message, or null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null
   /** Returns a number in [0, 1). */
   random(): number

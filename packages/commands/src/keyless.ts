@@ -14,7 +14,7 @@ const publish = (kind: ChannelMessage['kind']): KeyCommand => ({
   arguments: [2, 2],
   isReadOnly: true,
   run: ([channel = EMPTY_BUFFER, payload = EMPTY_BUFFER], { draft, budget }) => {
-    // The message is sent after the commit, when it is too late to refuse it.
+    // Check the length now, because the message is sent after the commit, when it is too late to refuse it.
     if (channel.length > TOPIC_BYTES_MAX)
       throw new CommandError(`ERR a channel name must not exceed ${TOPIC_BYTES_MAX} bytes`)
     if (payload.length > limits.publishedBytes)

@@ -134,7 +134,7 @@ export class ReplySize {
   }
 }
 
-/** Groups keys and values that come in turn. */
+/** Groups a flat list of alternating keys and values into pairs. */
 export function pairsOf(flat: readonly Reply[]): (readonly [Reply, Reply])[] {
   const pairs: (readonly [Reply, Reply])[] = []
   for (let at = 0; at < flat.length; at += 2) pairs.push([flat[at] ?? null, flat[at + 1] ?? null])

@@ -39,7 +39,7 @@ export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map([
 const NAME_BYTES_MAX = 32
 const COMMAND_WORK = 1
 const ARGUMENT_WORK = 0.2
-/** An exception captures a stack trace. */
+/** The extra work charged for a failed command, because its exception captures a stack trace. */
 export const FAILURE_WORK = 10
 
 export const commandNameOf = (argv: readonly Buffer[]): string =>
@@ -51,7 +51,7 @@ export const commandNameOf = (argv: readonly Buffer[]): string =>
  */
 export function callCommand(command: KeyCommand, args: readonly Buffer[], context: CommandContext): Reply {
   context.budget.charge(COMMAND_WORK + ARGUMENT_WORK * args.length)
-  // Keys of several slots are refused even if the data lets the command end before it uses them all.
+  // Check all keys first, so that a cross-slot command is refused even if it would finish without using them all.
   if (command.keys !== undefined)
     for (const name of keysIn(command, args)) context.draft.checkKey(keyOf(context, name))
   return command.run(args, context)

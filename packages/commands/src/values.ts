@@ -92,7 +92,7 @@ export function toRedisString(value: unknown): Buffer {
   return Buffer.from(JSON.stringify(value, jsonReplacer))
 }
 
-/** Without it, `JSON.stringify` throws at a BigInt, and shows every `Map` and `Set` as `{}`. */
+/** Converts the values that `JSON.stringify` cannot handle: it throws on a BigInt, and prints every `Map` and `Set` as `{}`. */
 function jsonReplacer(_key: string, part: unknown): unknown {
   if (typeof part === 'bigint') return String(part)
   return part instanceof Map || part instanceof Set ? [...part] : part

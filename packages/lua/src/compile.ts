@@ -7,7 +7,7 @@ const BYTECODE_MARK = 0x1b
 /** Pushes the compiled function and returns true, or pushes the error message and returns false. */
 export function compile(lua: LuaInstance, L: Thread, source: Buffer, name: string): boolean {
   const { api } = lua
-  // After a space, the mark is an ordinary syntax error, as in Redis.
+  // Prefix bytecode with a space, so that Lua parses it as source and reports an ordinary syntax error, as Redis does.
   const text = source[0] === BYTECODE_MARK ? Buffer.concat([Buffer.from(' '), source]) : source
   // The parser does not protect the name from the collector, so the name stays on the stack.
   lua.pushString(L, name)

@@ -6,9 +6,9 @@ import type { ScriptCall, ScriptResult } from './script-call.ts'
 import type { MemoryUse } from './wasm/instance.ts'
 import { WorkBudget } from './work-budget.ts'
 
-/** A suspended run keeps its interpreter, so a few spare ones save making a new one beside each long script. */
+/** The maximum number of idle interpreters. A suspended run holds its interpreter, so spares avoid creating one for each long script. */
 const IDLE_MAX = 4
-/** The work of making an interpreter. The run that has spoiled the old one pays for it. */
+/** The cost of creating an interpreter. It is charged to the run that made the previous interpreter unusable. */
 const REPLACEMENT_WORK = 3_000
 
 /** Runs Redis scripts. It loads nothing before the first script. */
@@ -55,7 +55,7 @@ export class LuaEngine {
     return this.#idle.pop() ?? new LuaInterpreter(this.#memoryUse)
   }
 
-  /** WebAssembly memory never shrinks, so an interpreter that has grown is dropped too. */
+  /** Keeps an interpreter for reuse, unless it is inconsistent or has grown. WebAssembly memory never shrinks. */
   #release(interpreter: LuaInterpreter, isConsistent: boolean, budget: WorkBudget): void {
     const { grownBytes } = interpreter.lua
     this.#memoryUse.bytes -= grownBytes
@@ -64,7 +64,7 @@ export class LuaEngine {
   }
 }
 
-/** Besides a limit, the cause can be a trap or an overflow of the native stack. Neither may stop the node. */
+/** Describes why a run was aborted: a limit, a WebAssembly trap or a native stack overflow. None of these may stop the node. */
 function describeFailure(error: unknown): string {
   const reason = error instanceof ScriptLimitError ? error.message : `Lua stopped with ${String(error)}`
   return `ERR the script failed and nothing was done: ${reason}`

@@ -30,7 +30,7 @@ export class LuaInterpreter {
   readonly meter: WorkMeter
   readonly #main: Thread
   readonly #debugRecord: number
-  /** The registry's references to compiled scripts, by SHA-1. They go with the interpreter, once they make its memory grow. */
+  /** Lua registry references to the compiled scripts, by SHA-1. When they make the memory grow, the whole interpreter is discarded. */
   readonly #compiled = new Map<string, number>()
   #state: RunState | null = null
 
@@ -148,7 +148,7 @@ export class LuaInterpreter {
     this.lua.api.lua_rawset(this.#main, slot.realGlobals)
   }
 
-  /** Words an uncaught error as Redis does. A thread that has failed keeps its call stack, which gives the line. */
+  /** Formats an uncaught error as Redis does. A failed thread keeps its call stack, which provides the line number. */
   #describeError(L: Thread, sha: string): string {
     const { lua } = this
     const record = this.#debugRecord

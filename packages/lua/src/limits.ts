@@ -3,15 +3,18 @@
 export const scriptLimits = {
   /** A script yields at its next instruction after this much work. */
   sliceWork: 5_000,
-  /** A script cannot yield inside a library function or a metamethod, and the whole node waits meanwhile. */
+  /**
+   * The maximum work between two yields. A script cannot yield inside a library function or a metamethod, and the whole node waits
+   * meanwhile.
+   */
   workWithoutYield: 50_000,
   /** The memory that all running scripts of an engine may add. Joining a string of `replyBytes` takes over three times its size. */
   memoryBytes: 268_435_456,
   replyBytes: 67_108_864,
-  /** A reply is converted without yielding. */
+  /** The maximum number of values in a reply. It is limited because a reply is converted without yielding. */
   replyValues: 100_000,
   replyDepth: 1_000,
-  /** The arguments of one command are copied out of Lua's memory, where they can all be the same string. */
+  /** The maximum total size of a command's arguments. Each is copied out of Lua's memory, even if they all share one string there. */
   commandBytes: 134_217_728,
 } as const
 

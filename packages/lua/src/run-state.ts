@@ -13,5 +13,5 @@ export interface RunState {
   readonly json: (JsonSettings | null)[]
 }
 
-/** Carries an exception of `ScriptCall.call` through Lua. It leaves from a function's boundary, so the instance stays consistent. */
+/** Carries an exception from `ScriptCall.call` through Lua. It is thrown at a function boundary, so the instance stays consistent. */
 export class CallerException extends Error {}

@@ -1,4 +1,4 @@
-// What goes into a run of a script, and what comes out.
+// The input and output types of a script run.
 import type { WorkBudget } from './work-budget.ts'
 
 /** A reply of Redis. `number` and `bigint` are integers. Each character of a string stands for one byte (latin1). */
@@ -19,7 +19,7 @@ export type LuaReply =
   | { readonly bigNumber: string }
   /** `format` has three characters. RESP2 shows only the text. */
   | { readonly verbatim: Buffer; readonly format: string }
-  /** Keys and values in turn. RESP2 shows an array. */
+  /** Alternating keys and values. RESP2 encodes them as an array. */
   | { readonly map: readonly LuaReply[] }
   | { readonly set: readonly LuaReply[] }
 

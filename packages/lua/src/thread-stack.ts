@@ -5,7 +5,7 @@
 import { ALL_RESULTS, COUNT_HOOK, type Thread, luaStatus, luaType, stateLayout } from './wasm/c-api.ts'
 import type { LuaInstance } from './wasm/instance.ts'
 
-/** Deeper calls use `lua_pcall`, and so run into Lua's own limit of nested C calls. */
+/** The maximum nesting of coroutines. Deeper calls use `lua_pcall`, and so run into Lua's own limit of nested C calls. */
 const THREADS_MAX = 16
 const HOOK_FUEL = 15
 const THREAD_FUEL = 300

@@ -13,7 +13,7 @@ import {
 } from '@quorate/client'
 
 const PLAIN_BYTES_MAX = 64 * 2 ** 10
-/** Leaves half of an entry for its tags. */
+/** The size of a chunk. It is half the value size limit, which leaves the other half for tags. */
 const CHUNK_BYTES = 512 * 2 ** 10
 const COMPRESSED_BYTES_MAX = 16 * 2 ** 20
 /** Chunks are written before their entry, and must not expire before it. */
@@ -40,7 +40,7 @@ export class ChunkedStore {
   readonly #entries: Keyspace<Stored>
   /** Invariant: a chunk's key is written once, so a reader never joins the chunks of two writes. */
   readonly #chunks: Keyspace<Uint8Array>
-  /** Repeats each entry's list of chunks without tags, because the next writer cannot read an invalidated entry. */
+  /** An untagged copy of each entry's chunk list. The next writer needs it, because it cannot read an invalidated entry. */
   readonly #chunkLists: Keyspace<string[]>
 
   constructor(cache: Cache, prefix: string) {
@@ -61,7 +61,7 @@ export class ChunkedStore {
     return bytes && codec.decode(bytes)
   }
 
-  /** If the value is refused, deletes the key, so that the value that it should replace is no longer served. */
+  /** Stores the value. If the write is refused, deletes the key, so that the outdated value is no longer served. */
   async set(key: string, value: unknown, options: WriteOptions): Promise<void> {
     try {
       // Copy the bytes, because a codec may reuse its array.

@@ -1,6 +1,9 @@
 // Limits how long requests wait for the cluster. A page can make many reads in turn, so a timeout for each read would not be enough.
 
-/** A render that blocks the event loop counts as one tick. Otherwise a busy process would blame the cluster, and render even more. */
+/**
+ * The timeout is counted in timer ticks, so a render that blocks the event loop uses up only one tick. Otherwise a busy process would treat
+ * the cluster as slow, bypass the cache, and render even more.
+ */
 const TICKS_PER_TIMEOUT = 10
 
 /** Both methods resolve with undefined if the operation fails or is late, or at once while the breaker is open. */
@@ -26,7 +29,7 @@ export class CircuitBreaker {
     })
   }
 
-  /** A late write does not open the breaker, because it may only be large. */
+  /** Waits for a write. A timeout does not open the breaker, because the value may simply be large. */
   write(operation: Promise<void>): Promise<void> {
     return this.#wait(operation)
   }

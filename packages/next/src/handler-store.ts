@@ -26,7 +26,7 @@ export interface EntryId {
 export interface Hit<Value> {
   readonly value: Value
   readonly isStale: boolean
-  /** The value has missed no invalidation up to this moment. */
+  /** The value reflects all invalidations up to this moment. */
   readonly moment: Moment | undefined
 }
 
@@ -48,7 +48,10 @@ export class HandlerStore {
   readonly #breaker: CircuitBreaker
   readonly #hard: InvalidationQueue
   readonly #soft: InvalidationQueue
-  /** Next.js aborts a prerender in whose async context anything reads the time or a random number, as the client does. */
+  /**
+   * Runs a function outside the render's async context. The client reads the time and random numbers, which would make Next.js abort a
+   * prerender.
+   */
   readonly #outsideRender = AsyncLocalStorage.snapshot()
 
   constructor(cache: Cache, { prefix, ttlMs, timeoutMs, report }: StoreOptions) {
@@ -95,12 +98,12 @@ export class HandlerStore {
   /** A soft invalidation has no deadline, so it is used only if all entries expire within the time that `durations` allows. */
   invalidate(tags: readonly string[], durations: Lifetime | undefined): Promise<void> {
     const isSoft = durations !== undefined && (durations.expire ?? Infinity) * 1_000 >= this.#ttlMs
-    // A page's tags arrive joined by commas, so the page has only the pieces of a tag with a comma.
+    // Next.js joins a page's tags with commas, so a tag that contains a comma is stored in pieces. Invalidate those pieces too.
     const withPieces = tags.flatMap((tag) => [tag, ...tag.split(',')])
     return this.#outsideRender(() => (isSoft ? this.#soft : this.#hard).add(withPieces.map(clientTag)))
   }
 
-  /** The moment comes second, because the read refills tags, whose state could exceed an earlier moment. */
+  /** Reads the entry and then takes a moment. The read may refill tags, and their state could be newer than a moment taken before it. */
   async #readThenTakeMoment(key: string, tags: readonly string[]): Promise<Entry<Stored> | undefined> {
     try {
       return await this.#entries.getEntry(key, tags)
@@ -122,7 +125,7 @@ export class HandlerStore {
   }
 }
 
-/** JSON keeps lone surrogates apart, which Next.js uses for binary arguments, and which UTF-8 would make equal. */
+/** Builds an entry's key. Next.js encodes binary arguments with lone surrogates, which JSON keeps distinct but UTF-8 would not. */
 const keyOf = ({ kind, key }: EntryId): string => `${kind}:${hashOf(JSON.stringify(key))}`
 
 const clientTags = (tags: readonly string[]): string[] => [ALL_TAG, ...withoutMoments(tags).map(clientTag)]

@@ -15,7 +15,10 @@ import type {
 } from './next-types.ts'
 import type { StaleRead } from './stale-reads.ts'
 
-/** After a failed render, Next.js sets the value that it has read again. That value must keep its moment, or it would become fresh. */
+/**
+ * The moment of each value that was served. After a failed render, Next.js writes back the value that it read, and that value would become
+ * fresh if it got a new moment.
+ */
 const servedMoments = new WeakMap<IncrementalValue, Moment | undefined>()
 
 export class QuorateIncrementalHandler implements IncrementalCacheHandler {

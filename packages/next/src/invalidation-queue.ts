@@ -4,7 +4,7 @@ import type { Reporter } from './reporter.ts'
 import { ALL_TAG } from './tags.ts'
 
 const RETRY_INTERVAL_MS = 250
-/** Bounds the memory during an outage. More failed tags than these are replaced by the tag of all entries. */
+/** The maximum number of tags that wait for a retry. Beyond it they are replaced by `ALL_TAG`, which bounds memory during an outage. */
 const FAILED_TAGS_MAX = 10_000
 
 export class InvalidationQueue {
@@ -38,7 +38,7 @@ export class InvalidationQueue {
     return this.#next.attempt
   }
 
-  /** Returns a test for the tags that are unconfirmed now. It still finds them after their confirmation. */
+  /** Returns a predicate that matches the currently unconfirmed tags, even after they are confirmed. */
   snapshot(): (tag: string) => boolean {
     const batches = [...this.#unconfirmed]
     return (tag) => batches.some((batch) => batch.has(tag))

@@ -1,7 +1,7 @@
 // Remembers when this process learned of each moment, because Next.js reveals only afterwards when a load began.
 import type { Moment } from '@quorate/client'
 
-/** A load that outlasts this many invalidations is not stored. */
+/** The number of moments to remember. If more invalidations than this happen during a load, its result is not stored. */
 const MOMENTS_MAX = 10_000
 
 /** Reads the clock of Next.js's timestamps, which never goes back. */

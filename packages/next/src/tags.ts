@@ -14,7 +14,7 @@ export const hashOf = (text: string): string => createHash('sha256').update(text
 export const clientTag = (tag: string): string =>
   tag !== '' && tag.length <= TAG_LENGTH_MAX && tag.isWellFormed() ? tag : `quorate:hash:${hashOf(tag)}`
 
-/** Next.js copies an entry's tags to everything that is built from the entry, so this tag tells those how old their data is. */
+/** Encodes a moment as a tag. Next.js copies an entry's tags to every entry built from it, so derived entries inherit the moment. */
 export const momentTag = (moment: Moment | undefined): string => MOMENT_TAG_PREFIX + (moment ?? '')
 
 export const withoutMoments = (tags: readonly string[]): string[] =>

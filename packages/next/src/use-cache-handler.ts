@@ -7,7 +7,7 @@ import { momentTag, oldestMoment, withoutMoments } from './tags.ts'
 type Stored = Omit<UseCacheEntry, 'value'> & { readonly value: Uint8Array }
 
 export function createUseCacheHandler(store: HandlerStore): UseCacheHandler {
-  /** Next.js requires a read to wait for a running write of its key. */
+  /** The writes in flight, by key. Next.js requires a read to wait for a pending write of the same key. */
   const writes = new Map<string, Promise<void>>()
   return {
     get: async (key, softTags) => {
@@ -46,7 +46,7 @@ async function read(
 async function write(store: HandlerStore, key: string, entry: UseCacheEntry): Promise<void> {
   const { tags, timestamp, expire } = entry
   const since = oldestMoment(store.moments.knownAt(timestamp), store.staleReads.usedBy(timestamp, tags))
-  // A render that began after an invalidation can join this older call. Next.js gives that render the tags in this very array.
+  // Change the array in place: a render that began after an invalidation can join this older call, and gets its tags from this array.
   tags.push(momentTag(since))
   const stored: Stored = { ...entry, tags: withoutMoments(tags), value: await buffer(entry.value) }
   await store.set({ kind: 'function', key }, stored, { tags, since, expireSeconds: expire })

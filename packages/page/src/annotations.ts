@@ -1,4 +1,4 @@
-// Finds the events that charts mark, by comparing consecutive overviews. Log events would not do, because a node's page has only its own.
+// Finds the events to mark on charts by comparing consecutive overviews. Logs are not used, because a node's page sees only its own log.
 import { pluralize } from './format.ts'
 import type { ClusterOverview, ShardOverview } from './overview.ts'
 

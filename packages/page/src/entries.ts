@@ -1,4 +1,4 @@
-// The documents of the key browser.
+// The types of the JSON responses that the key browser receives.
 
 export interface EntryPage {
   /** Sorted by name. The pages themselves follow the order of shards and slots. */

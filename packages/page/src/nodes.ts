@@ -1,7 +1,7 @@
 // Chooses and groups the nodes of the cluster's picture.
 import type { CopyOverview, NodeOverview, ShardOverview } from './overview.ts'
 
-/** A larger cluster is drawn as one square for each node, with details for this many. */
+/** The maximum number of nodes shown in detail. A larger cluster is also drawn as one square per node. */
 export const NODES_MAX = 12
 /** Nodes report at slightly different moments, so a healthy follower under load appears to be a few log entries behind. */
 const LAG_NORMAL_MAX = 100
@@ -24,7 +24,10 @@ export const isSettled = ({ leader, slots, slotsPlanned, copies }: ShardOverview
 export const operationsOf = ({ readsPerSecond, writesPerSecond }: NodeOverview): number | null =>
   readsPerSecond === null ? null : readsPerSecond + (writesPerSecond ?? 0)
 
-/** Returns the node of that name, or else nodes whose names contain it: those in trouble, then the busiest. They keep their order. */
+/**
+ * Selects the node with this exact name, or else nodes whose names contain it, preferring unhealthy and then busy nodes. The result keeps
+ * the original order.
+ */
 export function chooseNodes(nodes: readonly NodeOverview[], name: string): readonly NodeOverview[] {
   const exact = nodes.filter((node) => node.name === name)
   if (exact.length > 0) return exact

@@ -54,7 +54,7 @@ export interface CacheTotals extends CacheCounts {
   }[]
 }
 
-/** The counts of the `seconds` since the previous overview. */
+/** The activity since the previous overview, which was taken `seconds` ago. */
 export interface CacheActivity extends CacheCounts {
   readonly seconds: number
   /** Keys that nodes read, which leaves out `nearHits`. */

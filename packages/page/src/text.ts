@@ -7,7 +7,7 @@ export interface Token {
 
 /** Controls, line separators and format characters. The last include the direction marks, which would reorder the text around them. */
 const INVISIBLE = /([\p{Cc}\p{Cf}\p{Zl}\p{Zp}])/u
-/** A value keeps its layout, and the joiners that emoji and some scripts need. */
+/** The invisible characters that are not escaped in values: line breaks, tabs, and the joiners that emoji and some scripts need. */
 const KEPT_IN_VALUES = '\n\t\u200c\u200d'
 const named: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 

@@ -43,8 +43,10 @@ export function keyvCompanionOf(key: Uint8Array): KeyvCompanion | null {
 }
 
 /**
- * Returns the main key of a companion key, or null for any other key. Keyv's companion keys belong to a whole namespace, because deleting
- * the generation key clears the namespace. Their main key is therefore the prefix of the namespace's entries.
+ * Returns the user's key that a companion key belongs to (its main key), or null if `key` is not a companion key.
+ *
+ * For a Keyv companion key, it returns the key prefix of the namespace instead. These keys belong to the whole namespace, because deleting
+ * the generation key clears all of its entries.
  */
 export function mainKeyOf(key: Uint8Array): Uint8Array | null {
   const head = COMPANION_PREFIXES.find((one) => startsWith(key, one))

@@ -3,7 +3,7 @@ import { slotOf } from './slot.ts'
 
 export interface PinnedDatabase {
   readonly number: number
-  /** The prefix of all its keys. The hash tag in it comes before any that a user's key has. */
+  /** The prefix of the database's keys. It contains a hash tag, which takes precedence over any hash tag in the user's key. */
   readonly prefix: Uint8Array
   readonly slot: number
 }

@@ -15,11 +15,11 @@ export interface Program {
 }
 
 export const programLimits = {
-  /** 2 MiB. */
+  /** The maximum size of a program's body (2 MiB). */
   bodyBytes: 2_097_152,
-  /** 3 MiB. */
+  /** The maximum size of a program's reply (3 MiB). */
   replyBytes: 3_145_728,
-  /** The reply of a writing program is stored in its session, whose 2 MiB must have space for other answers too. */
+  /** The maximum reply size for a writing program. The reply is stored in the session, whose 2 MiB must hold other answers too. */
   storedReplyBytes: 2_000_000,
   /** The keys that one program may read or change. */
   keys: 16_384,
@@ -60,7 +60,7 @@ export type Effect = { readonly key: Uint8Array } & (
   | { readonly op: 'delete' }
 )
 
-/** The fields with which an attempt of a writing program passes the checks of a session. They mean the same as for a command. */
+/** The session fields of one attempt of a writing program. They have the same meaning as in a command. */
 export interface ProgramAttempt {
   readonly session: SessionId
   readonly sequence: number

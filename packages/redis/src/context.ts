@@ -128,7 +128,7 @@ export interface Command extends CommandSpec {
   readonly prefersNative?: true
   /** Returns true if `run` may wait for other clients. */
   readonly mayBlock?: (args: readonly Buffer[]) => boolean
-  /** For EVAL and its relatives, what the first argument is. */
+  /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */
   readonly split?: 'count' | 'values' | 'ok'

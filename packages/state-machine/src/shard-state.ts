@@ -34,7 +34,7 @@ export interface ShardState extends ReplicatedState {
   readonly lockChanges: readonly LockChange[]
   /** The collections whose pages may have become garbage in the latest `apply`. */
   readonly garbageCandidates: readonly GarbageCandidate[]
-  /** True from the first paged collection on. The leaders of other shards need not search for garbage. */
+  /** True once the shard has held a paged collection. While it is false, the leader need not search for garbage. */
   readonly hasHadPages: boolean
   /** Increases whenever this shard starts or stops serving slots. Not part of the replicated state. */
   readonly slotSteps: number

@@ -14,7 +14,7 @@ const SIZES = [10, 10_000, 1_000_000] as const
 const RATIO_MAX = 3
 const ROUNDS = 7
 const ROUND_PROGRAMS = 1000
-/** So many members change fewer pages than one command may read. */
+/** The number of members added per command. It is small enough to stay within the limit on the pages that one command may read. */
 const FILL_MEMBERS = 3000
 const KEY = 'key'
 
@@ -23,7 +23,7 @@ type Words = readonly (string | number)[]
 interface Workload {
   /** Returns the commands that add these members. */
   readonly fill: (members: readonly number[]) => Words[]
-  /** Each gets an existing member, and leaves the size about as it is. */
+  /** Builders for the measured commands. Each receives an existing member, and its command barely changes the collection's size. */
   readonly commands: readonly ((member: number, size: number) => Words)[]
 }
 

@@ -1,4 +1,4 @@
-// Measures scripts, collections and BullMQ at the Redis port of three nodes, in turns with one Redis that syncs each write.
+// Measures scripts, collections and BullMQ on a three-node cluster, alternating with a single Redis server that syncs each write.
 import path from 'node:path'
 import {
   checkRun,
@@ -29,7 +29,7 @@ interface Server {
 }
 
 interface Load {
-  /** The wanted fraction of the rate of Redis. */
+  /** The target throughput, as a fraction of Redis's throughput. */
   readonly target: number
   /** Resolves with the operations per second. */
   readonly run: (server: Server, requests: number) => Promise<number>

@@ -16,7 +16,7 @@ import {
 import type { Cache, CallOptions } from '../context.ts'
 import { headerOf } from './saved-collections.ts'
 
-/** The collector spares pages without a head for this long. It is how long a killed restore occupies space. */
+/** How long the garbage collector keeps pages that have no head yet. The pages of a killed restore occupy space for this long. */
 const GRACE_MS = 120_000
 /** Bounds the delay after Ctrl-C or a failure. If the release fails too, the grace period ends by itself. */
 const RELEASE_TIMEOUT_MS = 2_000
@@ -37,11 +37,14 @@ export type CollectionOutcome = 'written' | 'present' | 'expired'
  */
 export class CollectionWriter {
   readonly #deps: CollectionWriterDeps
-  /** The saved id may still be in use, even under another key after RENAME. Two collections with one id would share their pages. */
+  /**
+   * A new id for the collection. The saved id may still be in use, even under another key after RENAME, and two collections with the same
+   * id would share their pages.
+   */
   readonly #id: Uint8Array
   readonly #head: CopiedEntry
   readonly #ownerKey: Uint8Array
-  /** Null unless the cluster holds pages of this writer that have no head. */
+  /** The state of the owner record. Null unless this writer has stored pages that have no head yet. */
   #owner: { readonly version: number; readonly keepUntil: number } | null = null
 
   constructor(deps: CollectionWriterDeps, head: CopiedEntry) {
@@ -88,7 +91,7 @@ export class CollectionWriter {
     await this.#deps.cache.transact([this.#setOwner(0)], { timeout: RELEASE_TIMEOUT_MS }).catch(() => null)
   }
 
-  /** A failed transaction does not say which of its conditions failed. */
+  /** Finds out why a transaction failed, because its result does not say which condition was violated. */
   async #explainConflict(): Promise<'present'> {
     if (this.#owner === null) return 'present'
     const { applied } = await this.#transact([

@@ -17,7 +17,7 @@ const BATCH_BYTES = 262_144
 const CONCURRENT_COLLECTIONS = 128
 const CONCURRENT_BYTES = 1_048_576
 
-/** A collection of which only the head and these pages remain to be written. */
+/** The part of a collection that remains to be written: its head and its last pages. */
 interface Remainder {
   readonly writer: CollectionWriter
   readonly pages: readonly CopiedEntry[]

@@ -83,7 +83,8 @@ async function* joinSlot(
   rows: EntryCursor,
   position: number,
 ): AsyncGenerator<SavedCollection> {
-  // A head gets only pages whose owner record names it. Any client can write a value that looks like the head of another's collection.
+  // Match pages to a head only if their owner record names its key, because any client can write a value that looks like the head of
+  // someone else's collection.
   const byId = new Map<string, CopiedEntry>()
   for await (const owner of rows.take(position, ({ key }) => isOwnerKey(key))) {
     const key = ownerOf(owner)

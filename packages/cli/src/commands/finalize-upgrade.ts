@@ -61,7 +61,10 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
   })
 }
 
-/** The meta group would accept the change while an older node is down, and would then refuse that node when it returns. */
+/**
+ * Throws unless all nodes are reachable and upgraded. The meta group would accept the change while an older node is down, and would then
+ * refuse that node when it returns.
+ */
 function requireUpgradedNodes({ older, unreachable }: FeatureLevels): void {
   if (older.length > 0)
     throw new QuorateError('MIXED_VERSIONS', 'not-done', `${older.join(', ')} must be upgraded first`, {

@@ -31,7 +31,10 @@ export async function suggestSlots(
   return suggestSlotMove(loads)
 }
 
-/** A pinned database is one slot with a limit of its own, so moving other slots would not relieve its shard. */
+/**
+ * Removes pinned databases from a node's sizes. A pinned database is one slot with a limit of its own, so moving other slots would not
+ * relieve its shard.
+ */
 const withoutDatabases = (node: ListedNode): ListedNode =>
   node.state === 'unreachable'
     ? node

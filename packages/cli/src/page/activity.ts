@@ -53,7 +53,7 @@ function sameReplicas([before, now]: Pair<NodeStatus>): Pair<ShardStatus>[] {
 const increase = <T>(pairs: readonly Pair<T>[], counterOf: (report: T) => number | undefined): number =>
   sum(pairs.map(([before, now]) => Math.max(0, (counterOf(now) ?? 0) - (counterOf(before) ?? 0))))
 
-/** Counts at the leaders alone, because a follower that catches up repeats removals that happened long ago. */
+/** Counts removals on leaders only, because a follower that is catching up replays removals that happened long ago. */
 const removals = (replicas: readonly Pair<ShardStatus>[], kind: 'evictions' | 'expiries'): number =>
   increase(
     replicas.filter(([, { role }]) => role === 'leader'),

@@ -23,7 +23,7 @@ export class PageClusterMonitor {
   #pendingPoll: Promise<SharedOverview> | null = null
   #last: { readonly sample: Sample; readonly overview: SharedOverview } | null = null
   #planSeenAt = -Infinity
-  /** Kept while the plan is unreadable, so that the nodes do not change places in the picture during an election. */
+  /** The last known node locations. They are kept while the plan is unreadable, so that an election does not rearrange the diagram. */
   #locations: ReturnType<typeof locationsOf> = new Map()
   #idleTimer: NodeJS.Timeout | undefined
 

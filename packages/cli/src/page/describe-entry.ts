@@ -14,7 +14,7 @@ import { anyCodec } from '../any-codec.ts'
 import { formatValue } from '../output.ts'
 import { databaseOf, databasePrefixes } from './databases.ts'
 
-/** The characters of a value that the page gets. */
+/** The maximum number of characters of a value that are sent to the page. */
 const VALUE_MAX = 16_384
 const INTEGER_BYTES = 8
 
@@ -49,7 +49,7 @@ export function shownValue(stored: Value): ShownValue | null {
   return cut(isJsonDocument(value) ? 'json' : 'text', value)
 }
 
-/** Returns UTF-8 as it is. In other bytes, everything but printable ASCII becomes `\xff`, as in `redis-cli`. */
+/** Converts bytes to text. If they are not UTF-8, everything but printable ASCII is escaped like `\xff`, as in `redis-cli`. */
 export function bytesText(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes)
   if (isUtf8(buffer)) return buffer.toString()

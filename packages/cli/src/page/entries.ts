@@ -44,7 +44,7 @@ export async function listEntries(
   const owners = client.shardMap().slots
   const onlySlot = slotOfPrefix(prefix)
   const rows: EntryRow[] = []
-  // The key that was typed in full comes first, wherever its slot is.
+  // If the search text is itself a key, list that key first, whichever slot it is in.
   const exact =
     search.cursor === null && prefix.length > 0 && matches(prefix)
       ? await findEntry(client, call, prefix)
@@ -114,7 +114,7 @@ export async function openEntry(
 
 const byName = new Intl.Collator('en', { numeric: true })
 
-/** Within its slot, a key sorts before all other keys that begin with it. */
+/** Looks up one key with a prefix scan. Within its slot, a key sorts before all other keys that begin with it. */
 async function findEntry(
   client: PageScanner,
   call: CallOptions,

@@ -16,7 +16,7 @@ import type { CollectionHeader, CollectionType, RawClient } from '@quorate/proto
 import { databaseOf } from './databases.ts'
 import { bytesText } from './describe-entry.ts'
 
-/** The sizes of a page. The next is tried if the members do not fit into one reply. */
+/** The page sizes to try, in order. A smaller size is used if the members do not fit into one reply. */
 const PAGE_SIZES = [50, 8, 1]
 const CELL_LENGTH_MAX = 1000
 

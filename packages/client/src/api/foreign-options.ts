@@ -32,7 +32,7 @@ export function warnOfForeignOptions(options: unknown): void {
   }
 }
 
-/** Warns if a write that cannot store tags is given some, because no invalidation would ever end its entry. */
+/** Warns if tags are passed to a write that cannot store them, because invalidating those tags would never affect the entry. */
 export function warnOfIgnoredTags(options: object, operation: 'incr' | 'update' | 'transact'): void {
   if ((options as { readonly tags?: unknown }).tags === undefined) return
   warnOnce(operation, `Quorate ignores the option "tags" in ${operation}: use set, setMany or getOrSet`)

@@ -15,7 +15,7 @@ import type { UserOperations } from './user-operations.ts'
 
 /** A large reply is acknowledged after this long even if the client is idle, because the shard has little space for such replies. */
 const ACKNOWLEDGE_MS = 1_000
-/** A refusal of the token's writes is remembered for this long, because the node logs each refusal. */
+/** How long the client remembers that its token may not write. It avoids trying again, because the node logs each refusal. */
 const READ_ONLY_MS = 10_000
 
 const noBytes = new Uint8Array(0)

@@ -29,7 +29,7 @@ export class StateKeys {
     return this.#key('hard', tag)
   }
 
-  /** Tags without a separator share the family with the empty name. */
+  /** Returns the key of the tag's family: the text before its first `:` or `/`. Tags with neither character share one unnamed family. */
   family(tag: string): string {
     return this.#key('family', tag.slice(0, Math.max(0, tag.search(/[:/]/))))
   }
@@ -40,7 +40,7 @@ export class StateKeys {
     return [...new Set(isSoft ? keys : [...keys, ...tags.map((tag) => this.hard(tag))])]
   }
 
-  /** A hash follows its own separator, so that no short tag can have the key of a long one. */
+  /** Builds a state key. Long names are hashed and use `#` instead of `/`, so that they cannot collide with a short name. */
   #key(kind: string, name: string): string {
     if (Buffer.byteLength(name) <= TAG_PLAIN_BYTES_MAX) return `${this.#prefix}${kind}/${name}`
     return `${this.#prefix}${kind}#${createHash('sha256').update(name).digest('base64url')}`

@@ -1,4 +1,4 @@
-// One collection, from its opening by a command until the command saves it (docs/internals/collections.md).
+// Represents a collection while one command reads, changes and saves it (docs/internals/collections.md).
 import type { CollectionType } from '@quorate/protocol'
 import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'
@@ -9,7 +9,8 @@ import { NO_PAGES, StoredPages } from './stored-pages.ts'
 import { EMPTY_LEAF, heightOf, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
 
-// A removal of most members is cheaper as a new collection of the others, if these fit well into one log entry.
+// When most members are removed, it is cheaper to rebuild the collection from the remaining ones, provided that they fit easily into one
+// log entry.
 const REBUILD_REMOVED_PAGES_MIN = 64
 const REBUILD_KEPT_BYTES_MAX = 1_048_576
 
@@ -101,7 +102,7 @@ export class Collection {
     this.seed = 1 + this.randomBelow(2 ** 32 - 1)
   }
 
-  /** Returns true if `clear` and adding the other members again costs less than removing this many. */
+  /** Returns true if it is cheaper to call `clear` and add the remaining members again than to remove this many members. */
   prefersRebuild(removed: number): boolean {
     const removedBytes = removed * this.memberBytes
     const keptBytes = (this.tree.length - removed) * this.memberBytes
@@ -111,7 +112,7 @@ export class Collection {
     )
   }
 
-  /** Leaves all pages to the garbage collector. The seed stays, so that a running scan can go on. */
+  /** Empties the collection, leaving its pages to the garbage collector. The seed is kept, so that a running scan can continue. */
   clear(): void {
     this.#pages = new StoredPages(this.#host, this.#key, NO_PAGES, this.memberBytes)
     this.tree.reset(this.#pages)

@@ -114,7 +114,7 @@ export class Dictionary {
   }
 }
 
-/** Keeps the last of the members that have the same name, at the position of the first. */
+/** Removes duplicate names. The last occurrence wins, and takes the position of the first. */
 export function distinct<Member>(
   members: readonly Member[],
   nameOf: (member: Member) => Buffer,

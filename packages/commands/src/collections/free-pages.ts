@@ -7,10 +7,10 @@ import { readAll } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
 
 const PAGE_NUMBERS_MAX = 16
-/** Each page number counts as at least this much, which bounds the keys that a program reads. */
+/** The minimum size charged for each page number. It bounds the number of keys that a program reads. */
 const PAGE_BYTES_MIN = 1024
 
-/** Call this before the key is deleted or overwritten. It does nothing unless the key holds a collection with few pages. */
+/** Deletes the key's pages if it holds a collection with few pages. Call this before the key is deleted or overwritten. */
 export function freePages(host: CollectionHost, key: Buffer): void {
   const head = host.replacedHead(key)
   if (head === null) return

@@ -1,4 +1,4 @@
-// What one command on collections may use of its program. All of its reads and work pass through here, and count towards its limits.
+// A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
 import { isCollectionHead, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { CommandError, wrongType } from '../errors.ts'
@@ -37,7 +37,10 @@ export class CollectionHost {
     return this.#context.scriptArgs !== null
   }
 
-  /** A script ends at its first missing page. Fetching one page for each run, a long script would use up the fetches of its batch. */
+  /**
+   * True if a missing page should be fetched together with its siblings. A script stops at its first missing page, so a long script that
+   * fetched one page per run would exceed its batch's limit on fetches.
+   */
   get readsAhead(): boolean {
     return this.isInScript && this.#context.draft.accesses > LOOP_ACCESSES
   }
@@ -54,7 +57,7 @@ export class CollectionHost {
     return Math.floor(this.#context.host.random() * end)
   }
 
-  /** Call this before the work, because it refuses work beyond the command's limit. */
+  /** Charges work to the command, and throws if that exceeds its limit. Call this before doing the work. */
   charge(work: number): void {
     const { budget } = this.#context
     checkWork(budget.spent - this.#workBefore + work)
@@ -79,7 +82,7 @@ export class CollectionHost {
     else draft.put(key, { value: { type: 'bytes', bytes }, expiresAt, pinned: false })
   }
 
-  /** A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
+  /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
   readPage(key: Buffer, expectedBytes: number): Buffer | null {
     this.#pagesRead += 1
     checkPagesRead(this.#pagesRead)

@@ -20,7 +20,7 @@ export function checkSortedMember(name: Buffer): void {
     )
 }
 
-/** Only a page with a single member can be this large. */
+/** Rejects a page that exceeds the value size limit. Only a page with a single member can be this large. */
 export function checkPageSize(page: Buffer): void {
   if (page.length > limits.valueBytes)
     throw new CommandError('ERR a member of a collection, with its field names, must be smaller than 1 MiB')

@@ -99,7 +99,10 @@ export class StoredPages implements PageStore {
     this.#writeOwner(this.#summary.id, key)
   }
 
-  /** Pages have no rights of their own. Without this check, a head that was copied to another key would reach the original's pages. */
+  /**
+   * Checks that the owner record names this key. Pages have no access rights of their own, so a head that was copied to another key could
+   * otherwise reach the original's pages.
+   */
   #checkOwner(): void {
     if (this.#isOwnerChecked) return
     const host = this.#host

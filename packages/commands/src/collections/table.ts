@@ -1,4 +1,4 @@
-// Lists the commands of the five types, and names the features that are left out.
+// The command table for hashes, sets, sorted sets, lists and streams, and the list of their unsupported features.
 import type { KeyCommands } from '../command.ts'
 import { hashCommands } from './commands/hashes.ts'
 import { listCommands } from './commands/lists.ts'
@@ -30,7 +30,7 @@ const leftOut = {
   HyperLogLog: 'pfadd pfcount pfmerge',
 }
 
-/** The error for each command that is left out. Libraries recognize its start, and fall back to other commands. */
+/** The error message for each unsupported command. Client libraries recognize its prefix, and fall back to other commands. */
 export const leftOutCommands: ReadonlyMap<string, string> = new Map(
   Object.entries(leftOut).flatMap(([feature, names]) =>
     names

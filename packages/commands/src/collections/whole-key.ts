@@ -1,4 +1,4 @@
-// What DEL, RENAME, COPY, OBJECT and MEMORY need to know about a collection. Keys include the prefix of their database.
+// Collection support for DEL, RENAME, COPY, OBJECT and MEMORY. Keys include the prefix of their database.
 import type { CommandContext } from '../command.ts'
 import { Collection } from './collection.ts'
 import { freePages } from './free-pages.ts'
@@ -13,7 +13,7 @@ const encodings = {
   stream: ['stream', 'stream'],
 } as const
 
-/** Call this before a key of any type is deleted or overwritten. */
+/** Frees the key's pages if it holds a small collection. Call this before a key of any type is deleted or overwritten. */
 export function discardPages(context: CommandContext, key: Buffer): void {
   if (context.draft.freeableBytes > 0) withHost(context, (host) => freePages(host, key))
 }
@@ -23,7 +23,7 @@ export function transferPages(context: CommandContext, source: Buffer, target: B
   withHost(context, (host) => Collection.at(host, source)?.transferPagesTo(target))
 }
 
-/** The copy has no deadline. */
+/** Copies a collection with its pages. The copy has no deadline. */
 export function copyCollection(context: CommandContext, source: Buffer, target: Buffer): void {
   withHost(context, (host) => Collection.at(host, source)?.copyTo(target))
 }

@@ -6,7 +6,7 @@ import { decodeStored } from '../values.ts'
 import { typeOf } from './keys.ts'
 import { belongsToNativeLock } from './native-locks.ts'
 
-/** No record of a lock is longer, so longer values need no decoding. */
+/** The maximum size of a lock record. Longer values cannot be locks, so they are not decoded. */
 const LOCK_RECORD_BYTES_MAX = 4_096
 
 function kindOf(context: CommandContext, name: Buffer): 'missing' | 'lock' | 'data' {

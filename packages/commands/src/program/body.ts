@@ -21,7 +21,7 @@ export interface ProgramBody {
   readonly mayChangeSlot?: boolean
   /** Asks the leader to hold a read-only program while all its replies are empty. */
   readonly blocksIfEmpty?: boolean
-  /** 32 bits for `math.random`. They belong to the program, so that a repeated run chooses the same keys. */
+  /** The 32-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
 }
 

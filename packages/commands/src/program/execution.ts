@@ -27,7 +27,10 @@ interface ExecutionDeps {
 
 /** Outside a transaction, no further command begins after 256 KiB of replies and writes, so that the program fits a log entry. */
 const SHARED_BYTES_MAX = 262_144
-/** 2 MiB. The garbage collector frees the rest, so that deleting many collections stays within the limits of a program. */
+/**
+ * The page bytes that a program may free itself (2 MiB). The garbage collector frees the rest, so that deleting many collections stays
+ * within the limits of a program.
+ */
 const FREED_BYTES_MAX = 2_097_152
 const PROGRAM_WORK = 5
 const REPLY_VALUE_WORK = 0.2
@@ -40,7 +43,7 @@ export class ProgramExecution {
   readonly #body: ProgramBody
   readonly #host: ProgramHost
   readonly #isAtLeader: boolean
-  /** Holds the work of the current command. At a leader it also holds that of the earlier commands, because the shard waits for all. */
+  /** Counts the current command's work. On a leader it includes the earlier commands, because the shard waits for the whole program. */
   readonly #budget = new WorkBudget()
   #earlierWork = PROGRAM_WORK
   readonly #draft: Draft

@@ -2,7 +2,10 @@
 import type { ByteReader, ByteWriter } from '@quorate/protocol'
 import { bufferOf } from '../values.ts'
 
-/** The port and the leader may be of different releases, and sessions store replies, so a new format needs a new level. */
+/**
+ * The encoding's version. Changing it requires a new feature level, because the port and the leader may run different releases, and
+ * sessions store replies.
+ */
 export const FORMAT = 1
 
 export function readFormat(reader: ByteReader): void {

@@ -7,7 +7,7 @@ import { decodeProgram, type ProgramBody } from './body.ts'
 import { ProgramExecution } from './execution.ts'
 import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 
-/** 32 MiB. A script that was evicted costs its next caller one more round trip. */
+/** The size of the script cache (32 MiB). An evicted script costs its next caller one extra round trip. */
 const SCRIPTS_BYTES_MAX = 33_554_432
 const BODY_BYTES_PER_WORK = 128
 

@@ -17,7 +17,7 @@ import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../
 import { fromLua, toLua } from './lua-replies.ts'
 
 export interface EvalSpec extends CommandSpec {
-  /** What the first argument is. */
+  /** Whether the first argument is the script's source or its SHA-1. */
   readonly script: 'source' | 'sha'
 }
 
@@ -30,7 +30,7 @@ export const evalCommands: ReadonlyMap<string, EvalSpec> = new Map<string, EvalS
   ['evalsha_ro', { ...shared, script: 'sha', isReadOnly: true }],
 ])
 
-/** The port serves these commands, but they concern a connection, the server or all slots. */
+/** Commands that the port serves but scripts may not call, because they concern a connection, the server or all slots. */
 const notInScripts = new Set([
   ...evalCommands.keys(),
   ...'auth client cluster command config dbsize discard exec flushall flushdb function hello info keys multi psubscribe'.split(

@@ -5,7 +5,7 @@ import { CommandError, wrongType } from '../errors.ts'
 import { plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
 
 const PLAIN_BYTES_PER_WORK = 8_192
-/** The object of a native client must be decoded, and then printed as JSON. */
+/** The cost of reading an object that a native client wrote, which must be decoded and then printed as JSON. */
 const DECODED_BYTES_PER_WORK = 32
 
 export const isString = (value: Value): boolean => value.type === 'integer' || !isCollectionHead(value.bytes)

@@ -12,7 +12,10 @@ import { formatDecimal, parseDecimal } from './decimal.ts'
 const ZERO: Value = { type: 'integer', integer: 0 }
 const DIGITS_PER_WORK = 16
 
-/** A key that one program creates with NX and then increments is a limiter's counter, and no lock. */
+/**
+ * Builds the entry for an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it
+ * is not treated as a lock.
+ */
 const counted = (before: DraftEntry | null, value: Value): DraftEntry => ({
   value,
   expiresAt: before?.expiresAt ?? 0,

@@ -7,12 +7,12 @@ const LOCK_BYTES_MAX = 128
 const OWNER_ARGUMENTS_MAX = 32
 const NUMBER = /^-?\d+(?:\.\d+)?(?:e[+-]\d+)?$/
 
-/** Decides about a conditional SET. */
+/** Returns true if the value of a conditional SET is short enough to be treated as a lock. */
 export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX
 
 /**
- * Decides about an unconditional SET with a time to live. A script may have tested the condition itself, as Redlock does. A lock holds its
- * owner's name, which comes from the caller, whereas a limiter stores 0, 1 or a number that it has computed.
+ * Returns true if an unconditional SET with a time to live looks like a lock. A script may have tested the condition itself, as Redlock
+ * does. A lock holds its owner's name, which comes from the caller, whereas a rate limiter stores 0, 1 or a computed number.
  */
 export function isScriptLock(text: Buffer, scriptArgs: readonly Buffer[] | null): boolean {
   if (scriptArgs === null || !isLockSized(text)) return false

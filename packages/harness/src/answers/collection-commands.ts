@@ -59,7 +59,7 @@ const misfits = [
   'LIMIT',
   'WITHSCORES',
 ]
-/** A misplaced argument could make the results of these commands random or unspecified, or test a command on strings. */
+/** Templates whose arguments are never garbled, because the result could be random or unspecified, or would test a string command. */
 const NEVER_GARBLED = /RAND|SPOP|LEX|FLOAT|XINFO|key|TEXT/
 
 export class CommandGenerator {

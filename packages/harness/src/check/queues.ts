@@ -47,7 +47,7 @@ function overtaken(
   pops: readonly Pop[],
   popOf: ReadonlyMap<string, Pop>,
 ): string[] {
-  // Each claim says: all that was pushed before `pushedBeforeMs` had left by `goneAtMs`.
+  // Each claim states that every element pushed before `pushedBeforeMs` had left the queue by `goneAtMs`.
   const claims = [
     ...pushes.flatMap(({ elements, callMs }) =>
       elements.map((element) => ({

@@ -59,7 +59,7 @@ async function run(client: RawClient, body: Buffer, isReadOnly: boolean): Promis
   assert(result !== null, 'the node runs no programs')
   if (result.status !== 'replied') return 'refused'
   const reply = decodeProgramReply(result.reply)
-  // The runner turns every exception into a reply. Only the decoder's are expected.
+  // The runner turns every exception into a reply. Only decoding errors are expected here.
   if (reply.type === 'failed')
     assert.doesNotMatch(reply.error.text, /could not run the command(?!.*before offset)/)
   return reply.type === 'ran' ? 'accepted' : 'refused'

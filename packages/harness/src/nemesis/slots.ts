@@ -57,7 +57,7 @@ const CANCEL_PROBABILITY = 0.2
 const NAMED_SLOTS_PROBABILITY = 0.6
 /** The probability that a change adds, removes or reweights shards instead of only moving slots. */
 const SHARD_CHANGE_PROBABILITY = 0.3
-/** The probability that a run with programs moves one of their slots alone, which is how a large slot moves. */
+/** The probability that a move takes just one slot in which programs run. Large slots are moved singly, so this tests their code path. */
 const PROGRAM_SLOT_PROBABILITY = 0.9
 /** The maximum number of shards added to the initial count. With more, the nodes would have little time for other work. */
 const OPENED_MAX = 4

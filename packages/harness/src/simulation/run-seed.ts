@@ -32,7 +32,7 @@ import { World } from './world.ts'
 const BOOT_BUDGET_MS = 30_000
 /** How long the load continues after the cluster has been healed. */
 const HEALED_LOAD_MS = 3_000
-/** Runs with programs are short, so their clients get this long to make data before the first fault. */
+/** The time that clients get to create data before the first fault. Runs with programs need it because they are short. */
 const WARM_UP_MS = 400
 /** A single fault can keep near caches empty throughout a shorter run. */
 const NEAR_FLOOR_FROM_MS = 4_000
@@ -163,7 +163,7 @@ class SeedRun {
     await world.pass(plan.durationMs)
     await this.#nemesis.stop()
     await heal(cluster, plan)
-    // The final calls of workloads with programs are writes, which show as well that the cluster has healed.
+    // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
     if (plan.programSlots === undefined) await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 

@@ -99,7 +99,7 @@ const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 
 const PAGE_BYTES = [96, 128, 256]
-/** With the first size, every row is fetched again after each checkpoint. */
+/** The memory limits to choose from. With a limit of 1 byte, every row must be fetched again after each checkpoint. */
 const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]
 
 /** One run in ten has tiny limits, so that it hits boundary cases constantly. */

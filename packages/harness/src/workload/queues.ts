@@ -10,7 +10,7 @@ import { inBursts, paceOf, programsSimulated } from './program-calls.ts'
 import type { Step, Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
-/** The collector needs milliseconds, but the placeholders of other workloads must expire too. */
+/** How long to wait for hidden rows to disappear. The collector needs only milliseconds, but other workloads' placeholders must expire. */
 const COLLECTED_MS = 30_000
 
 export const queues: Workload = {
@@ -45,7 +45,10 @@ export const queues: Workload = {
   },
 }
 
-/** Shards count pages among their keys, but scans skip them. Without collections, both must therefore come to the same number. */
+/**
+ * Deletes all collections, and checks that no pages or owner records remain. A shard's key count includes these rows but a scan skips them,
+ * so any difference between the two counts is a leak.
+ */
 async function checkLeaks(worker: Worker, clear: () => Promise<void>): Promise<Violation[]> {
   const { clock } = worker
   let hidden: number | null = null

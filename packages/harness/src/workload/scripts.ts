@@ -22,7 +22,7 @@ const ROTATION_MS = 10_000
 const LONG_LOOP = 400_000
 const LEASE_MS = 200
 
-/** Reads and writes apart, so that a write that came in between would be lost. */
+/** Increments with a separate GET and SET, so that any write between them would be lost. */
 const INCREMENT = `local count = (redis.call('GET', KEYS[1]) or 0) + 1
   for _ = 1, tonumber(ARGV[1]) do end
   redis.call('SET', KEYS[1], count)
@@ -114,7 +114,7 @@ class ScriptSteps {
     if (reply !== undefined) this.tally[isLong ? 'long scripts answered' : 'scripts answered'] += 1
   }
 
-  /** Writes back what it has read, plus one. Only WATCH makes that an increment. */
+  /** Reads the counter and writes it back plus one. The increment is atomic only if WATCH works. */
   async #transact(worker: Worker, key: string): Promise<void> {
     const { seen } = await worker.run({ f: 'get', key })
     if (seen?.version == null) return

@@ -38,8 +38,8 @@ export interface SimulatedLoad {
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number
   /**
-   * The slots in which it runs programs. A run that requests it moves them often, has tiny pages and little memory, and omits
-   * `combined`. Default: none.
+   * The slots in which the workload runs programs; none by default. A run that requests such a workload moves these slots often, uses tiny
+   * pages and little memory, and omits `combined`.
    */
   readonly programSlots?: readonly number[]
   /** Identifies its keys that may be evicted although they appear in no recorded operation. Default: none. */

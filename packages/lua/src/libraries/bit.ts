@@ -7,7 +7,7 @@ const ROUNDER = 2 ** 52 + 2 ** 51
 const OPERAND_FUEL = 20
 const sum = new DataView(new ArrayBuffer(8))
 
-/** Fills the table on top. */
+/** Adds the library's functions to the table on top of the stack. */
 export function openBit({ lua }: { readonly lua: LuaInstance }, main: Thread): void {
   const { api } = lua
   const operand = (L: Thread, argument: number): number => {

@@ -6,7 +6,7 @@ import { JsonDecoder } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
 import { type JsonSettings, configureJson, jsonDefaults, jsonSetters } from './json-settings.ts'
 
-/** Fills the table on top. Each function's upvalue is the index of its settings in the run's state. */
+/** Adds the library to the table on top of the stack. Each function's upvalue is the index of its settings in the run's state. */
 export function openCjson(deps: { readonly lua: LuaInstance; readonly state: RunState }, main: Thread): void {
   const { lua } = deps
   const { api } = lua

@@ -28,7 +28,7 @@ const format = {
   negativeFixInt: 0xe0,
 }
 
-/** Fills the table on top. */
+/** Adds the library's functions to the table on top of the stack. */
 export function openCmsgpack({ lua }: { readonly lua: LuaInstance }, main: Thread): void {
   const { api } = lua
   const offsetAt = (L: Thread, argument: number): number => toInt32(api.luaL_optnumber(L, argument, 0))
@@ -51,7 +51,7 @@ export function openCmsgpack({ lua }: { readonly lua: LuaInstance }, main: Threa
   })
 }
 
-/** Pops the value on top. */
+/** Pops the value on top of the stack, and writes its encoding to `output`. */
 function packValue(lua: LuaInstance, L: Thread, output: LibraryOutput, depth: number): void {
   const { api } = lua
   lua.charge(VALUE_FUEL)

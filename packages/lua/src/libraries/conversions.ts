@@ -5,7 +5,7 @@ import type { LuaInstance } from '../wasm/instance.ts'
 
 const UINT64_MAX = 2n ** 64n - 1n
 const DIGIT_FUEL = 100
-/** The module's `strtoul` takes this for 0. */
+/** Matches `0x` without digits, which the module's `strtoul` parses as 0. */
 const BARE_HEX_PREFIX = /^\s*[-+]?0x\s*$/i
 
 /** Wraps functions in the table of globals on top. */

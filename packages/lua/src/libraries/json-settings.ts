@@ -3,7 +3,7 @@ import { toInt32 } from '../c-numbers.ts'
 import { type Thread, luaType } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 
-/** The words for a switch, which is stored as the index of its word. */
+/** The values of an on/off setting. A setting is stored as an index into this list. */
 const WORDS = ['off', 'on', 'null']
 export const jsonSwitch = { off: 0, on: 1, null: 2 } as const
 

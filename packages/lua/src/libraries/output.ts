@@ -4,7 +4,7 @@ import type { LuaInstance } from '../wasm/instance.ts'
 
 const BYTE_FUEL = 2
 
-/** Each byte is charged before it is stored, so the limit of work without a yield also bounds the size. */
+/** A growing byte buffer. Each byte is charged before it is stored, so `workWithoutYield` also bounds the buffer's size. */
 export class LibraryOutput {
   length = 0
   #bytes = Buffer.allocUnsafe(256)

@@ -35,7 +35,7 @@ interface RedisLibraryDeps {
   readonly state: RunState
 }
 
-/** Fills the table on top. */
+/** Adds the library's functions and constants to the table on top of the stack. */
 export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
   const { lua } = deps
   const { api } = lua
@@ -162,7 +162,7 @@ function withErrorCode(text: string): string {
   return `${space < 0 ? 'ERR' : line.slice(0, space)} ${message}`
 }
 
-/** The message itself is dropped: a script may run several times before it commits, and a run must have no side effects. */
+/** Validates the arguments of `redis.log` but logs nothing. A script may run several times, so a run must have no side effects. */
 function checkLogArguments(lua: LuaInstance, L: Thread): number {
   const { api } = lua
   if (api.lua_gettop(L) < 2) raise(lua, L, 'ERR redis.log() requires two arguments or more.')

@@ -32,7 +32,7 @@ interface Field {
   readonly isLittleEndian: boolean
 }
 
-/** Fills the table on top. */
+/** Adds the library's functions to the table on top of the stack. */
 export function openStruct({ lua }: { readonly lua: LuaInstance }, main: Thread): void {
   lua.setFields(main, {
     pack: (L) => pack(lua, L),
@@ -75,7 +75,7 @@ const paddingAt = (offset: number, { alignment }: Field): number =>
 function pack(lua: LuaInstance, L: Thread): number {
   const format = lua.cText(L, 1)
   const output = new LibraryOutput(lua)
-  // Redis calls the first missing argument nil.
+  // Push nil, because Redis's error message reports the first missing argument as nil.
   lua.api.lua_pushnil(L)
   let argument = 2
   for (const field of fieldsOf(lua, L, format)) {

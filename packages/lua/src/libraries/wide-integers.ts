@@ -40,7 +40,7 @@ function replaceNumber(lua: LuaInstance, L: Thread, argument: number, value: num
   lua.api.lua_replace(L, argument)
 }
 
-/** Lua's own check of this range overflows, and `unpack` then writes past the stack. */
+/** Validates the range passed to `unpack`. Lua's own check can overflow, and `unpack` then writes past the stack. */
 function checkUnpackRange(lua: LuaInstance, L: Thread): void {
   const { api } = lua
   api.luaL_checktype(L, 1, luaType.table)

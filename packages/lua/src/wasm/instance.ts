@@ -38,7 +38,7 @@ export class LuaInstance {
   heap: Buffer
   /** This instance's part of its engine's `MemoryUse`. */
   grownBytes = 0
-  /** Fuel counts this many times, because the same code is slower in a large heap, where it misses the processor's caches. */
+  /** A multiplier for fuel. The same code runs more slowly in a large heap, because it misses the processor's caches. */
   slowdown = 1
   /** Must set `fuel` or throw. It is called in the middle of C code, where only `lua_sethook` is safe. */
   onOutOfFuel: () => void = () => {
@@ -82,7 +82,7 @@ export class LuaInstance {
     this.#words[FUEL_ADDRESS >> 2] = fuel
   }
 
-  /** Accounts for work in JavaScript, in estimated nanoseconds. Call it before the work, which a limit then prevents. */
+  /** Charges work done in JavaScript, in estimated nanoseconds. Call it first, so that work beyond a limit never starts. */
   charge(fuel: number): void {
     const left = Math.max(this.fuel - fuel, -FUEL_MAX)
     this.fuel = left
@@ -270,7 +270,7 @@ export class LuaInstance {
     }
   }
 
-  /** Throws at the limit. A failed `malloc` would become an error that the script can catch. */
+  /** Grows the memory. At the limit it throws, because a failed `malloc` would become an error that the script can catch. */
   #grow(totalBytes: number, memoryUse: MemoryUse): boolean {
     const bytes = Math.ceil((totalBytes - this.heap.length) / GROWTH_BYTES) * GROWTH_BYTES
     if (memoryUse.bytes + bytes > scriptLimits.memoryBytes) {

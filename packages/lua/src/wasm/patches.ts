@@ -21,7 +21,10 @@ function reserveParameters(body: Uint8Array): Uint8Array {
   return insertAfter(body, loadFrameSize, addParameters)
 }
 
-/** Lua compares each new string with all strings of the same hash. Without this, a few dozen long values would use up a budget. */
+/**
+ * Makes `memcmp` pass long inputs to the host. Lua compares each new string with all strings of the same hash, so a few dozen long values
+ * would otherwise use up a script's budget.
+ */
 function delegateLongComparisons(body: Uint8Array): Uint8Array {
   const locals = [1, 2, 0x7f]
   const ifLong = [0x20, 2, 0x41, 0x80, 8, 0x4b, 0x04, 0x40] // local.get $length; i32.const 1024; i32.gt_u; if

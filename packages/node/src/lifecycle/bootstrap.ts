@@ -155,7 +155,7 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    // The listed nodes that join later count too, because the cluster would refuse them if they lacked its level.
+    // Check all listed nodes, including those that join later, because the cluster would refuse a node that does not support its level.
     const { initialLevel } = this.#deps.settings
     const isSupported = nodes.slice(1).every(({ dirId }) => this.#levelOf(dirId) >= initialLevel)
     this.#form(

@@ -25,7 +25,7 @@ export interface DirtyKey {
 }
 
 interface Tracking extends OutgoingSlot {
-  /** A snapshot replaces the state object, and does not report its changes. */
+  /** The state being tracked. Installing a snapshot replaces this object without reporting the changes. */
   readonly state: TrackedState
   /** Every key of the slot whose last change has a version above `floor`, by name and in ascending order of versions. */
   readonly keys: Map<string, Omit<DirtyKey, 'key'>>
@@ -34,7 +34,7 @@ interface Tracking extends OutgoingSlot {
   memoryBytes: number
 }
 
-/** One slot at a time is enough, because a shard has one outgoing move, and a move has one batch. */
+/** Tracks one slot at a time. That is enough, because a shard has one outgoing move, and a move has one batch. */
 export class DirtyKeys {
   readonly #shard: { readonly state: TrackedState; readonly leads: boolean }
   #tracking: Tracking | null = null
@@ -52,7 +52,7 @@ export class DirtyKeys {
   track({ move, slot }: OutgoingSlot): boolean {
     const { state } = this.#shard
     if (!isBeforeFreeze(state, { move, slot })) return false
-    // A late copy of the request must not discard what was tracked since the first.
+    // A delayed duplicate of the request must not discard the changes tracked so far.
     if (this.#trackingOf({ move, slot }) === null)
       this.#tracking = {
         move,

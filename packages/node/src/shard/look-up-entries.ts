@@ -1,4 +1,4 @@
-// Reads entries by key for a slot move: also expired entries, and those of slots that the shard does not serve.
+// Reads entries by key for a slot move, including expired entries and entries in slots that the shard does not serve.
 import { type StagedEntry, stagedEntryBytes } from '@quorate/protocol'
 import { keyName, type RowKey, type ShardState } from '@quorate/state-machine'
 import { CHANGES_BYTES } from './moving-shard.ts'

@@ -71,7 +71,7 @@ export class VictimSource {
       if (this.#replica.condition !== 'live' || this.#replica.state !== state) return []
       scan.complete(rows)
       rowsSeen += rows.length
-      // `count` assumes entries of average size, but one head can free far more.
+      // Stop once enough is freed. `count` assumes entries of average size, but evicting one collection can free far more.
       for (const victim of scan.victims) {
         if (pageBytes >= bytes) break
         victims.push(victim)

@@ -14,7 +14,7 @@ export function cacheCharts(samples: readonly Sample[]): Markup {
     values: samples.map(({ picture }) => valueOf(picture) ?? null),
   })
   const { bytes: used = 0, maxBytes = 0 } = samples.at(-1)?.picture.totals ?? {}
-  // A distant limit would flatten the curve of the size.
+  // Draw the limit only when usage is near enough, because a much higher limit would flatten the curve.
   const limit =
     maxBytes > 0 && used > maxBytes / 4
       ? [{ ...line('limit', ({ totals }) => totals?.maxBytes), isLimit: true }]

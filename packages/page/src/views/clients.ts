@@ -42,7 +42,7 @@ export function Clients({
   query: { filter = '' },
   picture: { servedBy },
 }: ViewProps): Markup | null {
-  // The samples pace the requests, so these stop too while the tab is hidden.
+  // New samples trigger the requests, so polling stops while the tab is hidden.
   const { data, error } = useRequest(fetchClients, [Math.floor((samples.at(-1)?.at ?? 0) / REFRESH_SECONDS)])
   if (data === undefined) return errorBanner(error)
   const total = data.reduce((sum, { connections }) => sum + connections, 0)

@@ -28,7 +28,7 @@ export function Entry({ query }: { readonly query: Query }): Markup {
   const { key = '', from = '' } = query
   const [round, setRound] = useState(0)
   const { data, error, isLoading } = useRequest(() => fetchEntry(key, from), [key, from, round])
-  // Without the focus, a keyboard or screen reader would have to pass the rest of the list to reach the value.
+  // Focus the panel, so that keyboard and screen reader users need not step through the rest of the list to reach the value.
   const panel = useRef<HTMLElement>(null)
   useEffect(() => panel.current?.focus({ preventScroll: true }), [])
   return html`<section

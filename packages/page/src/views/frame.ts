@@ -21,7 +21,7 @@ const views: Readonly<Record<ViewName, (props: ViewProps) => Markup | null>> = {
   events: Events,
 }
 
-/** A shorter wait of the demo load is normal, because an operation is always in flight. */
+/** The demo load is shown as waiting after this long. Shorter waits are normal, because an operation is always in flight. */
 const WAITING_SHOWN_MS = 1000
 
 export interface FrameProps extends ViewProps {

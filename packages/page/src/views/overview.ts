@@ -14,7 +14,7 @@ const EVENTS_SHOWN = 10
 export function Overview(props: ViewProps): Markup {
   const { picture, samples, events } = props
   const title = picture.findings.length > 0 ? 'Findings and events' : 'Recent events'
-  // The findings stand beside the nodes, because above them a new finding would move a button just as the user clicks it.
+  // Show the findings beside the nodes. If they were above, a new finding could move a button just as the user clicks it.
   return html`<${Tiles} ...${props} />
     <div class="health">
       <${Topology} ...${props} />

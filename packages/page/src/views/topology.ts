@@ -82,7 +82,10 @@ export function copyChip(shard: number, copy: CopyOverview, text: string): Marku
   </span>`
 }
 
-/** Only nodes in trouble are tab stops, or a keyboard would have to pass hundreds. The cluster view finds the others by name. */
+/**
+ * Draws a node as a square. Only unhealthy nodes are tab stops, so that keyboard users need not step through hundreds. They can find the
+ * other nodes by name in the cluster view.
+ */
 function nodeSquare(node: NodeOverview, busiest: number): Markup {
   const label = `${node.name}: ${stateOf(node)}, ${formatCount(operationsOf(node))} ops/s`
   return html`<li key=${node.name}>

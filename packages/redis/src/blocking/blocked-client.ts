@@ -1,10 +1,10 @@
-// The wait of one blocking command, from its first empty result to its reply (docs/internals/redis-port.md, "Blocking commands").
+// Manages a blocking command from its first empty result until its reply (docs/internals/redis-port.md, "Blocking commands").
 import { NULL_ARRAY, type Reply } from '@quorate/commands'
 import type { ClientState, Context } from '../context.ts'
 import { errorReplyOf } from '../dispatch/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'
 
-/** Node fires a longer timer at once. A timeout beyond these 24 days counts as none. */
+/** The longest delay that Node's timers support (24 days). A longer timer would fire at once, so a longer timeout is treated as none. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 export const isNothing = (reply: PortReply): boolean => reply === null || reply === NULL_ARRAY
@@ -42,7 +42,7 @@ export class BlockedClient {
     this.#endWith(() => errorReplyOf(cause))
   }
 
-  /** A pop in flight may still commit, and its element would be lost, so its result takes the place of the reply. */
+  /** Ends the wait. If a pop is in flight, its result takes precedence, because the pop may still commit and its element would be lost. */
   #endWith(replyOf: () => PortReply): void {
     if (this.#isOver) return
     const attempt = this.#attempt ?? Promise.resolve(null)

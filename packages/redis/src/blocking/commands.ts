@@ -19,7 +19,7 @@ import { BlockedClient, isNothing } from './blocked-client.ts'
 import { isTransient, longPoll } from './long-poll.ts'
 import { joinQueue } from './wait-queues.ts'
 
-/** Each key of a blocked pop has a poll of its own. */
+/** The maximum number of keys in a blocking pop. It is limited because each key is polled separately. */
 const KEYS_MAX = 1_000
 
 const word = (text: string): Buffer => Buffer.from(text)
@@ -59,7 +59,7 @@ function popsOf(request: Request, layout: Layout, context: Context): PreparedCom
 
 /** Tries the pops in their order. */
 async function popFirst(context: Context, pops: readonly PreparedCommand[]): Promise<Reply> {
-  // A pop that finds nothing also succeeds as a read-only program, without a log entry. A busy worker skips that extra round trip.
+  // Probe with a read-only program first, so that an empty pop needs no log entry. A busy worker skips this extra round trip.
   const skipsProbe = context.client.hasJustPopped && pops.length === 1
   const probes = skipsProbe ? null : await Promise.all(pops.map((pop) => mayFind(context, pop)))
   for (const [at, pop] of pops.entries()) {
@@ -71,7 +71,7 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
   return null
 }
 
-/** A pop that finds an element fails as a read-only program, because it tries to write. */
+/** Probes for an element by running the pop as a read-only program. If there is one, the pop tries to write and fails. */
 async function mayFind(context: Context, pop: PreparedCommand): Promise<boolean> {
   const reply = await runAtLeader(context, programOf([pop]), { isReadOnly: true })
   return reply?.type !== 'ran' || !reply.replies.every(isNothing)
@@ -119,7 +119,7 @@ const xread: CommandHandler = async (args, context, request) => {
   const first = await runOne(context, read)
   if (!isNothing(first)) return first
   const blocked = new BlockedClient(context, timeoutMs)
-  // A read takes nothing from other clients, so each client polls for itself, and may abandon its poll.
+  // XREAD consumes no entries, so each client polls independently and can safely abandon its poll.
   longPoll(context, read, () => !blocked.isOver).then(
     (reply) => blocked.end(reply),
     (error: unknown) => blocked.fail(error),

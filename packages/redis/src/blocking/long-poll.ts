@@ -6,10 +6,10 @@ import type { Context } from '../context.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runCommands } from '../programs/run-program.ts'
 
-/** A cluster that is too old for programs answers at once, and so may one that fails. */
+/** The minimum time between polls. A cluster that is too old for programs answers immediately, and a failing cluster may do so too. */
 const INTERVAL_MS_MIN = 100
 
-/** Waiting does not help against these errors. The others come from elections, slot moves and overload. */
+/** The errors that a retry cannot fix. All other errors come from elections, slot moves or overload. */
 const PERMANENT_CODES = new Set([
   'NOT_ALLOWED',
   'CLOSED',
@@ -20,7 +20,7 @@ const PERMANENT_CODES = new Set([
   'WRONG_CLUSTER',
 ])
 
-/** Returns true if nothing was done, for a reason that ends by itself. */
+/** Returns true if the error is temporary and the operation had no effect. */
 export const isTransient = (error: unknown): boolean =>
   error instanceof QuorateError && error.outcome === 'not-done' && !PERMANENT_CODES.has(error.code)
 

@@ -30,7 +30,7 @@ export function groupBySlot<Item>(
   return groups
 }
 
-/** A command, or the share of one slot in a command. */
+/** A whole command, or the part of a command that concerns one slot. */
 export interface Piece {
   readonly request: Request
   /** The keys with their database prefix. */

@@ -13,7 +13,7 @@ type Lines = Readonly<Record<string, string | number>>
 
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
-/** Job queues check that their database is never evicted. */
+/** Returns the eviction policy of the selected database. Job queues read it to check that their keys are never evicted. */
 export const evictionPolicyOf = ({ client, topology }: Context): string =>
   isPinnedDatabase(client.database) || topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
 

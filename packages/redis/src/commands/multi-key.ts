@@ -74,7 +74,7 @@ const mset: CommandHandler = async (args, context, request) => {
   )
 }
 
-/** Each program is a request of its own, whereas native writes share one. */
+/** Runs one slot's part of an MSET. Native writes are used where possible, because they share a request and programs do not. */
 async function msetSlot(request: Request, context: Context): Promise<Reply> {
   if (request.keys.length > 1 || isPinnedDatabase(context.client.database))
     return runAsProgram(request, context)

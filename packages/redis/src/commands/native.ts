@@ -1,4 +1,4 @@
-// The frequent commands that are one operation of the cluster, which is cheaper than a program.
+// Common commands that map to a single native operation, which is cheaper than a program.
 import {
   EMPTY_BUFFER,
   futureTtlOf,

@@ -47,7 +47,7 @@ export class Job {
   dependents: Job[] | null = null
   /** The number of unfinished jobs that have this job among their `dependents`. */
   awaited = 0
-  /** Computed only if a job that takes a slot is in flight at the same time. */
+  /** The slot of the job's key. It is computed only if a job that takes a whole slot is in flight at the same time. */
   slot: number | null = null
   /** The job's cost in the fair queue, or 0 if the job is not charged. */
   cost = 0
@@ -159,7 +159,7 @@ export class Pipeline {
       waitFor(job, last)
       this.#byKey.delete(key)
     }
-    // The jobs of those keys wait for `before` themselves.
+    // The jobs that this job waits for already wait for `before`, so no direct dependency is needed.
     if (job.awaited > 0) return
     if (before === undefined) this.#ready.push(job)
     else before.nextOfKey = job
@@ -188,7 +188,7 @@ export class Pipeline {
         if (dependent.awaited === 0) this.#ready.push(dependent)
       }
     if (nextOfKey === null) {
-      // The job of a key has left `#byKey` already if it has a dependent.
+      // A single-key job that has a dependent was already removed from `#byKey`.
       if (typeof key === 'string' && dependents === null) this.#byKey.delete(key)
       else if (typeof key === 'number' && this.#bySlot.get(key) === job) this.#bySlot.delete(key)
     } else if (!nextOfKey.isStarted) this.#ready.push(nextOfKey)

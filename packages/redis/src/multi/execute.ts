@@ -57,7 +57,7 @@ interface PartReply {
   readonly reply: Reply
 }
 
-/** An error of this size is never replaced, because it tells what became of a write. */
+/** Errors up to this size are kept even if the reply is too large, because they tell the client the outcome of a write. */
 const SHORT_ERROR_BYTES = 1_024
 
 class Execution {
@@ -162,7 +162,7 @@ class Execution {
       this.#messages.push({ commandIndex: sent[commandIndex]?.part.commandIndex ?? 0, message })
       this.#messageBytes += publishedBytesOf(message)
     }
-    // The limit holds for each slot, so the messages of many slots leave early instead of filling the memory.
+    // The size limit applies per slot, so publish early to keep the messages of many slots from filling the memory.
     if (this.#messageBytes > PUBLISHED_BYTES_MAX) await this.publish()
     return true
   }
@@ -177,7 +177,7 @@ class Execution {
   }
 
   async #runAlone(part: Part, context: Context): Promise<void> {
-    // Only subscriptions have replies of the port's own, and MULTI refuses them.
+    // The cast is safe: only subscription commands return port-specific replies, and MULTI refuses them.
     const reply = (await this.#executor(part.request, context)) as Reply
     this.#record({ part, reply: this.#limited(reply, part) })
   }

@@ -15,7 +15,7 @@ export class FallbackHost implements ProgramHost {
   readonly now: number
   readonly slot: number
   readonly isReadOnly = false
-  // The fallback discards a run that writes a collection, so these two values reach no stored entry.
+  // These two values never affect stored data, because the fallback discards any run that writes a collection.
   readonly collectionBytesMax: number = Infinity
   readonly pageBytes = 2_048
   /** The keys that the run has read, by name. */
@@ -38,7 +38,7 @@ export class FallbackHost implements ProgramHost {
     const read = this.#reads.get(name)
     if (read === undefined && !this.used.has(name)) this.guessedKeys.push(key)
     this.used.set(name, key)
-    // A read does not show the pin. The commit keeps it by using `replace`.
+    // A read does not report whether the entry is pinned. The commit preserves the pin by using `replace`.
     return read?.stored === undefined
       ? null
       : { value: read.stored, version: read.version, expiresAt: this.#deadlineOf(read), pinned: false }

@@ -28,19 +28,19 @@ import { portRunner } from './script-cache.ts'
 import { TransactionMemory } from './transaction-memory.ts'
 
 const PAUSE_MS_MAX = 32
-/** 1 MiB. Up to 256 programs of a pipeline run at once, so a longer reply is built only when the earlier ones have left. */
+/** A reply larger than this (1 MiB) is built only after earlier replies are sent, because a pipeline runs up to 256 programs at once. */
 const PIPELINED_BYTES = 1_048_576
-/** Each wrong guess repeats the run. All repetitions of one attempt may take about ten seconds. */
+/** The limit on the total work of one attempt (about ten seconds). The program runs again after each wrong guess. */
 const REPEATED_WORK_MAX = 10_000_000
 /** After this many fetches, the declared keys are fetched too. A script may stop at each key that seems to be missing. */
 const FETCHES_BEFORE_DECLARED = 2
 
-/** The attempt has changed nothing, and must wait for the earlier replies of its pipeline. */
+/** Signals that the reply is too large to build until the pipeline's earlier replies are sent. The attempt has changed nothing. */
 const LONG_REPLY: unique symbol = Symbol('long reply')
 
 /**
- * Resolves with null, having done nothing, if the program needs a leader because of a collection.
- * @throws CommandError if nothing was done, or QuorateError.
+ * Runs the program at the port. Resolves with null, without changing anything, if it uses a collection and so must run at a leader.
+ * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runInFallback(context: Context, program: PortProgram): Promise<ProgramReply | null> {
   const { earlierAnswered, ...unlimited } = context
@@ -85,8 +85,8 @@ class FallbackTransaction {
     const { host, reply, effects } = finished
     if (reply.type === 'watchFailed') return reply
     if (effects.some(writesCollection)) return null
-    // An error needs valid reads too, because inconsistent reads may have caused it. Reads alone are validated without a log entry, so
-    // that they work with read-only tokens.
+    // Validate the reads even if the program failed, because inconsistent reads may have caused the error. A run without writes is
+    // validated without a log entry, so that it works with read-only tokens.
     if (effects.length === 0) {
       if (isConsistentSnapshot([...host.used.keys()].flatMap((name) => this.#reads.get(name) ?? [])))
         return reply
@@ -102,7 +102,7 @@ class FallbackTransaction {
     return CONFLICT
   }
 
-  /** Resolves with null if the program reads the pages of a collection. */
+  /** Repeats the run until it makes no wrong guess. Resolves with null if the program reads the pages of a collection. */
   async #runWithoutGuesses(): Promise<FinishedRun | null | typeof LONG_REPLY> {
     let work = 0
     for (let fetches = 0; work < REPEATED_WORK_MAX; fetches += 1) {
@@ -131,7 +131,7 @@ class FallbackTransaction {
     const { reply, effects } = step.value
     const replyBytes = reply.type === 'ran' ? new ReplySize().add(reply.replies).bytes : 0
     if (earlierAnswered !== undefined && replyBytes > PIPELINED_BYTES) return LONG_REPLY
-    // No key has the empty name.
+    // Account for the reply under the empty name, which no key can have.
     this.#memory.hold('', replyBytes)
     for (const effect of effects)
       if (effect.op === 'put') this.#memory.hold(nameOf(bufferOf(effect.key)), valueLength(effect.value))

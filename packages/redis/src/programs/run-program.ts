@@ -1,4 +1,4 @@
-// Takes a program to its end: at the leader of its slot if possible, and otherwise in the fallback (docs/internals/redis-port.md).
+// Runs a program to completion, at its slot's leader if possible and otherwise in the fallback (docs/internals/redis-port.md).
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import {
@@ -21,9 +21,9 @@ import { onlyReads, type PortProgram, prepareCommand, programOf, withScripts } f
 
 export type ProgramReplies = Extract<ProgramReply, { type: 'ran' }>
 
-/** A script that builds its first key from the time may name another slot at each run. */
+/** How often a program may switch slots. A script that builds its first key from the time could pick a new slot on every run. */
 const SLOT_CHANGES_MAX = 3
-/** One command of a shared program can cause these refusals for all the others. */
+/** The errors with which a single command can make a whole shared program fail. */
 const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
 
 const TOO_LARGE = { type: 'tooLarge' } as const
@@ -40,7 +40,7 @@ export async function runAsProgram(request: Request, context: Context): Promise<
   return reply
 }
 
-/** Runs a program that is no transaction, and sends its messages. Resolves with the replies of the commands that ran, at least one. */
+/** Runs a non-transactional program and publishes its messages. Resolves with the replies of the commands that ran (at least one). */
 export async function runCommands(context: Context, program: PortProgram): Promise<readonly Reply[]> {
   let result: ProgramReplies | null
   try {
@@ -54,7 +54,7 @@ export async function runCommands(context: Context, program: PortProgram): Promi
   return result.replies
 }
 
-/** Ignores failures. A stopping node may drop messages, but the client must still learn that its program has committed. */
+/** Publishes the messages and ignores failures. A stopping node may drop messages, but the client must still learn of the commit. */
 export async function publishAll(
   { subscriber }: Context,
   messages: readonly PublishedMessage[],
@@ -63,8 +63,9 @@ export async function publishAll(
 }
 
 /**
- * Resolves with null if a watched key has changed. The caller sends the messages.
- * @throws CommandError if nothing was done, or QuorateError.
+ * Runs a program at its slot's leader, or in the fallback if the leader cannot run it. Resolves with the replies and the messages that the
+ * caller must publish, or with null if a watched key has changed.
+ * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
   let program: PortProgram = { ...given, seed: Math.floor(Math.random() * 2 ** 30) }
@@ -75,7 +76,7 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
     if (reply === null || reply.type === 'tooLarge') {
       const mayRetry = reply === null || isReadOnly
       reply = await runInFallback(context, program)
-      // A writing program may yield, and it raises the cluster's level for the first collection.
+      // The fallback cannot handle collections. Retry as a writing program, which may yield and may raise the cluster's level.
       if (reply === null && mayRetry)
         reply = await runAtLeader(context, program, { isReadOnly: false, raisesLevel: true })
     }
@@ -97,7 +98,8 @@ export async function runAtLeader(
   const { key } = program
   if (key === null) return null
   const lacksLevel = !options.isReadOnly && options.raisesLevel !== true && !context.hasLevel(levels.programs)
-  // The leader would refuse the program. If it died first, the outcome would stay unknown, and the fallback could not be taken.
+  // Do not send a program that the leader would refuse. If the leader died before answering, the outcome would be unknown, and it would be
+  // unsafe to use the fallback.
   if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
   if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
   const result = await context.cache.runProgram({ key, body: encodeProgram(body), ...options })
@@ -117,7 +119,7 @@ const isShared = ({ isTransaction, commands }: PortProgram): boolean =>
 const firstOnly = (program: PortProgram): PortProgram =>
   isShared(program) ? { ...program, commands: program.commands.slice(0, 1) } : program
 
-/** If `runCommands` rejects with such an error, it concerns the first command, and no command has run. */
+/** Returns true if this error from `runCommands` applies only to the first command. No command has run in that case. */
 export const mayConcernOneCommand = (error: unknown): boolean =>
   error instanceof CommandError ||
   (error instanceof QuorateError && error.outcome === 'not-done' && COMMAND_REFUSALS.has(error.code))

@@ -65,7 +65,7 @@ class ScriptCache {
 
 export const scriptCache: ScriptCache = new ScriptCache()
 
-/** Caches the script that a command brings before the command runs, because a later EVALSHA on another slot may run first. */
+/** Caches a command's script before the command runs, because a later EVALSHA on another slot may run first. */
 export function cacheScriptOf({ name, args, definition }: Request): void {
   const isLoad = name === 'script' && keywordOf(args[0]) === 'LOAD'
   const source = isLoad ? args[1] : definition?.script === 'source' ? args[0] : undefined

@@ -167,8 +167,8 @@ function writeBulkString(text: Buffer, pieces: (string | Buffer)[]): void {
 }
 
 /**
- * Replaces line breaks, which would end the reply early, because the text may contain user input. Each character stands for one byte,
- * unless the text has a wider one, as a message of the client may.
+ * Encodes a one-line reply. The text may contain user input, so line breaks are replaced, or they would end the reply early. Each character
+ * becomes one byte, unless the text has wider characters, as an error message from the Quorate client may.
  */
 const lineOf = (type: string, text: string): Buffer =>
   Buffer.from(

@@ -5,7 +5,7 @@ import { collectionOf, type MaybeEntry } from '../entries/entry.ts'
 /** A collection that has lost a head, or whose owner record was written. It may still be alive, for example after RENAME. */
 export interface GarbageCandidate {
   readonly slot: number
-  /** A copy. */
+  /** The collection's id, as a copy rather than a view. */
   readonly id: Uint8Array
   /** The size of its pages if they are known to count against the shard's limit, and otherwise 0. */
   readonly evictableBytes: number

@@ -56,7 +56,7 @@ export class EvictionHand {
       const key = table.key(ref)
       // Skip slots that have moved away or are still arriving, because an eviction in such a slot would be ignored when applied.
       if (!this.#slots.isServed(slotOf(key))) continue
-      // A page goes only with its head, which weighs as much as the whole collection.
+      // Skip pages. They are evicted only through their head, which counts with the size of the whole collection.
       if (isCollectionKey(key)) continue
       const valueAt = records.valueAt(ref)
       found +=

@@ -9,9 +9,12 @@ import type { SlotTable } from '../slots/slot-table.ts'
  * snapshot's frame after a full window of small answers.
  */
 const SESSION_BYTES_MAX = 2_097_152
-/** 640 KiB more for the oldest unacknowledged program. The later replies cannot be acknowledged before it, so it must not wait for them. */
+/**
+ * Extra space (640 KiB) for the reply of the oldest unacknowledged program. Later replies cannot be acknowledged before it, so it must not
+ * wait for them to free their space.
+ */
 const OLDEST_BYTES = 655_360
-/** Large replies stop at half of the size at which the shard would refuse every write. */
+/** The shard stops storing large replies at this total, which is half the size at which it would refuse every write. */
 const SHARD_BYTES_MAX = limits.storedAnswersBytesPerShard / 2
 
 /** How the earlier programs of the log entry will change a session. */

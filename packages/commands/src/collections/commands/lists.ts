@@ -44,7 +44,7 @@ function popFrom({ tree }: Collection, side: Side, count: number): Buffer[] {
   return side === 'LEFT' ? elements : elements.toReversed()
 }
 
-/** Returns the ranks of up to `count` matches among the `range` elements at one side, the nearest first. */
+/** Searches up to `range` elements from one end of the list, and returns the ranks of the first `count` matches. */
 function search(list: Collection, element: Buffer, side: Side, count: number, range = Infinity): number[] {
   const { tree } = list
   const end = Math.min(range, tree.length)

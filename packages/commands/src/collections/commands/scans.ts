@@ -12,7 +12,7 @@ import { NO_BYTES } from '../tree/page.ts'
 import { choiceOf, longOf, refuse } from './parsing.ts'
 
 const COUNT_DEFAULT = 10
-/** COUNT is only a hint, so a scan returns fewer members instead of exceeding a limit of one command. */
+/** Caps on the size of a scan's reply. COUNT is only a hint, so a scan returns fewer members rather than exceed a command's limits. */
 const COUNT_MAX = 2000
 const REPLY_BYTES_TARGET = 524_288
 const PATTERN_BYTE_WORK = 0.5

@@ -1,4 +1,4 @@
-// What the commands of sorted sets share.
+// Helpers shared by the sorted set commands.
 import { DoubleReply, PairsReply, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import type { CollectionHost } from '../host.ts'

@@ -26,7 +26,7 @@ type Combine = (query: Query, host: CollectionHost) => ScoredMember[]
 const MERGE_WORK = 0.6
 const SORT_WORK = 1
 
-/** Like Redis, these commands take 0 for NaN, which results from `inf - inf` and `0 * inf`. */
+/** Replaces NaN with 0, as Redis does. NaN results from `inf - inf` and `0 * inf`. */
 const orZero = (score: number): number => score || 0
 
 const aggregates: Record<'SUM' | 'MIN' | 'MAX', Query['aggregate']> = {
@@ -73,7 +73,7 @@ function parseQuery(
   return query
 }
 
-/** Redis adds scores in this order too, and the order decides how a sum is rounded. */
+/** Sorts the inputs by size. Redis adds scores in the same order, which matters because the order affects rounding. */
 const smallestFirst = ({ inputs }: Query): Query['inputs'] =>
   inputs.toSorted((left, right) => left.source.length - right.source.length)
 

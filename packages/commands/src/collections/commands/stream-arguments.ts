@@ -8,7 +8,7 @@ const ID = /^\+?(\d{1,60})(?:-\+?(\d{1,60}))?$/
 
 export const textOf = (argument: Buffer | undefined): string => argument?.toString('latin1') ?? ''
 
-/** `sequence` completes an id that has only a time. */
+/** Parses a stream id. `sequence` is the default for an id that has no sequence number. */
 export function parseId(text: string, sequence = 0n): StreamId {
   const [, first = '', second = sequence] = ID.exec(text) ?? refuse(INVALID_ID)
   const [time, number] = [BigInt(first), BigInt(second)]
@@ -51,7 +51,7 @@ function amountOf(option: string, argument: Buffer | undefined): number {
   return amount < 0 ? refuse(`ERR The ${option} argument must be >= 0.`) : amount
 }
 
-/** Parses the option of trimming at the index `at`. Returns how many arguments it has used, which is 0 for anything else. */
+/** Parses the trim option at index `at`. Returns the number of arguments consumed, or 0 if there is no trim option. */
 function takeTrimOption(args: readonly Buffer[], at: number, options: TrimOptions): number {
   const option = at + 1 < args.length ? keywordOf(args[at]) : ''
   if (option === 'LIMIT') {

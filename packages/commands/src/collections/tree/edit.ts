@@ -55,7 +55,7 @@ export function editRoot(store: PageStore, root: Buffer, edits: readonly Edit[],
   if (page.length === ITEMS_AT) return EMPTY_LEAF
   while (page.length > store.pageBytes) {
     const parts = splitPage(page, store.pageBytes, growth)
-    // A single large item does leave the root, because the root is rewritten at every change.
+    // Stop at an inner page that cannot be split. A leaf with one large item still becomes a child, because every change rewrites the root.
     if (parts.length === 1 && heightOf(page) > 0) break
     const children = parts.map((part) => childItem(part.separator, store.add(part.page), part.count))
     page = appendItems(Buffer.of(heightOf(page) + 1), children)
@@ -200,13 +200,16 @@ function pairsWith(parent: Buffer, number: number): [Child, Child][] {
   return pairs
 }
 
-/** Returns null if a page is missing: a merge is optional, and going on lets one fetch get the neighbours of all sparse pages. */
+/**
+ * Joins two neighbouring pages. If one is missing, it returns null instead of throwing: merging is optional, and continuing lets a single
+ * fetch load the neighbours of all sparse pages.
+ */
 function join(store: PageStore, left: Child, right: Child): Buffer | null {
   const first = store.read(left.number)
   let second = store.read(right.number)
   if (first === null || second === null) return null
   const cursor = new ItemCursor(second)
-  // The separator of a first child is outdated if an earlier child was deleted. It starts to matter now.
+  // Update the separator of the right page's first child. It may be stale after a deletion, and searches will use it after the merge.
   if (heightOf(second) > 0 && cursor.next())
     second = patchPage(second, [
       { from: cursor.at, to: cursor.end, item: { key: right.separator, value: cursor.value } },

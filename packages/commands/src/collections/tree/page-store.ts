@@ -1,4 +1,4 @@
-// Where a tree keeps all pages but its root.
+// The storage interface for a tree's pages, except the root.
 import { heightOf, ItemCursor, UNREADABLE_PAGE } from './page.ts'
 
 export interface PageStore {

@@ -15,7 +15,7 @@ export interface Patch {
 /** Thrown for a page that is missing or malformed. */
 export class UnreadablePageError extends Error {}
 
-/** Shared, because a command on a collection that is still on disk can miss thousands of pages, and a stack trace costs microseconds. */
+/** A shared error instance. A command can miss thousands of pages that are still on disk, and each stack trace costs microseconds. */
 export const UNREADABLE_PAGE: UnreadablePageError = new UnreadablePageError('a page is missing or malformed')
 
 export const NO_BYTES: Buffer = Buffer.alloc(0)

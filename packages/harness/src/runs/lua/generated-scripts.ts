@@ -1,4 +1,4 @@
-// Generates Lua scripts whose replies Redis determines. They avoid addresses, clocks, unseeded random numbers and locales.
+// Generates Lua scripts whose replies in Redis are deterministic. They avoid addresses, clocks, unseeded random numbers and locales.
 import type { FuzzRandom } from '../../fuzz/fuzz-random.ts'
 
 const alternatives = (text: string): string[] => text.trim().split(/\s+\|\s+|\s*\n\s*/)

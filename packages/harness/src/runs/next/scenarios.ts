@@ -150,7 +150,7 @@ async function expectPublished({ a, b }: Site, topic: string, headline: string):
 async function expectOverlapDropped(site: Site, topic: string, path: string): Promise<void> {
   const finish = await startRender(site, topic, path)
   await change(site, topic)
-  // Another request shows the rendering process a later moment, which the render must not use.
+  // A second request lets the rendering process learn of a later moment, which the running render must not use.
   await site.b.request('/news')
   await finish()
   await site.a.expectHeadline(path, 'new')

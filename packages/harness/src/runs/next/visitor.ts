@@ -20,7 +20,7 @@ export class Visitor {
 
   /** Loads the page once, and returns its headline. */
   async headline(path: string): Promise<unknown> {
-    // The mark tells the previous document from the new one.
+    // Mark the current document, so that it can be distinguished from the new one.
     await this.tab.value('window.isPrevious = true')
     await this.tab.navigate(this.#url + path)
     await this.tab.waitForCondition('!window.isPrevious && document.readyState === "complete"')

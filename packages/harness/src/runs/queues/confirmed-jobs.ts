@@ -115,7 +115,7 @@ async function runJobs(
   }
 }
 
-/** In turns, cuts the leader off from the other machines and kills it. Returns the number of faults that had an effect. */
+/** Alternately partitions and kills the leader. Returns the number of faults that had an effect. */
 async function injectFaults(lab: RealLab, deployment: Deployment, isDone: () => boolean): Promise<number> {
   for (let faults = 0; ;) {
     await sleep(RECOVERY_MS)

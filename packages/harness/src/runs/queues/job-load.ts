@@ -29,7 +29,7 @@ interface BullMq {
 export class JobLoad {
   readonly confirmed: Set<number> = new Set()
   readonly processed: Set<number> = new Set()
-  /** The runs of jobs that had already run. */
+  /** The number of times that a job ran again after its first run. */
   repeated = 0
   readonly #connections: readonly Redis[]
   readonly #queue: JobQueue

@@ -146,7 +146,8 @@ export class MetaController implements ReplicaBehaviour {
     if (this.#proposing || replica.state.appliedIndex < replica.raft.commitIndex) return
     const state = this.#state
     if (!state.formed) return this.#form()
-    // The initial plan precedes all reports, so no other node has joined the meta group yet and could lead it without the bootstrap record.
+    // Propose the initial plan before any report. Until then no other node has joined the meta group, so a node without the bootstrap
+    // record cannot become its leader.
     const text = this.#initialPlan(state)
     if (text !== null) return this.#propose({ type: 'plan', text })
     const report = this.#reports.shift()
@@ -199,7 +200,7 @@ export class MetaController implements ReplicaBehaviour {
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
   }
 
-  /** Returns the plan that gives a forming cluster its level, or null if none is needed. */
+  /** Returns the serialized plan that sets a new cluster's feature level. Returns null if the cluster is open or has that level. */
   #initialPlan({ open, plan: { plan } }: MetaState): string | null {
     if (open) return null
     const level = this.#deps.joining.bootstrapRecord?.level ?? levels.plan

@@ -15,13 +15,13 @@ type Changes = Extract<SlotAnswer, { type: 'changes' }>
 export interface IncrementalCopyDeps extends CopyDeps {
   /** Sends a `changes` request to the source. Resolves with null on timeout. */
   readonly changes: (slot: number, since: number | null) => Promise<SlotAnswer | null>
-  /** False if a step failed for a reason that another attempt would meet too. */
+  /** Returns false if a step failed with an error that a retry would hit again. */
   readonly mayRetry: () => boolean
 }
 
 export class IncrementalCopy {
   readonly slot: number
-  /** The target has every row whose last change has at most this version of the source. Null if no such version is known. */
+  /** The source version up to which the target has all changes, or null if it is unknown. */
   #since: number | null = null
   #losses = 0
   #stalledRounds = 0

@@ -2,9 +2,10 @@
 // readers before a crash.
 
 /**
- * Stores the first commit index that each replica learned from a leader since this process started, ignoring indexes that were capped to
- * the replica's log. That index covers everything the replica served before a crash, because the leader's term is at least the highest term
- * on the replica's disk.
+ * Stores each replica's catch-up target: the first commit index that it learned from a leader after this process started.
+ *
+ * Once the replica has applied that index, it has everything that it served before a crash. This holds because the leader's term is at
+ * least the highest term on the replica's disk. An index that was capped to the end of the replica's log may be too low, and is ignored.
  */
 export class FirstCommits {
   readonly #first = new Map<number, number>()

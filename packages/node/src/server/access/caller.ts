@@ -69,9 +69,9 @@ export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): b
 }
 
 /**
- * Returns false if the section changes pages or owner records of collections other than as a restore does (rule 38). A restore sends
- * transactions that depend on the owner record, and its token has the admin right for all keys. Without tokens, that right depends on the
- * address that a client dials, so it is not demanded.
+ * Returns false if the section changes a collection's pages or owner record and is not part of a restore (rule 38). A restore's
+ * transactions are conditional on the owner record, and its token has the admin right for all keys. A cluster without tokens does not
+ * require that right, because there it depends on which address the client dials.
  */
 export function mayChangePages({ name, rights, prefixes }: Caller, bytes: Uint8Array): boolean {
   const { section } = decodeSection(bytes)

@@ -31,7 +31,7 @@ export function admitWrite(section: Uint8Array, context: WriteContext): Admissio
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }
-  // The header's level spares ordinary writes a second pass over their keys.
+  // Check the header's level first, so that ordinary writes avoid a second pass over their keys.
   if (header.level >= levels.programs && !mayChangePages(context.caller, section)) return { type: 'denied' }
   const levelRefusal = header.level === 0 ? null : context.service.levelRefusal(header.level)
   if (levelRefusal !== null) return { type: 'refused', code: levelRefusal }

@@ -95,7 +95,7 @@ export class ClientConnection {
   readonly #sessions = new SessionOwnership()
   /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
-  /** Null until the client sends a program, as only a Redis port does. */
+  /** Created when the client sends its first program. Only the Redis port sends programs. */
   #programs: ProgramConnection | null = null
   /** Null until the client sends a lock request. */
   #locks: LockRequests | null = null

@@ -61,7 +61,7 @@ export function beginProgram(
   }
   if (attempt === null) return shard.read({ keys: [key], program, answers, refused }, null)
   if (!service.hasLevel(levels.programs)) {
-    // A program that has a fallback must not end the way back to the previous release.
+    // A program that has a fallback must not raise the level, because that would prevent a rollback to the previous release.
     const mayRaise = raisesLevel && mayWrite(caller, key)
     return refused((mayRaise ? service.levelRefusal(levels.programs) : null) ?? 'MIXED_VERSIONS')
   }
@@ -78,7 +78,7 @@ export function beginProgram(
 class ProgramRights implements ProgramCaller {
   readonly #caller: Caller
   readonly #service: Service
-  /** Null once a denial is logged, because a script can be denied a million times. */
+  /** Logs a denied access. It is set to null after the first call, because a script can be denied a million times. */
   #logDenial: ProgramConnection['logDenial'] | null
   #matchingMs = 0
 

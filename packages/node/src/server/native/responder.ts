@@ -1,4 +1,4 @@
-// The end of a client's request.
+// The interface through which a client's request is answered.
 import type { ClientReply } from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
 

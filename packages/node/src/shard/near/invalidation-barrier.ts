@@ -147,8 +147,9 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Like `write`, for a program whose effects become the next log entry. `keys` are all that it read or wrote, or null if it did not run. It
-   * may then get a stored answer, which must not overtake the first answer, so it waits for every invalidation.
+   * Like `write`, but for a program whose effects become the next log entry. `keys` lists every key that the program read or wrote, or is
+   * null if it did not run. In that case it may be a retry that gets a stored answer. That answer must not overtake the original, so it
+   * waits for all invalidations.
    */
   program(keys: readonly Uint8Array[] | null, requester: Requester): Requester {
     if (this.#trackingFlag.phase === 'clear') return requester

@@ -1,4 +1,4 @@
-// Fetches the rows that programs have guessed.
+// Fetches from disk the rows that programs tried to read but did not find in memory.
 import type { ProgramRows, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'

@@ -17,7 +17,7 @@ import type { MovingShard } from '../moving-shard.ts'
 import { type CollectorHost, type CollectorStep, deleteRows, markIfDead } from './collector-steps.ts'
 import type { ProgramQueue } from './program-queue.ts'
 
-/** The rows of one search step, and of one deletion. */
+/** The maximum number of rows in one search step or one deletion. */
 const ROWS = 256
 const SEARCH_SLOTS = 256
 /** This many collections are handled at a time, so that they share log entries. */
@@ -44,7 +44,7 @@ export interface GarbageCollectorDeps {
 interface Candidate {
   readonly slot: number
   readonly id: Uint8Array
-  /** The candidate's part of `garbageBytes`. */
+  /** The bytes that this candidate contributes to `garbageBytes`. */
   bytes: number
 }
 
@@ -84,7 +84,7 @@ export class GarbageCollector {
     if (!this.#isSearching && this.#unsearched.size > 0) this.#spawn(this.#searchAll())
   }
 
-  /** Ends all tasks: a stopped collector's pauses never end. */
+  /** Stops all tasks by cancelling their timers, so that a paused task never resumes. */
   stop(): void {
     this.#isStopped = true
     for (const timer of this.#timers) timer.cancel()
@@ -155,7 +155,7 @@ export class GarbageCollector {
     const prefix = pagePrefix(slot, id)
     for (let after: Uint8Array = noKey; ;) {
       const page = await moving.versions({ slots: [slot], after, prefix, limit: ROWS })
-      // If the slot has been away meanwhile, the search may have missed pages.
+      // If the slot has moved to another shard and back in the meantime, the search may have missed pages.
       if (page === null || !this.#serves(slot) || replica.state.slotOwner(slot).epoch !== epoch) return false
       const keys = page.entries.map(({ key }) => key).filter((key) => isCollectionKey(key))
       // The owner record goes last, so that the next leader can still find the other pages.
@@ -171,7 +171,7 @@ export class GarbageCollector {
     }
   }
 
-  /** Resolves with the step's finding once its effects are applied, or with null if they may not be. */
+  /** Runs a step as a program. Resolves with its finding once its effects are applied, or with null if that is not certain. */
   #run<Finding>(
     { slot }: Candidate,
     step: (host: CollectorHost) => CollectorStep<Finding>,

@@ -36,7 +36,10 @@ import {
 } from './program-view.ts'
 import { spliced } from './splice.ts'
 
-/** The shard's writes wait during a batch, so a program that keeps guessing wrong is given up after this many fetches, or about 1.5 s. */
+/**
+ * A program that keeps reading rows that are not in memory is abandoned after this many fetches, or about 1.5 s of work, because the
+ * shard's writes are blocked during a batch.
+ */
 const FETCHES_MAX = 64
 const WORK_MAX = 1_500_000
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
@@ -70,7 +73,7 @@ export interface ProgramRun {
   readonly release: () => void
 }
 
-/** The batch continues after these keys are fetched into `rows`. An empty list means that a program yielded. */
+/** The steps of a batch. Each yields the keys to fetch into `rows` before continuing, or an empty list if a program only paused. */
 export type BatchSteps = Generator<readonly Uint8Array[], void, void>
 
 const nothingReserved = (): void => {}
@@ -99,13 +102,16 @@ export class ProgramBatch {
     this.#programs = programs
     this.#stamp = stamp
     this.rows = deps.state.programRows()
-    // A slot that arrives can raise the log clock above the leader's stamps.
+    // A slot that moves to this shard can advance the log clock beyond the leader's stamps.
     const now = Math.max(stamp, deps.state.clock)
     this.#source = { rows: this.rows, now, pending: this.#pending, settings: deps.settings }
     this.#sessions = deps.state.programSessions(stamp)
   }
 
-  /** Decides about at least one program, unless several together exhaust the limits of fetching. The first must then run alone. */
+  /**
+   * Runs the batch. At least one program gets a result, unless the programs together exceed the fetch limits. In that case the caller must
+   * run the first program alone.
+   */
   *run(): BatchSteps {
     for (let fetches = 1; ; fetches += 1) {
       const confirmed = this.runs.length
@@ -188,7 +194,7 @@ export class ProgramBatch {
     if (isTooLarge) return withoutEffects(program, withoutReply('tooLarge'), view)
     if (this.#bytes + bytes > limits.sectionBytes) return null
     if (attempt === null) return { logged, effects, view, release: nothingReserved }
-    // The client sends the program again, after it has acknowledged the replies that take the space.
+    // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
     if (!this.#sessions.mayStore(attempt, reply.length)) return withoutEffects(program, null, view)
     const admission = effects.some(({ op }) => op === 'put') ? this.#deps.admit(growth) : nothingReserved
     if (typeof admission === 'function') return { logged, effects, view, release: admission }
@@ -231,7 +237,7 @@ function* asSteps(
   }
 }
 
-/** A program of the leader has no session that could store the result, so it is refused instead. */
+/** Builds a run that changes nothing. The leader's own programs have no session to store a result in, so they are refused instead. */
 const withoutEffects = (
   { attempt, slot }: BatchedProgram,
   result: ProgramResult | null,
@@ -243,14 +249,14 @@ const withoutEffects = (
   release: nothingReserved,
 })
 
-/** The version is negative, so that a WATCH in the same batch sees the change. */
+/** Returns the entry as later programs of the batch see it. Its version is negative, so that their WATCH detects the change. */
 function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
   const source = effect.op === 'put' ? effect : before
   if (effect.op === 'delete' || source === null) return null
   return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
 }
 
-/** This also looks up the keys that the program wrote without reading them, so that the view lists all its keys. */
+/** Computes the size change that the effects cause. It also looks up keys that were written but not read, so the view lists all keys. */
 function growthOf(view: ProgramView, { effects, removesFirst }: ProgramOutcome): ProgramGrowth {
   const growth = { slot: view.slot, bytes: 0, pinnedBytes: 0, removesFirst }
   const count = (key: Uint8Array, entry: ProgramEntry | null, sign: 1 | -1): void => {

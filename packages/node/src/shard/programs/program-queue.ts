@@ -33,7 +33,7 @@ export interface ProgramQueueDeps {
   readonly settings: () => ProgramSettings
 }
 
-/** A program of the leader that has no effects may take no log entry, and then gets an empty list of answers. */
+/** A queued program. If the leader's own program has no effects, it may skip the log, and its requester gets an empty answer list. */
 type WaitingProgram = BatchedProgram & { readonly requester: Requester }
 
 interface RunningBatch {
@@ -54,7 +54,7 @@ export class ProgramQueue {
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
-  /** True after a batch that decided about no program. */
+  /** True if the previous batch finished no program, so that the next batch must run only the first one. */
   #runsAlone = false
 
   constructor(deps: ProgramQueueDeps) {
@@ -118,7 +118,7 @@ export class ProgramQueue {
   #advance(running: RunningBatch): number {
     const { host, replica, executor } = this.#deps
     if (this.#running !== running) return 0
-    // A configuration entry bypasses the held proposals. The effects could not follow their base then, so the programs start over.
+    // Configuration entries are appended even while proposals are held. The effects would then not directly follow `base`, so start over.
     if (!replica.isLeader || replica.raft.lastIndex !== running.base) {
       this.#abandon()
       this.maybeStart()
@@ -187,7 +187,7 @@ export class ProgramQueue {
         // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.
         needsOwnEntry: wasSuspended,
       })
-    // All held proposals leave now, so that a stream of programs cannot starve them.
+    // Propose everything that was held now, so that a stream of programs cannot starve other writes.
     replica.proposeAll()
     this.maybeStart()
   }

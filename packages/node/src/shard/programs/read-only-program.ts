@@ -111,7 +111,7 @@ export class ReadOnlyProgram {
       if (isExpired(entry.expiresAt, now)) return this.#callbacks.tick(now)
       hits += 1
     }
-    // An idle worker must not lower the hit rate.
+    // Do not count the repeated runs of a blocked read, or idle workers would lower the hit rate.
     if (this.#request.blockedUntil === null) this.#rows.count(hits, keys.length - hits)
     this.#request.usedKeys = keys
     this.#answer({ type: 'program', status: 'replied', reply })

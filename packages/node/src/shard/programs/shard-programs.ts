@@ -54,7 +54,7 @@ export class ShardPrograms {
 
   /** Returns the size of the evictable pages that are about to be freed. */
   garbageBytes(): number {
-    // The evictor continues as soon as its eviction is answered, which is before the `applied` hook of that log entry.
+    // Report new garbage first, because the evictor resumes when its eviction is answered, before that entry's `applied` hook runs.
     this.applied()
     return this.#collector?.garbageBytes ?? 0
   }

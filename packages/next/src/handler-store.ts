@@ -1,8 +1,8 @@
 // The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/tags.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cache, Entry, Moment, Tagging } from '@quorate/client'
+import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
 import { ChunkedStore, type Stored } from './chunked-store.ts'
-import { CircuitBreaker } from './circuit-breaker.ts'
 import { InvalidationQueue } from './invalidation-queue.ts'
 import { MomentLog } from './moment-log.ts'
 import type { Lifetime } from './next-types.ts'
@@ -45,7 +45,7 @@ export class HandlerStore {
   readonly #ttlMs: number
   readonly #scope: Tagging
   readonly #entries: ChunkedStore
-  readonly #breaker: CircuitBreaker
+  readonly #breaker: CacheCircuitBreaker
   readonly #hard: InvalidationQueue
   readonly #soft: InvalidationQueue
   /**
@@ -59,7 +59,7 @@ export class HandlerStore {
     this.#ttlMs = ttlMs
     this.#scope = cache.keyspace(prefix, { tagScope: prefix })
     this.#entries = new ChunkedStore(cache, prefix)
-    this.#breaker = new CircuitBreaker(timeoutMs, () =>
+    this.#breaker = new CacheCircuitBreaker(timeoutMs, () =>
       this.report('rendering without the cache', `a read has taken more than ${timeoutMs} ms`),
     )
     this.#hard = new InvalidationQueue(this.#scope, 'hard', report)

@@ -51,7 +51,7 @@ export const scripts: Workload = {
   needs: ['quorate'],
   simulated: { ...programsSimulated, extraShardBytes: 500 },
   start: async (context) => {
-    const steps = new ScriptSteps()
+    const steps = new ScriptWorkloadSteps()
     const keys = (): string[] =>
       HOT_TAGS.map((tag) => `{${tag}}script-count-${Math.floor(context.clock.nowMs() / ROTATION_MS)}`)
     const step: Step = (worker) => steps.step(worker, worker.random.pick(keys()))
@@ -81,7 +81,7 @@ function withoutPosition(operation: Operation): Operation {
   return plain.f === 'evict' ? { ...plain, type: 'info', callMs: plain.returnMs ?? 0, returnMs: null } : plain
 }
 
-class ScriptSteps {
+class ScriptWorkloadSteps {
   readonly violations: Violation[] = []
   readonly tally = { 'scripts answered': 0, 'long scripts answered': 0, 'WATCH held': 0, 'WATCH failed': 0 }
   /** The latest deadline of a lease that an answer has shown as expired. */

@@ -33,7 +33,7 @@ export interface WatchRequestsDeps {
 
 type OpenWatchRequest = Extract<WatchRequest, { type: 'watch' }>
 
-class Stream implements Watcher {
+class ServerWatchStream implements Watcher {
   readonly id: number
   readonly group: GroupId
   readonly filter: WatchFilter
@@ -74,7 +74,7 @@ export class WatchRequests {
   readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
   readonly #connection: Connection
   readonly #deps: WatchRequestsDeps
-  readonly #streams = new Map<number, Stream>()
+  readonly #streams = new Map<number, ServerWatchStream>()
 
   constructor(connection: Connection, outbox: WatchRequests['outbox'], deps: WatchRequestsDeps) {
     this.#connection = connection
@@ -99,7 +99,7 @@ export class WatchRequests {
     const levelRefusal = service.levelRefusal(levels.watches)
     if (levelRefusal !== null) return refuse(levelRefusal)
     if (watches.counts.streams >= limits.watchStreams) return refuse('full')
-    const stream = new Stream(request, shard, this)
+    const stream = new ServerWatchStream(request, shard, this)
     this.#streams.set(stream.id, stream)
     watches.counts.streams += 1
     watches.trackConnection(this, true)
@@ -130,7 +130,7 @@ export class WatchRequests {
     this.outbox.send({ type: 'progress', shards: [...shards.values()] })
   }
 
-  deliver(stream: Stream, { bytes, changes }: Batch): void {
+  deliver(stream: ServerWatchStream, { bytes, changes }: Batch): void {
     if (stream.credit <= 0) return stream.end('more')
     if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
     stream.credit -= bytes.length
@@ -138,7 +138,7 @@ export class WatchRequests {
     this.outbox.sendBytes(watchBatchFrame(stream.id, bytes))
   }
 
-  end(stream: Stream, why: WatchEnd): void {
+  end(stream: ServerWatchStream, why: WatchEnd): void {
     this.#forget(stream)
     if (why === 'gap') this.#deps.watches.counts.gaps += 1
     this.#ended(stream.id, stream.group, why)
@@ -152,7 +152,7 @@ export class WatchRequests {
     this.outbox.send({ type: 'ended', stream, why, leader: this.#deps.service.leaderHint(group) })
   }
 
-  #forget(stream: Stream): void {
+  #forget(stream: ServerWatchStream): void {
     const { watches } = this.#deps
     stream.hasEnded = true
     stream.shard.watch.leave(stream)

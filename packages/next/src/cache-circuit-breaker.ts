@@ -7,7 +7,7 @@
 const TICKS_PER_TIMEOUT = 10
 
 /** Both methods resolve with undefined if the operation fails or is late, or at once while the breaker is open. */
-export class CircuitBreaker {
+export class CacheCircuitBreaker {
   readonly #timeoutMs: number
   readonly #onOpen: () => void
   /** True from a late read until the next successful one. Reads still run meanwhile, and so serve as probes. */

@@ -6,7 +6,7 @@ import { decodeHead, emptyHead, encodeHead, type Head, totalBytes } from './head
 import type { CollectionHost } from './host.ts'
 import { checkCollectionSize, checkPageSize } from './limits.ts'
 import { NO_PAGES, StoredPages } from './stored-pages.ts'
-import { EMPTY_LEAF, heightOf, itemOf } from './tree/page.ts'
+import { EMPTY_LEAF, heightOf, itemBytes, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
 
 // When most members are removed, it is cheaper to rebuild the collection from the remaining ones, provided that they fit easily into one
@@ -122,8 +122,9 @@ export class Collection {
   /** Keeps only the ranks `[from, to)` of a list or stream. */
   trim(from: number, to: number): void {
     const { tree } = this
-    if (this.prefersRebuild(tree.length - (to - from))) {
-      const kept = tree.slice(from, to, itemOf)
+    const kept = this.prefersRebuild(tree.length - (to - from)) ? tree.slice(from, to, itemOf) : null
+    // The estimate assumes members of average size, but the kept ones may be too large for one log entry.
+    if (kept !== null && kept.reduce((sum, item) => sum + itemBytes(item), 0) <= 2 * REBUILD_KEPT_BYTES_MAX) {
       this.clear()
       tree.insert(0, kept)
     } else {

@@ -268,3 +268,12 @@ describe('limits', () => {
     )
   })
 })
+
+it('a trim does not rewrite the kept members if they are much larger than the average', () => {
+  const host = hostWith({ pageBytes: 2_048 })
+  for (let batch = 0; batch < 10; batch += 1) host.send('RPUSH', '{a}', ...range(1000))
+  for (let large = 0; large < 4; large += 1) host.send('RPUSH', '{a}', 'x'.repeat(900_000))
+  const { effects } = host.run([['LTRIM', '{a}', '-4', '-1']])
+  expect(effects.reduce((sum, { value }) => sum + (value?.bytes.length ?? 0), 0)).toBeLessThan(1_000_000)
+  expect(host.send('LLEN', '{a}')).toBe(4)
+})

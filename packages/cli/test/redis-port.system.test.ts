@@ -42,6 +42,7 @@ async function open(
     node: {
       clientAddress: addressOf(node),
       admits: (token) => node.admits(token),
+      hasLevel: (level) => node.hasLevel(level),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (address, resume) => node.openShare(address, resume),
@@ -128,20 +129,20 @@ test('commands and parts of commands that are not there are logged by name, once
   const socket = dial({ port, host: '127.0.0.1' })
   const answers = await sendCommands(
     socket,
-    'HSET user name secret',
-    'HSET user name other',
+    'PFADD user name secret',
+    'PFADD user name other',
     'CLIENT NOSUCH secret',
     'OBJECT FREQ a',
     'FUNCTION LOAD secret',
-    'EVAL "while true do end" 0',
     'SENTINEL masters',
     // These commands exist and refuse their arguments.
     'GET',
+    'EVAL "while true" 0',
     'INCRBY a secret',
   )
   expect(answers.match(/^-ERR /gm)).toHaveLength(9)
   expect(events).toEqual(
-    ['hset', 'client nosuch', 'object freq', 'function load', 'eval', 'sentinel masters'].map((command) => ({
+    ['pfadd', 'client nosuch', 'object freq', 'function load', 'sentinel masters'].map((command) => ({
       code: 'redis_command_missing',
       command,
     })),

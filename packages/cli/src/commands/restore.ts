@@ -159,6 +159,11 @@ async function restore(
     })
   } catch (error) {
     progress.end()
+    for (const database of counts.written > 0 ? checked.content.databaseBytes.keys() : [])
+      if (!target.occupied.has(database))
+        context.err(
+          `database ${database.number} may be incomplete: run FLUSHDB there before you restore again\n`,
+        )
     if (counts.written > 0)
       context.err(
         `${pluralize(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,

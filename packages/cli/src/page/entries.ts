@@ -21,6 +21,7 @@ export type EntryClient = Pick<Cache, 'shardMap'> & PageScanner & Pick<RawClient
 const ROWS = 50
 /** A search that filters keys reads this many at a time. */
 const FILTERED_BATCH = 500
+const SHORT_PATTERN = 64
 /** A search starts no further scan after this time, so its cost does not grow with the cache. */
 const SEARCH_MS = 1000
 const NO_KEY = new Uint8Array(0)
@@ -54,7 +55,8 @@ export async function listEntries(
   let scanned = 0
   while (cursor !== null && rows.length < ROWS) {
     const { slot, after } = cursor
-    const limit = scanned > rows.length ? FILTERED_BATCH : ROWS + 1
+    // Matching cannot yield, and a long pattern is slow to match, so it gets small batches.
+    const limit = scanned > rows.length && search.pattern.length <= SHORT_PATTERN ? FILTERED_BATCH : ROWS + 1
     const { entries, next, t } = await client.scanPage(
       { prefix, slots: [slot, onlySlot ?? limits.slots - 1], after, limit },
       call,

@@ -85,7 +85,7 @@ export class FlightRecorder {
     // Read the entries now, because the log may delete them as soon as this event loop turn ends.
     const kept = from > to ? [] : journal.entries(group, from, to, ENTRY_BYTES_MAX)
     if (kept === null || (kept.at(-1)?.index ?? to) < to)
-      throw new MachineNotRecordedError('there is too much behind the newest checkpoint')
+      throw new MachineNotRecordedError('the log since the newest checkpoint is too large to record')
     return checkpointer.exclusively(async () => {
       const head = checkpointer.durableHead(group)
       // A checkpoint that was in flight may have completed meanwhile.

@@ -310,6 +310,7 @@ overrides:
   rate-limit-redis>express-rate-limit: '-'
   wasmoon-lua5.1>@types/emscripten: '-'
   wasmoon-lua5.1>lodash: '-'
+  bullmq>msgpackr: 2.1.3
 
 importers:
 
@@ -3005,9 +3006,6 @@ packages:
   msgpackr@2.1.3:
     resolution: {integrity: sha512-C8pQ8SJjwH9C9JiCe5asXWvJC3melOxMuBj7vpTY95096ay6r1wPXG0XN56wMaRpzRPE3hdf4ufukia/j+beKQ==}
 
-  msgpackr@2.1.4:
-    resolution: {integrity: sha512-TvP18sX5U3MXoHHSUZen/FagaNTEJObyb8OlnJcNbqN6Ux/oCwYJrHhCOzi31bItyW/Efz1IDnRDKQ23j4ZuvA==}
-
   nanoid@3.3.20:
     resolution: {integrity: sha512-uKdg2G3GNCKQn9byYOpxbGqrT2fGO5KRt5J/8b3pok8rT6qxGWF6hxMyJiEYtAf+FVyYuD9hRaDqX5uPFYJ4ZQ==}
     engines: {node: ^10 || ^12 || ^13.7 || ^14 || >=15.0.1}
@@ -4769,7 +4767,7 @@ snapshots:
   bullmq@6.9.0(ioredis@6.2.0(supports-color@7.2.0))(redis@6.4.0(@opentelemetry/api@1.10.0)):
     dependencies:
       cron-parser: 5.10.7
-      msgpackr: 2.1.4
+      msgpackr: 2.1.3
       node-abort-controller: 3.1.1
       semver: 7.8.6
       tslib: 2.9.1
@@ -5368,10 +5366,6 @@ snapshots:
     optional: true
 
   msgpackr@2.1.3:
-    optionalDependencies:
-      msgpackr-extract: 3.0.7
-
-  msgpackr@2.1.4:
     optionalDependencies:
       msgpackr-extract: 3.0.7
 

@@ -29,6 +29,8 @@ overrides:
   # Only its WebAssembly file is used.
   'wasmoon-lua5.1>@types/emscripten': '-'
   'wasmoon-lua5.1>lodash': '-'
+  # The workspace has only the version that users get.
+  'bullmq>msgpackr': 2.1.3
 # commander, fast-check, keyv and vitest are the newest majors that run on Node 20; the next ones need 22.12.
 catalog:
   '@bomb.sh/tab': 0.0.22

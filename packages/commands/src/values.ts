@@ -37,7 +37,7 @@ export function storedValueOf(text: Buffer): Value {
 
 /** Wraps the bytes in a Buffer without copying them. */
 export const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
 /** Returns the string of a value that needs no decoding, and null for any other. The result may be a view, so do not modify it. */
 export function plainStringOf(value: Value): Buffer | null {

@@ -110,15 +110,15 @@ function internalKey(mark: Uint8Array, length: number, slot: number, id: Uint8Ar
   return key
 }
 
-export const ownerKey = (slot: number, id: Uint8Array): Buffer =>
+export const ownerKey = (slot: number, id: Uint8Array): Uint8Array =>
   internalKey(OWNER_MARK, OWNER_KEY_BYTES, slot, id)
 
 /** Returns the prefix of the keys of all pages of a collection. */
-export const pagePrefix = (slot: number, id: Uint8Array): Buffer =>
+export const pagePrefix = (slot: number, id: Uint8Array): Uint8Array =>
   internalKey(PAGE_MARK, PAGE_KEY_BYTES - PAGE_NUMBER_BYTES, slot, id)
 
 /** `number` is below 2^48. */
-export function pageKey(slot: number, id: Uint8Array, number: number): Buffer {
+export function pageKey(slot: number, id: Uint8Array, number: number): Uint8Array {
   const key = internalKey(PAGE_MARK, PAGE_KEY_BYTES, slot, id)
   key.writeUIntBE(number, PAGE_KEY_BYTES - PAGE_NUMBER_BYTES, PAGE_NUMBER_BYTES)
   return key

@@ -83,7 +83,7 @@ export class CollectionHost {
   }
 
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
-  readPage(key: Buffer, expectedBytes: number): Buffer | null {
+  readPage(key: Uint8Array, expectedBytes: number): Buffer | null {
     this.#pagesRead += 1
     checkPagesRead(this.#pagesRead)
     const page = this.readInternal(key)
@@ -92,15 +92,18 @@ export class CollectionHost {
   }
 
   /** Reads a page or an owner record. */
-  readInternal(key: Buffer): Buffer | null {
-    return bytesOf(this.#context.draft.getInternal(key)?.value)
+  readInternal(key: Uint8Array): Buffer | null {
+    return bytesOf(this.#context.draft.getInternal(bufferOf(key))?.value)
   }
 
   /** Writes a page or an owner record, or deletes it with null. */
-  writeInternal(headKey: Buffer, key: Buffer, bytes: Uint8Array | null): void {
+  writeInternal(headKey: Buffer, key: Uint8Array, bytes: Uint8Array | null): void {
     const { draft } = this.#context
     const pinned = draft.isInPinnedDatabase(headKey)
-    draft.setInternal(key, bytes === null ? null : { value: { type: 'bytes', bytes }, expiresAt: 0, pinned })
+    draft.setInternal(
+      bufferOf(key),
+      bytes === null ? null : { value: { type: 'bytes', bytes }, expiresAt: 0, pinned },
+    )
   }
 
   /** Returns the head that a write to the key would replace, or null. This needs no right to read. */

@@ -24,7 +24,7 @@ export const NO_PAGES: PageSummary = { id: new Uint8Array(COLLECTION_ID_BYTES), 
 /** A shard counts this much for an entry beside its key and value. */
 const ENTRY_OVERHEAD_BYTES = 1 + 64
 
-const entryBytes = (key: Buffer, page: Buffer | null): number =>
+const entryBytes = (key: Uint8Array, page: Buffer | null): number =>
   page === null ? 0 : key.length + page.length + ENTRY_OVERHEAD_BYTES
 
 export class StoredPages implements PageStore {

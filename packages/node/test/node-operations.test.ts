@@ -109,9 +109,12 @@ describe('an operation', () => {
     const cluster = await started({ shards: 1 })
     const machine = cluster.machines.find((one) => one !== cluster.leader(0)) ?? cluster.machine('n1')
     machine.crash({ powerLoss: false })
+    // Otherwise the node may reach its peers before the test sees that it has started.
+    cluster.isolate(machine.name)
     machine.start()
     await cluster.until('it runs', () => machine.started)
     const requested = machine.node?.operate({ do: 'view' }) ?? Promise.reject(new Error('it does not run'))
+    cluster.heal()
     expect(await cluster.wait(requested)).toMatchObject({ ok: true, view: { copies: 3 } })
   })
 

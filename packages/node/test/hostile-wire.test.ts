@@ -31,13 +31,13 @@ vi.setConfig({ testTimeout: 600_000 })
 const BATCHES = Number(process.env['HOSTILE_BATCHES'] ?? runsOf(12))
 /** Attempts at a request that is refused while leadership moves. */
 const ATTEMPTS = 20
-/** Inputs of one batch for each of the two nodes; 1,000 in all. */
+/** Inputs of one batch for each of the two nodes; over 1,000 in all. */
 const inputs = {
   /** Each input has a connection of its own. */
   client: { beforeHello: 60, afterHello: 65 },
   peerBeforeHello: 75,
   /** Inputs on one link after the other. */
-  absent: 180,
+  absent: 240,
   strangers: 6,
   perStranger: 20,
 }

@@ -29,6 +29,8 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`up{job="${job}",instance="${node}"}`, always(1)],
       [`quorate_ready{${labels}}`, always(1)],
       [`quorate_low_on_space{${labels}}`, always(0)],
+      [`quorate_database_bytes{${labels},database="16"}`, always(790)],
+      [`quorate_database_limit_bytes{${labels},database="16"}`, always(1000)],
       [`quorate_moves_paused{${labels}}`, always(0)],
       [`quorate_certificate_days{${labels},between="nodes"}`, always(100)],
       [`quorate_authority_days{${labels},between="nodes"}`, always(1000)],
@@ -76,6 +78,12 @@ const cases: readonly (readonly [
   minutes: number,
   fired: Readonly<Record<string, readonly string[]>>,
 ])[] = [
+  [
+    'a database is nearly full',
+    changed(sound, /^quorate_database_bytes/, always(810)),
+    5,
+    { QuorateDatabaseFull: ['quorate'] },
+  ],
   ['all is well', sound, 80, {}],
   [
     'all hosts of a shard are gone, and tell nothing any more',

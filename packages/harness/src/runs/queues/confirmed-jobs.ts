@@ -35,7 +35,11 @@ const systems: Readonly<Record<string, (machines: readonly Machine[]) => Promise
     const cluster = new QuorateCluster(machines, { shards: 1 })
     for (const machine of machines)
       cluster.install(machine, {
-        flags: { redis: machine.address('sentinel').listen, 'redis-sentinel': 'main' },
+        flags: {
+          redis: machine.address('sentinel').listen,
+          'redis-sentinel': 'main',
+          'insecure-network': true,
+        },
       })
     await cluster.start(TIMEOUT_MS)
     return {

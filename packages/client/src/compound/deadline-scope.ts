@@ -57,8 +57,9 @@ export class DeadlineScope {
    * @throws QuorateError `TIMEOUT`, `ABORTED` or `CLOSED`; `not-done`, because the operation has not started.
    */
   callOptions(maxMs: number = Number.POSITIVE_INFINITY): ScopedCallOptions {
-    this.check()
+    // The check comes second, so that the timeout is positive whenever it passes.
     const timeout = Math.min(this.remainingMs, maxMs)
+    this.check()
     return this.#signal === undefined ? { timeout } : { timeout, signal: this.#signal }
   }
 

@@ -56,8 +56,10 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       // `leaseUntil` and `seen.t` are both log clock times, so lease expiry never depends on a client's clock.
       const isFree = seen === null ? !waiter.isLoading : leaseUntil <= seen.t && waiter.isFreeSince(readAt)
       if (isFree) {
+        // The read may have ended after the deadline, for example in a paused process. This then throws TIMEOUT.
+        const { timeout } = scope.callOptions(times.requestTimeoutMs)
         const load = new Load({ ...fill, waiter, isAborted: () => scope.isAborted })
-        const loading = load.run(seen, readAt, Math.min(scope.remainingMs, times.requestTimeoutMs))
+        const loading = load.run(seen, readAt, timeout)
         if (times.keepMs > 0) keepLoading(fill, loading)
         const loaded = await scope.race(loading, () => loaderTimeout(times.timeoutMs))
         if (loaded === 'late') continue

@@ -46,7 +46,7 @@ interface Savepoint {
 }
 
 /**
- * The limit on one program's writes (256 MiB). 256 MiB. A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
+ * The limit on one program's writes (256 MiB). A SETRANGE of 40 bytes can create a value of 1 MiB, and the host sees the effects
  * only after the run.
  */
 const WRITTEN_BYTES_MAX = 268_435_456

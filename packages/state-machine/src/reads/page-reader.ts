@@ -13,10 +13,10 @@ import {
 } from '@quorate/protocol'
 import { decodeEntryRow, type Entry, entryValue, isExpired } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
-import { keyName } from '../entries/key-name.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { CopiedEntry, CopiedPage, CopyRequest } from './shard-copy.ts'
 import { RecordsBySlot } from './records-by-slot.ts'
+import { type KeyRange, recordsInOrder } from './records-in-order.ts'
 import type { EntryWalk, ScanTicket, WalkedEntries } from './shard-scan.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
@@ -144,8 +144,13 @@ export class PageReader {
       while (rows[at]?.slot === slot) at += 1
       const isLast = last?.slot === slot
       const after = slot === first ? section.after : noKey
-      const dirty = this.#dirty(slot, section.prefix, after, isLast ? last.key : null)
-      for (const { key, entry: make } of merged(rows.slice(from, at).map(stored), dirty)) {
+      const range = { prefix: section.prefix, after, last: isLast ? last.key : null }
+      let candidates: IterableIterator<Candidate> = rows.slice(from, at).map(stored).values()
+      // The active table is merged last, so its newer entries replace those of the frozen table.
+      for (const table of [this.#overlay.frozen, this.#overlay.active])
+        if (table !== null && table.count > 0)
+          candidates = merged(candidates, this.#dirty(table, slot, range))
+      for (const { key, entry: make } of candidates) {
         const entry = make()
         if (entry !== null) yield { slot, key, entry }
       }
@@ -161,27 +166,10 @@ export class PageReader {
     return walked.size === 0 ? filled : [...filled, ...walked].toSorted((left, right) => left - right)
   }
 
-  /**
-   * Returns the slot's entries that are newer than the last released checkpoint, sorted by key. Includes only keys greater than `after`
-   * and, unless `last` is null, at most `last`.
-   */
-  #dirty(slot: number, prefix: Uint8Array, after: Uint8Array, last: Uint8Array | null): Candidate[] {
-    const found = new Map<string, Candidate>()
-    const { frozen, active } = this.#overlay
-    for (const table of frozen === null ? [active] : [frozen, active]) {
-      if (table.count === 0) continue
-      for (const ref of this.#recordsOf(table).of(slot)) {
-        const { bytes } = table.records.chunk(ref)
-        const keyAt = table.records.keyAt(ref)
-        const key = bytes.subarray(keyAt, keyAt + table.records.keyLength(ref))
-        if (!startsWith(key, prefix)) continue
-        if (Buffer.compare(key, after) <= 0 || (last !== null && Buffer.compare(key, last) > 0)) continue
-        const copy = key.slice()
-        // The active table is visited last, so its newer entries overwrite those of the frozen table.
-        found.set(keyName(copy), { key: copy, entry: () => table.known(ref) })
-      }
-    }
-    return [...found.values()].toSorted((left, right) => Buffer.compare(left.key, right.key))
+  /** Yields the slot's entries in one table of the overlay, sorted by key. */
+  *#dirty(table: EntryTable, slot: number, range: KeyRange): Generator<Candidate> {
+    for (const ref of recordsInOrder(table.records, this.#recordsOf(table).of(slot), range))
+      yield { key: table.key(ref), entry: () => table.known(ref) }
   }
 
   #recordsOf(table: EntryTable): RecordsBySlot {
@@ -220,19 +208,15 @@ function stored({ key, value }: WalkedEntries['rows'][number]): Candidate {
 }
 
 /** Merges two lists in key order. If a key is in both lists, `newer` wins. */
-function* merged(older: readonly Candidate[], newer: readonly Candidate[]): Generator<Candidate> {
-  let at = 0
+function* merged(older: Iterator<Candidate>, newer: Iterable<Candidate>): Generator<Candidate> {
+  let next = older.next()
   for (const candidate of newer) {
-    let next = older[at]
-    while (next !== undefined && Buffer.compare(next.key, candidate.key) < 0) {
-      yield next
-      at += 1
-      next = older[at]
-    }
-    if (next !== undefined && Buffer.compare(next.key, candidate.key) === 0) at += 1
+    for (; next.done !== true && Buffer.compare(next.value.key, candidate.key) < 0; next = older.next())
+      yield next.value
+    if (next.done !== true && Buffer.compare(next.value.key, candidate.key) === 0) next = older.next()
     yield candidate
   }
-  yield* older.slice(at)
+  for (; next.done !== true; next = older.next()) yield next.value
 }
 
 /** Returns the lowest slot in a bitmap. The bitmap must not be empty. */

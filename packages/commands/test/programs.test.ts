@@ -103,6 +103,10 @@ it.each([
   [`redis.call('set', 'a', 'me', 'NX') redis.call('pexpire', 'a', 9)`, '', true],
   [`redis.call('set', 'a', 1, 'PX', 9)`, '1', false],
   [`redis.call('set', 'a', ARGV[1] - 0.5, 'PX', 9)`, '20', false],
+  [`redis.call('set', 'a', cjson.encode({ tokens = 9.5, at = 1e20 }), 'PX', 9)`, '', false],
+  [`redis.call('set', 'a', '9:' .. ARGV[1], 'PX', 9)`, '1700', false],
+  [`redis.call('set', 'a', cjson.encode({ owner = ARGV[1] }), 'PX', 9)`, '4711', true],
+  [`redis.call('set', 'a', ARGV[1], 'PX', 9)`, '10.0.0.1:4711', true],
   [`redis.call('set', 'a', 0, 'PX', 9, 'NX') redis.call('incrby', 'a', ARGV[1])`, '5', false],
   [`redis.call('incr', 'a') redis.call('pexpire', 'a', 9)`, '', false],
 ])('%s with the argument "%s" makes a lock: %s', (script, argument, pinned) => {

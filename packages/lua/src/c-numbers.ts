@@ -1,6 +1,8 @@
 // Converts and prints numbers as the C code of Redis does on x86-64.
 
 const INT64_MIN = -(2n ** 63n)
+/** Enough digits to tell an exact half from a number close to it. */
+const EXACT_DIGITS = 45
 
 /** Casts to `long long`. The processor gives the smallest integer for every number that does not fit. */
 export function toInt64(value: number): bigint {
@@ -64,8 +66,7 @@ function withPoint(digits: string, position: number): string {
 function roundHalfToEven(value: number, precision: number): string {
   // Only a number with at most 18 significant digits can be an exact half, and it has few binary places.
   if (value < 1e40 && Number.isInteger(value * 2 ** 30)) {
-    // oxlint-disable-next-line oxc/number-arg-out-of-range -- The language allows 100 digits.
-    const exact = value.toExponential(45)
+    const exact = value.toExponential(EXACT_DIGITS)
     const kept = exact.slice(0, precision + 1)
     const half = /^50*(e.*)/.exec(exact.slice(precision + 1))
     if (half !== null && /[02468]\.?$/.test(kept)) return `${kept}${half[1]}`

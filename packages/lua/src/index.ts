@@ -1,3 +1,4 @@
+export { formatDouble } from './c-numbers.ts'
 export { LuaEngine } from './engine.ts'
 export { scriptLimits } from './limits.ts'
 export type { LuaReply, ScriptCall, ScriptResult } from './script-call.ts'

@@ -1,4 +1,5 @@
 // The scores of sorted sets, as text and as bytes that sort like the numbers.
+import { formatDouble } from '@quorate/lua'
 import { copyRange } from './tree/page.ts'
 
 export const SCORE_BYTES = 8
@@ -26,28 +27,8 @@ export function parseScore(argument: Buffer): number | null {
   return score === 0 && /[1-9]/.test(DECIMAL.exec(text)?.[1] ?? '') ? null : score
 }
 
-/** Formats like C's `%.17g`, which Redis 7.0 uses. */
-export function formatScore(score: number): string {
-  if (Number.isSafeInteger(score)) return String(score)
-  if (!Number.isFinite(score)) return score < 0 ? '-inf' : 'inf'
-  if (score < 0) return `-${formatScore(-score)}`
-  // JavaScript rounds a tie up, whereas C rounds it to the even digit. A tie has 18 digits, and thus at most 25 binary places.
-  const tie = Number.isInteger(score * 2 ** 25)
-    ? /^(\d\.\d{15}[02468])50+e(.+)$/.exec(score.toExponential(2 * DIGITS))
-    : null
-  const [mantissa = '', power = ''] = tie?.slice(1) ?? score.toExponential(DIGITS - 1).split('e')
-  const exponent = Number(power)
-  if (exponent < -4 || exponent >= DIGITS)
-    return `${trimZeros(mantissa)}e${power.charAt(0)}${power.slice(1).padStart(2, '0')}`
-  const digits = mantissa.replace('.', '')
-  return trimZeros(
-    exponent < 0
-      ? `0.${'0'.repeat(-exponent - 1)}${digits}`
-      : `${digits.slice(0, exponent + 1)}.${digits.slice(exponent + 1)}`,
-  )
-}
-
-const trimZeros = (decimal: string): string => decimal.replace(/\.?0*$/, '')
+/** Formats like C's `%.17g`, which Redis 7.0 uses. Adding 0 turns -0 into 0, as in a stored score. */
+export const formatScore = (score: number): string => formatDouble(score + 0, DIGITS)
 
 /** Returns `score | name`. The score is big-endian, with its sign bit flipped, and all other bits too if it is negative. */
 export function scoreKey(score: number, name: Buffer): Buffer {

@@ -32,7 +32,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --moves           nodes occasionally restart at different addresses, usually all at once (default: off)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: half of the runs self-heal)
   --slot-moves      operators open and retire shards, and move slots back and forth (default: off)
-  --near            half of the clients read through a near cache and have faults; from 4 s on, a run fails if the caches are barely used
+  --near            half of the clients read through a near cache and have faults; a run fails if the caches are barely used
                     (default: a quarter of the runs have near caches)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
   --out DIR         directory for the files of a failing seed (default .)

@@ -9,7 +9,7 @@ import { preferredFirst } from '../nemesis/victims.ts'
 import { durationOf, familyOf, formatFault, type ScheduledFault } from '../schedule/schedule.ts'
 import { SeededRandom } from './seeded-random.ts'
 import type { SimulatedMachine } from './simulated-machine.ts'
-import type { RunPlan } from './swarm.ts'
+import { EXTENDED_MS, type RunPlan } from './swarm.ts'
 import { VirtualLab } from './virtual-lab.ts'
 import { VirtualOperator } from './virtual-operator.ts'
 
@@ -121,7 +121,9 @@ export class Nemesis {
       )
     if (clientFaultPauseMsMean !== undefined)
       attempts.push(...this.#drawAttempts('clients', CLIENT_FAULT_KINDS, clientFaultPauseMsMean))
-    return attempts
+    // An attempt's position selects its random stream, so those that only an extended run reaches come last.
+    const isExtra = ({ atMs }: Attempt): number => Number(atMs >= this.#plan.durationMs)
+    return attempts.toSorted((one, other) => isExtra(one) - isExtra(other))
   }
 
   #drawAttempts(stream: string, kinds: readonly string[], pauseMsMean: number): Attempt[] {
@@ -129,7 +131,7 @@ export class Nemesis {
     const attempts: Attempt[] = []
     for (let atMs = 0; ;) {
       atMs += Math.round(random.exponential(pauseMsMean))
-      if (atMs >= this.#plan.durationMs) return attempts
+      if (atMs >= Math.max(this.#plan.durationMs, EXTENDED_MS)) return attempts
       attempts.push({ atMs, kind: random.pick(kinds) })
     }
   }

@@ -25,7 +25,7 @@ import type { ObservedMessage } from './observed-message.ts'
 import { waitForPlan, waitForConvergence, heal, waitForSlotMoves } from './recovery.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 import { wallMsAt } from './simulated-process.ts'
-import { drawWorkloads, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
+import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { Trace, type TraceLine } from './trace.ts'
 import { World } from './world.ts'
 
@@ -34,8 +34,7 @@ const BOOT_BUDGET_MS = 30_000
 const HEALED_LOAD_MS = 3_000
 /** The time that clients get to create data before the first fault. Runs with programs need it because they are short. */
 const WARM_UP_MS = 400
-/** A single fault can keep near caches empty throughout a shorter run. */
-const NEAR_FLOOR_FROM_MS = 4_000
+const EXTENSION_STEP_MS = 500
 /** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
 const STOP_BUDGET_MS = 15_000
 const FINAL_READS_BUDGET_MS = 60_000
@@ -161,6 +160,8 @@ class SeedRun {
     this.#loadFromMs = world.time.nowMs
     this.#nemesis.start()
     await world.pass(plan.durationMs)
+    for (let ms = plan.durationMs; ms < EXTENDED_MS && !this.#hasDoneEnough(); ms += EXTENSION_STEP_MS)
+      await world.pass(EXTENSION_STEP_MS)
     await this.#nemesis.stop()
     await heal(cluster, plan)
     // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
@@ -228,13 +229,15 @@ class SeedRun {
     return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
   }
 
+  /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */
+  #hasDoneEnough(): boolean {
+    return this.#nemesis.total > 0 && this.#clients.lacks().length === 0
+  }
+
   #checkFloor(): Violation[] {
     const { histories } = this.#clients
     const reads = countRelaxed([...histories.values()].flat())
-    const near =
-      this.#options.near === true && this.#plan.durationMs >= NEAR_FLOOR_FROM_MS
-        ? checkNearFloor(reads, this.#invariants.barrierWaits.total)
-        : []
+    const near = this.#options.near === true ? checkNearFloor(reads, this.#invariants.barrierWaits.total) : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Only count operations of the `combined` workload that reached a node, so that optional workloads and near cache hits cannot mask a

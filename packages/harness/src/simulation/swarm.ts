@@ -98,6 +98,9 @@ const RETIRE_MS = 12_000
 const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 
+/** A shorter run that has done too little goes on, with further faults, until it is this long. */
+export const EXTENDED_MS = 10_000
+
 const PAGE_BYTES = [96, 128, 256]
 /** The memory limits to choose from. With a limit of 1 byte, every row must be fetched again after each checkpoint. */
 const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]

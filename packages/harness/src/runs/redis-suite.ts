@@ -6,23 +6,21 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
-import { redisPackage, startRedisServer } from '../answers/redis-server.ts'
+import { redisPackage } from '../answers/redis-server.ts'
+import { sideBySide } from '../answers/side-by-side.ts'
 import { checkRun } from '../command/check-run.ts'
 import { text as textFlag } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { freePorts } from '../process/free-ports.ts'
 import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
-import { QuorateCluster } from '../store/quorate-cluster.ts'
 
 const FILES = ['type/string', 'type/incr', 'expire', 'keyspace', 'protocol', 'scan', 'quit', 'pubsub']
-/** These files run in database 16, where all keys share a slot. */
+/** These files run in database 16, where all keys share a slot. `type/list-2` is left out, because `TAGS` excludes all its tests. */
 const PINNED_FILES = [
   'type/hash',
   'type/set',
   'type/zset',
   'type/list',
-  'type/list-2',
   'type/list-3',
   'type/stream',
   'multi',
@@ -30,7 +28,6 @@ const PINNED_FILES = [
 ]
 /** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
 const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
-const SERVED_TIMEOUT_MS = 30_000
 /** Each file has a timeout, because a hanging test would otherwise block the results of all the others. */
 const FILE_TIMEOUT_MS = 600_000
 const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))
@@ -76,22 +73,13 @@ export const redisSuite: NamedRun = checkRun({
     const files = [...FILES, ...PINNED_FILES].filter((file) => new RegExp(only).test(file))
     if (files.length === 0) throw new HarnessUsageError(`no file of the suite matches ${only}`)
     const pinnedSource = copyForPinnedDatabase(source, path.join(directory, 'suite'))
-    const [port = 0] = await freePorts(1)
-    const cluster = await QuorateCluster.open({
-      nodes: 1,
-      shards: 1,
-      directory,
-      flags: { redis: `127.0.0.1:${port}` },
-    })
-    const redis = await startRedisServer()
     const ours: Counts[] = []
     const controls: Counts[] = []
-    try {
-      await cluster.start(SERVED_TIMEOUT_MS)
+    await sideBySide(directory, async ({ redis, quorate }) => {
       // Run the files sequentially, because their tests use the same database and would interfere.
       for (const file of files) {
-        const control = await runFile(source, file, redis.port, [])
-        const counts = await runFile(PINNED_FILES.includes(file) ? pinnedSource : source, file, port, [
+        const control = await runFile(source, file, redis, [])
+        const counts = await runFile(PINNED_FILES.includes(file) ? pinnedSource : source, file, quorate, [
           '--skipfile',
           skipFile,
         ])
@@ -99,9 +87,7 @@ export const redisSuite: NamedRun = checkRun({
         ours.push(counts)
         controls.push(control)
       }
-    } finally {
-      await Promise.all([cluster.stop(), redis.stop()])
-    }
+    })
     printLine(summaryOf(sumOf(ours), sumOf(controls)))
     return sumOf(ours).failed
   },

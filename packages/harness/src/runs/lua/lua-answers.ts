@@ -1,16 +1,14 @@
 // Sends generated scripts to a node and to redis-server, and compares the replies (docs/guide/scripts.md, "Differences from Redis").
-import { redisPackage, startRedisServer } from '../../answers/redis-server.ts'
+import { redisPackage } from '../../answers/redis-server.ts'
+import { sideBySide } from '../../answers/side-by-side.ts'
 import { RespClient, splitArgs } from '../../answers/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { FuzzRandom } from '../../fuzz/fuzz-random.ts'
-import { freePorts } from '../../process/free-ports.ts'
 import { printLine } from '../../process/report.ts'
-import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { PRELUDE, generateBytes, generateScript } from './generated-scripts.ts'
 
-const SERVED_TIMEOUT_MS = 30_000
 const LIBRARIES = ['cjson', 'cmsgpack', 'struct', 'bit']
 
 export const luaAnswers: NamedRun = checkRun({
@@ -18,22 +16,8 @@ export const luaAnswers: NamedRun = checkRun({
   about: 'compare the replies to generated Lua scripts with those of redis-server',
   flags: { scripts: count('number of scripts', 10_000), seed: count('seed of the first script', 1) },
   packages: redisPackage,
-  check: async ({ scripts, seed }, directory) => {
-    const redis = await startRedisServer()
-    const [port = 0] = await freePorts(1)
-    const cluster = await QuorateCluster.open({
-      nodes: 1,
-      shards: 1,
-      directory,
-      flags: { redis: `127.0.0.1:${port}` },
-    })
-    try {
-      await cluster.start(SERVED_TIMEOUT_MS)
-      return await compare([redis.port, port], seed, scripts)
-    } finally {
-      await Promise.all([cluster.kill(), redis.stop()])
-    }
-  },
+  check: ({ scripts, seed }, directory) =>
+    sideBySide(directory, ({ redis, quorate }) => compare([redis, quorate], seed, scripts)),
 })
 
 async function compare(ports: readonly number[], firstSeed: number, scripts: number): Promise<string[]> {

@@ -1,0 +1,23 @@
+// Runs one node beside redis-server, for the runs that compare the two.
+import { portOf } from '../store/redis.ts'
+import { startWithRedisPorts } from '../store/redis-port-cluster.ts'
+import { startRedisServer } from './redis-server.ts'
+
+export interface ComparedPorts {
+  readonly quorate: number
+  readonly redis: number
+}
+
+/** Starts both servers on loopback, and stops them when `compare` has ended. */
+export async function sideBySide<Result>(
+  directory: string,
+  compare: (ports: ComparedPorts) => Promise<Result>,
+): Promise<Result> {
+  const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory })
+  const redis = await startRedisServer()
+  try {
+    return await compare({ quorate: portOf(cluster.machine('n1'), 'redis').port, redis: redis.port })
+  } finally {
+    await Promise.all([cluster.stop(), redis.stop()])
+  }
+}

@@ -8,7 +8,7 @@ import { bar, type ViewProps } from './parts.ts'
 
 const SPARKLINE_SAMPLES = 60
 /** A database that is this full is shown as a warning, because it refuses writes at its limit instead of evicting. */
-const NEARLY_FULL = 0.9
+const NEARLY_FULL = 0.8
 
 type Measure = (picture: ClusterOverview) => number | null | undefined
 

@@ -22,8 +22,14 @@ export const prefixOf = (database: number): Buffer =>
   prefixes[database] ?? assert.fail(`no database ${database}`)
 
 /** Returns the key as the cluster stores it. */
-export const storedKey = (database: number, name: Buffer): Buffer =>
-  database === 0 ? name : Buffer.concat([prefixOf(database), name])
+export function storedKey(database: number, name: Buffer): Buffer {
+  if (database === 0) return name
+  const prefix = prefixOf(database)
+  const key = Buffer.allocUnsafe(prefix.length + name.length)
+  key.set(prefix)
+  key.set(name, prefix.length)
+  return key
+}
 
 export function parseDatabase(given: Buffer | undefined): number {
   const database = integerOf(given)

@@ -9,7 +9,6 @@ import {
   isPlaceholder,
   limits,
   pinnedDatabaseOf,
-  pinnedDatabases,
   slotOf,
   type Value,
   valueLength,
@@ -31,6 +30,7 @@ type Access = 'read' | 'write'
 
 interface Row {
   readonly key: Buffer
+  readonly name: string
   /** The host's entry, or undefined until it is read. A plain write skips the read, so that it causes no conflict in the fallback. */
   stored: DraftEntry | null | undefined
   /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
@@ -57,8 +57,6 @@ const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
 const WRITTEN_BYTES_PER_WORK = 2_048
 
-const pinnedSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
-
 export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
   channel.length + payload.length + MESSAGE_BYTES
 
@@ -74,6 +72,8 @@ export class Draft {
   /** Invariant: exactly the rows whose `written` is defined, in the order of their first writes. */
   readonly #changed = new Set<Row>()
   readonly #savepoints: Savepoint[] = []
+  /** The last lookup. A command passes the same buffer several times in a row, and making its name is the costly part. */
+  #last: { readonly key: Buffer; readonly row: Row } | null = null
   #writtenBytes = 0
   #messageBytes = 0
   /** Whether the program's first write removed something. Null until the first write. */
@@ -143,7 +143,7 @@ export class Draft {
   }
 
   isInPinnedDatabase(key: Buffer): boolean {
-    return pinnedSlots.has(this.#host.slot) && pinnedDatabaseOf(key) !== undefined
+    return pinnedDatabaseOf(key) !== undefined
   }
 
   /** Checks the key's length and slot without reading it. */
@@ -210,17 +210,22 @@ export class Draft {
   }
 
   #row(key: Buffer): Row {
+    if (this.#last?.key !== key) this.#last = { key, row: this.#lookUp(key) }
+    this.accesses += 1
+    this.#budget.charge(ACCESS_WORK)
+    return this.#last.row
+  }
+
+  #lookUp(key: Buffer): Row {
     if (key.length === 0 || key.length > limits.keyBytes) throw new CommandError(wrongKeyLength)
     const name = key.toString('latin1')
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
-      row = { key, stored: undefined, written: undefined }
+      row = { key, name, stored: undefined, written: undefined }
       this.#rows.set(name, row)
       this.#budget.charge(NEW_ROW_WORK)
     }
-    this.accesses += 1
-    this.#budget.charge(ACCESS_WORK)
     return row
   }
 
@@ -229,7 +234,7 @@ export class Draft {
   }
 
   #stored(row: Row): DraftEntry | null {
-    if (row.stored === undefined) row.stored = this.#host.read(row.key)
+    if (row.stored === undefined) row.stored = this.#host.read(row.key, row.name)
     return row.stored
   }
 

@@ -13,9 +13,9 @@ export interface ProgramHost {
   readonly pageBytes: number
   /**
    * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
-   * so a run must have no side effects.
+   * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it.
    */
-  read(key: Uint8Array): ProgramEntry | null
+  read(key: Uint8Array, name?: string): ProgramEntry | null
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Returns the number of subscribers that would receive the message, or null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null

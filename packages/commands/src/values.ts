@@ -8,14 +8,19 @@ export const STRING_BYTES_MAX: number = limits.valueBytes - 5
 /** MessagePack type codes. The two codes after each of `STR_8` and `BIN_8` are the variants with 16-bit and 32-bit lengths. */
 const [FIXSTR, STR_8, BIN_8] = [0xa0, 0xd9, 0xc4]
 
-const INTEGER = /^(?:0|-?[1-9]\d{0,15})$/
+const [MINUS, ZERO] = [0x2d, 0x30]
 
 /** Parses a safe integer in Redis's canonical decimal form. Returns null for any other string. */
 export function parseInteger(text: Buffer): number | null {
-  if (text.length > 17) return null
-  const digits = text.toString('latin1')
-  const integer = INTEGER.test(digits) ? Number(digits) : Number.NaN
-  return Number.isSafeInteger(integer) ? integer : null
+  const start = text[0] === MINUS ? 1 : 0
+  if (text.length === start || (text[start] === ZERO && text.length > 1)) return null
+  let integer = 0
+  for (let at = start; at < text.length; at += 1) {
+    const digit = (text[at] ?? 0) - ZERO
+    integer = 10 * integer + digit
+    if (digit < 0 || digit > 9 || integer > Number.MAX_SAFE_INTEGER) return null
+  }
+  return start === 0 ? integer : -integer
 }
 
 /** Returns an integer, or a MessagePack string or binary value. `redisStringOf` converts it back to the same bytes. */

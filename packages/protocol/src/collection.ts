@@ -1,6 +1,7 @@
 // The parts of a collection's stored form that nodes, clients and backups share (docs/internals/collections.md). The trees inside heads and
 // pages are known only to the package `commands`.
 import { limits } from './limits.ts'
+import { isNatural } from './bytes/numbers.ts'
 import { slotOf } from './slot.ts'
 
 /** Only append to this list, because the indexes are persisted. */
@@ -47,7 +48,8 @@ export const OWNER_PREFIX: Uint8Array = OWNER_MARK
 
 const CLOSING_BRACE = 0x7d
 
-const viewOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+const viewOf = (bytes: Uint8Array): Buffer =>
+  bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
 function hasMark(bytes: Uint8Array, at: number, mark: Uint8Array): boolean {
   for (let index = 0; index < mark.length; index += 1) if (bytes[at + index] !== mark[index]) return false
@@ -66,8 +68,7 @@ export function decodeCollectionHeader(bytes: Uint8Array): CollectionHeader | nu
   const type = collectionTypes[view.readUInt8(HEAD_MARK.length)]
   const length = view.readDoubleLE(idAt + COLLECTION_ID_BYTES)
   const pageBytes = view.readDoubleLE(idAt + COLLECTION_ID_BYTES + 8)
-  if (type === undefined || ![length, pageBytes].every((one) => Number.isSafeInteger(one) && one >= 0))
-    return null
+  if (type === undefined || !isNatural(length) || !isNatural(pageBytes)) return null
   return { type, id: bytes.subarray(idAt, idAt + COLLECTION_ID_BYTES), length, pageBytes }
 }
 

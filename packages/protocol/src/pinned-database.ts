@@ -1,4 +1,5 @@
 // The Redis databases 16 to 31. Each lies in one slot, and all its entries are pinned (docs/internals/programs.md).
+import { startsWith } from './scan-codec.ts'
 import { slotOf } from './slot.ts'
 
 export interface PinnedDatabase {
@@ -19,7 +20,7 @@ export const PINNED_DATABASE_FRACTION = 0.5
 
 export function pinnedDatabaseOf(key: Uint8Array): PinnedDatabase | undefined {
   if (key[0] !== 0) return undefined
-  return pinnedDatabases.find(({ prefix }) => prefix.every((byte, at) => key[at] === byte))
+  return pinnedDatabases.find(({ prefix }) => startsWith(key, prefix))
 }
 
 const slots = new Set(pinnedDatabases.map(({ slot }) => slot))

@@ -68,11 +68,6 @@ export interface MultiQueue {
 
 export interface Context {
   readonly cache: Store
-  /**
-   * Resolves when the replies to all earlier commands have been sent. Present only for a program that runs concurrently with other commands
-   * in its pipeline.
-   */
-  readonly earlierAnswered?: () => Promise<void>
   /** Tells the connection that its command has begun to wait. `client.unblock` must be set. */
   readonly blocked: () => void
   /** Returns true once the client has closed its side, or the connection is closing. */

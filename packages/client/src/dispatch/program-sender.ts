@@ -33,7 +33,8 @@ export class ProgramSender {
     this.#timers = timers
   }
 
-  async run({ key, body, ...given }: Program): Promise<ProgramResult | null> {
+  async run(given: Program): Promise<ProgramResult | null> {
+    const { key, body } = given
     // This throws KEY_INVALID for a key that could not be encoded.
     borrowKeyBytes(key)
     if (body.length > programLimits.bodyBytes) return { type: 'program', status: 'tooLarge', reply: noBytes }

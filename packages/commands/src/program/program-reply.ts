@@ -5,6 +5,7 @@ import {
   BigNumberReply,
   DoubleReply,
   ErrorReply,
+  flatten,
   MapReply,
   NestedMapReply,
   NULL_ARRAY,
@@ -143,10 +144,11 @@ function writeObject(writer: ByteWriter, reply: Extract<Reply, object>): void {
   else if (reply instanceof MapReply)
     writeList(
       tagged(writer, reply instanceof NestedMapReply ? tags.nestedMap : tags.map),
-      reply.entries.flat(),
+      flatten(reply.entries),
       writeReply,
     )
-  else if (reply instanceof PairsReply) writeList(tagged(writer, tags.pairs), reply.pairs.flat(), writeReply)
+  else if (reply instanceof PairsReply)
+    writeList(tagged(writer, tags.pairs), flatten(reply.pairs), writeReply)
   else if (reply instanceof SetReply) writeList(tagged(writer, tags.set), reply.members, writeReply)
   else writeList(tagged(writer, tags.array), reply, writeReply)
 }

@@ -4,11 +4,11 @@ import {
   BigNumberReply,
   DoubleReply,
   ErrorReply,
+  flatten,
   MapReply,
   NestedMapReply,
   NULL_ARRAY,
   pairsOf,
-  PairsReply,
   type Reply,
   SetReply,
   StatusReply,
@@ -19,18 +19,18 @@ export function toLua(reply: Reply, resp: 2 | 3): LuaReply {
   if (typeof reply === 'string') return Buffer.from(reply)
   if (reply === NULL_ARRAY) return null
   if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
+  const convert = (each: Reply): LuaReply => toLua(each, resp)
+  if ('length' in reply) return reply.map(convert)
   if (reply instanceof StatusReply) return { status: reply.text }
   if (reply instanceof ErrorReply) return { error: reply.text }
   if (reply instanceof DoubleReply) return { double: reply.printed }
   if (reply instanceof BigNumberReply) return { bigNumber: reply.digits }
   if (reply instanceof VerbatimReply)
     return { format: reply.formatted.toString('latin1', 0, 3), verbatim: reply.formatted.subarray(4) }
-  const convert = (each: Reply): LuaReply => toLua(each, resp)
   if (reply instanceof NestedMapReply && resp === 2) return reply.entries.map(convert)
-  if (reply instanceof MapReply) return { map: reply.entries.flat().map(convert) }
+  if (reply instanceof MapReply) return { map: flatten(reply.entries).map(convert) }
   if (reply instanceof SetReply) return { set: reply.members.map(convert) }
-  if (reply instanceof PairsReply) return convert(resp === 2 ? reply.pairs.flat() : reply.pairs)
-  return reply.map(convert)
+  return convert(resp === 2 ? flatten(reply.pairs) : reply.pairs)
 }
 
 export function fromLua(reply: LuaReply): Reply {

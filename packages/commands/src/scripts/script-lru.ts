@@ -13,6 +13,8 @@ export class ScriptLru {
   /** In the order of use, the most recent last. */
   readonly #sources = new Map<string, Buffer>()
   #bytes = 0
+  /** The last key of `#sources`. A busy script is mostly there already, and moving it would keep rebuilding the map. */
+  #newest = ''
 
   constructor(bytesMax: number, countMax: number = Infinity) {
     this.#bytesMax = bytesMax
@@ -21,7 +23,8 @@ export class ScriptLru {
 
   get(sha: string): Buffer | undefined {
     const source = this.#sources.get(sha)
-    if (source === undefined) return undefined
+    if (source === undefined || sha === this.#newest) return source
+    this.#newest = sha
     this.#sources.delete(sha)
     this.#sources.set(sha, source)
     return source
@@ -31,6 +34,7 @@ export class ScriptLru {
   add(sha: string, source: Buffer): void {
     if (this.get(sha) !== undefined) return
     this.#sources.set(sha, Buffer.from(new Uint8Array(source).buffer))
+    this.#newest = sha
     this.#bytes += source.length + SCRIPT_BYTES
     for (const [oldest, { length }] of this.#sources) {
       if (this.#bytes <= this.#bytesMax && this.#sources.size <= this.#countMax) break

@@ -31,7 +31,8 @@ export function startShared(first: Job, context: Context, owner: DirectOwner): b
     jobs.push(job)
     commands.push(next)
   }
-  runCommands({ ...context, earlierAnswered: () => owner.earlierAnswered(first) }, programOf(commands)).then(
+  const program = programOf(commands, () => owner.earlierAnswered(first))
+  runCommands(context, program).then(
     (replies) => {
       // The pipeline starts the first job that has not run, once its predecessor has finished.
       for (const job of jobs.splice(replies.length)) job.isStarted = false

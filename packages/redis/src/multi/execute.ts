@@ -21,7 +21,7 @@ import { errorReplyOf, failureOfSome } from '../dispatch/failure-of.ts'
 import { inBatches } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import { tryAgain } from '../keyspace/retry.ts'
-import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
+import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
@@ -146,6 +146,7 @@ class Execution {
       key: watched[0]?.key ?? keysOf(transaction)[0] ?? null,
       commands: sent.map(({ command }) => command),
       isTransaction: true,
+      seed: newSeed(),
       watched,
       // A lone script can use any one slot, as it can outside MULTI.
       mayChangeSlot: watched.length === 0 && (transaction.slot === undefined || prepared.length === 1),

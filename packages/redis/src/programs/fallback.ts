@@ -43,7 +43,6 @@ const LONG_REPLY: unique symbol = Symbol('long reply')
  * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runInFallback(context: Context, program: PortProgram): Promise<ProgramReply | null> {
-  const { earlierAnswered, ...unlimited } = context
   const run = (): Promise<ProgramReply | null | typeof LONG_REPLY> =>
     new FallbackTransaction(context, program).run()
   const reply = await (program.key === null || onlyReads(program)
@@ -51,8 +50,8 @@ export async function runInFallback(context: Context, program: PortProgram): Pro
     : context.keyMutex.runExclusive(program.key, run))
   if (reply !== LONG_REPLY) return reply
   // The key's mutex is free by now, so this wait cannot block an earlier command that needs it.
-  await earlierAnswered?.()
-  return runInFallback(unlimited, program)
+  await program.earlierAnswered?.()
+  return runInFallback(context, { ...program, earlierAnswered: undefined })
 }
 
 interface FinishedRun extends ProgramOutcome<ProgramReply> {
@@ -118,7 +117,7 @@ class FallbackTransaction {
   }
 
   async #runOnce(): Promise<FinishedRun | typeof LONG_REPLY> {
-    const { client, now, earlierAnswered } = this.#context
+    const { client, now } = this.#context
     // The check and the run are one synchronous step. Otherwise all programs of a pipeline would pass the check before the first one ran.
     while (client.slice.isOver()) await nextTurn()
     const host = new FallbackHost(this.#program.key, now(), this.#reads, this.#receivers)
@@ -130,7 +129,7 @@ class FallbackTransaction {
     }
     const { reply, effects } = step.value
     const replyBytes = reply.type === 'ran' ? new ReplySize().add(reply.replies).bytes : 0
-    if (earlierAnswered !== undefined && replyBytes > PIPELINED_BYTES) return LONG_REPLY
+    if (this.#program.earlierAnswered !== undefined && replyBytes > PIPELINED_BYTES) return LONG_REPLY
     // Account for the reply under the empty name, which no key can have.
     this.#memory.hold('', replyBytes)
     for (const effect of effects)

@@ -30,7 +30,12 @@ export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
   /** A stored key of the program's slot. With null, the program runs at the port until it uses a key. */
   readonly key: Buffer | null
   readonly commands: readonly PreparedCommand[]
+  readonly seed: number
+  /** Set for a program in a pipeline. Resolves when all earlier commands are answered. */
+  readonly earlierAnswered?: (() => Promise<void>) | undefined
 }
+
+export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)
 
 const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
 
@@ -58,12 +63,17 @@ export function prepareCommand(request: Request, database: number): PreparedComm
 }
 
 /** Makes a program of commands on one slot, which succeed or fail one by one. */
-export function programOf(commands: readonly [PreparedCommand, ...PreparedCommand[]]): PortProgram {
+export function programOf(
+  commands: readonly [PreparedCommand, ...PreparedCommand[]],
+  earlierAnswered?: () => Promise<void>,
+): PortProgram {
   const [{ keys, database }] = commands
   return {
     key: keys[0] ?? (isPinnedDatabase(database) ? prefixOf(database) : null),
     commands,
     mayChangeSlot: true,
+    seed: newSeed(),
+    earlierAnswered,
   }
 }
 

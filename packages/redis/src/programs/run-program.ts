@@ -68,7 +68,7 @@ export async function publishAll(
  * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
-  let program: PortProgram = { ...given, seed: Math.floor(Math.random() * 2 ** 30) }
+  let program = given
   for (let changes = 1; ; changes += 1) {
     const isReadOnly = onlyReads(program)
     let reply = await runAtLeader(context, program, { isReadOnly })
@@ -97,12 +97,13 @@ export async function runAtLeader(
 ): Promise<ProgramReply | null> {
   const { key } = program
   if (key === null) return null
-  const lacksLevel = !options.isReadOnly && options.raisesLevel !== true && !context.hasLevel(levels.programs)
+  const { isReadOnly, raisesLevel = false } = options
+  const lacksLevel = !isReadOnly && !raisesLevel && !context.hasLevel(levels.programs)
   // Do not send a program that the leader would refuse. If the leader died before answering, the outcome would be unknown, and it would be
   // unsafe to use the fallback.
   if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
   if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
-  const result = await context.cache.runProgram({ key, body: encodeProgram(body), ...options })
+  const result = await context.cache.runProgram({ key, body: encodeProgram(body), isReadOnly, raisesLevel })
   if (result === null) return null
   if (result.status === 'tooLarge') return TOO_LARGE
   if (result.status !== 'replied')

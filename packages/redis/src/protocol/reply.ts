@@ -4,6 +4,7 @@ import {
   BigNumberReply,
   DoubleReply,
   ErrorReply,
+  flatten,
   MapReply,
   NestedMapReply,
   NULL_ARRAY,
@@ -128,17 +129,17 @@ function writeResp3(reply: Resp3Reply, pieces: (string | Buffer)[]): void {
     pieces.push(`=${reply.formatted.length}\r\n`, reply.formatted, '\r\n')
   else {
     pieces.push(`%${reply.entries.length}\r\n`)
-    for (const each of reply.entries.flat()) write(each, 3, pieces)
+    for (const each of flatten(reply.entries)) write(each, 3, pieces)
   }
 }
 
 function resp2FormOf(reply: Resp3Reply): Reply {
   if (reply instanceof NestedMapReply) return reply.entries
   if (reply instanceof SetReply) return reply.members
-  if (reply instanceof PairsReply) return reply.pairs.flat()
+  if (reply instanceof PairsReply) return flatten(reply.pairs)
   if (reply instanceof DoubleReply) return reply.printed
   if (reply instanceof BigNumberReply) return Buffer.from(reply.digits, 'latin1')
-  return reply instanceof VerbatimReply ? reply.formatted.subarray(4) : reply.entries.flat()
+  return reply instanceof VerbatimReply ? reply.formatted.subarray(4) : flatten(reply.entries)
 }
 
 /**

@@ -1,7 +1,8 @@
 // The state that applying a log entry modifies, and the functions that all slow-path commands use to read and write cache entries.
+import { isCollectionHead, isCollectionKey } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
-import { entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
+import { type Entry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
@@ -69,6 +70,10 @@ export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: A
   return entry
 }
 
+/** Locks are pinned. So are the collections of a pinned database, which change far more often. */
+const mayBeLock = (key: Uint8Array, entry: MaybeEntry): entry is Entry =>
+  entry?.pinned === true && !isCollectionKey(key) && !isCollectionHead(entry.value, 1)
+
 /** Replaces a key's entry, keeping the slot totals, the deadline index and the overlay consistent. */
 export function putEntry(
   { key, hash, slot }: HashedKey,
@@ -84,7 +89,7 @@ export function putEntry(
     (after?.high ?? 0) - (before?.high ?? 0),
     pinnedBytes(key, after) - pinnedBytes(key, before),
   )
-  const [wasPinned, pinnedValue] = [before?.pinned === true, after?.pinned === true ? after.value : null]
+  const [wasPinned, pinnedValue] = [mayBeLock(key, before), mayBeLock(key, after) ? after.value : null]
   if (wasPinned || pinnedValue !== null)
     reportLock(context.lockChanges, key, wasPinned, pinnedValue, after?.version ?? 0)
   const garbage = garbageCandidateOf(key, slot, before, after)

@@ -2,7 +2,8 @@
 // keys are.
 
 export function keyName(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
+  const buffer = key instanceof Buffer ? key : Buffer.from(key.buffer, key.byteOffset, key.byteLength)
+  return buffer.toString('latin1')
 }
 
 export function keyFromName(name: string): Uint8Array {

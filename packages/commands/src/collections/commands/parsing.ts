@@ -1,6 +1,7 @@
 // Arguments that the commands of several types share, with Redis's error texts.
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import { CommandError, wrongArgumentCount } from '../../errors.ts'
+import { parseInteger } from '../../values.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../tree/page.ts'
 
@@ -26,7 +27,9 @@ export function parseLong(argument: Buffer): bigint | null {
 
 /** Parses a 64-bit index or count. Rounding beyond 2^53 does no harm, because no collection is that long. */
 export const longOf = (argument: Buffer | undefined, reason: string = NOT_INTEGER): number =>
-  Number(parseLong(argument ?? syntaxError()) ?? refuse(reason))
+  argument === undefined
+    ? syntaxError()
+    : (parseInteger(argument) ?? Number(parseLong(argument) ?? refuse(reason)))
 
 export function longAtLeast(min: number, argument: Buffer | undefined, reason: string): number {
   const long = longOf(argument, reason)

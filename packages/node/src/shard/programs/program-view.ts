@@ -78,8 +78,8 @@ export class ProgramView implements ProgramHost {
     this.isReadOnly = pending === null
   }
 
-  read(key: Uint8Array): ProgramEntry | null {
-    const entry = this.stored(key, keyName(key))
+  read(key: Uint8Array, name: string = keyName(key)): ProgramEntry | null {
+    const entry = this.stored(key, name)
     return entry === null || isExpired(entry.expiresAt, this.now) ? null : entry
   }
 

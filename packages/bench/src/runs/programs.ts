@@ -114,14 +114,20 @@ export const programBenchmark: NamedRun = checkRun({
     const cluster = await startWithRedisPorts({ nodes: 3, shards: 8, directory })
     const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
     const stats: Stat[] = []
+    const leader = async (): Promise<Server> => ({
+      port: portIn((await mainLeaderOf(cluster)).address('redis').listen),
+      database: 16,
+    })
     try {
+      await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>
+        all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),
+      )
       for (const [name, { target, run }] of Object.entries(loads)) {
         if (!only.split(',').includes(name)) continue
         const pairs: { ours: number; theirs: number }[] = []
         // The first two rounds only warm up the compiler.
         for (let round = -2; round < rounds; round += 1) {
-          const port = portIn((await mainLeaderOf(cluster)).address('redis').listen)
-          const ours = await run({ port, database: 16 }, requests)
+          const ours = await run(await leader(), requests)
           const theirs = await run({ port: portIn(redis.endpoints[0]), database: 1 }, requests)
           if (round >= 0) pairs.push({ ours, theirs })
         }

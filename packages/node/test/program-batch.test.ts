@@ -1,8 +1,17 @@
 // A batch of programs against a real state machine: what the leader decides must be what apply does.
-import { encodeSection, limits, ownerKey, type Section, slotOf } from '@quorate/protocol'
+import {
+  encodeSection,
+  limits,
+  ownerKey,
+  pageKey,
+  type Section,
+  slotOf,
+  writeCollectionHeader,
+} from '@quorate/protocol'
 import { createShardState } from '@quorate/state-machine'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { coalesce } from '../src/shard/programs/coalesce.ts'
 import { ProgramBatch } from '../src/shard/programs/program-batch.ts'
 import { ProgramExecutor, SLICE_WORK } from '../src/shard/programs/program-executor.ts'
 import { bytes, increment, put, read } from './support/program-world.ts'
@@ -11,7 +20,7 @@ const group = 1
 const never = 2 ** 50
 
 /** A shard that serves only the slot of `n`, with the sessions 1 and 2. */
-function shard() {
+function shard(programsOf = coalesce) {
   const state = createShardState(group)
   const apply = (stamp: number, ...sections: Section[]) => {
     const payload = new Uint8Array(Buffer.concat(sections.map(encodeSection)))
@@ -54,7 +63,7 @@ function shard() {
       kind: 'effects',
       group,
       base: state.appliedIndex,
-      programs: batch.runs.map(({ logged }) => logged),
+      programs: programsOf(batch.runs),
     }
   }
   const run = (stamp: number, ...programs) => apply(stamp, plan(stamp, ...programs))[0].map(textOf)
@@ -169,4 +178,62 @@ it('the programs of all shards share one slice of each turn, in the order of the
   }
   for (const task of [1, 2, 3, 4, 5]) executor.schedule(() => (ran.push(task), SLICE_WORK / 2))
   expect([endTurn(), endTurn(), endTurn()]).toEqual([[1, 2], [3, 4], [5]])
+})
+
+const id = new Uint8Array(8)
+
+/** Returns a value that is zero but for one byte. */
+function valueWith(at: number, isHead: boolean, length = 300): Uint8Array {
+  const value = new Uint8Array(length).fill(1, at, at + 1)
+  if (isHead) writeCollectionHeader(value, { type: 'list', id, length: 1, pageBytes: 0 })
+  return value
+}
+
+it('coalescing keeps the entries, and hides only lone rewrites of a head from watchers', () => {
+  const keys = [bytes('n'), bytes('{n}2'), pageKey(slotOf(bytes('n')), id, 0)]
+  const kinds = fc.constantFrom('head', 'head', 'head', 'head', 'head', 'string', 'dated', 'expire', 'delete')
+  const change = fc.record({ index: fc.constantFrom(0, 0, 0, 1, 2, 2), kind: kinds, at: fc.nat(299) })
+  const effectOf = ({ index, kind, at }) =>
+    kind === 'expire' || kind === 'delete'
+      ? { op: kind, key: keys[index], expiresAt: 500 }
+      : put(keys[index], valueWith(at, kind !== 'string'), { expiresAt: kind === 'dated' ? 900 : 0 })
+  const program = fc.uniqueArray(change, { selector: ({ index }) => index, minLength: 1, maxLength: 2 })
+  const outcomeOf = (programs, { run, state }) => {
+    run(1, ...programs.map((changes) => ({ body: () => ({ effects: changes.map(effectOf) }) })))
+    const heads = new Set<string>()
+    const events = state.changes.flatMap(
+      ({ key, kind, value, deadline, deadlineBefore, joinsPrevious }, at) => {
+        const wasHead = heads.delete(String(key))
+        if (value?.[1] === 0xc1) heads.add(String(key))
+        const isAlone = !joinsPrevious && state.changes[at + 1]?.joinsPrevious !== true
+        const isRewrite = wasHead && heads.has(String(key)) && deadline === deadlineBefore
+        return isAlone && isRewrite ? [] : [[key, kind, value, deadline, joinsPrevious].join(' ')]
+      },
+    )
+    const entries = keys.map((key) => state.programRows().read(key, ''))
+    return {
+      events,
+      entries: entries.map((entry) => entry && `${entry.value.bytes.join()} ${entry.expiresAt}`),
+    }
+  }
+  let saved = 0
+  const property = fc.property(fc.array(program, { minLength: 8 }), (programs) => {
+    const [coalesced, whole] = [shard(), shard((runs) => runs.map(({ logged }) => logged))]
+    expect(outcomeOf(programs, coalesced)).toEqual(outcomeOf(programs, whole))
+    saved += whole.state.lastVersion - coalesced.state.lastVersion
+  })
+  fc.assert(property, { numRuns: 100 })
+  expect(saved).toBeGreaterThan(100)
+})
+
+it('rewrites are not coalesced if their splices would outgrow the section', () => {
+  const { plan, run } = shard()
+  const page = pageKey(slotOf(bytes('n')), id, 0)
+  const write = (value: Uint8Array) => ({ body: () => ({ effects: [put(page, value)] }) })
+  const filler = { body: () => ({ effects: [1, 2, 3].map((n) => put(`{n}${n}`, new Uint8Array(900_000))) }) }
+  run(1, write(valueWith(0, false, 900_000)))
+  const edits = [write(new Uint8Array(900_000)), write(valueWith(899_999, false, 900_000))]
+  const counts = ({ programs }) => programs.map(({ effects }) => effects.length)
+  expect(counts(plan(1, ...edits))).toEqual([0, 1])
+  expect(counts(plan(1, ...edits, filler))).toEqual([1, 1, 3])
 })

@@ -1,6 +1,6 @@
 // Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
 import assert from 'node:assert/strict'
-import { encodeSection, limits, type LoggedProgram } from '@quorate/protocol'
+import { encodeSection, limits } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
@@ -10,6 +10,7 @@ import type { Replica } from '../../replication/group/replica.ts'
 import type { Evictor, ProgramAdmission, ProgramGrowth } from '../evictor.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
+import { coalesce, type LoggedRun } from './coalesce.ts'
 import { fetchRows } from './fetch-rows.ts'
 import { type BatchedProgram, type BatchSteps, ProgramBatch } from './program-batch.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
@@ -165,17 +166,18 @@ export class ProgramQueue {
     const isEmpty = runs.every(
       ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),
     )
-    const programs: LoggedProgram[] = []
+    const accepted: LoggedRun[] = []
     const requesters: Requester[] = []
     for (const [at, { requester }] of this.#take(runs.length).entries()) {
-      const { logged, view } = runs[at] ?? assert.fail('a program has no run')
+      const { logged, effects, view } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
       else {
-        programs.push(logged)
+        accepted.push({ logged, effects, view })
         requesters.push(barrier.program(view?.keys ?? null, requester))
       }
     }
+    const programs = coalesce(accepted)
     if (programs.length > 0)
       replica.proposals.prepend({
         bytes: encodeSection({ kind: 'effects', group: replica.group, base, programs }),

@@ -1,0 +1,82 @@
+// Logs a head or a page once, however many programs of a batch rewrite it. Each logged change makes every replica copy and hash the whole
+// value (docs/internals/programs.md, "A batch").
+import {
+  type Effect,
+  EFFECTS_HEADER_BYTES,
+  isCollectionHead,
+  isCollectionKey,
+  isOwnerKey,
+  limits,
+  type LoggedEffect,
+  type LoggedProgram,
+  loggedProgramBytes,
+  type ProgramEntry,
+} from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
+import type { ProgramView } from './program-view.ts'
+import { spliced } from './splice.ts'
+
+export interface LoggedRun {
+  readonly logged: LoggedProgram
+  /** The effects of `logged` in the same order, with whole values instead of splices. */
+  readonly effects: readonly Effect[]
+  readonly view: Pick<ProgramView, 'entries'> | null
+}
+
+/** Consecutive rewrites of one key. */
+interface Chain {
+  /** The entry before the first of them. */
+  readonly before: ProgramEntry
+  last: Effect
+}
+
+/** Returns the programs of an `effects` section that leaves the same entries as the runs, apart from their versions. */
+export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
+  const whole = runs.map(({ logged }) => logged)
+  const chains = chainsOf(runs)
+  if (chains.size === 0) return whole
+  const programs = runs.map(({ logged, effects }): LoggedProgram => {
+    const kept: LoggedEffect[] = []
+    for (const [at, effect] of effects.entries()) {
+      const chain = chains.get(effect)
+      if (chain === undefined) kept.push(logged.effects[at] ?? effect)
+      else if (chain.last === effect) kept.push(spliced(effect, chain.before))
+    }
+    return { attempt: logged.attempt, slot: logged.slot, result: logged.result, effects: kept }
+  })
+  // One splice for two distant edits also holds all bytes between them.
+  const bytes = programs.reduce((sum, program) => sum + loggedProgramBytes(program), EFFECTS_HEADER_BYTES)
+  return bytes <= limits.sectionBytes ? programs : whole
+}
+
+/** Maps each effect in a chain of at least two to that chain. */
+function chainsOf(runs: readonly LoggedRun[]): Map<Effect, Chain> {
+  const chains = new Map<Effect, Chain>()
+  const open = new Map<string, Chain>()
+  for (const { effects, view } of runs) {
+    // A watcher must see all keys of a transaction together.
+    const isSingleKey = effects.filter(({ key }) => !isCollectionKey(key)).length === 1
+    for (const effect of effects) {
+      const name = keyName(effect.key)
+      const before = view?.entries.get(name) ?? null
+      const chain = open.get(name)
+      if (before === null || !isRewrite(effect, before, isSingleKey)) open.delete(name)
+      else if (chain === undefined) open.set(name, { before, last: effect })
+      else {
+        chains.set(chain.last, chain).set(effect, chain)
+        chain.last = effect
+      }
+    }
+  }
+  return chains
+}
+
+/** Returns true for a change that causes no keyspace notification: new bytes of a page, or of a head that keeps its deadline. */
+function isRewrite(effect: Effect, before: ProgramEntry, includesHeads: boolean): boolean {
+  if (effect.op !== 'put' || effect.expiresAt !== before.expiresAt) return false
+  if (isCollectionKey(effect.key)) return !isOwnerKey(effect.key)
+  return includesHeads && isHead(before) && isHead(effect)
+}
+
+const isHead = ({ value }: Pick<ProgramEntry, 'value'>): boolean =>
+  value.type === 'bytes' && isCollectionHead(value.bytes)

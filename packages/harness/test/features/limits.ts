@@ -66,7 +66,7 @@ export const limits: readonly Limit[] = [
     rows: /, collections$/,
     outcome: 'lost',
     page: 'operations/files.md',
-    sentence: 'Redis hashes, sets, sorted sets, lists and streams are left out',
+    sentence: 'JSON lines hold all but Redis collections',
   },
   {
     columns: ['FLUSHDB', 'FLUSHALL'],
@@ -101,7 +101,7 @@ export const limits: readonly Limit[] = [
     rows: /Rate limit/,
     outcome: 'refused',
     page: 'guide/rate-limits.md',
-    sentence: 'While a node is too old for rate limits, `limit` rejects with `MIXED_VERSIONS`.',
+    sentence: 'While a node runs 0.3.0 or older, `limit` rejects with `MIXED_VERSIONS`.',
   },
   {
     columns: ['full cluster'],

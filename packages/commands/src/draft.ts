@@ -9,6 +9,7 @@ import {
   isPlaceholder,
   limits,
   pinnedDatabaseOf,
+  quotedKey,
   slotOf,
   type Value,
   valueLength,
@@ -205,7 +206,7 @@ export class Draft {
   #userRow(key: Buffer, access: Access): Row {
     const row = this.#row(key)
     if (isCollectionKey(key)) throw new CommandError('ERR this key is reserved for the pages of collections')
-    if (!this.#host.may(access, key)) throw notAllowed(`${access} this key`)
+    if (!this.#host.may(access, key)) throw keyNotAllowed(access, key)
     return row
   }
 
@@ -275,3 +276,7 @@ const visible = (entry: DraftEntry | null): DraftEntry | null =>
 
 const notAllowed = (action: string): TransactionAbort =>
   new TransactionAbort(`NOPERM the token is not allowed to ${action}; nothing was done`)
+
+/** The key is converted because each character of an error reply stands for one byte. */
+const keyNotAllowed = (access: Access, key: Buffer): TransactionAbort =>
+  notAllowed(`${access} the key ${Buffer.from(quotedKey(key)).toString('latin1')}`)

@@ -107,6 +107,9 @@ it.each([
   [`redis.call('set', 'a', '9:' .. ARGV[1], 'PX', 9)`, '1700', false],
   [`redis.call('set', 'a', cjson.encode({ owner = ARGV[1] }), 'PX', 9)`, '4711', true],
   [`redis.call('set', 'a', ARGV[1], 'PX', 9)`, '10.0.0.1:4711', true],
+  [`redis.call('set', 'a', ARGV[1] .. '-' .. ARGV[1], 'PX', 9)`, '10.0.0.1', true],
+  [`redis.call('set', 'a', cjson.encode({ owner = ARGV[1] + 0 }), 'PX', 9)`, '42', true],
+  [`redis.call('set', 'a', cjson.encode({ tokens = 9, at = ARGV[1] }), 'PX', 9)`, '1700', false],
   [`redis.call('set', 'a', 0, 'PX', 9, 'NX') redis.call('incrby', 'a', ARGV[1])`, '5', false],
   [`redis.call('incr', 'a') redis.call('pexpire', 'a', 9)`, '', false],
 ])('%s with the argument "%s" makes a lock: %s', (script, argument, pinned) => {
@@ -142,4 +145,10 @@ it('a body survives its encoding, and a truncated one gets an error', () => {
       expect(new MemoryHost().runBytes(encoded.subarray(0, cut % encoded.length)).reply.type).toBe('failed')
     }),
   )
+})
+
+it('a refusal names the key that a script has built', () => {
+  const host = new MemoryHost()
+  host.may = () => false
+  expect(host.send('eval', "redis.call('get', '{a}' .. 7)", '0')).toMatch(/^-NOPERM .* read the key "\{a\}7"/)
 })

@@ -5,8 +5,9 @@
 const LOCK_BYTES_MAX = 128
 /** Bounds the work of each SET in a script with very many arguments. */
 const OWNER_ARGUMENTS_MAX = 32
-/** Numbers and punctuation, such as `9.5` or `9:1700`, which may have field names as in `{"tokens":9}`. */
-const NUMBERS = /^(?:\d(?:e[+-])?|"\w+":|[-.,:;| [\]{}])+$/
+const FIELD_NAME = /"\w+":/g
+const NUMBER = /-?\d[\d.]*(?:e[+-]\d+)?/g
+const PUNCTUATION = /^[",:;| [\]{}]*$/
 
 /** Returns true if the value of a conditional SET is short enough to be treated as a lock. */
 export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX
@@ -19,7 +20,11 @@ export function isScriptLock(text: Buffer, scriptArgs: readonly Buffer[] | null)
   if (scriptArgs === null || !isLockSized(text)) return false
   const value = text.toString('latin1')
   if (value === '0' || value === '1') return false
-  return (
-    !NUMBERS.test(value) || scriptArgs.slice(0, OWNER_ARGUMENTS_MAX).some((argument) => argument.equals(text))
-  )
+  const fields = value.replaceAll(FIELD_NAME, '')
+  if (!PUNCTUATION.test(fields.replaceAll(NUMBER, ''))) return true
+  const given = scriptArgs.slice(0, OWNER_ARGUMENTS_MAX).filter(isLockSized).map(String)
+  // In a name such as `17-4711`, the hyphen is no sign.
+  const isGiven = (number: string): boolean =>
+    given.includes(number) || given.includes(number.replace('-', ''))
+  return given.includes(value) || (fields.match(NUMBER) ?? []).every(isGiven)
 }

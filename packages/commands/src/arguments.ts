@@ -25,11 +25,18 @@ export const keywordOf = (given: Buffer | undefined): string => (given ?? '').to
 export const integerOf = (text: Buffer | undefined): number =>
   text === undefined ? syntaxError() : (parseInteger(text) ?? notInteger())
 
-export function parseInt64(given: Buffer | undefined): bigint {
-  const text = (given ?? '').toString('latin1')
-  const integer = /^(?:0|-?[1-9]\d{0,18})$/.test(text) ? BigInt(text) : notInteger()
-  return BigInt.asIntN(64, integer) === integer ? integer : notInteger()
+const INTEGER = /^(?:0|-?[1-9]\d*)$/
+const LONG_BYTES_MAX = 20
+
+/** Returns null unless the text is a signed 64-bit integer in its shortest form. */
+export function parseLong(argument: Buffer): bigint | null {
+  const text = argument.length > LONG_BYTES_MAX ? '' : argument.toString('latin1')
+  if (!INTEGER.test(text)) return null
+  const integer = BigInt(text)
+  return BigInt.asIntN(64, integer) === integer ? integer : null
 }
+
+export const parseInt64 = (given: Buffer = EMPTY_BUFFER): bigint => parseLong(given) ?? notInteger()
 
 /** Parses case-insensitive options. An option of kind `value` consumes the next argument. */
 export function parseOptions(

@@ -5,7 +5,7 @@ import { parseInteger } from '../src/values.ts'
 it('a string is an integer exactly if a safe integer prints like it', () => {
   const nearLimit = fc.bigInt(2n ** 53n - 20n, 2n ** 53n + 20n)
   const texts = fc.oneof(
-    fc.string({ unit: fc.constantFrom(...'-0019+ ./:e'), maxLength: 4 }),
+    fc.string({ unit: fc.constantFrom(...'-0019+ ./:e'.split('')), maxLength: 4 }),
     fc.oneof(fc.bigInt(), fc.maxSafeInteger(), nearLimit).map(String),
     nearLimit.map((integer) => `-${integer}`),
   )

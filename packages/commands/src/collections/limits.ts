@@ -11,7 +11,7 @@ const collectionLimits = {
   commandWork: 100_000,
 } as const
 
-const ADVICE = 'use fewer members, a smaller range, or HSCAN, SSCAN or ZSCAN'
+const ADVICE = 'work on fewer members at a time, with a count, a range, or HSCAN, SSCAN or ZSCAN'
 
 export function checkSortedMember(name: Buffer): void {
   if (name.length > collectionLimits.sortedMemberBytes)

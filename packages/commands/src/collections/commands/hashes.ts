@@ -1,5 +1,5 @@
 // The commands of hashes.
-import { notInteger } from '../../arguments.ts'
+import { notInteger, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { CommandError, overflow } from '../../errors.ts'
 import { formatDecimal, parseDecimal } from '../../strings/decimal.ts'
@@ -10,7 +10,7 @@ import { Dictionary } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../tree/page.ts'
-import { fieldsOf, parseLong, refuse } from './parsing.ts'
+import { fieldsOf, refuse } from './parsing.ts'
 import { parseSample, sample } from './sampling.ts'
 
 const openHash = (host: CollectionHost, key: Buffer = NO_BYTES): Dictionary =>

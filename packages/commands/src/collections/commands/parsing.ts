@@ -1,13 +1,11 @@
 // Arguments that the commands of several types share, with Redis's error texts.
-import { keywordOf, syntaxError } from '../../arguments.ts'
+import { keywordOf, parseLong, syntaxError } from '../../arguments.ts'
 import { CommandError, wrongArgumentCount } from '../../errors.ts'
 import { parseInteger } from '../../values.ts'
 import { parseScore } from '../score.ts'
 import { type Item, NO_BYTES } from '../tree/page.ts'
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range'
-const INTEGER = /^(?:0|-?[1-9]\d*)$/
-const LONG_BYTES_MAX = 20
 export const LONG_MAX: bigint = 2n ** 63n - 1n
 
 /** The ranks `[from, to)`. Invariant: `0 <= from <= to <= length`. */
@@ -15,14 +13,6 @@ export type Ranks = readonly [from: number, to: number]
 
 export function refuse(reason: string): never {
   throw new CommandError(reason)
-}
-
-/** Returns null unless the text is a signed 64-bit integer in its shortest form. */
-export function parseLong(argument: Buffer): bigint | null {
-  const text = argument.length > LONG_BYTES_MAX ? '' : argument.toString('latin1')
-  if (!INTEGER.test(text)) return null
-  const integer = BigInt(text)
-  return BigInt.asIntN(64, integer) === integer ? integer : null
 }
 
 /** Parses a 64-bit index or count. Rounding beyond 2^53 does no harm, because no collection is that long. */

@@ -1,9 +1,9 @@
 // Random members, for HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP.
-import { keywordOf, syntaxError } from '../../arguments.ts'
+import { keywordOf, syntaxError, parseLong } from '../../arguments.ts'
 import type { Collection } from '../collection.ts'
 import { readAll } from '../tree/page-store.ts'
 import { type ItemCursor, NO_BYTES } from '../tree/page.ts'
-import { LONG_MAX, longOf, parseLong, refuse } from './parsing.ts'
+import { LONG_MAX, longOf, refuse } from './parsing.ts'
 
 const DRAW_WORK = 0.2
 

@@ -1,5 +1,5 @@
 // The commands of sets.
-import { syntaxError } from '../../arguments.ts'
+import { syntaxError, parseLong } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
 import { SetReply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
@@ -8,7 +8,7 @@ import { Dictionary, distinct } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../tree/page.ts'
-import { choiceOf, countOf, keyCountOf, limitOf, parseLong, refuse } from './parsing.ts'
+import { choiceOf, countOf, keyCountOf, limitOf, refuse } from './parsing.ts'
 import { drawRanks, sample, signedCountOf } from './sampling.ts'
 
 /** Redis keeps a set of up to this many integers in ascending order, and programs come to rely on that. */

@@ -1,5 +1,5 @@
 // The commands of streams, without consumer groups. XREAD BLOCK tries once here; the Redis port does the waiting.
-import { keywordOf, notInteger, syntaxError, unsupported } from '../../arguments.ts'
+import { keywordOf, notInteger, syntaxError, unsupported, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { MapReply, NestedMapReply, NULL_ARRAY, OK, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
@@ -8,7 +8,7 @@ import type { CollectionHost } from '../host.ts'
 import { formatId, ID_MAX, Stream, type StreamEntry, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../tree/page.ts'
-import { choiceOf, fieldsOf, longOf, parseLong, refuse, takeRanks, wrongArity } from './parsing.ts'
+import { choiceOf, fieldsOf, longOf, refuse, takeRanks, wrongArity } from './parsing.ts'
 import {
   type AddOptions,
   parseAdd,

@@ -76,14 +76,18 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
     if (await hasSelectedKey(deps, database)) occupied.add(database)
-    else if (bytes > quota)
+    // An occupied database is checked too, or the user would learn of its size only after flushing it.
+    if (bytes > quota)
       throw new HintedError(
         `database ${database.number} has ${humanBytes(bytes)} in the backup, but may have only ${humanBytes(quota)} here: nothing was restored`,
-        'a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes',
+        `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(bytes)}MiB`,
       )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
+
+/** Returns a size limit at which a database of this size is at most 80 % full. */
+const mebibytesFor = (bytes: number): number => Math.ceil(bytes / PINNED_DATABASE_FRACTION / 0.8 / 2 ** 20)
 
 async function hasSelectedKey(
   { cache, call, select }: TargetDeps,

@@ -231,13 +231,17 @@ class SeedRun {
 
   /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */
   #hasDoneEnough(): boolean {
-    return this.#nemesis.total > 0 && this.#clients.lacks().length === 0
+    return this.#nemesis.total > 0 && this.#clients.lacks().length + this.#checkNearFloor().length === 0
+  }
+
+  #checkNearFloor(): Violation[] {
+    if (this.#options.near !== true) return []
+    const reads = countRelaxed([...this.#clients.histories.values()].flat())
+    return checkNearFloor(reads, this.#invariants.barrierWaits.total)
   }
 
   #checkFloor(): Violation[] {
     const { histories } = this.#clients
-    const reads = countRelaxed([...histories.values()].flat())
-    const near = this.#options.near === true ? checkNearFloor(reads, this.#invariants.barrierWaits.total) : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Only count operations of the `combined` workload that reached a node, so that optional workloads and near cache hits cannot mask a
@@ -255,7 +259,7 @@ class SeedRun {
     // Only `combined` is sure to write values that can be recognized on the disks.
     return [
       ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
-      ...near,
+      ...this.#checkNearFloor(),
     ]
   }
 }

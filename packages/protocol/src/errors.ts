@@ -197,7 +197,7 @@ export const errorCodes = [
    */
   'UNSAFE',
   /**
-   * Some nodes are too old for this `admin` change, or for `transact`, `limit`, `lock` or `watch`.
+   * Some nodes are too old for this `admin` change, or for `transact`, `limit`, `lock`, `watch`, Redis collections or databases 16 to 31.
    * @outcome not-done
    * @do Upgrade all nodes.
    */

@@ -1,4 +1,5 @@
 // The client's sessions, pooled per shard, and the calls that are waiting for a session (docs/internals/sessions.md, "Sessions").
+import assert from 'node:assert/strict'
 import type { GroupId, SessionGrant, SessionId } from '@quorate/protocol'
 import { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
@@ -50,6 +51,7 @@ export class SessionPool {
   /** True while sequence numbers are being assigned to waiting calls. Guards against reentrancy. */
   isServing = false
   readonly #sessions: Session[] = []
+  /** Invariant: these calls are in the phase `session`, have no sequence number, and wait in no other pool. */
   readonly #waiting = new Set<Call>()
 
   constructor(group: GroupId) {
@@ -65,14 +67,17 @@ export class SessionPool {
   }
 
   /**
-   * Assigns the call a sequence number from the first session whose window is not full. Returns false if a new session has to be opened.
+   * Assigns the call a sequence number from the first session whose window is not full, and ends its wait. Returns false if a new session has
+   * to be opened.
    */
   assignSequence(call: Call): boolean {
+    if (call.session !== null) assert.fail('a call would be executed under two sequence numbers')
     for (const session of this.#sessions) {
       const sequence = session.mayHaveExpired ? null : session.take(call.commands)
       if (sequence === null) continue
       call.session = session
       call.sequence = sequence
+      if (call.phase === 'session') this.leave(call)
       return true
     }
     return false

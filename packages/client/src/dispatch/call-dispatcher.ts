@@ -160,6 +160,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   #waitForMap(call: Call): void {
+    if (call.phase === 'session') this.#sessions.leave(call)
     this.links.refresh.request()
     const hasNoMap = this.#topology.map === null
     if (hasNoMap) call.lastFailure = this.links.lastFailure ?? noNodeAnswered
@@ -173,6 +174,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Assigns the call a session and sequence number. Returns false if the call has to wait for a session. */
   #assignSequence(call: Call, group: GroupId): boolean {
     const pool = this.#sessions.of(group)
+    // The call's slot may have moved while it waited for a session of another shard.
+    if (call.phase === 'session' && !pool.waiting.has(call)) this.#sessions.leave(call)
     if (pool.assignSequence(call)) return true
     call.phase = 'session'
     pool.wait(call)
@@ -200,7 +203,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     try {
       for (const call of pool.waiting) {
         if (!pool.assignSequence(call)) return
-        pool.leave(call)
         this.#attempt(call)
       }
     } finally {

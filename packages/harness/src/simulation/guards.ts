@@ -10,6 +10,9 @@ interface Trap {
   readonly label: string
 }
 
+/** A node's status contains the process id, which would otherwise change the trace. No real process has this id. */
+const SIMULATED_PID = 2 ** 31 - 1
+
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate']
 // `getRandomValues` from node:crypto needs no trap, because it calls the global function, which is trapped.
 const randomNames = ['randomBytes', 'randomFillSync', 'randomFill', 'randomInt', 'randomUUID']
@@ -55,6 +58,7 @@ export function installGuards(onTrapped: (error: DeterminismError) => void = () 
   restorers.push(replace(globalThis, 'Date', trappedDate(onTrapped)))
   // `process.hrtime` has just been replaced by a trap function, which needs a trapped `bigint` property too.
   restorers.push(replace(process.hrtime, 'bigint', trapped('process.hrtime.bigint', onTrapped)))
+  restorers.push(replace(process, 'pid', SIMULATED_PID))
   syncBuiltinESMExports()
   return () => {
     for (const restore of restorers.toReversed()) restore()

@@ -74,7 +74,9 @@ async function countHiddenRows({ client }: Worker): Promise<number | null> {
       ({ status }) => (status as NodeStatus | null)?.shards ?? [],
     )
     const leaders = replicas.filter(({ role, group }) => role === 'leader' && group !== META_GROUP)
-    const total = (field: 'slots' | 'keys'): number => leaders.reduce((sum, shard) => sum + shard[field], 0)
+    // A wiped node also answers at the address of its former identity, so it can report twice.
+    const shards = [...new Map(leaders.map((leader) => [leader.group, leader])).values()]
+    const total = (field: 'slots' | 'keys'): number => shards.reduce((sum, shard) => sum + shard[field], 0)
     return total('slots') === limits.slots ? total('keys') - visible : null
   } catch (error) {
     if (error instanceof QuorateError) return null

@@ -40,7 +40,7 @@ export const bullmqSuite: NamedRun = checkRun({
   flags: {
     suite: text('a checkout of BullMQ whose tests are ready to run'),
     files: text('comma-separated parts of the names of the test files to run'),
-    workers: count('test files that run at a time', 3),
+    workers: count("test files that run at a time; BullMQ's own test command runs one", 1),
   },
   packages: redisPackage,
   network: 'loopback',

@@ -17,6 +17,7 @@ const rows = [
   ['operations in flight', 'client/limits', 'OUTSTANDING_OPERATIONS_MAX OUTSTANDING_BYTES_MAX'],
   ['shards |', 'protocol/limits', 'shardBytesMin'],
   ['[connections]', 'cli/serve/redis-port', 'CONNECTIONS_MAX'],
+  ['connections of the operator', 'cli/serve/http-port', 'connectionsMax'],
   ['frame of', 'protocol/limits', 'frameBytes'],
   ['requests of one connection', 'node/server/native/client-connection', 'requests bytes'],
   ['requests of one node', 'node/server/native/client-acceptor', 'requests bytes'],

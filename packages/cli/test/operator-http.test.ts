@@ -1,7 +1,9 @@
 // The port for operators on a real socket, with a node that says what the test wants.
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect, type ListenOptions, Server } from 'node:net'
 import path from 'node:path'
+import { text as readText } from 'node:stream/consumers'
 import type { NodeEvent, NodeMeasures, ReadinessCheck } from '@quorate/node'
 import { InvalidArgumentError } from 'commander'
 import { afterEach, describe, expect, test, vi } from 'vitest'
@@ -206,6 +208,17 @@ describe('/healthz and /readyz', () => {
     })
     expect(received).toMatch(/^HTTP\/1\.1 400/)
     expect((await fetchPath('/healthz')).status).toBe(200)
+  })
+
+  test('a probe is answered, and so are twenty browsers that opened their connections before it', async () => {
+    await open()
+    const [host, port] = http.address.split(':')
+    const sockets = Array.from({ length: 20 * 6 }, () => connect(Number(port), host))
+    const replies = Promise.all(sockets.map((socket) => readText(socket).catch(String)))
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')))
+    expect(await raw()).toMatch(/^HTTP\/1\.1 200/)
+    for (const socket of sockets) socket.write('GET / HTTP/1.0\r\n\r\n')
+    expect((await replies).filter((reply) => !reply.startsWith('HTTP/1.1 200'))).toEqual([])
   })
 
   test('a port that is in use is the error of the network', async () => {

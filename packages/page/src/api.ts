@@ -12,6 +12,8 @@ export type Answer =
   | { readonly kind: 'token'; readonly isWrong: boolean }
   | { readonly kind: 'fault'; readonly reason: string }
 
+const notResponding = (): string => `${location.host} is not responding`
+
 export const saveToken = (token: string): void => sessionStorage.setItem(TOKEN, token)
 
 export async function fetchOverview(): Promise<Answer> {
@@ -21,7 +23,7 @@ export async function fetchOverview(): Promise<Answer> {
     if (response.status === 401) return { kind: 'token', isWrong: sessionStorage.getItem(TOKEN) !== null }
     return { kind: 'fault', reason: await response.text() }
   } catch {
-    return { kind: 'fault', reason: `${location.host} is not responding` }
+    return { kind: 'fault', reason: notResponding() }
   }
 }
 
@@ -51,7 +53,9 @@ export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
   fetchJson(`/page/hot?seconds=${seconds}`)
 
 async function fetchJson<T>(path: string): Promise<T> {
-  const response = await send('GET', path)
+  const response = await send('GET', path).catch((cause: unknown) => {
+    throw new Error(notResponding(), { cause })
+  })
   if (!response.ok) throw new Error(await response.text())
   return (await response.json()) as T
 }
@@ -62,7 +66,7 @@ export async function postAction(path: string): Promise<string | null> {
     const response = await send('POST', `/page/${path}`)
     return response.ok ? null : await response.text()
   } catch {
-    return `${location.host} is not responding`
+    return notResponding()
   }
 }
 

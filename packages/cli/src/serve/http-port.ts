@@ -10,8 +10,8 @@ import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerR
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
 
-/** Enough for a scraper, a load balancer and a few people. */
-const connectionsMax = 64
+/** A browser opens up to six connections at once. In an incident many people open the page together, and probes must still get through. */
+const connectionsMax = 512
 const headersTimeoutMs = 5000
 const requestTimeoutMs = 10_000
 /** How often to check for requests that have timed out. */
@@ -56,7 +56,7 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
       const refusal =
         (isSameOrigin(headers) ? null : pages.refusalOf(headers)) ?? hosts.refusalOf(headers.host)
       if (refusal !== null) {
-        // Close the connection, because a browser would keep it alive and the port allows only a few.
+        // Close the connection, because a browser would keep it alive, and it counts towards the limit.
         response.setHeader('connection', 'close')
         return send(request, response, { status: 403, body: refusal })
       }

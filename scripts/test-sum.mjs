@@ -1,8 +1,8 @@
-// Prints the last line of `.ci/run`: the sum of what `npm test` and `npm run test:slow` have counted.
+// Prints the end of `.ci/run`: what failed in `npm test` and `npm run test:slow`, and the sum of their counts.
 import process from 'node:process'
-import { readReport, reportFileOf } from './test-report.mjs'
+import { addReports, printFailures, readReport, reportFileOf } from './test-report.mjs'
 
-const reports = ['quick', 'slow'].map((tier) => readReport(reportFileOf(tier)))
-const sum = (count) => reports.reduce((total, report) => total + report[count], 0)
-console.log(`${sum('passed')} passed, ${sum('failed')} failed`)
-process.exitCode = sum('failed') === 0 ? 0 : 1
+const report = ['quick', 'slow'].map((tier) => readReport(reportFileOf(tier))).reduce(addReports)
+printFailures(report)
+console.log(`${report.passed} passed, ${report.failures.length} failed`)
+process.exitCode = report.failures.length === 0 ? 0 : 1

@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { root, runHarness, runTool, startScript, startToolInBackground } from './steps.mjs'
-import { addReports, readReport, reportFileOf, writeReport } from './test-report.mjs'
+import { addReports, printFailures, readReport, reportFileOf, writeReport } from './test-report.mjs'
 
 const VERIFY_STEPS = { quick: ['types', 'lint', 'format', 'wrap'], slow: ['unused', 'catalogue', 'mutants'] }
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
@@ -42,13 +42,13 @@ if (isWhole && tier === 'slow' && runHarness('main-mutants', '--short', '--jobs'
 if (isWhole && process.env.CI === 'true' && report.skipped > 0) failures.push('CI must not skip a test')
 
 // A failed step counts as a failed test, so that a run that fails never ends with "0 failed".
-const failed = report.failed + failures.length
-writeReport(reportFile, { ...report, failed })
-for (const failure of failures) console.log(failure)
+report.failures.push(...failures)
+writeReport(reportFile, report)
 for (const [lack, tests] of report.lacks) console.log(`NOT TESTED HERE: ${lack}\n  ${tests.join('\n  ')}`)
 if (isWhole) printLeftOut()
-console.log(`${report.passed} passed, ${failed} failed, ${report.skipped} skipped`)
-process.exitCode = failed === 0 ? 0 : 1
+printFailures(report)
+console.log(`${report.passed} passed, ${report.failures.length} failed, ${report.skipped} skipped`)
+process.exitCode = report.failures.length === 0 ? 0 : 1
 
 /** Runs two parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
 async function runSideBySide() {
@@ -67,7 +67,8 @@ function inPart(part, launch) {
 
 function checkedReport(vitestCode, file) {
   const counts = readReport(file)
-  if (vitestCode !== 0 && counts.failed === 0) failures.push('Vitest failed outside of any test: see above')
+  if (vitestCode !== 0 && counts.failures.length === 0)
+    failures.push('Vitest failed outside of any test: see above')
   return counts
 }
 

@@ -110,6 +110,9 @@ it.each([
   [`redis.call('set', 'a', ARGV[1] .. '-' .. ARGV[1], 'PX', 9)`, '10.0.0.1', true],
   [`redis.call('set', 'a', cjson.encode({ owner = ARGV[1] + 0 }), 'PX', 9)`, '42', true],
   [`redis.call('set', 'a', cjson.encode({ tokens = 9, at = ARGV[1] }), 'PX', 9)`, '1700', false],
+  [`redis.call('set', 'a', cjson.encode({ owner = ARGV[1] }), 'PX', 9)`, '10.0.0.1:4711', true],
+  [`redis.call('set', 'a', cjson.encode({}), 'PX', 9)`, '1700', false],
+  [`redis.call('set', 'a', ARGV[1]) redis.call('pexpire', 'a', 9)`, '1700', false],
   [`redis.call('set', 'a', 0, 'PX', 9, 'NX') redis.call('incrby', 'a', ARGV[1])`, '5', false],
   [`redis.call('incr', 'a') redis.call('pexpire', 'a', 9)`, '', false],
 ])('%s with the argument "%s" makes a lock: %s', (script, argument, pinned) => {

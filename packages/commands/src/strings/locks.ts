@@ -5,9 +5,11 @@
 const LOCK_BYTES_MAX = 128
 /** Bounds the work of each SET in a script with very many arguments. */
 const OWNER_ARGUMENTS_MAX = 32
+const INITIAL_LIMITER_STATES = new Set(['0', '1', '{}'])
 const FIELD_NAME = /"\w+":/g
-const NUMBER = /-?\d[\d.]*(?:e[+-]\d+)?/g
-const PUNCTUATION = /^[",:;| [\]{}]*$/
+/** Has no sign, because the hyphen in a name such as `17-4711` is punctuation. */
+const NUMBER = /\d[\d.]*(?:e[+-]\d+)?/g
+const PUNCTUATION = /^[",:;| [\]{}-]*$/
 
 /** Returns true if the value of a conditional SET is short enough to be treated as a lock. */
 export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX
@@ -19,12 +21,9 @@ export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_
 export function isScriptLock(text: Buffer, scriptArgs: readonly Buffer[] | null): boolean {
   if (scriptArgs === null || !isLockSized(text)) return false
   const value = text.toString('latin1')
-  if (value === '0' || value === '1') return false
+  if (INITIAL_LIMITER_STATES.has(value)) return false
   const fields = value.replaceAll(FIELD_NAME, '')
   if (!PUNCTUATION.test(fields.replaceAll(NUMBER, ''))) return true
-  const given = scriptArgs.slice(0, OWNER_ARGUMENTS_MAX).filter(isLockSized).map(String)
-  // In a name such as `17-4711`, the hyphen is no sign.
-  const isGiven = (number: string): boolean =>
-    given.includes(number) || given.includes(number.replace('-', ''))
-  return given.includes(value) || (fields.match(NUMBER) ?? []).every(isGiven)
+  const given = new Set(scriptArgs.slice(0, OWNER_ARGUMENTS_MAX).filter(isLockSized).join(' ').match(NUMBER))
+  return (fields.match(NUMBER) ?? []).every((number) => given.has(number))
 }

@@ -12,7 +12,11 @@ async function start() {
   const { time } = cluster
   cluster.features |= FEATURE_SLOT_MOVES
   const wall = { aheadMs: 0 }
-  const clock = { ...time.clock, wallMs: () => time.clock.wallMs() + wall.aheadMs }
+  const stall = { ms: 0 }
+  const clock = {
+    wallMs: () => time.clock.wallMs() + wall.aheadMs,
+    monotonicMs: () => time.clock.monotonicMs() + stall.ms,
+  }
   const cache = await time.until(connect(cluster.addresses, { runtime: { ...cluster.runtime, clock } }))
   const shard = cluster.map.slots[slot]
 
@@ -31,7 +35,13 @@ async function start() {
     meanwhile()
     return time.until(counted, 60_000)
   }
-  return { cluster, cache, wall, shard, increment }
+  const moveSlot = (): void => {
+    const to = 3 - shard
+    cluster.serves = (group) => group === to
+    const hints = [{ from: shard, to, leader: cluster.group(to).leader, slots: [slot] }]
+    cluster.send(cluster.node(0), { type: 'hints', hints })
+  }
+  return { cluster, cache, wall, stall, shard, increment, moveSlot }
 }
 
 test('a write is applied once if the wall clock goes back while it waits for a session', async () => {
@@ -42,16 +52,21 @@ test('a write is applied once if the wall clock goes back while it waits for a s
 })
 
 test('a write is applied once if its slot moves while it waits for a session', async () => {
-  const { cluster, cache, shard: from, increment } = await start()
+  const { cache, increment, moveSlot } = await start()
   const closings: string[] = []
   cache.on('reconnecting', ({ code }) => closings.push(code))
-  const to = 3 - from
-  const count = await increment(() => {
-    cluster.serves = (group) => group === to
-    const hints = [{ from, to, leader: cluster.group(to).leader, slots: [slot] }]
-    cluster.send(cluster.node(0), { type: 'hints', hints })
-  })
-  expect(count).toBe(1)
+  expect(await increment(moveSlot)).toBe(1)
   // The client's assertion against a second number would close the connection with this code.
   expect(closings).not.toContain('BAD_FRAME')
+})
+
+test('a write that began in a stalled turn follows its slot away from a shard without a leader', async () => {
+  const { cluster, cache, stall, shard, moveSlot } = await start()
+  cluster.script = ({ group }) =>
+    group === shard ? { type: 'refused', code: 'NO_LEADER', leader: null } : 'serve'
+  const counted = cache.incr('n')
+  stall.ms = 300
+  await cluster.time.run(100)
+  moveSlot()
+  expect(await cluster.time.until(counted)).toBe(1)
 })

@@ -29,13 +29,7 @@ import {
 } from '../calls/session-pools.ts'
 import { Session } from '../calls/session.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
-import {
-  ARRIVING_BACKOFF,
-  OUTAGE_PAUSE_MS,
-  IMMEDIATE_RETRIES_MAX,
-  SESSION_POLL_MS,
-  WELCOME_TIMEOUT_MS,
-} from '../limits.ts'
+import { ARRIVING_BACKOFF, OUTAGE_PAUSE_MS, IMMEDIATE_RETRIES_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import { Links, type LinksOwner } from '../link/links.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
@@ -179,8 +173,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (pool.assignSequence(call)) return true
     call.phase = 'session'
     pool.wait(call)
-    // Wake the call periodically, so that it notices if the circuit breaker detects an outage of the shard.
-    this.deadlines.pause(call, Math.min(this.now + SESSION_POLL_MS, call.deadlineAt))
+    this.deadlines.awaitSession(call, this.now)
     this.#openSession(pool)
     return false
   }

@@ -80,7 +80,7 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
     if (bytes > quota)
       throw new HintedError(
         `database ${database.number} has ${humanBytes(bytes)} in the backup, but may have only ${humanBytes(quota)} here: nothing was restored`,
-        `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(bytes)}MiB`,
+        `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(Math.max(...content.databaseBytes.values()))}MiB`,
       )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }

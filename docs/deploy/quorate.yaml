@@ -3,6 +3,8 @@ id: n1
 data: /var/lib/quorate
 listen: 10.0.0.1:7400
 peerListen: 10.0.0.1:7500
+# For Redis clients:
+# redis: 10.0.0.1:7450
 # Health and metrics. For Prometheus on another machine, use an address that it can reach, for example 10.0.0.1:7600.
 http: 127.0.0.1:7600
 # No encryption and no authentication: 10.0.0.0/24 must be a private network.

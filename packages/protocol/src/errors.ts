@@ -88,9 +88,9 @@ export const errorCodes = [
    */
   'KEY_INVALID',
   /**
-   * The value would not survive encoding (a function, class instance or cycle), or cannot be decoded.
+   * The value would not survive encoding (a function, class instance or cycle), or cannot be decoded, or `limit` found another kind of value.
    * @outcome not-done
-   * @do Store plain data or bytes.
+   * @do Store plain data or bytes, and give a rate limit its own key.
    */
   'VALUE_INVALID',
   /**

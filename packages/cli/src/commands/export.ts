@@ -87,7 +87,7 @@ async function exportTo(
       collections,
       `left out: ${collections === 1 ? 'a Redis collection' : 'Redis collections'}; use quorate backup`,
     ],
-    [leftOut, 'left out by --except'],
+    [leftOut, 'left out by --except, or as the state of tags'],
     [refused, 'refused; use --format jsonl to export every entry'],
   ])
   warn(context, options, counts, pinned.unmarkedBytes)

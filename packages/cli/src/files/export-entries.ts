@@ -20,7 +20,7 @@ export interface ExportCounts {
   locks: number
   /** Redis hashes, sets, sorted sets, lists and streams, which only a backup can hold. */
   collections: number
-  /** Entries that `--except` excludes. */
+  /** Entries that `--except` excludes, and the state of tags. */
   leftOut: number
   /** Entries that CSV cannot hold. */
   refused: number

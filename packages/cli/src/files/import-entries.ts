@@ -29,7 +29,7 @@ export interface ImportCounts {
   /** Lines whose key reappears in a later line. */
   superseded: number
   locks: number
-  /** Lines that `--prefix` and `--except` exclude. */
+  /** Lines that `--prefix` and `--except` exclude, and the state of tags. */
   leftOut: number
   refused: number
   /** Writes that may have happened. */

@@ -138,19 +138,17 @@ test('a cluster 100 above another one is refused with the ports that both take, 
 })
 
 test('a port in use is an error that names it, and nothing is written', async () => {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const address = server.address()
-  const port = typeof address === 'object' && address !== null ? address.port : 0
+  const port = await freeDevPort(1)
+  const server = createServer().listen(port, '127.0.0.1')
+  await once(server, 'listening')
   try {
     expect(await busyPorts([port])).toEqual([port])
-    const base = port > 65_000 ? port - 100 : port
     const { code, err } = await openTerminal().type(
       'dev',
       '--nodes',
       '1',
       '--port',
-      `${base}`,
+      `${port}`,
       '--data',
       directory,
     )

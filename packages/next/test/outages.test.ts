@@ -1,7 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FETCH, MAX, openSite, PAGE, page, unreachable } from './site.ts'
-
-const WAIT_MS = 20_000
+import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 function useFakeTimeouts(): void {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { Writable } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { ChannelMessage } from '@quorate/protocol'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { PushQueue, PushWriter } from '../src/pubsub/pushes.ts'
 
 const messageOf = (bytes: number): ChannelMessage => ({
@@ -45,6 +45,9 @@ function open(writer: PushWriter, pace: 'reads' | 'stuck'): Reader {
 }
 
 test('when the unread messages of a port pass their bound, the subscribers furthest behind are closed', async () => {
+  // The writer yields after a few milliseconds, so on a real clock the healthy subscriber could fall behind too.
+  vi.useFakeTimers({ toFake: ['performance'] })
+  onTestFinished(() => void vi.useRealTimers())
   const writer = new PushWriter(100_000)
   const readers = [open(writer, 'reads'), open(writer, 'stuck'), open(writer, 'stuck')] as const
   const [healthy, near, far] = readers

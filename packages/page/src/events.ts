@@ -45,6 +45,8 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   listening: () => 'has started',
   http_listening: () => 'has opened its HTTP port',
   redis_listening: ({ address }) => `serves Redis clients at ${String(address)}`,
+  redis_command_missing: ({ command }) =>
+    `does not support the Redis command ${String(command).toUpperCase()}`,
   cluster_formed: () => 'has formed the cluster',
   cluster_joined: () => 'has joined the cluster',
   peer_lost: ({ name }) => `has lost a connection to ${String(name)}`,

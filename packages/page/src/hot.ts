@@ -1,8 +1,11 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
 import type { HotReport } from './reports.ts'
 import type { Query } from './route.ts'
+import { byteEscapesOf, escapeSearch } from './text.ts'
 
 const ROWS_MAX = 10
+/** Matches the prefixes of packages/commands/src/databases.ts, which a browser cannot load. */
+const DATABASE_PREFIX = /^\0db(?:([1-9]|1[0-5])\0|(1[6-9]|2\d|3[01])\0\{\2\})/
 
 export interface HotSummary {
   /** The nodes that contributed measurements, and the total number of shards that they lead. */
@@ -68,15 +71,19 @@ function top(rows: readonly Row[]): Row[] {
     .slice(0, ROWS_MAX)
 }
 
-/** Returns the key browser's search for a key or prefix of a report. The keys of other databases than 0 begin with a zero byte. */
-export function searchFor(name: string): Query {
-  const match = isBinaryName(name)
-    ? name.slice(2).replaceAll(/../g, '\\x$&')
-    : name.replaceAll(
-        /[^ -~\P{ASCII}]|[*\\]/gu,
-        (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`,
-      )
-  return { db: match.includes('\\x00') ? 'all' : '', match }
+/** Splits a stored key into its Redis database, which is empty for database 0, and the name that Redis clients use. */
+export function splitDatabase(key: string): { readonly db: string; readonly name: string } {
+  const [prefix = '', evictable, pinned] = DATABASE_PREFIX.exec(key) ?? []
+  return { db: evictable ?? pinned ?? '', name: key.slice(prefix.length) }
+}
+
+/** Returns the key browser's search for a key or prefix of a report. Internal keys have a zero byte, and belong to no database. */
+export function searchFor(key: string): Query {
+  const { db, name } = splitDatabase(key)
+  const match = isBinaryName(key)
+    ? key.slice(2).replaceAll(/../g, '\\x$&')
+    : escapeSearch(name.replaceAll(/[*\\]/g, byteEscapesOf))
+  return { db: db === '' && match.includes('\\x00') ? 'all' : db, match }
 }
 
 /** Reports write a key that is not UTF-8 in hexadecimal. Such a key has a byte above 127. */

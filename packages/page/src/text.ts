@@ -27,6 +27,14 @@ function escapeOf(character: string): string {
   return code > 0xff_ff ? `\\u{${hex}}` : `\\u${hex.padStart(4, '0')}`
 }
 
+/** Writes the UTF-8 bytes of the text as a search accepts them, such as `\x0a`. */
+export const byteEscapesOf = (text: string): string =>
+  Array.from(new TextEncoder().encode(text), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('')
+
+/** Returns an equivalent search that an input field can show. A field would drop line breaks and obey direction marks. */
+export const escapeSearch = (search: string): string =>
+  search.replaceAll(new RegExp(INVISIBLE, 'gu'), byteEscapesOf)
+
 /** Without a limit, the indentation of deeply nested arrays would grow with the square of their length. */
 const INDENT_MAX = 16
 

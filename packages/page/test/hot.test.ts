@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { summarizeHot } from '../src/hot.ts'
+import { searchFor, summarizeHot } from '../src/hot.ts'
 import type { HotReport } from '../src/reports.ts'
 
 const report = (node: string, fields: Partial<HotReport>): HotReport => ({
@@ -57,4 +57,15 @@ test('a node that leads no shard has counted nothing, and is not named', () => {
 
 test('an empty cluster was looked at as a whole', () => {
   expect(summarizeHot([report('n1', {})])).toMatchObject({ seen: 1, operationsPerSecond: 0, busiestKeys: [] })
+})
+
+test.each([
+  ['odd:\u202egpj*\n', '', String.raw`odd:\xe2\x80\xaegpj\x2a\x0a`],
+  ['0x41ff', '', String.raw`\x41\xff`],
+  ['0x41', '', '0x41'],
+  ['\0db3\0{3}é', '3', '{3}é'],
+  ['\0db16\0{16}0xff', '16', '0xff'],
+  ['\0db16\0{17}a', 'all', String.raw`\x00db16\x00{17}a`],
+])('key %# links to a search in its database that has only visible characters', (key, db, match) => {
+  expect(searchFor(key)).toEqual({ db, match })
 })

@@ -38,13 +38,11 @@ export async function checkHtmlEscaping(
   // The node logs a rejected origin, which puts the markup into an event.
   await once(get(nodeUrl, { agent: false, headers: { origin: markup('event') } }), 'response')
   const page = await browser.page(nodeUrl, desktop)
+  const visibleText = 'document.body.innerText + document.querySelector(".search input")?.value'
   const expectText = async (text: RegExp): Promise<void> => {
     await page.waitForText(text)
     assert((await page.value('document.querySelector("marquee")')) === null, 'the page rendered text as HTML')
-    assert(
-      !String(await page.value('document.body.innerText')).includes('\u202e'),
-      'the page obeys a direction mark',
-    )
+    assert(!String(await page.value(visibleText)).includes('\u202e'), 'the page obeys a direction mark')
   }
   await expectText(/<marquee>event/)
   await page.follow('#/events', /origin_refused/)
@@ -58,6 +56,8 @@ export async function checkHtmlEscaping(
   end.abort()
   await reads
   await camera.take(page, 'key-markup')
+  await page.follow(`#/keys?match=${encodeURIComponent('*\u202e*')}`, /No key selected/)
+  await expectText(/\b40 keys/)
   await Promise.all([page.close(), cache.close()])
   printLine('HTML and direction marks in keys, values and events stay text')
 }

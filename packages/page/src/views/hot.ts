@@ -2,10 +2,10 @@
 import { useState } from 'preact/hooks'
 import { fetchHot } from '../api.ts'
 import { bytes, formatCount, percent, pluralize } from '../format.ts'
-import { type HotSummary, type Row, searchFor, summarizeHot } from '../hot.ts'
+import { type HotSummary, type Row, searchFor, splitDatabase, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo } from '../route.ts'
-import { bar, emptyState, errorBanner, literal, Panel } from './parts.ts'
+import { badge, bar, emptyState, errorBanner, literal, Panel } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
@@ -41,6 +41,11 @@ function describeCount({ nodes, shards, operationsPerSecond, seen }: HotSummary)
   )
 }
 
+function keyLabel(key: string): Markup {
+  const { db, name } = splitDatabase(key)
+  return html`${db !== '' && badge(`db ${db}`)}${literal(name)}`
+}
+
 function ranking(
   title: string,
   rows: readonly Row[] | undefined,
@@ -48,7 +53,7 @@ function ranking(
 ): Markup {
   const item = ({ name, amount }: Row): Markup =>
     html`<li key=${name}>
-      <a href=${linkTo('keys', searchFor(name))}>${literal(name)}</a
+      <a href=${linkTo('keys', searchFor(name))}>${keyLabel(name)}</a
       >${bar(amount / (rows?.[0]?.amount ?? amount))}<span>${textOf(amount)}</span>
     </li>`
   return html`<${Panel} title=${title}>

@@ -6,6 +6,7 @@ import { bytes, formatDuration, formatInteger, percent, pluralize } from '../for
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
+import { escapeSearch } from '../text.ts'
 import { Entry, typeBadge } from './entry.ts'
 import { Pager } from './pager.ts'
 import {
@@ -30,7 +31,8 @@ export const Keys = ({ picture, query }: ViewProps): Markup =>
       </div>`
 
 function KeyBrowser({ query }: { readonly query: Query }): Markup {
-  const { db = '', match = '', cursor = '', key = '' } = query
+  const { db = '', cursor = '', key = '' } = query
+  const match = escapeSearch(query['match'] ?? '')
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
   useEffect(() => setTyped(match), [match])

@@ -135,12 +135,14 @@ test('commands and parts of commands that are not there are logged by name, once
     'OBJECT FREQ a',
     'FUNCTION LOAD secret',
     'SENTINEL masters',
+    // Client libraries expect this one to fail.
+    'CLIENT MAINT_NOTIFICATIONS ON',
     // These commands exist and refuse their arguments.
     'GET',
     'EVAL "while true" 0',
     'INCRBY a secret',
   )
-  expect(answers.match(/^-ERR /gm)).toHaveLength(9)
+  expect(answers.match(/^-ERR /gm)).toHaveLength(10)
   expect(events).toEqual(
     ['pfadd', 'client nosuch', 'object freq', 'function load', 'sentinel masters'].map((command) => ({
       code: 'redis_command_missing',

@@ -149,10 +149,16 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
       return unsupported(
         `ERR unknown subcommand '${subcommand?.toString('latin1')}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
       )
+    // ioredis sends this when it connects, and Redis 7 refuses it too. So it is not logged as a missing command.
+    case 'MAINT_NOTIFICATIONS':
+      throw new CommandError(unknownSubcommand(subcommand))
     default:
-      return unsupported(`ERR unknown subcommand '${subcommand?.toString('latin1')}'. Try CLIENT HELP.`)
+      return unsupported(unknownSubcommand(subcommand))
   }
 }
+
+const unknownSubcommand = (name: Buffer | undefined): string =>
+  `ERR unknown subcommand '${name?.toString('latin1')}'. Try CLIENT HELP.`
 
 /** Returns how many followers have a write on disk when it is acknowledged. This is constant, because every write waits for a majority. */
 function copiesOf({ cache }: Context): number {

@@ -1,10 +1,12 @@
 // Real sockets that misbehave on both ports of a running node are cut off in time, while another client is served throughout.
 import { connect, type Cache } from '@quorate/client'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect as dial, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { binPath } from '../src/bin-path.ts'
 import { freePort, type Running, start, until } from './shell.ts'
@@ -91,6 +93,14 @@ const cases: readonly (readonly [string, (port: number) => { closed: boolean; re
       ),
   ],
 ]
+
+test.concurrent('a connection that a browser opened in advance outlasts silent ones on the other ports', async () => {
+  const browser = dial(httpPort, '127.0.0.1')
+  const reply = text(browser)
+  for (const port of ports) await once(dial(port, '127.0.0.1').resume(), 'close')
+  browser.write('GET /healthz HTTP/1.0\r\n\r\n')
+  expect(await reply).toMatch(/^HTTP\/1\.1 200/)
+})
 
 // The cases run side by side, because four of them wait for a time limit of the node.
 test.concurrent.each(cases)(

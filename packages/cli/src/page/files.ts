@@ -29,7 +29,7 @@ const policy = [
 ].join('; ')
 
 /**
- * Every response closes its connection. The port accepts only a few connections, so a browser's keep-alive connections would lock out
+ * Every response closes its connection. The port limits its connections, so the keep-alive connections of browsers could lock out
  * scrapers and probes.
  */
 export const pageHeaders: OutgoingHttpHeaders = {

@@ -12,8 +12,8 @@ import type { HostGuard } from './host-guard.ts'
 
 /** A browser opens up to six connections at once. In an incident many people open the page together, and probes must still get through. */
 const connectionsMax = 512
-const headersTimeoutMs = 5000
-const requestTimeoutMs = 10_000
+/** Counts from the connection's start. A busy browser may send its request many seconds later, and a 408 would leave its page blank. */
+const requestTimeoutMs = 60_000
 /** How often to check for requests that have timed out. */
 const checkMs = 500
 const headerBytesMax = 8192
@@ -45,7 +45,7 @@ export interface HttpPortDeps {
 export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
   const { address, pages, hosts, tls } = deps
   const options = {
-    headersTimeout: headersTimeoutMs,
+    headersTimeout: requestTimeoutMs,
     requestTimeout: requestTimeoutMs,
     connectionsCheckingInterval: checkMs,
     maxHeaderSize: headerBytesMax,

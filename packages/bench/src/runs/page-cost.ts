@@ -20,6 +20,7 @@ import {
   printLine,
   startDev,
   text,
+  waitFor,
 } from '@quorate/harness'
 import { measureSearch } from './page-search.ts'
 
@@ -38,6 +39,7 @@ const KEYS = 10_000
 const EVENTS_MS = 5000
 /** The default timeout of a Kubernetes probe. */
 const PROBE_TIMEOUT_MS = 1000
+const GATHER_TIMEOUT_MS = 60_000
 const nodeUrl = nodeUrlAt(0)
 
 export const pageCost: NamedRun = checkRun({
@@ -58,10 +60,15 @@ export const pageCost: NamedRun = checkRun({
     if (wanted.includes('cpu')) await measureCpu(dev, runs, seconds)
     const browser = await DevTools.open(directory)
     if (wanted.includes('time')) await measureTime(browser, dev, runs)
-    const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
+    const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser, dev))
     await browser.close()
-    if (wanted.includes('search')) await measureSearch(dev, runs, keys)
     await dev.stop()
+    if (wanted.includes('search')) {
+      // The load above has left its keys in the first cluster.
+      const empty = await startDev(directory, ['--fresh'])
+      await measureSearch(empty, runs, keys)
+      await empty.stop()
+    }
     return isAnswered ? [] : ['probes or scrapes failed while the browsers were open']
   },
 })
@@ -168,18 +175,29 @@ function httpGet(url: string, signal?: AbortSignal): Promise<string> {
       const chunks: Buffer[] = []
       response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject)
       response.on('end', () => {
-        if (response.statusCode === 200) resolve(Buffer.concat(chunks).toString())
-        else reject(new Error(`${url}: ${response.statusCode}`))
+        const body = Buffer.concat(chunks).toString()
+        if (response.statusCode === 200) resolve(body)
+        else reject(new Error(`${url}: ${response.statusCode} ${body}`))
       })
     }).on('error', reject)
   })
+}
+
+/** A new cluster moves its leaders to one node. During each transfer, `/readyz` briefly fails whether or not the page is open. */
+async function waitForLeadersToGather({ pageUrl }: DevCluster): Promise<void> {
+  const leader = await waitFor(async () => {
+    const { nodes, shards } = JSON.parse(await httpGet(`${pageUrl}page/picture`)) as ClusterOverview
+    return nodes.find(({ leads }) => leads > 0 && leads === shards) ?? null
+  }, GATHER_TIMEOUT_MS)
+  if (leader === null) throw new Error('the leaders did not gather on one node')
 }
 
 /**
  * Opens a node's page in 20 browser windows and starts hot key sampling in each, which keeps connections busy. Returns whether all health
  * probes were answered meanwhile.
  */
-async function probeBesideViewers(browser: DevTools): Promise<boolean> {
+async function probeBesideViewers(browser: DevTools, dev: DevCluster): Promise<boolean> {
+  await waitForLeadersToGather(dev)
   const end = new AbortController()
   const times: number[] = []
   const failures: unknown[] = []
@@ -194,7 +212,9 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
     }
   })
   const pages = await Promise.all(Array.from({ length: VIEWERS }, () => browser.page(nodeUrl, desktop)))
-  await Promise.all(pages.map((page) => page.waitForText(/Hot keys/)))
+  await Promise.all(pages.map((page) => page.waitForText(/Hot keys/))).finally(() => {
+    for (const error of browser.errors) printLine(`browser error: ${error}`)
+  })
   await Promise.all(pages.map((page) => page.click('nav [href="#/hot"]')))
   await Promise.all(
     pages.map((page) =>

@@ -3,7 +3,6 @@ import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { pathOf, parsePart, parseTier, selectTests } from './scripts/test-tiers.ts'
-import { WAIT_MS } from './scripts/test-waits.ts'
 
 const tier = parseTier(process.env['TEST_TIER'])
 const part = parsePart(process.env['TEST_PART'])
@@ -62,7 +61,6 @@ const kinds: readonly Kind[] = ['unit', 'system']
 export default defineConfig({
   test: {
     maxWorkers: 2,
-    expect: { poll: { timeout: WAIT_MS } },
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [...packages, 'scripts']
       .flatMap((name) => kinds.map((kind) => project(name, kind)))

@@ -10,7 +10,6 @@ import {
 import type { ConnectionHandlers, Network } from '@quorate/runtime'
 import { afterEach, expect, test, vi } from 'vitest'
 import { CopyConnectionPool } from '../src/backup/copy-connections.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -102,6 +101,6 @@ test('the newest shard map is known, whoever sent it', async () => {
   const { lines: requested } = lines(FEATURE_COPIES, () => ({ type: 'map', map }))
   expect(requested.map().epoch).toBe(3)
   void requested.request('n2:7400', raise)
-  await vi.waitFor(() => expect(requested.map().epoch).toBe(4), WAIT_MS)
+  await vi.waitFor(() => expect(requested.map().epoch).toBe(4))
   requested.close()
 })

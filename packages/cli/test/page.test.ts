@@ -7,7 +7,6 @@ import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp } from '../src/serve/operator-http.ts'
 import { answered, FakeCache, nodeStatus, shardMap, shardStatus, unanswered } from './fake-cache.ts'
 import { operatorDeps, quietNode } from './operator-deps.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 let port: HttpPort
 let cache: FakeCache
@@ -221,13 +220,10 @@ describe('at quorate dev', () => {
     const headers = { 'x-quorate-orders': await secretOf() }
     await fetchOverview()
     await order('/page/load?on=true', headers)
-    await vi.waitFor(async () => expect((await fetchOverview()).demo?.load.done).toBeGreaterThan(7), WAIT_MS)
+    await vi.waitFor(async () => expect((await fetchOverview()).demo?.load.done).toBeGreaterThan(7))
     expect((await fetchOverview()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
     cache.failure = new Error('gone')
-    await vi.waitFor(
-      async () => expect((await fetchOverview()).demo?.load.failed).toBeGreaterThan(0),
-      WAIT_MS,
-    )
+    await vi.waitFor(async () => expect((await fetchOverview()).demo?.load.failed).toBeGreaterThan(0))
     await order('/page/load?on=false', headers)
     expect((await fetchOverview()).demo?.load.isOn).toBe(false)
     cache.failure = null
@@ -238,7 +234,7 @@ describe('at quorate dev', () => {
   test('it asks the nodes while the browser still loads the page', async () => {
     const status = vi.spyOn(cache, 'status')
     await fetchPath('/', { headers: html })
-    await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1), WAIT_MS)
+    await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
   })
 
   test('it reports what all nodes report, and whom it has killed, also when no node is left', async () => {

@@ -9,7 +9,6 @@ import { openOperatorHttp, type OperatorHttpDeps } from '../src/serve/operator-h
 import { RecentEvents } from '../src/serve/recent-events.ts'
 import { answered, nodeStatus, openTerminal, unanswered } from './fake-cache.ts'
 import { operatorDeps, quietNode } from './operator-deps.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 let http: HttpPort
 let clients: readonly ClientReport[] = []
@@ -317,7 +316,7 @@ describe('/hot', () => {
       return ended.then(() => report)
     }
     const answers = Array.from({ length: waitingMax }, () => fetchPath('/hot'))
-    await vi.waitUntil(() => waiting === waitingMax, WAIT_MS)
+    await vi.waitUntil(() => waiting === waitingMax)
     expect((await fetchPath('/hot')).status).toBe(503)
     expect((await fetchPath('/healthz')).status).toBe(200)
     end()

@@ -6,7 +6,6 @@ import type { Nemesis } from '../src/nemesis/fault.ts'
 import type { Store } from '../src/store/store.ts'
 import { TrialFaultRunner } from '../src/trial/faults.ts'
 import { LeaderPoller } from '../src/trial/leader-poller.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 const TAKES_MS = 700
 
@@ -18,7 +17,7 @@ it('a leader is timestamped by the response, not by the request', async () => {
     return leading
   })
   const watch = new LeaderPoller({ leaders } as unknown as Store, [], () => now)
-  await vi.waitUntil(() => leaders.mock.calls.length > 0, WAIT_MS)
+  await vi.waitUntil(() => leaders.mock.calls.length > 0)
   expect(await watch.end()).toEqual([{ atMs: 100 + TAKES_MS, leading }])
 })
 

@@ -7,7 +7,6 @@ import { createNode } from '@quorate/node'
 import type { Program, RawClient } from '@quorate/protocol'
 import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 export interface TestRedisServer {
   /** `host:port` for Redis clients, and for those of Quorate. */
@@ -54,7 +53,7 @@ export async function startTestServer({
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: async () => through(await connect(node.clientAddress, { codec: redisCodec, timeout: WAIT_MS })),
+    connect: async () => through(await connect(node.clientAddress, { codec: redisCodec })),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
@@ -78,7 +77,7 @@ export async function startTestServer({
 
 export async function startWithClients(options: TestServerOptions = {}): Promise<ServerWithClients> {
   const server = await startTestServer(options)
-  const cache = await connect(server.clientAddress, { timeout: WAIT_MS })
+  const cache = await connect(server.clientAddress)
   const [redis, other] = [new Redis(server.port), new Redis(server.port)]
   return {
     ...server,

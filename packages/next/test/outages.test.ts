@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FETCH, MAX, openSite, PAGE, page, unreachable } from './site.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
+
+const WAIT_MS = 20_000
 
 function useFakeTimeouts(): void {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })

@@ -5,7 +5,6 @@ import type { Cache } from '@quorate/client'
 import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { openRedisServer } from '../src/server/server.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 test('a command waits for its flow, which knows the token and ends with the connection', async () => {
   const flow = {
@@ -33,7 +32,7 @@ test('a command waits for its flow, which knows the token and ends with the conn
   socket.write('AUTH secret\r\nECHO hello\r\n')
   // The command of an unauthenticated client does not count.
   expect(await once(socket, 'data')).toEqual(['+OK\r\n'])
-  await vi.waitUntil(() => flow.mayBegin.mock.calls.length > 0, WAIT_MS)
+  await vi.waitUntil(() => flow.mayBegin.mock.calls.length > 0)
   expect(flow.useToken).toHaveBeenLastCalledWith('secret')
   expect(flow.begin).not.toHaveBeenCalled()
   expect(server.clients()).toMatchObject([{ heldMs: 7, done: 1 }])
@@ -42,5 +41,5 @@ test('a command waits for its flow, which knows the token and ends with the conn
   expect(await once(socket, 'data')).toEqual(['$5\r\nhello\r\n'])
   expect(flow.end.mock.calls).toEqual([[flow.begin.mock.calls[0]?.[0], 3]])
   socket.destroy()
-  await vi.waitUntil(() => flow.close.mock.calls.length === 1, WAIT_MS)
+  await vi.waitUntil(() => flow.close.mock.calls.length === 1)
 })

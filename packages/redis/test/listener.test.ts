@@ -5,7 +5,6 @@ import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
 import { openRedisServer, type RedisServer, type RedisServerOptions } from '../src/server/server.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 const ends: (() => unknown)[] = []
 afterEach(async () => {
@@ -39,7 +38,7 @@ async function talk(
   socket.write(words)
   const answer = words.endsWith('\n') ? String((await once(socket, 'data'))[0]) : ''
   // The connection is accepted once its timer has begun.
-  if (answer === '') await vi.waitUntil(() => vi.getTimerCount() > 0, WAIT_MS)
+  if (answer === '') await vi.waitUntil(() => vi.getTimerCount() > 0)
   return { server, socket: socket.resume(), answer }
 }
 
@@ -89,7 +88,7 @@ it('a client without TLS is told that it is needed', async () => {
 it('the port reports the connected clients and their request counts', async () => {
   const { server, socket } = await talk('PING\r\nAUTH secret\r\n', {})
   socket.write('ECHO again\r\n')
-  await vi.waitUntil(() => server.clients()[0]?.done === 3, WAIT_MS)
+  await vi.waitUntil(() => server.clients()[0]?.done === 3)
   expect(server.clients()).toEqual([
     {
       address: `127.0.0.1:${socket.localPort}`,

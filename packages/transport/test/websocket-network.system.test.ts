@@ -6,7 +6,6 @@ import { WebSocket } from 'ws'
 import { networkConformance } from '../src/conformance.ts'
 import { createWebSocketNetwork, type RefusedPage } from '../src/index.ts'
 import { webSocketSettings } from '../src/websocket/options.ts'
-import { WAIT_MS } from '../../../scripts/test-waits.ts'
 
 networkConformance('the WebSocket network', async () => ({
   dialler: createWebSocketNetwork(),
@@ -102,7 +101,7 @@ test('a connection says that it is ending by the time that its end is reported',
   const other = await far
   expect(near.isEnding).toBe(false)
   other.close()
-  await vi.waitUntil(() => endingWhenClosed !== null, WAIT_MS)
+  await vi.waitUntil(() => endingWhenClosed !== null)
   expect(endingWhenClosed).toBe(true)
   await listener.close()
 })
@@ -140,7 +139,7 @@ test('a port that never answers the handshake ends the dial', async () => {
     record(() => undefined),
   )
   expect(waiting.isReached).toBe(false)
-  await vi.waitUntil(() => waiting.isReached, WAIT_MS)
+  await vi.waitUntil(() => waiting.isReached)
   waiting.close()
   for (const socket of sockets) socket.destroy()
   mute.close()

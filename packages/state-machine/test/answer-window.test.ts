@@ -27,6 +27,10 @@ const step = fc.oneof(
       by: fc.oneof(fc.nat(40), fc.nat(1_500), fc.constant(2 ** 40)),
     }),
   },
+  {
+    weight: 4,
+    arbitrary: fc.record({ do: fc.constant('expect' as const), count: fc.constantFrom(1, 5, 40, 4_000) }),
+  },
   fc.record({ do: fc.constant('clone' as const) }),
 )
 
@@ -53,7 +57,7 @@ function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, AppliedAnsw
   for (const sequence of window.sequences()) expect(window.get(sequence)).toEqual(truth.get(sequence))
 }
 
-test('E1: a window of answers is what a map of them would be, whatever is stored, acknowledged and cloned', () => {
+test('E1: a window of answers is what a map of them would be, whatever is expected, stored, acknowledged and cloned', () => {
   fc.assert(
     fc.property(
       fc.array(step, { size: 'max', maxLength: 40 }),
@@ -84,7 +88,8 @@ test('E1: a window of answers is what a map of them would be, whatever is stored
             window.forget(ackedUpTo + 1, ackedUpTo + one.by)
             ackedUpTo += one.by
             for (const sequence of truth.keys()) if (sequence <= ackedUpTo) truth.delete(sequence)
-          } else {
+          } else if (one.do === 'expect') window.expect(one.count)
+          else {
             // A freeze clones the window too, and goes on with the clone.
             clones.push({ window, truth })
             window = window.clone()

@@ -38,6 +38,7 @@ function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context
     return { type: 'applied', position: positionOf(context, owner.epoch), result: { type: 'done' } }
   }
   const session = context.sessions.use(attempt.session, attempt.ackedUpTo, context.clock)
+  session?.answers.expect(1)
   const instead =
     session === undefined
       ? refused(context, 'SESSION_EXPIRED', 0)

@@ -5,7 +5,7 @@
  * and for `written` results whose sequence numbers are so far apart that the ring would be mostly empty.
  */
 import { limits } from '@quorate/protocol'
-import { assert } from '../assert.ts'
+import { failInvariant } from '../assert.ts'
 import { addHash, emptySum, type Hash } from '../hash.ts'
 import {
   type AppliedAnswer,
@@ -19,8 +19,9 @@ import {
 /** The number of array elements per answer: sequence (0 = free), epoch, version and t. */
 const STRIDE = 4
 const INITIAL_CAPACITY = 16
-/** An empty ring is freed if its capacity exceeds this many answers. */
+/** An empty ring is freed if its capacity exceeds both this many answers and `SPARE_FACTOR` times the expected answers. */
 const IDLE_CAPACITY = 32
+const SPARE_FACTOR = 8
 
 export class AnswerWindow {
   #ring: Float64Array = noRing
@@ -53,10 +54,12 @@ export class AnswerWindow {
 
   /**
    * Hints that `count` consecutive answers may follow, so that the ring buffer can be sized in one step. Growing it repeatedly would take
-   * longer than storing the answers.
+   * longer than storing the answers. A busy client empties the ring with almost every batch, so an empty ring is kept unless it is far too large.
    */
   expect(count: number): void {
     this.#expected = Math.min(count, limits.sessionWindow)
+    const capacityMax = Math.max(IDLE_CAPACITY, SPARE_FACTOR * this.#expected)
+    if (this.#inRing === 0 && this.#ring.length > capacityMax * STRIDE) this.#ring = noRing
   }
 
   /** Stores a `written` answer for a new sequence number. `version` is used for both the result and the position. */
@@ -81,7 +84,7 @@ export class AnswerWindow {
 
   /** Stores any other answer for a new sequence. */
   setOther(sequence: number, stored: StoredAnswer): void {
-    assert(!this.#others.has(sequence), `sequence ${sequence} executed twice`)
+    if (this.#others.has(sequence)) failInvariant(`sequence ${sequence} executed twice`)
     this.#others.set(sequence, stored)
     this.#othersBytes += stored.bytes
   }
@@ -92,7 +95,6 @@ export class AnswerWindow {
     // instead, because the session window limits their number.
     if (to - from < this.size) for (let sequence = from; sequence <= to; sequence++) this.#remove(sequence)
     else for (const sequence of this.#unsorted()) if (sequence <= to) this.#remove(sequence)
-    if (this.#inRing === 0 && this.#ring.length > IDLE_CAPACITY * STRIDE) this.#ring = noRing
   }
 
   /** Returns the sequence numbers in ascending order. */
@@ -171,7 +173,7 @@ export class AnswerWindow {
     for (;;) {
       const there = this.#ring[this.#ringAt(sequence)]
       if (there === 0) return true
-      assert(there !== sequence, `sequence ${sequence} executed twice`)
+      if (there === sequence) failInvariant(`sequence ${sequence} executed twice`)
       if (this.#inRing * STRIDE * 4 < this.#ring.length) return false
       this.#grow()
     }

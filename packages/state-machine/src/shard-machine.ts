@@ -330,7 +330,7 @@ export class ShardMachine implements ShardState {
   /** Drops the references used while applying a log entry, so that its payload and old tables can be garbage collected. */
   #dropReferences(): void {
     this.#cursor.attach()
-    this.#keys.end()
+    this.#keys.clear()
     this.#known.clearLastResult()
   }
 

@@ -1,6 +1,6 @@
 // Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
 import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
-import { limits, slotAt } from '@quorate/protocol'
+import { limits } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { applyEffects } from './apply-effects.ts'
 import { applySet } from './apply-set.ts'
@@ -91,7 +91,16 @@ function applyCommands(
   const answers: Answer[] = []
   const { active } = context.known.overlay
   for (let keyIndex = firstKey; cursor.next(); keyIndex++)
-    answers.push(applyCommand(cursor, keys.hash(keyIndex), keys.ref(keyIndex, active), session, context))
+    answers.push(
+      applyCommand(
+        cursor,
+        keys.hash(keyIndex),
+        keys.ref(keyIndex, active),
+        keys.slot(keyIndex),
+        session,
+        context,
+      ),
+    )
   return answers
 }
 
@@ -99,11 +108,11 @@ function applyCommand(
   cursor: CommandCursor,
   hash: number,
   ref: number,
+  slot: number,
   session: Session,
   context: ApplyContext,
 ): Answer {
   const { sequence } = cursor
-  const slot = slotAt(cursor.bytes, cursor.keyAt, cursor.keyLength)
   const owner = context.slots.ownerOf(slot)
   const instead = checkAttempt(cursor, owner, session, context)
   if (instead !== null) return instead

@@ -115,14 +115,8 @@ function reportSet(
 }
 
 function loadFromRecord({ records }: EntryTable, ref: number): void {
-  before.exists = !records.isAbsent(ref)
-  before.version = records.version(ref)
-  before.deadline = records.deadline(ref)
-  before.pinned = records.isPinned(ref)
-  before.valueLength = records.valueLength(ref)
-  before.isHead = isCollectionHead(records.chunk(ref).bytes, records.valueAt(ref) + 1, before.valueLength - 1)
-  before.low = records.low(ref)
-  before.high = records.high(ref)
+  const valueAt = records.readHeader(ref, before)
+  before.isHead = isCollectionHead(records.chunk(ref).bytes, valueAt + 1, before.valueLength - 1)
 }
 
 function loadFromStore(

@@ -81,9 +81,10 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
   let expiring: PreparedEntry['expiring'] = []
   let scan: RowScan | null = null
   cursor.attach(entry.type === 'commands' ? entry.payload : undefined)
-  keys.begin(state.known.overlay.active)
+  keys.clear()
   // Validation is deterministic: all replicas have the same payload, so they reach the same result even if it is malformed.
   const isValid = walk.isValid()
+  if (isValid) walk.lookUpCommandKeys()
   if (isValid && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
     expiring = expired?.map(({ name, deadline }) => ({ key: keyFromName(name), name, deadline })) ?? []
@@ -176,16 +177,23 @@ class PayloadScanner {
     const { cursor, keys } = this
     const { known } = this.#state
     const { bytes } = cursor
-    const { active } = known.overlay
     keys.reserve(cursor.count)
     while (cursor.next()) {
       const { keyAt, keyLength } = cursor
-      const hash = known.hash(bytes, keyAt, keyLength)
-      const ref = active.find(bytes, keyAt, keyLength, hash)
-      keys.add(hash, ref)
-      if (ref === 0) this.noteIfMissing(bytes, keyAt, keyLength, hash)
+      keys.add(keyAt, keyLength, known.hash(bytes, keyAt, keyLength), slotAt(bytes, keyAt, keyLength))
       if (cursor.changes !== null) for (const { key } of cursor.changes) this.#lookUp(key)
     }
+  }
+
+  lookUpCommandKeys(): void {
+    const { keys } = this
+    const { bytes } = this.cursor
+    const { known, slots } = this.#state
+    const { active } = known.overlay
+    keys.lookUp(bytes, active, slots)
+    for (let index = 0; index < keys.count; index++)
+      if (keys.ref(index, active) === 0)
+        this.noteIfMissing(bytes, keys.at(index), keys.length(index), keys.hash(index))
   }
 
   noteIfMissing(bytes: Uint8Array, at: number, length: number, hash: number): void {

@@ -47,6 +47,12 @@ export class EntryTable {
     return this.#index.find(hash, this.records, bytes, at, length)
   }
 
+  /** Loads what `find` will read for the first `count` hashes into the CPU's cache. See `LookedUpKeys.lookUp`. */
+  preload(hashes: Int32Array, count: number, scratch: Int32Array): void {
+    this.#index.findCandidates(hashes, count, scratch)
+    this.records.preload(scratch, count)
+  }
+
   /**
    * Puts an entry and returns its record. `before` is the result of `find`. The tagged value is source[valueAt..valueAt + valueLength).
    */

@@ -1,24 +1,25 @@
-// The lookup results for the keys of a log entry's commands, in command order. The arrays are reused for the next log entry.
+// The keys of a log entry's commands and their lookup results, in command order. The arrays are reused for the next log entry.
+import type { SlotTable } from '../slots/slot-table.ts'
 import type { EntryTable } from './entry-table.ts'
 
+const empty = new Int32Array(0)
+
 export class LookedUpKeys {
-  #hashes: Int32Array = new Int32Array(0)
-  #refs: Int32Array = new Int32Array(0)
+  #offsets: Int32Array = empty
+  #lengths: Int32Array = empty
+  #hashes: Int32Array = empty
+  #slots: Int32Array = empty
+  #refs: Int32Array = empty
   #count = 0
+  /** The table that `#refs` point into, or null before `lookUp`. */
   #table: EntryTable | null = null
 
   get count(): number {
     return this.#count
   }
 
-  /** Starts a new log entry. Record references point into `table`, which is the overlay's active table. */
-  begin(table: EntryTable): void {
-    this.#count = 0
-    this.#table = table
-  }
-
-  /** Finishes the log entry and drops the reference to the table, so that the table can be freed. */
-  end(): void {
+  /** Forgets the keys and drops the reference to the table, so that the table can be freed. */
+  clear(): void {
     this.#count = 0
     this.#table = null
   }
@@ -26,23 +27,57 @@ export class LookedUpKeys {
   reserve(more: number): void {
     const count = this.#count + more
     if (count <= this.#hashes.length) return
-    const [hashes, refs] = [this.#hashes, this.#refs]
-    const length = Math.max(count, 2 * hashes.length)
-    this.#hashes = new Int32Array(length)
-    this.#hashes.set(hashes)
+    const length = Math.max(count, 2 * this.#hashes.length)
+    this.#offsets = grown(this.#offsets, length)
+    this.#lengths = grown(this.#lengths, length)
+    this.#hashes = grown(this.#hashes, length)
+    this.#slots = grown(this.#slots, length)
     this.#refs = new Int32Array(length)
-    this.#refs.set(refs)
   }
 
-  /** Adds a key. `ref` is 0 if the key is not in the table. Call `reserve` first. */
-  add(hash: number, ref: number): void {
-    this.#hashes[this.#count] = hash
-    this.#refs[this.#count] = ref
+  /** Adds the key in payload[at..at + length). Call `reserve` first. */
+  add(at: number, length: number, hash: number, slot: number): void {
+    const index = this.#count
+    this.#offsets[index] = at
+    this.#lengths[index] = length
+    this.#hashes[index] = hash
+    this.#slots[index] = slot
     this.#count += 1
+  }
+
+  /**
+   * Looks up all keys in `table`, after loading the memory that their commands will use into the CPU's cache.
+   *
+   * A write misses that cache about five times, and would wait for each miss in turn. In a short loop over all keys, the CPU overlaps the
+   * misses. This is group prefetching (Chen, Ailamaki, Gibbons, Mowry 2004). JavaScript has no prefetch instruction, so each `preload`
+   * stores what it reads in a scratch array, which keeps the compiler from removing the load. Merging its loops would undo the gain.
+   */
+  lookUp(payload: Uint8Array, table: EntryTable, slots: SlotTable): void {
+    const count = this.#count
+    const refs = this.#refs
+    if (count > 1) {
+      slots.preload(this.#slots, count, refs)
+      table.preload(this.#hashes, count, refs)
+    }
+    for (let index = 0; index < count; index++)
+      refs[index] = table.find(payload, this.at(index), this.length(index), this.hash(index))
+    this.#table = table
+  }
+
+  at(index: number): number {
+    return this.#offsets[index] ?? 0
+  }
+
+  length(index: number): number {
+    return this.#lengths[index] ?? 0
   }
 
   hash(index: number): number {
     return this.#hashes[index] ?? 0
+  }
+
+  slot(index: number): number {
+    return this.#slots[index] ?? 0
   }
 
   /**
@@ -52,4 +87,10 @@ export class LookedUpKeys {
   ref(index: number, table: EntryTable): number {
     return table === this.#table ? (this.#refs[index] ?? 0) : 0
   }
+}
+
+function grown(array: Int32Array, length: number): Int32Array {
+  const larger = new Int32Array(length)
+  larger.set(array)
+  return larger
 }

@@ -27,6 +27,17 @@ export interface RecordChunk {
   used: number
 }
 
+/** The fields of a record that a write needs before it replaces the record. */
+export interface RecordHeader {
+  exists: boolean
+  version: number
+  deadline: number
+  pinned: boolean
+  valueLength: number
+  low: number
+  high: number
+}
+
 function recordChunk(units: number): RecordChunk {
   const buffer = new ArrayBuffer(units * UNIT_BYTES)
   return {
@@ -52,6 +63,8 @@ const FIRST_CHUNK_UNITS = 512
 const OWN_CHUNK_UNITS = 16_384
 /** A record whose value capacity is below this size never has its own chunk, however long its key is. */
 const OWN_CHUNK_VALUE_MIN = 65_536
+
+const CACHE_LINE_WORDS = 16
 
 const HEAD_BYTES = 40
 const KEY_LENGTH_MASK = 0xffff
@@ -97,6 +110,22 @@ export class RecordArena {
 
   #word(ref: number, index: number): number {
     return this.chunk(ref).words[(ref & UNIT_MASK) * 2 + index] ?? 0
+  }
+
+  /** Copies the record's header and returns `valueAt`. It looks up the chunk once, whereas each accessor looks it up again. */
+  readHeader(ref: number, into: RecordHeader): number {
+    const { floats, words } = this.chunk(ref)
+    const unit = ref & UNIT_MASK
+    const head = unit * 2
+    const keyAndFlags = words[head + KEY_AND_FLAGS] ?? 0
+    into.exists = (keyAndFlags & ABSENT) === 0
+    into.version = floats[unit] ?? 0
+    into.deadline = floats[unit + 1] ?? 0
+    into.pinned = (keyAndFlags & PINNED) !== 0
+    into.valueLength = words[head + VALUE_LENGTH] ?? 0
+    into.low = words[head + LOW] ?? 0
+    into.high = words[head + HIGH] ?? 0
+    return this.keyAt(ref) + alignTo4(keyAndFlags & KEY_LENGTH_MASK)
   }
 
   version(ref: number): number {
@@ -169,6 +198,18 @@ export class RecordArena {
   /** Returns the record's size for memory accounting. */
   countedBytes(ref: number): number {
     return this.keyLength(ref) + this.capacity(ref) + ENTRY_OVERHEAD_BYTES
+  }
+
+  /** Loads the first two cache lines of each record, which hold its header and the start of its key. Overwrites `refs`. */
+  preload(refs: Int32Array, count: number): void {
+    for (let index = 0; index < count; index++) {
+      const ref = refs[index] ?? 0
+      if (ref === 0) continue
+      const { words } = this.chunk(ref)
+      const head = (ref & UNIT_MASK) * 2
+      if (head + CACHE_LINE_WORDS < words.length)
+        refs[index] = (words[head] ?? 0) ^ (words[head + CACHE_LINE_WORDS] ?? 0)
+    }
   }
 
   hasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {

@@ -38,6 +38,27 @@ export class RecordIndex {
     }
   }
 
+  /**
+   * Stores the first reference with each hash in `refs`, or 0. It reads no record, so a reference may point to a dropped record or to another
+   * key.
+   */
+  findCandidates(hashes: Int32Array, count: number, refs: Int32Array): void {
+    // This loop only preloads the slots, because a mispredicted branch in the next loop would keep cache misses from overlapping.
+    for (let key = 0; key < count; key++) {
+      const hash = hashes[key] ?? 0
+      const { slots } = this.#segmentOf(hash)
+      refs[key] = slots[(hash << 1) & (slots.length - 2)] ?? 0
+    }
+    for (let key = 0; key < count; key++) {
+      const hash = hashes[key] ?? 0
+      const { slots } = this.#segmentOf(hash)
+      const last = slots.length - 2
+      let index = (hash << 1) & last
+      while (slots[index] !== hash && slots[index + 1] !== 0) index = (index + 2) & last
+      refs[key] = slots[index + 1] ?? 0
+    }
+  }
+
   insert(hash: number, ref: number): void {
     for (;;) {
       const home = this.#segmentOf(hash)

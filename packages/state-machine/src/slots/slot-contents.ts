@@ -57,6 +57,17 @@ export class SlotContents {
     return index < 0 ? noContent(slot) : this.#content(index)
   }
 
+  /** Loads the first and the last field that `change` uses into the CPU's cache. */
+  preload(slots: Int32Array, count: number, scratch: Int32Array): void {
+    const indexBySlot = this.#indexBySlot
+    const fields = this.#fields
+    for (let key = 0; key < count; key++) scratch[key] = indexBySlot[slots[key] ?? 0] ?? 0
+    for (let key = 0; key < count; key++) {
+      const at = FIELDS * ((scratch[key] ?? 0) - 1)
+      if (at >= 0) scratch[key] = (fields[at + COUNT] ?? 0) + (fields[at + FLAGS] ?? 0)
+    }
+  }
+
   /** Adds the given deltas to a slot's totals. The hash deltas `low` and `high` are added modulo 2^32. */
   change(slot: number, count: number, bytes: number, low: number, high: number, pinned = 0): void {
     const index = this.#indexFor(slot)

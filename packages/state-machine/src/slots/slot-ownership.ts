@@ -62,6 +62,12 @@ export class SlotOwnership {
     return this.#owners[this.#indexBySlot[slot] ?? 0] ?? untouched
   }
 
+  /** Loads what `ownerOf` will read into the CPU's cache. */
+  preload(slots: Int32Array, count: number, scratch: Int32Array): void {
+    const indexBySlot = this.#indexBySlot
+    for (let key = 0; key < count; key++) scratch[key] = indexBySlot[slots[key] ?? 0] ?? 0
+  }
+
   /** Returns all slots in the given state, in ascending order. */
   slotsIn(state: SlotState): number[] {
     const isIn = this.#owners.map((owner) => owner.state === state)

@@ -67,6 +67,12 @@ export class SlotTable {
     return this.#ownership.ownerOf(slot).epoch
   }
 
+  /** Loads the owners and totals of the first `count` slots into the CPU's cache. See `LookedUpKeys.lookUp`. */
+  preload(slots: Int32Array, count: number, scratch: Int32Array): void {
+    this.#ownership.preload(slots, count, scratch)
+    this.#contents.preload(slots, count, scratch)
+  }
+
   /** Assigns the shard its initial slots (decision 2). A repeated or late bootstrap has no effect. */
   bootstrap(bitmap: Uint8Array, epoch: number): void {
     this.#ownership.bootstrap(bitmap, epoch)

@@ -351,10 +351,9 @@ export class CheckedStateStore implements StateStore {
     for (const { group, generation, changes } of changeSets) {
       for (const change of changes) {
         const { kind, slot, value } = change
-        assert(
-          kind >= 1 && kind <= KIND_MAX && slot <= SLOT_MAX,
-          `invalid state machine row: kind ${kind}, slot ${slot}`,
-        )
+        // `assert` would build its message for every row.
+        if (!(kind >= 1 && kind <= KIND_MAX && slot <= SLOT_MAX))
+          assert.fail(`invalid state machine row: kind ${kind}, slot ${slot}`)
         const key = rowKey(group, generation, change)
         if (value === null) batch.del(key)
         else batch.put(key, appendChecksum(key, value))

@@ -1,7 +1,7 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
 import type { HotReport } from './reports.ts'
 import type { Query } from './route.ts'
-import { byteEscapesOf, escapeSearch } from './text.ts'
+import { byteEscapesOf, escapeSearch, latin1Of } from './text.ts'
 
 const ROWS_MAX = 10
 /** Matches the prefixes of packages/commands/src/databases.ts, which a browser cannot load. */
@@ -73,15 +73,17 @@ function top(rows: readonly Row[]): Row[] {
 
 /** Splits a stored key into its Redis database, which is empty for database 0, and the name that Redis clients use. */
 export function splitDatabase(key: string): { readonly db: string; readonly name: string } {
-  const [prefix = '', evictable, pinned] = DATABASE_PREFIX.exec(key) ?? []
-  return { db: evictable ?? pinned ?? '', name: key.slice(prefix.length) }
+  const isBinary = isBinaryName(key)
+  const [prefix = '', evictable, pinned] = DATABASE_PREFIX.exec(isBinary ? latin1Of(key.slice(2)) : key) ?? []
+  const name = isBinary ? `0x${key.slice(2 + 2 * prefix.length)}` : key.slice(prefix.length)
+  return { db: evictable ?? pinned ?? '', name }
 }
 
 /** Returns the key browser's search for a key or prefix of a report. Internal keys have a zero byte, and belong to no database. */
 export function searchFor(key: string): Query {
   const { db, name } = splitDatabase(key)
   const match = isBinaryName(key)
-    ? key.slice(2).replaceAll(/../g, '\\x$&')
+    ? name.slice(2).replaceAll(/../g, '\\x$&')
     : escapeSearch(name.replaceAll(/[*\\]/g, byteEscapesOf))
   return { db: db === '' && match.includes('\\x00') ? 'all' : db, match }
 }

@@ -56,13 +56,15 @@ export function formatJson(json: string): Token[] {
   })
 }
 
+/** Decodes hexadecimal to one character per byte. */
+export const latin1Of = (hex: string): string =>
+  hex.replaceAll(/../g, (byte) => String.fromCharCode(Number.parseInt(byte, 16)))
+
 /** Formats bytes as `xxd` does: offset, 16 bytes, and their printable characters. */
 export const hexDump = (hex: string): string =>
   (hex.match(/.{1,32}/g) ?? [])
     .map((line, at) => {
-      const ascii = line
-        .replaceAll(/../g, (byte) => String.fromCharCode(Number.parseInt(byte, 16)))
-        .replaceAll(/[^ -~]/g, '.')
+      const ascii = latin1Of(line).replaceAll(/[^ -~]/g, '.')
       return `${(at * 16).toString(16).padStart(4, '0')}  ${line.replaceAll(/.{4}/g, '$& ').padEnd(40)} ${ascii}`
     })
     .join('\n')

@@ -62,6 +62,8 @@ test('an empty cluster was looked at as a whole', () => {
 test.each([
   ['odd:\u202egpj*\n', '', String.raw`odd:\xe2\x80\xaegpj\x2a\x0a`],
   ['0x41ff', '', String.raw`\x41\xff`],
+  ['0x006462330000ff', '3', String.raw`\x00\xff`],
+  ['0x0064623136007b31367dff', '16', String.raw`\xff`],
   ['0x41', '', '0x41'],
   ['\0db3\0{3}é', '3', '{3}é'],
   ['\0db16\0{16}0xff', '16', '0xff'],

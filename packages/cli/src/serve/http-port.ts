@@ -13,7 +13,7 @@ import type { HostGuard } from './host-guard.ts'
 /** A browser opens up to six connections at once. In an incident many people open the page together, and probes must still get through. */
 const connectionsMax = 512
 /** Counts from the connection's start. A busy browser may send its request many seconds later, and a 408 would leave its page blank. */
-const requestTimeoutMs = 60_000
+const defaultRequestTimeoutMs = 60_000
 /** How often to check for requests that have timed out. */
 const checkMs = 500
 const headerBytesMax = 8192
@@ -38,12 +38,14 @@ export interface HttpPortDeps {
   readonly hosts: HostGuard
   /** Null for plain HTTP. */
   readonly tls: NetworkTls | null
+  /** Default: one minute. */
+  readonly requestTimeoutMs?: number
   readonly answer: (request: IncomingMessage) => Promise<Reply>
 }
 
 /** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
 export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
-  const { address, pages, hosts, tls } = deps
+  const { address, pages, hosts, tls, requestTimeoutMs = defaultRequestTimeoutMs } = deps
   const options = {
     headersTimeout: requestTimeoutMs,
     requestTimeout: requestTimeoutMs,

@@ -38,6 +38,7 @@ function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context
     return { type: 'applied', position: positionOf(context, owner.epoch), result: { type: 'done' } }
   }
   const session = context.sessions.use(attempt.session, attempt.ackedUpTo, context.clock)
+  // This frees a large ring of answers that earlier commands have left empty.
   session?.answers.expect(1)
   const instead =
     session === undefined

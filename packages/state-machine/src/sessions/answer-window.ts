@@ -54,12 +54,15 @@ export class AnswerWindow {
 
   /**
    * Hints that `count` consecutive answers may follow, so that the ring buffer can be sized in one step. Growing it repeatedly would take
-   * longer than storing the answers. A busy client empties the ring with almost every batch, so an empty ring is kept unless it is far too large.
+   * longer than storing the answers. A busy client empties the ring with almost every batch, so an empty ring is freed only here, if it is
+   * too small or far too large.
    */
   expect(count: number): void {
     this.#expected = Math.min(count, limits.sessionWindow)
-    const capacityMax = Math.max(IDLE_CAPACITY, SPARE_FACTOR * this.#expected)
-    if (this.#inRing === 0 && this.#ring.length > capacityMax * STRIDE) this.#ring = noRing
+    if (this.#inRing > 0) return
+    const capacity = this.#ring.length / STRIDE
+    if (capacity < this.#expected || capacity > Math.max(IDLE_CAPACITY, SPARE_FACTOR * this.#expected))
+      this.#ring = noRing
   }
 
   /** Stores a `written` answer for a new sequence number. `version` is used for both the result and the position. */

@@ -132,6 +132,14 @@ describe('apply', () => {
     expect(replica.state.prefetch({ ...entry, type: 'noop' })).toEqual([])
   })
 
+  test('asks for rows in the order of the payload, in which flight recordings hold them', () => {
+    const evict: Section = { kind: 'evict', group: GROUP, victims: [{ key: otherKey, version: 1 }] }
+    const last = Uint8Array.of(7)
+    const sections = [incrSection(2), evict, incrSection(3, [last, key])]
+    const rows = forgetful().state.prefetch({ index: 3, term: 1, ...commandsEntry(1_000, ...sections) })
+    expect(rows.map((row) => row.key)).toEqual([key, otherKey, last])
+  })
+
   test('asks for nothing while all that the store holds is in memory', () => {
     const replica = started(1_000_000)
     const incr = { index: 2, term: 1, ...commandsEntry(1_000, incrSection(1)) }

@@ -168,6 +168,22 @@ describe('a table of entries', () => {
     )
   })
 
+  test('gives the header of a record and the offset of its value in one call, for any key length', () => {
+    const table = new EntryTable()
+    const header = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
+    for (let length = 1; length <= 8; length++) {
+      const key = new Uint8Array(length)
+      const entry = makeEntry(key, Uint8Array.of(0, length, 9), length, 2 ** 40, length % 2 === 0)
+      const { value, low, high, ...fields } = entry
+      const ref = table.putEntry(key, length, entry)
+      const at = table.records.readHeader(ref, header)
+      expect(header).toEqual({ ...fields, exists: true, valueLength: 3, low: low | 0, high: high | 0 })
+      expect(table.records.chunk(ref).bytes.subarray(at, at + 3)).toEqual(value)
+      table.records.readHeader(table.putEntry(key, length, null), header)
+      expect(header.exists).toBe(false)
+    }
+  })
+
   test('of many keys finds each of them and no other, and keeps their order', () => {
     const table = new EntryTable()
     const count = 50_000

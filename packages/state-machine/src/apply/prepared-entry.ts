@@ -46,7 +46,10 @@ export interface PreparedEntry {
   readonly sections: readonly PreparedSection[] | null
   /** Keys of this group's commands, in order. */
   readonly keys: LookedUpKeys
-  /** The keys that must be fetched from the store, in the same order as the requested rows. */
+  /**
+   * The keys that must be fetched from the store, in the order of the payload. Rows are requested in this order. It must not change,
+   * because a flight recording holds the rows without their keys.
+   */
   readonly missing: readonly MissingKey[]
   /** The entries fetched for `missing`, by key name. Filled in when the store responds. */
   readonly fetched: Map<string, MaybeEntry>
@@ -108,6 +111,8 @@ class PayloadScanner {
   readonly absent: string[] = []
   readonly #state: PrepareContext
   #missing: Map<string, MissingKey> | null = null
+  /** How many of `keys` have been considered for `#missing`. */
+  #checkedKeys = 0
 
   constructor(state: PrepareContext) {
     this.cursor = state.cursor
@@ -158,6 +163,8 @@ class PayloadScanner {
   }
 
   #lookUp(key: Uint8Array): void {
+    // The keys of earlier commands must precede this key in `missing`.
+    this.#noteMissingCommandKeys()
     this.noteIfMissing(key, 0, key.length, this.#state.known.hash(key))
   }
 
@@ -186,14 +193,18 @@ class PayloadScanner {
   }
 
   lookUpCommandKeys(): void {
-    const { keys } = this
-    const { bytes } = this.cursor
     const { known, slots } = this.#state
-    const { active } = known.overlay
-    keys.lookUp(bytes, active, slots)
-    for (let index = 0; index < keys.count; index++)
+    this.keys.lookUp(this.cursor.bytes, known.overlay.active, slots)
+    this.#noteMissingCommandKeys()
+  }
+
+  #noteMissingCommandKeys(): void {
+    const { keys } = this
+    const { active } = this.#state.known.overlay
+    for (let index = this.#checkedKeys; index < keys.count; index++)
       if (keys.ref(index, active) === 0)
-        this.noteIfMissing(bytes, keys.at(index), keys.length(index), keys.hash(index))
+        this.noteIfMissing(this.cursor.bytes, keys.at(index), keys.length(index), keys.hash(index))
+    this.#checkedKeys = keys.count
   }
 
   noteIfMissing(bytes: Uint8Array, at: number, length: number, hash: number): void {

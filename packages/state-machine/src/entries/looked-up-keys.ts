@@ -48,9 +48,10 @@ export class LookedUpKeys {
   /**
    * Looks up all keys in `table`, after loading the memory that their commands will use into the CPU's cache.
    *
-   * A write misses that cache about five times, and would wait for each miss in turn. In a short loop over all keys, the CPU overlaps the
+   * A write misses that cache several times, and would wait for each miss in turn. In a short loop over all keys, the CPU overlaps the
    * misses. This is group prefetching (Chen, Ailamaki, Gibbons, Mowry 2004). JavaScript has no prefetch instruction, so each `preload`
-   * stores what it reads in a scratch array, which keeps the compiler from removing the load. Merging its loops would undo the gain.
+   * stores what it reads in a scratch array, which keeps the compiler from removing the load. Merging the loops of the `preload` methods
+   * would undo the gain.
    */
   lookUp(payload: Uint8Array, table: EntryTable, slots: SlotTable): void {
     const count = this.#count
@@ -81,7 +82,7 @@ export class LookedUpKeys {
   }
 
   /**
-   * Returns the key's record in `table`, or 0 if the key was not found or was looked up in a different table. A later put may have
+   * Returns the key's record in `table`, or 0 if the key was not found or has not been looked up in that table. A later put may have
    * superseded the record.
    */
   ref(index: number, table: EntryTable): number {

@@ -112,7 +112,10 @@ export class RecordArena {
     return this.chunk(ref).words[(ref & UNIT_MASK) * 2 + index] ?? 0
   }
 
-  /** Copies the record's header and returns `valueAt`. It looks up the chunk once, whereas each accessor looks it up again. */
+  /**
+   * Copies the record's header and returns the value's offset in its chunk. It looks up the chunk once, whereas each accessor looks it up
+   * again.
+   */
   readHeader(ref: number, into: RecordHeader): number {
     const { floats, words } = this.chunk(ref)
     const unit = ref & UNIT_MASK
@@ -200,7 +203,10 @@ export class RecordArena {
     return this.keyLength(ref) + this.capacity(ref) + ENTRY_OVERHEAD_BYTES
   }
 
-  /** Loads the first two cache lines of each record, which hold its header and the start of its key. Overwrites `refs`. */
+  /**
+   * Loads the first two cache lines of each record, which hold its header and the start of its key. Skips a record at the very end of its
+   * chunk. Overwrites `refs`.
+   */
   preload(refs: Int32Array, count: number): void {
     for (let index = 0; index < count; index++) {
       const ref = refs[index] ?? 0

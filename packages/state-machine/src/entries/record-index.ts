@@ -39,11 +39,11 @@ export class RecordIndex {
   }
 
   /**
-   * Stores the first reference with each hash in `refs`, or 0. It reads no record, so a reference may point to a dropped record or to another
-   * key.
+   * Stores the first reference with each hash in `refs`, or 0. It reads no record, so a reference may point to a dropped record or to
+   * another key.
    */
   findCandidates(hashes: Int32Array, count: number, refs: Int32Array): void {
-    // This loop only preloads the slots, because a mispredicted branch in the next loop would keep cache misses from overlapping.
+    // This loop only preloads the index, because a mispredicted branch in the next loop would keep cache misses from overlapping.
     for (let key = 0; key < count; key++) {
       const hash = hashes[key] ?? 0
       const { slots } = this.#segmentOf(hash)

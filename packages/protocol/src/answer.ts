@@ -56,8 +56,16 @@ const SAME_T = 0b1000_0000
 const LOST_VALUE = 1
 const LOST_VALUE_OMITTED = 2
 
-/** Serves as the previous position when the first answer is encoded or decoded. */
-export const positionZero: Position = { epoch: 0, version: 0, t: 0 }
+/**
+ * Serves as the previous position when the first answer is encoded or decoded.
+ *
+ * Its fields start as null, so that V8's hidden class for all positions accepts any value. Otherwise V8 replaces that class when it first
+ * sees a double in a field. Optimized code keeps creating positions of the old class, and `writeAnswer` has to convert each of them.
+ */
+export const positionZero: Position = Object.assign<object, Position>(
+  { epoch: null, version: null, t: null },
+  { epoch: 0, version: 0, t: 0 },
+)
 
 /** Encodes one answer, for a session's stored answers. */
 export function encodeAnswer(answer: Answer): Uint8Array {

@@ -36,13 +36,11 @@ function majorityValue(voters: readonly ReplicaId[], valueOf: (voter: ReplicaId)
   for (const voter of voters) {
     const value = valueOf(voter)
     let position = values.length
-    for (
-      let above = values[position - 1];
-      above !== undefined && above < value;
-      above = values[position - 1]
-    ) {
+    // The loop must not read index -1, which V8 looks up slowly as a named property.
+    for (; position > 0; position--) {
+      const above = values[position - 1] ?? Infinity
+      if (above >= value) break
       values[position] = above
-      position--
     }
     values[position] = value
   }

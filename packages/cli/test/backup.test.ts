@@ -7,7 +7,7 @@ import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { resolveCodec } from '@quorate/client'
 import { encodeLockValue, type CopiedEntry, limits } from '@quorate/protocol'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
 import { openDestination } from '../src/backup/destination.ts'
 import { EntryRateLimiter } from '../src/backup/rate-limiter.ts'
@@ -216,12 +216,14 @@ describe('a restore that changes nothing', () => {
 
   test('standard input is read to its end and checked, and leaves no file behind', async () => {
     const terminal = openTerminal()
-    const before = readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-input-'))
+    // The system's temporary directory may briefly hold the input of a test in another process.
+    vi.stubEnv('TMPDIR', directory)
+    onTestFinished(() => void vi.unstubAllEnvs())
     terminal.input = whole()
     expect((await terminal.type('restore', '--check', '-')).code).toBe(0)
     terminal.input = ''
     expect((await terminal.type('restore', '-')).err).toMatch(/the backup is empty/)
-    expect(readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-input-'))).toEqual(before)
+    expect(readdirSync(tmpdir())).toEqual([])
     expect(terminal.cache.entries.size).toBe(0)
   })
 })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { skipWithout } from '../../packages/harness/test/skip.ts'
+import { skipWithout } from '../../packages/harness/test/support/skip.ts'
 
 const rulesFile = path.resolve(import.meta.dirname, '../../docs/deploy/alerts.yaml')
 const { groups } = parse(readFileSync(rulesFile, 'utf8')) as {

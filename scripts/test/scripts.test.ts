@@ -22,8 +22,8 @@ test('the lists of the tiers name existing files of their kind', () => {
 })
 
 test.each([
-  ['node', 'unit', 'quick', 'slow', 'test/reconciliation.test.ts'],
-  ['cli', 'system', 'slow', 'quick', 'test/kill-leader.system.test.ts'],
+  ['node', 'unit', 'quick', 'slow', 'test/control/slot-moves/reconciliation.test.ts'],
+  ['cli', 'system', 'slow', 'quick', 'test/dev/kill-leader.system.test.ts'],
 ] as const)(
   'a file of %s:%s that the tier %s excludes is in the tier %s',
   (name, kind, usual, other, file) => {
@@ -35,7 +35,10 @@ test.each([
 )
 
 test.each(['bench', 'harness', 'node'])('each slow test file of %s is in exactly one part', (name) => {
-  const all = readdirSync(path.join(root, 'packages', name, 'test')).map((file) => `test/${file}`)
+  const all = readdirSync(path.join(root, 'packages', name, 'test'), {
+    recursive: true,
+    encoding: 'utf8',
+  }).map((file) => `test/${file}`)
   for (const kind of ['unit', 'system'] as const) {
     const filesOf = (part?: Part) => {
       const { include, exclude } = selectTests(name, kind, 'slow', part)

@@ -1,6 +1,6 @@
 import { limits } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { openTerminal } from './fake-cache.ts'
+import { openTerminal } from './support/fake-cache.ts'
 
 async function setFrom(input: string | Uint8Array, ...flags: string[]) {
   const terminal = openTerminal()

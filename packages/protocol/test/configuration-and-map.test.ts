@@ -10,8 +10,8 @@ import {
   encodeShardMap,
   type ShardMap,
 } from '../src/index.ts'
-import { configuration, shardMap } from './arbitraries.ts'
-import { comparable } from './comparable.ts'
+import { configuration, shardMap } from './support/arbitraries.ts'
+import { comparable } from './support/comparable.ts'
 
 test('a map heard again is the one that is known, whatever became of the bytes of the first', () => {
   const map = { ...emptyShardMap('0'.repeat(32)), epoch: 7 }

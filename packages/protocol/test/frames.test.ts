@@ -19,10 +19,10 @@ import {
   REQUESTS_HEADER_BYTES,
   rowChecksum,
 } from '../src/index.ts'
-import { clientSection, key } from './arbitraries.ts'
-import { clientFrame, relaxedRead, reply, scanSection, serverFrame } from './client-arbitraries.ts'
-import { comparable } from './comparable.ts'
-import { groupMessage, peerFrame } from './peer-arbitraries.ts'
+import { clientSection, key } from './support/arbitraries.ts'
+import { clientFrame, relaxedRead, reply, scanSection, serverFrame } from './support/client-arbitraries.ts'
+import { comparable } from './support/comparable.ts'
+import { groupMessage, peerFrame } from './support/peer-arbitraries.ts'
 
 /** Returns the same bytes inside of a larger buffer, as a network delivers them. */
 function asView(bytes: Uint8Array): Uint8Array {

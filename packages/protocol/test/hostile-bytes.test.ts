@@ -25,10 +25,10 @@ import {
   validateSection,
   validateSections,
 } from '../src/index.ts'
-import { answer, configuration, section, shardMap, value } from './arbitraries.ts'
-import { clientFrame, serverFrame } from './client-arbitraries.ts'
-import { peerFrame } from './peer-arbitraries.ts'
-import { generator, mutate } from './mutate.ts'
+import { answer, configuration, section, shardMap, value } from './support/arbitraries.ts'
+import { clientFrame, serverFrame } from './support/client-arbitraries.ts'
+import { peerFrame } from './support/peer-arbitraries.ts'
+import { generator, mutate } from './support/mutate.ts'
 
 interface Codec {
   readonly name: string

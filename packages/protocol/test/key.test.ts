@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { assertKey, borrowKey, encodeKey, QuorateError } from '../src/index.ts'
-import { comparable } from './comparable.ts'
+import { comparable } from './support/comparable.ts'
 
 /** Any code point that is no half of a surrogate pair. */
 const codePoint = fc.oneof(fc.nat(0x7f), fc.nat(0xd7ff), fc.integer({ min: 0xe000, max: 0x10ffff }))

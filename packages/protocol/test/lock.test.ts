@@ -12,7 +12,7 @@ import {
   decodeLockValue,
   type LockRequest,
 } from '../src/index.ts'
-import { lockClaim } from './arbitraries.ts'
+import { lockClaim } from './support/arbitraries.ts'
 
 const claim = { id: 'ab'.repeat(16), ttl: 15_000, holder: 'web-1:4711' }
 const about = { group: 3, key: Uint8Array.of(1, 2) }

@@ -18,7 +18,7 @@ import {
   slotOf,
   validateSection,
 } from '../src/index.ts'
-import { bytes, group, key, natural, value } from './arbitraries.ts'
+import { bytes, group, key, natural, value } from './support/arbitraries.ts'
 
 const attempt = fc.option(
   fc.record({

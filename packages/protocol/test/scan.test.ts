@@ -9,8 +9,8 @@ import {
   type ScanSection,
   SCAN_REQUEST_BYTES_MAX,
 } from '../src/index.ts'
-import { natural } from './arbitraries.ts'
-import { scanSection } from './client-arbitraries.ts'
+import { natural } from './support/arbitraries.ts'
+import { scanSection } from './support/client-arbitraries.ts'
 
 const prefix = new TextEncoder().encode('user:')
 const good: ScanSection = {

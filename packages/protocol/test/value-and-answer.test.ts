@@ -10,8 +10,8 @@ import {
   encodeServerFrame,
   encodeValue,
 } from '../src/index.ts'
-import { answer, value } from './arbitraries.ts'
-import { comparable } from './comparable.ts'
+import { answer, value } from './support/arbitraries.ts'
+import { comparable } from './support/comparable.ts'
 
 test('a value comes back as it was', () => {
   fc.assert(

@@ -1,4 +1,4 @@
-// The version stands in every manifest and in the source. What pages say of it is in packages/cli/test/deploy.test.ts.
+// The version stands in every manifest and in the source. What pages say of it is in packages/cli/test/docs/deploy.test.ts.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'

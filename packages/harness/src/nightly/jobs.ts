@@ -20,17 +20,23 @@ const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-move
 
 /** Long versions of tests that CI runs with only a few iterations. The test files read these environment variables. */
 const repetitions = (seed: number): Job[] => [
-  tests('hostile-wire', 'node:unit', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
-  tests('fill-leases', 'harness:unit', 'fill-leases', { FILL_CLIENTS: 1_000 }),
-  tests('reconciliation', 'node:unit', 'reconciliation.', {
+  tests('hostile-wire', 'node:unit', 'server/hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
+  tests('fill-leases', 'harness:unit', 'end-to-end/fill-leases', { FILL_CLIENTS: 1_000 }),
+  tests('reconciliation', 'node:unit', 'control/slot-moves/reconciliation.', {
     RECONCILIATION_RUNS: 5_000,
     PROPERTY_SEED: seed,
   }),
-  tests('recovered-slots', 'node:unit', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
-  tests('slot-moves', 'node:unit', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),
-  tests('rollouts', 'node:unit', 'node-rollout', { ROLLOUT_SEEDS: 6 }),
-  tests('slot-states', 'state-machine:unit', 'slot-', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
-  tests('simulation', 'harness:system', 'simulation.system', { SIM_SECONDS: 60 }),
+  tests('recovered-slots', 'node:unit', 'control/recovery/recovered-slots', {
+    RECOVERY_SEEDS: 20,
+    RECOVERY_SEED: seed,
+  }),
+  tests('slot-moves', 'node:unit', 'control/slot-moves/slot-moves', {
+    SLOT_MOVES_RUNS: 100,
+    SLOT_MOVES_SEED: seed,
+  }),
+  tests('rollouts', 'node:unit', 'lifecycle/node-rollout', { ROLLOUT_SEEDS: 6 }),
+  tests('slot-states', 'state-machine:unit', 'slots/', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
+  tests('simulation', 'harness:system', 'sim-command/simulation.system', { SIM_SECONDS: 60 }),
 ]
 
 function tests(name: string, project: string, file: string, environment: Record<string, number>): Job {

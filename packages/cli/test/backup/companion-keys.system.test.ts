@@ -1,0 +1,348 @@
+// Features that store keys or versions of their own, read back as their users would: after backups and exports, and with limited tokens.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import process from 'node:process'
+import { promisify } from 'node:util'
+import { type Cache, type CodecName, connect } from '@quorate/client'
+import { tagStatePrefix } from '@quorate/protocol'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { QuorateSessionStore } from '../../../express-session/src/index.ts'
+import { QuorateKeyv } from '../../../keyv/src/index.ts'
+import { type ScannedCache, scanSelected } from '../../src/backup/scan-selected.ts'
+import { binPath } from '../../src/bin-path.ts'
+import type { CliContext } from '../../src/context.ts'
+import { run } from '../../src/run.ts'
+import { freeDevPort, type Running, start, until } from '../support/shell.ts'
+
+const directory = mkdtempSync(path.join(tmpdir(), 'quorate-companions-'))
+const file = (name: string): string => path.join(directory, name)
+let endpoint: string
+let node: Running
+let cache: Cache
+/** Lists keys whatever codec wrote their values. */
+let raw: Cache
+
+/** Runs a command in this process, with the token of this name. */
+async function typedAs(
+  token: string,
+  ...args: string[]
+): Promise<{ code: number; out: string; err: string }> {
+  let [out, err] = ['', '']
+  const code = await run([...args, '--endpoints', endpoint, '--token-file', file(token)], {
+    ...({} as CliContext),
+    out: (text) => (out += text),
+    err: (text) => (err += text),
+    drainOutput: async () => true,
+    signal: new AbortController().signal,
+    screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
+    connect,
+  })
+  return { code, out, err }
+}
+
+async function typed(...args: string[]): Promise<Record<string, unknown>> {
+  const { code, out, err } = await typedAs('all', ...args, '-o', 'json')
+  expect(code, err).toBe(0)
+  return JSON.parse(out) as Record<string, unknown>
+}
+
+async function createToken(name: string, ...flags: string[]): Promise<true | undefined> {
+  const { code, out } = await typedAs('data/admin-token', 'token', 'create', name, ...flags)
+  if (code !== 0) return undefined
+  writeFileSync(file(name), out, { mode: 0o600 })
+  return true
+}
+
+const connectAs = (name: string, codec: CodecName = 'msgpack'): Promise<Cache> =>
+  connect(endpoint, { token: readFileSync(file(name), 'utf8').trim(), timeout: 30_000, codec })
+
+/** Connects with a new token of this name, which may read and write one prefix. */
+async function limitedTo(name: string, prefix: string): Promise<Cache> {
+  expect(await createToken(name, '--rights', 'read,write', '--prefix', prefix)).toBe(true)
+  const limited = await connectAs(name)
+  onTestFinished(() => limited.close())
+  return limited
+}
+
+async function allKeys(): Promise<string[]> {
+  const keys = []
+  for await (const { key } of raw.scan('')) keys.push(key)
+  return keys.toSorted()
+}
+
+const loseEverything = async (): Promise<unknown> => cache.delMany(await allKeys())
+
+beforeAll(async () => {
+  const port = await freeDevPort(1)
+  endpoint = `127.0.0.1:${port}`
+  const peer = `127.0.0.1:${port + 100}`
+  const flags = ['--listen', endpoint, '--peer-listen', peer, '--bootstrap', `n1=${peer}`, '--shards', '2']
+  node = start([
+    process.execPath,
+    binPath,
+    'serve',
+    '--id',
+    'n1',
+    '--data',
+    file('data'),
+    '--tokens',
+    ...flags,
+  ])
+  await until(
+    () => createToken('all', '--rights', 'read,write,admin'),
+    () => node.err(),
+    60_000,
+  )
+  cache = await connectAs('all')
+  raw = await connectAs('all', 'raw')
+})
+
+beforeEach(loseEverything)
+
+afterAll(async () => {
+  await Promise.all([cache.close(), raw.close()])
+  node.child.kill('SIGTERM')
+  await node.exit
+  rmSync(directory, { recursive: true, force: true })
+})
+
+function keyvOf(namespace: string, client = cache, prefix = 'keyv'): QuorateKeyv {
+  return Object.assign(new QuorateKeyv(client, { prefix }), { namespace })
+}
+
+/** As Keyv's default serializer stores a value. */
+const serialized = (value: string): string => JSON.stringify({ value })
+const [ada, grace] = [serialized('Ada'), serialized('Grace')]
+
+describe.each([
+  ['backup', 'restore', 'saved.bak'],
+  ['export', 'import', 'saved.jsonl'],
+])('%s and %s', (saving, loading, name) => {
+  const save = (...flags: string[]) => typed(saving, file(name), '--force', '--rate', '0', ...flags)
+  const load = (...flags: string[]) => typed(loading, file(name), '--rate', '0', ...flags)
+
+  test('tagged entries come back with their tags, and those that were invalidated meanwhile stay so', async () => {
+    for (const key of ['a', 'b']) await cache.set(key, key, { tags: [key] })
+    expect(await save()).toMatchObject({ entries: 2 })
+    await cache.invalidate('a')
+    await loseEverything()
+    await load('--replace', '--prefix', '')
+    expect([await cache.get('a'), await cache.get('b')]).toEqual([undefined, 'b'])
+    await cache.invalidate('b')
+    expect(await cache.get('b')).toBeUndefined()
+  })
+
+  test('Keyv finds its entries again, wherever and however they were stored, but not those that it cleared', async () => {
+    const json = await connectAs('all', 'json')
+    onTestFinished(() => json.close())
+    const stores = [
+      keyvOf('users'),
+      keyvOf(''),
+      keyvOf('ü:b', cache, 'app:keyv'),
+      keyvOf('users', json, 'json'),
+    ]
+    const keysOf = ({ namespace }: QuorateKeyv) => [`${namespace}:1`, 'apart', `${namespace}:old`, 'old']
+    for (const store of stores) {
+      await store.setMany(keysOf(store).map((key) => ({ key, value: grace })))
+      await store.clear()
+      await store.setMany(
+        keysOf(store)
+          .slice(0, 2)
+          .map((key) => ({ key, value: ada })),
+      )
+    }
+    await save()
+    await loseEverything()
+    expect(await load()).toMatchObject({ written: 12, cleared: 8 })
+    for (const store of stores)
+      expect(await store.getMany(keysOf(store))).toEqual([ada, ada, undefined, undefined])
+    expect(await load()).toMatchObject({ written: 0, present: 12 })
+  })
+
+  test('entries of Keyv join a namespace that is in use, and replace cleared ones', async () => {
+    const store = keyvOf('users')
+    const keys = ['users:1', 'users:2', 'users:3']
+    await store.setMany(keys.slice(0, 2).map((key) => ({ key, value: ada })))
+    await save()
+    await store.clear()
+    await store.setMany(keys.slice(1).map((key) => ({ key, value: grace })))
+    await load()
+    expect(await store.getMany(keys)).toEqual([ada, grace, grace])
+    expect(await load('--replace')).toMatchObject({ written: 3, present: 0 })
+    expect(await store.getMany(keys)).toEqual([ada, ada, grace])
+  })
+
+  test('an entry of Keyv whose generation is not in the file is written only while that generation lasts', async () => {
+    const store = keyvOf('users')
+    await store.set('users:1', ada)
+    await save('--except', 'keyv/generation/')
+    await store.delete('users:1')
+    await load()
+    expect(await store.get('users:1')).toBe(ada)
+    await loseEverything()
+    expect(await load()).toMatchObject({ written: 0, cleared: 1 })
+    expect(await allKeys()).toEqual([])
+  })
+
+  test.each(['saving', 'loading'])('--prefix and --except reach companion keys when %s', async (step) => {
+    const select = async (...flags: string[]): Promise<string[]> => {
+      await cache.setMany(['\0db3\0a:1', '\0db15\0b:1', 'a:1', 'ended/a:1'].map((key) => [key, 2]))
+      for (const namespace of ['users', 'users2'])
+        await keyvOf(namespace).setMany([`${namespace}:1`, '2'].map((key) => ({ key, value: ada })))
+      await save(...(step === 'saving' ? flags : []))
+      await loseEverything()
+      await load(...(step === 'loading' ? flags : []))
+      return allKeys()
+    }
+    expect(await select('--prefix', 'a:')).toEqual(['\0db3\0a:1', 'a:1', 'ended/a:1'])
+    expect(await select('--except', 'a:', '--except', 'keyv:')).toEqual(['\0db15\0b:1', 'ended/a:1'])
+    expect(await select('--prefix', 'keyv:users:')).toEqual([
+      'keyv/apart/5/users/2',
+      'keyv/generation/users',
+      'keyv:users:1',
+    ])
+    expect(await keyvOf('users').getMany(['users:1', '2'])).toEqual([ada, ada])
+  })
+})
+
+test.each([
+  ['restore', 'quorate.bak'],
+  ['import', 'entries.jsonl'],
+])('%s gives Keyv its entries back from the %s that 66dfe779 wrote', async (command, name) => {
+  const saved = path.join(import.meta.dirname, '../../../harness/test/released/66dfe779/files', name)
+  // The files have a key that is no text, which `loseEverything` cannot name.
+  onTestFinished(async () => void (await cache.del(Uint8Array.of(255, 254, 0, 10))))
+  expect(await typed(command, saved)).toMatchObject({ cleared: 1 })
+  const found = await keyvOf('kept').getMany(['kept:ada', 'kept:grace'])
+  expect(found).toEqual(['{"value":{"name":"Ada"}}', undefined])
+})
+
+test('--ttl applies to a line without a version that only looks like a generation', async () => {
+  writeFileSync(file('flags.csv'), 'key,value\nimage/generation/7,1\n')
+  await typed('import', file('flags.csv'), '--ttl', '1h')
+  expect((await cache.getEntry('image/generation/7'))?.ttl).toBeGreaterThan(0)
+})
+
+test('the scans of an export do not grow with the number of namespaces', async () => {
+  const namespaces = Array.from({ length: 40 }, (_, at) => `user${at}`)
+  await Promise.all([...namespaces, 'other'].map((namespace) => keyvOf(namespace).set('1', ada)))
+  let scans = 0
+  const counting = {
+    getEntry: raw.getEntry.bind(raw),
+    scan: (...args: Parameters<Cache['scan']>) => {
+      scans += 1
+      return raw.scan(...args)
+    },
+  } as ScannedCache
+  const call = { timeout: 30_000, signal: new AbortController().signal }
+  const keys = []
+  for await (const { key } of scanSelected(counting, ['keyv:user'], call))
+    keys.push(Buffer.from(key).toString())
+  expect(keys.toSorted()).toEqual((await allKeys()).filter((key) => key.includes('/user')))
+  expect(scans).toBeLessThan(10)
+
+  // This token may not scan the entries of all namespaces at once.
+  await limitedTo('many', 'keyv:user')
+  const { code, err } = await typedAs('many', 'export', file('many.jsonl'), '--prefix', 'keyv:user')
+  expect(code, err).toBe(0)
+  expect(readFileSync(file('many.jsonl'), 'utf8').trim().split('\n')).toHaveLength(80)
+})
+
+describe('a token with a prefix', () => {
+  test('lets express-session save and end sessions, which a restore then leaves out', async () => {
+    const store = new QuorateSessionStore(await limitedTo('web', 'web:'), { prefix: 'web:' })
+    await promisify(store.set.bind(store))('1', { cookie: { originalMaxAge: 600_000 } })
+    expect(await promisify(store.length.bind(store))()).toBe(1)
+    await typed('backup', file('sessions.bak'))
+    await promisify(store.destroy.bind(store))('1')
+    expect(await typed('restore', file('sessions.bak'))).toMatchObject({ leftOut: { sessions: 1 } })
+    expect(await allKeys()).toEqual(['ended/web:1'])
+  })
+
+  test('lets getOrSet load a stale value again in the background', async () => {
+    const limited = await limitedTo('loader', 'app:')
+    const options = { ttl: 1, staleWhileRevalidate: 600_000 }
+    await limited.getOrSet('app:1', () => 'old', options)
+    await expect.poll(() => limited.getOrSet('app:1', () => 'new', options), { timeout: 10_000 }).toBe('new')
+  })
+
+  test('lets Keyv use, export, import and clear one namespace', async () => {
+    const limited = await limitedTo('users', 'keyv:users:')
+    const [store, keys] = [keyvOf('users', limited), ['users:1', 'users:2']]
+    await store.setMany(keys.map((key) => ({ key, value: ada })))
+    await keyvOf('users2').set('users2:1', grace)
+    const flags = [file('users.jsonl'), '--prefix', 'keyv:users:']
+    expect(await typedAs('users', 'export', ...flags)).toMatchObject({ code: 0 })
+    await store.clear()
+    expect(await store.getMany(keys)).toEqual([undefined, undefined])
+    expect(await typedAs('users', 'import', ...flags)).toMatchObject({ code: 0 })
+    const found = []
+    for await (const entry of store.iterator()) found.push(entry)
+    expect(Object.fromEntries(found)).toEqual({ 'users:1': ada, 'users:2': ada })
+    await expect(keyvOf('users2', limited).clear()).rejects.toThrow('"keyv/generation/users2"')
+  })
+
+  test('lets Keyv use keys that come without their namespace, if it covers all namespaces', async () => {
+    const store = keyvOf('users', await limitedTo('keyv', 'keyv:'))
+    await store.set('1', ada)
+    expect([await store.get('1'), await store.delete('1')]).toEqual([ada, true])
+  })
+
+  test('exports its keys of all Redis databases', async () => {
+    await limitedTo('redis', 'a:')
+    await cache.setMany(['\0db3\0a:1', '\0db3\0b:1'].map((key) => [key, 2]))
+    await typedAs('redis', 'export', file('redis.jsonl'), '--prefix', 'a:')
+    expect(JSON.parse(readFileSync(file('redis.jsonl'), 'utf8'))).toMatchObject({ key: '\0db3\0a:1' })
+  })
+
+  test('is told which key it may not use', async () => {
+    const limited = await limitedTo('named', '{t}a')
+    await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')
+    await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "\\u0000db3\\u0000b"')
+    await expect(limited.incr('b', 1, { ttl: 1_000 })).rejects.toThrow('right to write the key "b"')
+    await expect(limited.lock('b'.repeat(1_024))).rejects.toThrow(/not allowed to write the key "b{128}…"/)
+    const changes = ['{t}a', '{t}b'].map((key) => ({ op: 'del' as const, key }))
+    await expect(limited.transact(changes)).rejects.toThrow('all of the keys "{t}a", "{t}b"')
+    await expect(limited.scan('b')[Symbol.asyncIterator]().next()).rejects.toThrow('the prefix "b"')
+    await expect(limited.watch({ key: 'b' }).ready).rejects.toThrow('the key "b"')
+  })
+})
+
+describe('tags', () => {
+  const scope = ['--tag-scope', 'shop:']
+
+  test('an import skips the tag state that an older release exported', async () => {
+    await cache.set('a', 1, { tags: ['a'] })
+    await cache.invalidate('a')
+    writeFileSync(file('old.jsonl'), `${JSON.stringify({ key: `${tagStatePrefix('')}tag/a`, value: 1 })}\n`)
+    expect(await typed('import', file('old.jsonl'), '--replace')).toMatchObject({ written: 0, leftOut: 1 })
+    expect(await cache.get('a')).toBeUndefined()
+  })
+
+  test('invalidate ends the entries of its tags and its scope, and get and scan show the others', async () => {
+    const shop = cache.keyspace('shop:', { tagScope: 'shop:' })
+    for (const key of ['a', 'b']) await shop.set(key, key, { tags: [key], allowStale: true })
+    await typed('invalidate', 'a')
+    expect(await typed('get', 'shop:a', ...scope)).toMatchObject({ value: 'a', tags: ['a'] })
+    await typed('invalidate', 'a', '--stale', ...scope)
+    expect(await shop.getEntry('a', { allowStale: true })).toMatchObject({ stale: true })
+    await typed('invalidate', 'a', ...scope)
+    expect(await shop.getEntry('a', { allowStale: true })).toBeUndefined()
+    expect(await typed('scan', ...scope)).toMatchObject([{ key: 'shop:b', value: 'b' }])
+    await typed('invalidate', '--all', ...scope)
+    expect(await typed('scan', ...scope)).toEqual([])
+  })
+
+  test.each([[[]], [['a', '--all']], [['--all', '--stale']], [['']], [['a', '--tag-scope', '{}']]])(
+    'invalidate refuses the arguments %j',
+    async (args) => {
+      expect(await typedAs('all', 'invalidate', ...args)).toMatchObject({ code: 2, out: '' })
+    },
+  )
+
+  test('del --prefix deletes tagged entries of any scope', async () => {
+    await cache.keyspace('shop:', { tagScope: 'shop:' }).set('a', 1, { tags: ['a'] })
+    expect(await typed('del', '--prefix', 'shop:')).toMatchObject({ count: 1 })
+  })
+})

@@ -1,0 +1,78 @@
+// No lock token of before is valid after a restore: all shards give higher versions, whatever clocks say and shards do meanwhile.
+import type { CopyAnswer, ShardCopyRequest, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { raiseVersions } from '../../src/backup/restore-entries.ts'
+import { withEndpointFallback } from '../../src/backup/cluster-rpc.ts'
+import { shardMap } from '../support/fake-cache.ts'
+
+const CLOCK = 1_797_000_000_000
+
+/** A cluster of one node whose log clock stands still. `raising` is called before a shard rises. */
+function world(shards: number, raising: (group: GroupId, map: (map: ShardMap) => void) => void = () => {}) {
+  let map = shardMap(Array.from({ length: shards }, () => ['n1']))
+  let nowMs = 0
+  const versions = new Map<GroupId, number>()
+  const answer = (query: ShardCopyRequest): CopyAnswer => {
+    if (query.type !== 'raise') throw new Error(query.type)
+    const { group, ahead } = query
+    raising(group, (next) => (map = next))
+    if (!map.groups.some((one) => one.group === group))
+      return { type: 'refused', code: 'WRONG_SHARD', leader: null, message: 'there is no such shard' }
+    versions.set(group, Math.max(versions.get(group) ?? 0, CLOCK * 1_000 + ahead))
+    return { type: 'raised', lastVersion: versions.get(group) ?? 0, clock: CLOCK }
+  }
+  const cluster = {
+    map: () => map,
+    request: async (_: string, query: ShardCopyRequest) => answer(query),
+    now: () => nowMs,
+    sleep: async (ms: number) => void (nowMs += ms),
+  }
+  return { cluster, versions }
+}
+
+test('versions rise above those of the backup although the clock of the new cluster is an hour behind', async () => {
+  const { cluster, versions } = world(2)
+  const clock = CLOCK + 3_600_000
+  await raiseVersions(cluster, { ahead: 7, clock }, 30_000)
+  for (const group of [1, 2]) expect(versions.get(group)).toBeGreaterThanOrEqual(clock * 1_000 + 7)
+})
+
+test('a shard that is opened meanwhile rises too, and one that has gone is not waited for', async () => {
+  const { cluster, versions } = world(2, (group, change) => {
+    const three = shardMap([['n1'], ['n1'], ['n1']])
+    if (group === 2) change({ ...three, groups: three.groups.filter((one) => one.group !== 2) })
+  })
+  const clockNow = await raiseVersions(cluster, { ahead: 0, clock: CLOCK }, 30_000)
+  expect([...versions.keys()]).toEqual([1, 3])
+  expect(clockNow()).toBe(CLOCK)
+})
+
+test('a shard without a leader is named after a while, and nothing was restored', async () => {
+  const { cluster } = world(2)
+  const request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> =>
+    query.type === 'raise' && query.group === 2
+      ? { type: 'refused', code: 'NOT_LEADER', leader: null, message: '' }
+      : cluster.request(address, query)
+  await expect(raiseVersions({ ...cluster, request }, { ahead: 0, clock: 1 }, 30_000)).rejects.toThrow(
+    /nothing was restored.*shard 2/,
+  )
+  expect(cluster.now()).toBeLessThan(31_000)
+})
+
+test('a node that takes changes only from its own machine is asked at the address that was typed', async () => {
+  const requested: string[] = []
+  const refused = (code: ErrorCode): CopyAnswer => ({ type: 'refused', code, leader: null, message: '' })
+  const request = withEndpointFallback(
+    async (address) => {
+      requested.push(address)
+      if (address === '127.0.0.1:7400') return { type: 'raised', lastVersion: 1, clock: 1 }
+      return refused(address === '127.0.0.1:7401' ? 'NOT_LEADER' : 'NOT_ALLOWED')
+    },
+    ['quorates://127.0.0.1:7401', '127.0.0.1:7400'],
+  )
+  const raise = { type: 'raise', group: 1, ahead: 0 } as const
+  expect(await request('n1:7400', raise)).toMatchObject({ type: 'raised' })
+  expect(requested).toEqual(['n1:7400', '127.0.0.1:7401', '127.0.0.1:7400'])
+  const nowhere = withEndpointFallback(async () => refused('NOT_ALLOWED'), ['127.0.0.1:7400'])
+  expect(await nowhere('n1:7400', raise)).toMatchObject({ code: 'NOT_ALLOWED' })
+})

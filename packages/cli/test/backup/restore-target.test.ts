@@ -1,0 +1,23 @@
+import { pinnedDatabases } from '@quorate/protocol'
+import { expect, it } from 'vitest'
+import { inspectTarget, RedisContent } from '../../src/backup/restore-target.ts'
+
+const MIB = 2 ** 20
+
+it('a database that does not fit is reported before the user is told to flush it', async () => {
+  const content = new RedisContent()
+  content.databaseBytes.set(pinnedDatabases[0], 13 * MIB)
+  const cache = { scan: () => [{ key: pinnedDatabases[0].prefix }], shardMap: () => ({ slots: [] }) }
+  const inspect = (bytesMax: number) => inspectTarget({ cache, select: () => null, bytesMax }, content)
+  await expect(inspect(24 * MIB)).rejects.toMatchObject({ hint: expect.stringMatching(/--max-bytes 33MiB$/) })
+  expect([...(await inspect(33 * MIB)).occupied]).toEqual([pinnedDatabases[0]])
+})
+
+it('the suggested limit is enough for every database', async () => {
+  const content = new RedisContent()
+  content.databaseBytes.set(pinnedDatabases[0], 13 * MIB).set(pinnedDatabases[1], 40 * MIB)
+  const deps = { cache: { scan: () => [] }, select: () => null, bytesMax: 24 * MIB }
+  await expect(inspectTarget(deps, content)).rejects.toMatchObject({
+    hint: expect.stringMatching(/ 100MiB$/),
+  })
+})

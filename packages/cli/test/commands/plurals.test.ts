@@ -1,0 +1,41 @@
+// Commands say "1 entry" and "2 entries".
+import { expect, test } from 'vitest'
+import { emptyRestoreCounts } from '../../src/backup/restore-entries.ts'
+import { listNodes } from '../../src/cluster-status.ts'
+import { summaryOf } from '../../src/commands/restore.ts'
+import { healthOf } from '../../src/health.ts'
+import { unfinishedReason } from '../../src/operator/follow.ts'
+import { pluralize } from '../../src/operator/sizes.ts'
+import { FakeAdmin, nodeView } from '../support/fake-admin.ts'
+import { answered, nodeStatus, shardMap, shardStatus } from '../support/fake-cache.ts'
+
+test.each([
+  ['replica', 'replicas'],
+  ['entry', 'entries'],
+  ['copy', 'copies'],
+  ['key', 'keys'],
+])('one %s, and none or several %s', (one, several) => {
+  expect([0, 1, 2].map((count) => pluralize(count, one))).toEqual([
+    `0 ${several}`,
+    `1 ${one}`,
+    `2 ${several}`,
+  ])
+})
+
+test('health counts the single replica of a cluster of one node', () => {
+  const shards = [0, 1].map((group) => shardStatus(group, 'leader'))
+  const { checks } = healthOf(shardMap([['n1']], ['n1']), listNodes([answered(nodeStatus('n1', shards))]))
+  expect(checks.at(-1)).toEqual({ name: 'shard 1', ok: true, detail: 'led by n1, 1 replica' })
+})
+
+test('a drain counts the single replica that is left', () => {
+  const nodes = [nodeView('n1', { drained: true, replicas: 1 })]
+  expect(unfinishedReason({ ...new FakeAdmin().current, nodes })).toBe('n1 still hosts 1 replica')
+})
+
+test('a restore counts the sessions and locks that it skipped', () => {
+  const summary = (sessions: number, locks: number): string =>
+    summaryOf({ ...emptyRestoreCounts(), leftOut: { sessions, locks, keys: 0, loads: 0 } }, 1)
+  expect(summary(0, 1)).toContain('\n1 session or lock, left out')
+  expect(summary(1, 1)).toContain('\n2 sessions and locks, left out')
+})

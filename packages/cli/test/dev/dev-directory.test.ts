@@ -1,0 +1,161 @@
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import process from 'node:process'
+import { createRealDisk } from '@quorate/runtime'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { chooseOptions, deleteCluster, readCluster, writeCluster } from '../../src/dev/data-directory.ts'
+import { planNodes, portsOf } from '../../src/dev/plan.ts'
+import { busyPorts } from '../../src/dev/ports.ts'
+import { runningNodes } from '../../src/dev/running.ts'
+import { UsageError } from '../../src/exit-code.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+import { freeDevPort } from '../support/shell.ts'
+
+const MIB = 1_048_576
+let directory: string
+const cluster = { nodes: 3, shards: 8, port: 7400, maxBytes: 268_435_456 }
+beforeEach(() => {
+  directory = mkdtempSync(path.join(tmpdir(), 'quorate-dev-'))
+})
+afterEach(() => rmSync(directory, { recursive: true }))
+
+test('a missing or empty directory holds no cluster; one that dev made says which', () => {
+  expect(readCluster(path.join(directory, 'none'))).toBeNull()
+  expect(readCluster(directory)).toBeNull()
+  writeCluster(directory, cluster)
+  mkdirSync(path.join(directory, 'n1'))
+  expect(readCluster(directory)).toEqual(cluster)
+})
+
+test("--fresh leaves a directory that is not dev's as it is", async () => {
+  writeFileSync(path.join(directory, 'thesis.txt'), 'years of work')
+  const { code, err } = await openTerminal().type('dev', '--fresh', '--data', directory)
+  expect(code).toBe(2)
+  expect(err).toContain('thesis.txt')
+  writeCluster(directory, cluster)
+  expect(() => readCluster(directory)).toThrow(UsageError)
+  expect(readdirSync(directory)).toContain('thesis.txt')
+})
+
+test('a damaged marker is refused', () => {
+  for (const text of ['', '[]', '{"format":2}', '{"format":1,"nodes":"3","shards":8,"port":1}']) {
+    writeFileSync(path.join(directory, 'quorate-dev.json'), text)
+    expect(() => readCluster(directory), text).toThrow(UsageError)
+  }
+})
+
+test('deleting takes the nodes, their logs and the marker', () => {
+  writeCluster(directory, cluster)
+  mkdirSync(path.join(directory, 'n1', 'log'), { recursive: true })
+  writeFileSync(path.join(directory, 'n1.log'), '')
+  deleteCluster(directory)
+  expect(readdirSync(directory)).toEqual([])
+})
+
+test('what is not typed comes from the directory; what contradicts it is refused', () => {
+  const stored = { nodes: 5, shards: 2, port: 7800, maxBytes: 0 }
+  expect(chooseOptions({}, null)).toEqual(cluster)
+  expect(chooseOptions({ nodes: 5 }, stored)).toEqual(stored)
+  expect(() => chooseOptions({ nodes: 3 }, stored)).toThrow('--nodes 3 conflicts')
+  expect(() => chooseOptions({ port: 7400 }, stored)).toThrow(UsageError)
+  expect(() => chooseOptions({ maxBytes: 1e9 }, stored)).toThrow(
+    '--max-bytes 1000000000 conflicts with the existing cluster, which was created with --max-bytes 0',
+  )
+  // A cluster that was made before there was a limit has none.
+  writeFileSync(path.join(directory, 'quorate-dev.json'), '{"format":1,"nodes":5,"shards":2,"port":7800}')
+  expect(readCluster(directory)).toEqual(stored)
+})
+
+test('a limit that leaves a shard no room for a large write is refused; the default grows with the shards', () => {
+  expect(() => chooseOptions({ maxBytes: 95 * MIB, shards: 8 }, null)).toThrow(
+    '8 shards need a size limit of at least 96 MiB, got 99614720 bytes; raise the limit or reduce the number of shards to 7',
+  )
+  expect(() => chooseOptions({ maxBytes: 11 * MIB }, null)).toThrow(
+    '1 shard needs a size limit of at least 12 MiB',
+  )
+  expect(chooseOptions({ maxBytes: 96 * MIB, shards: 8 }, null).maxBytes).toBe(96 * MIB)
+  expect(chooseOptions({ shards: 100 }, null).maxBytes).toBe(1_200 * MIB)
+})
+
+test('a small limit alone is a cluster of fewer shards, and the next run finds it again', () => {
+  const small = chooseOptions({ maxBytes: 64 * MIB }, null)
+  expect(small.shards).toBe(5)
+  expect(chooseOptions({ maxBytes: 64 * MIB }, small)).toEqual(small)
+  expect(chooseOptions({ maxBytes: 12 * MIB }, null).shards).toBe(1)
+  expect(chooseOptions({ maxBytes: 1024 * MIB }, null).shards).toBe(8)
+  expect(chooseOptions({ maxBytes: 0 }, null).shards).toBe(8)
+})
+
+test('nodes have client ports from the first on and peer ports 100 above, those for operators 200', () => {
+  const plan = planNodes(cluster, directory)
+  expect(plan.map(({ id, clientAddress, peerAddress }) => [id, clientAddress, peerAddress])).toEqual([
+    ['n1', '127.0.0.1:7400', '127.0.0.1:7500'],
+    ['n2', '127.0.0.1:7401', '127.0.0.1:7501'],
+    ['n3', '127.0.0.1:7402', '127.0.0.1:7502'],
+  ])
+  expect(portsOf(cluster)).toEqual([7400, 7500, 7600, 7401, 7501, 7601, 7402, 7502, 7602])
+  expect(plan[1]?.command).toContain(
+    '--bootstrap n1=127.0.0.1:7500,n2=127.0.0.1:7501,n3=127.0.0.1:7502 --shards 8 --max-bytes 268435456',
+  )
+})
+
+test('a node of the directory that runs on its own is named, with what ends it', async () => {
+  const plan = planNodes({ nodes: 3, shards: 1, port: 7400, maxBytes: 0 }, directory)
+  const locks = plan.map((node) => {
+    mkdirSync(node.directory)
+    return path.join(node.directory, 'lock')
+  })
+  const held = createRealDisk().lock(locks[0] ?? '')
+  // The owner of this lock ran before the machine was started; another process may have its number now.
+  const stale = { pid: process.pid, started: '5', machineBoot: 'another one', nonce: 'abc' }
+  writeFileSync(locks[1] ?? '', JSON.stringify(stale))
+  expect(runningNodes(plan)).toEqual([{ name: `n1 (pid ${process.pid})`, pid: process.pid }])
+  held.release()
+  expect(runningNodes(plan)).toEqual([])
+})
+
+test('a cluster 100 above another one is refused with the ports that both take, and one that is free', async () => {
+  const port = await freeDevPort(2)
+  const servers = portsOf({ nodes: 2, port }).map((taken) => createServer().listen(taken, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  try {
+    const typed = ['dev', '--nodes', '2', '--port', `${port + 100}`, '--data', directory]
+    const { code, err } = await openTerminal().type(...typed)
+    expect(code).toBe(1)
+    expect(err).toContain(`ports ${port + 100}, ${port + 101}, ${port + 200}, ${port + 201} are in use`)
+    const taken = [100, 200, 300].map((above) => `${port + above}-${port + above + 1}`)
+    expect(err).toContain(
+      `${taken[0]} for clients, ${taken[1]} for peers, ${taken[2]} for operators; --port `,
+    )
+    const free = Number(/--port (\d+) is free/.exec(err)?.[1])
+    expect(await busyPorts(portsOf({ nodes: 2, port: free }))).toEqual([])
+  } finally {
+    for (const server of servers) server.close()
+  }
+})
+
+test('a port in use is an error that names it, and nothing is written', async () => {
+  const port = await freeDevPort(1)
+  const server = createServer().listen(port, '127.0.0.1')
+  await once(server, 'listening')
+  try {
+    expect(await busyPorts([port])).toEqual([port])
+    const { code, err } = await openTerminal().type(
+      'dev',
+      '--nodes',
+      '1',
+      '--port',
+      `${port}`,
+      '--data',
+      directory,
+    )
+    expect(code).toBe(1)
+    expect(err).toContain(`port ${port} is in use`)
+    expect(readdirSync(directory)).toEqual([])
+  } finally {
+    server.close()
+  }
+})

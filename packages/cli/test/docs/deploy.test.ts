@@ -1,0 +1,274 @@
+// Today's command understands the files of docs/deploy: their settings, probes and exit codes, and the metrics of their alerts.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import process from 'node:process'
+import { isDeepStrictEqual } from 'node:util'
+import { buildVersion } from '@quorate/runtime'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { parse, parseAllDocuments } from 'yaml'
+import { machineVariables, unitCommand } from '../../../harness/src/store/quorate-systemd-unit.ts'
+import { exitCodes } from '../../src/exit-code.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+
+const docs = path.resolve(import.meta.dirname, '../../../../docs')
+const read = (name: string): string => readFileSync(path.join(docs, 'deploy', name), 'utf8')
+
+type Environment = Readonly<Record<string, string>>
+
+interface Printed {
+  readonly setting: string
+  readonly value: unknown
+  readonly source: string
+}
+
+afterEach(() => vi.unstubAllEnvs())
+
+/** Returns the settings with which `quorate ARGS` would run. Each variable of the environment has to belong to a setting. */
+async function settingsOf(
+  args: readonly string[],
+  environment: Environment,
+): Promise<Record<string, unknown>> {
+  for (const name of Object.keys(process.env)) if (name.startsWith('QUORATE_')) vi.stubEnv(name, undefined)
+  for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value)
+  const { code, out, err } = await openTerminal().type('config', 'print', ...args, '-o', 'json')
+  expect({ code, err }).toEqual({ code: 0, err: '' })
+  const printed = JSON.parse(out) as Printed[]
+  const sources = printed.map(({ source }) => source)
+  for (const name of Object.keys(environment).filter((one) => one.startsWith('QUORATE_')))
+    expect(sources).toContain(`environment ${name}`)
+  return Object.fromEntries(printed.map(({ setting, value }) => [setting, value]))
+}
+
+/** The instructions of the Dockerfile, with continued lines as one. */
+const instructions = read('Dockerfile')
+  .replaceAll(/^#.*\n/gm, '')
+  .replaceAll('\\\n', ' ')
+  .trim()
+  .split('\n')
+  .map((line) => /^(?<name>[A-Z]+) +(?<rest>.*)$/.exec(line)?.groups ?? { name: line, rest: '' })
+const instruction = (name: string): string => instructions.find((one) => one['name'] === name)?.['rest'] ?? ''
+const words = (name: string): string[] =>
+  JSON.parse(/\[.*\]$/.exec(instruction(name))?.[0] ?? '[]') as string[]
+const imageEnvironment: Environment = Object.fromEntries(
+  instruction('ENV')
+    .split(/ +/)
+    .map((pair) => pair.split('=', 2) as [string, string]),
+)
+
+describe('the image', () => {
+  test('starts a node as soon as it is told who it is', async () => {
+    expect([...words('ENTRYPOINT'), ...words('CMD')]).toEqual(['quorate', 'serve'])
+    const configured = { QUORATE_ID: 'n1', QUORATE_ADVERTISE: 'n1:7400', QUORATE_PEER_ADVERTISE: 'n1:7500' }
+    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...configured })
+    expect(settings).toMatchObject({ id: 'n1', data: instruction('VOLUME'), insecureNetwork: true })
+  })
+
+  test('has a probe that the command knows', async () => {
+    const [command, ...probe] = words('HEALTHCHECK')
+    expect(command).toBe('quorate')
+    // No node listens at that port.
+    vi.stubEnv('QUORATE_HTTP', '127.0.0.1:1')
+    expect(await openTerminal().type(...probe)).toMatchObject({ code: exitCodes.unhealthy })
+  })
+})
+
+interface Compose {
+  readonly services: Readonly<
+    Record<string, { readonly environment: Environment; readonly volumes: string[] }>
+  >
+  readonly volumes: Readonly<Record<string, null>>
+}
+
+test('the nodes of compose.yaml find one another, and each has a volume', async () => {
+  const { services, volumes } = parse(read('compose.yaml'), { merge: true }) as Compose
+  const names = Object.keys(services)
+  expect(names).toEqual(['n1', 'n2', 'n3'])
+  for (const [name, service] of Object.entries(services)) {
+    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...service.environment })
+    expect(settings).toMatchObject({ id: name, advertise: `${name}:7400`, peerAdvertise: `${name}:7500` })
+    expect(settings['bootstrap']).toEqual(names.map((one) => ({ name: one, address: `${one}:7500` })))
+    expect(service.volumes).toEqual([`${name}:${instruction('VOLUME')}`])
+    expect(Object.keys(volumes)).toContain(name)
+  }
+})
+
+interface StatefulSet {
+  readonly kind: string
+  readonly metadata: { readonly name: string }
+  readonly spec: {
+    readonly replicas: number
+    readonly serviceName: string
+    readonly podManagementPolicy?: string
+    readonly publishNotReadyAddresses?: boolean
+    readonly template: { readonly spec: { readonly containers: readonly [Container] } }
+  }
+}
+interface Container {
+  readonly args: readonly string[]
+  readonly env: readonly { readonly name: string; readonly value?: string }[]
+  readonly livenessProbe: Probe
+  readonly readinessProbe: Probe
+}
+interface Probe {
+  readonly httpGet: { readonly path: string }
+}
+
+test('the nodes of kubernetes.yaml are told where they are, by names that their service gives them', async () => {
+  const documents = parseAllDocuments(read('kubernetes.yaml')).map((one) => {
+    expect(one.errors).toEqual([])
+    return one.toJS() as StatefulSet
+  })
+  const set = documents.find(({ kind }) => kind === 'StatefulSet')
+  if (set === undefined) throw new Error('there is no StatefulSet')
+  const { replicas, serviceName, podManagementPolicy, template } = set.spec
+  // The first nodes find each other before any of them is ready.
+  expect(podManagementPolicy).toBe('Parallel')
+  const service = documents.find(({ kind, metadata }) => kind === 'Service' && metadata.name === serviceName)
+  expect(service?.spec.publishNotReadyAddresses).toBe(true)
+  const [{ args, env, livenessProbe, readinessProbe }] = template.spec.containers
+  const pods = Array.from({ length: replicas }, (_, index) => `${set.metadata.name}-${index}`)
+  for (const pod of pods) {
+    const configured = env.map(({ name, value }) => [name, value?.replaceAll('$(QUORATE_ID)', pod) ?? pod])
+    const settings = await settingsOf(args, { ...imageEnvironment, ...Object.fromEntries(configured) })
+    expect(settings).toMatchObject({
+      id: pod,
+      advertise: `${pod}.${serviceName}:7400`,
+      peerAdvertise: `${pod}.${serviceName}:7500`,
+    })
+    expect(settings['bootstrap']).toEqual(
+      pods.map((one) => ({ name: one, address: `${one}.${serviceName}:7500` })),
+    )
+  }
+  expect([livenessProbe, readinessProbe].map(({ httpGet }) => httpGet.path)).toEqual(['/healthz', '/readyz'])
+})
+
+test('the service starts with its settings, and stays down where a restart does not help', async () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-deploy-'))
+  try {
+    const unit = read('quorate.service')
+    const file = path.join(directory, 'quorate.yaml')
+    writeFileSync(file, read('quorate.yaml'))
+    const [command, ...args] = (/^ExecStart=(.*)$/m.exec(unit)?.[1] ?? '').split(' ')
+    expect(command).toBe('quorate')
+    const given = args.map((word) => (word === '/etc/quorate.yaml' ? file : word))
+    const settings = await settingsOf(given, {})
+    expect(settings).toMatchObject({ id: 'n1', insecureNetwork: true, maxBytes: 4 * 2 ** 30 })
+    expect(settings['data']).toBe(`/var/lib/${/^StateDirectory=(.*)$/m.exec(unit)?.[1]}`)
+    expect(unit).toMatch(
+      new RegExp(`^RestartPreventExitStatus=${exitCodes.usage} ${exitCodes.needsCare}$`, 'm'),
+    )
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+})
+
+// `quorate-harness run machines` starts nodes with the command line of the template unit.
+describe('several nodes on one machine', () => {
+  const settingsOfUnit = (instance: string): Promise<Record<string, unknown>> => {
+    const { words: command, environment } = unitCommand(instance)
+    expect(command[0]).toBe('quorate')
+    return settingsOf(command.slice(1), environment)
+  }
+
+  test('get names, ports and directories of their own from the template unit, and one label', async () => {
+    const [first, second] = [await settingsOfUnit('01'), await settingsOfUnit('02')]
+    const differing = Object.keys(first).filter((name) => !isDeepStrictEqual(first[name], second[name]))
+    expect(differing).toEqual(['id', 'data', 'listen', 'peerListen', 'http', 'redis', 'redisCluster'])
+    expect(first).toMatchObject({ data: '/var/lib/quorate-01', labels: { host: 'm1' } })
+    expect(first['bootstrap']).toContainEqual({ name: first['id'], address: first['peerListen'] })
+  })
+
+  test('run as a single node does, except for their settings and their memory quota', () => {
+    const lines = (name: string): string[] => read(name).match(/^\w+=.*$/gm) ?? []
+    const own = /^(?:Description|Documentation|ExecStart|StateDirectory)=/
+    const common = lines('quorate.service').filter((line) => !own.test(line))
+    const more = ['StateDirectory=quorate-%i', 'EnvironmentFile=/etc/quorate.env', 'MemoryMax=40%']
+    expect(lines('quorate@.service')).toEqual(expect.arrayContaining([...common, ...more]))
+  })
+
+  test('get the same settings from compose-cores.yaml as from the unit', async () => {
+    const variables = machineVariables()
+    const text = read('compose-cores.yaml').replaceAll(
+      /\$\{(\w+):\?\}/g,
+      (_, name: string) => variables[name] ?? '',
+    )
+    const { services, volumes } = parse(text, { merge: true }) as Compose
+    expect(Object.keys(services)).toEqual(['node-01', 'node-02'])
+    expect(Object.keys(volumes)).toEqual(Object.keys(services))
+    for (const [name, service] of Object.entries(services)) {
+      const data = instruction('VOLUME')
+      expect(service).toMatchObject({
+        network_mode: 'host',
+        env_file: 'quorate.env',
+        volumes: [`${name}:${data}`],
+      })
+      const settings = await settingsOf(words('CMD'), {
+        ...imageEnvironment,
+        ...variables,
+        ...service.environment,
+      })
+      expect(settings).toEqual({ ...(await settingsOfUnit(name.slice(-2))), data })
+    }
+  })
+})
+
+test('the files and the pages for operators name the package of this version', () => {
+  const strings = [
+    read('compose.yaml'),
+    read('compose-cores.yaml'),
+    read('kubernetes.yaml'),
+    readFileSync(path.join(docs, 'operations/start.md'), 'utf8'),
+    readFileSync(path.join(docs, 'operations/tasks.md'), 'utf8'),
+  ]
+  const named = strings.map((text) =>
+    [...text.matchAll(/quorate[:-](\d+\.\d+\.\d+(?:-[a-z]+)?)\b/g)].map(([, found]) => found),
+  )
+  for (const versions of named) expect(new Set(versions)).toEqual(new Set([buildVersion]))
+})
+
+interface Alerts {
+  readonly groups: readonly {
+    readonly rules: readonly {
+      readonly expr: string
+      readonly annotations: Readonly<Record<string, string>>
+    }[]
+  }[]
+}
+
+interface Dashboard {
+  readonly panels: readonly {
+    readonly title: string
+    readonly targets: readonly { readonly expr: string }[]
+  }[]
+}
+
+test('alerts.yaml and grafana.json ask for metrics that there are', () => {
+  const { groups } = parse(read('alerts.yaml')) as Alerts
+  const { panels } = JSON.parse(read('grafana.json')) as Dashboard
+  const rules = [...groups.flatMap((group) => group.rules), ...panels.flatMap(({ targets }) => targets)]
+  expect(rules.length).toBeGreaterThan(groups.length + panels.length)
+  // Another test compares that page with the metrics themselves.
+  const page = readFileSync(path.join(docs, 'operations/metrics.md'), 'utf8')
+  const known = new Set([...page.matchAll(/^\| `(quorate_\w+)`/gm)].map(([, name]) => name))
+  const queried = rules.flatMap(({ expr }) => expr.match(/\bquorate_\w+/g) ?? [])
+  // What prom-client reports of every process is not listed one by one.
+  const isKnown = (name: string): boolean =>
+    known.has(name.replace(/_bucket$/, '')) || /^quorate_(?:process|nodejs)_/.test(name)
+  expect(queried.filter((name) => !isKnown(name))).toEqual([])
+})
+
+test('each alert names a heading of a page that says what to do', () => {
+  const { groups } = parse(read('alerts.yaml')) as Alerts
+  for (const { annotations } of groups.flatMap((group) => group.rules)) {
+    const [file = '', anchor] = (annotations['task'] ?? '').split('#')
+    const page = readFileSync(path.resolve(docs, '..', file), 'utf8')
+    const anchors = [...page.matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    )
+    expect(anchors).toContain(anchor)
+  }
+})

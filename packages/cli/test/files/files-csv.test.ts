@@ -1,0 +1,271 @@
+// CSV as people and spreadsheets save it gives the same entries, or a message that names the cause.
+import { expect, test } from 'vitest'
+import { formatNumberCell, parseValueCell } from '../../src/files/csv-cells.ts'
+import { CLOCK, imported, openStored } from '../support/stored-cache.ts'
+
+const sheet = 'key,value\nuser:1,Zoë €\nuser:2,1.5\nuser:3,007\n'
+const entries = { 'user:1': 'Zoë €', 'user:2': 1.5, 'user:3': '007' }
+const german = sheet.replaceAll(',', ';').replace('1.5', '1,5')
+const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
+const windows = Buffer.from(sheet.replace('€', '\x80'), 'latin1')
+const withBytes = (hex: string): Buffer =>
+  Buffer.concat([Buffer.from('key,value\na,x\nb,'), Buffer.from(hex, 'hex'), Buffer.from('\n')])
+const body = sheet.slice(sheet.indexOf('\n') + 1)
+
+test.each<[string, string | Uint8Array, ...string[]]>([
+  ['a byte-order mark and CRLF', `\ufeff${sheet.replaceAll('\n', '\r\n')}`],
+  ['CR, and no last line end', sheet.trimEnd().replaceAll('\n', '\r')],
+  ['UTF-16 with tabs', utf16(`\ufeff${sheet.replaceAll(',', '\t')}`)],
+  ['UTF-16 without a mark', utf16(sheet)],
+  ['big-endian UTF-16 without a mark', utf16(sheet).swap16()],
+  ['a code page', windows, '--encoding', 'cp1252'],
+  ['semicolons and decimal commas', german],
+  ['a sep= line', `sep=;\n${german}`],
+  ['empty lines and rows', `\n${sheet.replaceAll('\n', '\n\n,\n')}`],
+  ['a title above the header', `Users; all of them,\n\n${sheet}`],
+  ['other letter case and blanks', sheet.replace('key,value', 'KEY,Value ').replaceAll(',', ', ')],
+  ['quotes around every cell', sheet.replaceAll(/[^,\n]+/g, '"$&"')],
+  ['a delimiter at the end of each row', sheet.replaceAll('\n', ',\n')],
+  ['more columns, in another order', sheet.replaceAll(/^(.+),(.+)$/gm, '$2,note,$1')],
+  ['no header', body],
+  ['other names', `name,price\n${body}`, '--columns', 'key,value', '--skip-lines', '1'],
+])('a file with %s gives the same entries', async (_, file, ...flags) => {
+  const target = openStored()
+  expect((await imported(target, file, ...flags)).code).toBe(0)
+  expect(target.values()).toEqual(entries)
+})
+
+test.each<[string, string | Uint8Array, ...string[]]>([
+  ['line 2 is not valid utf-8', windows],
+  [
+    'line 9002 is not valid utf-8',
+    Buffer.from(`key,value\n${'a,bcdefgh\n'.repeat(9_000)}z,\xe9\n`, 'latin1'),
+  ],
+  ['the file is UTF-8, not windows-1252', sheet, '--encoding', 'windows-1252'],
+  [
+    'line 5 is valid UTF-8, and line 2 is not',
+    Buffer.concat([windows, Buffer.from('user:4,Zoë')]),
+    '--encoding',
+    'windows-1252',
+  ],
+  [
+    'line 9002 is valid UTF-8, and line 9003 is not',
+    Buffer.from(`key,value\r\n${'a,bcdefgh\r\n'.repeat(9_000)}y,\xc3\xa9\r\nz,\xe9\r\n`, 'latin1'),
+    '--encoding',
+    'windows-1252',
+  ],
+  [
+    'line 3 is valid UTF-8, and line 2 is not',
+    Buffer.concat([Buffer.from('key,value\na,\xd2\xe0\xea\n', 'latin1'), Buffer.from('b,Так\n')]),
+    '--encoding',
+    'windows-1251',
+  ],
+  ['no header with key and value columns found: line 1 is "name,price"', `name,price\n${body}`],
+  ['cannot detect a delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
+  ['the column "Expiry" looks like an expiry but is not recognized', 'key,value,Expiry\na,1,5\n'],
+  ['two columns are called value', 'key,value,Value\na,1,5\n'],
+  ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
+  ['the row in line 7 has a quote in the middle', `${sheet}\n\r\na,5" disk\n`],
+  ['the row in line 5 is unterminated', `${sheet}a,"5\nb,6\n`],
+  ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
+  ['the file contains NUL bytes', 'key,value\na,\0b\nc,d\n'],
+  ['the file contains NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
+  ['line 5 is a second header, and its columns differ', `${sheet}value,key\n5,a\n`],
+  ['is a workbook', 'PK\x03\x04'],
+  ['a JSON array', '[{"key":"a","value":1}]\n'],
+])('an import says "%s", and changes nothing', async (message, file, ...flags) => {
+  const target = openStored()
+  const { code, err } = await imported(target, file, ...flags)
+  expect(err).toContain(message)
+  expect([code > 0, target.kept.size]).toEqual([true, 0])
+})
+
+test('a delimiter without quotes moves no part of a value into an empty last column', async () => {
+  const target = openStored()
+  const { code, err } = await imported(target, 'key,value,note\na,Smith, John,\nb,2,\n')
+  expect(err).toContain('line 2, key a: the row has 4 cells for 3 columns')
+  expect([code, target.values()]).toEqual([1, { b: 2 }])
+})
+
+test.each([
+  ['windows-1252', 'Gr\xf6\xdfe', 'Viel Spa\xdf\x85', 'Viel Spaß…'],
+  ['windows-1252', 'caf\xe9', 'NESCAF\xc9\xae Gold', 'NESCAFÉ® Gold'],
+  ['windows-1251', '\xd2\xe0\xea', '\xcd\xb3', 'Ні'],
+])(
+  'a line of %s that is valid UTF-8 by chance is imported, with a warning',
+  async (encoding, first, second, text) => {
+    const target = openStored()
+    const file = Buffer.from(`key,value\na,${first}\nb,${second}\n`, 'latin1')
+    const { code, err } = await imported(target, file, '--encoding', encoding)
+    expect(err).toContain(`warning: line 3 is read as ${encoding}, but is also valid UTF-8`)
+    expect([code, target.values()]).toMatchObject([0, { b: text }])
+  },
+)
+
+test.each([
+  ['euc-kr', 'b0a1', '가'],
+  ['cp949', 'b0a1', '가'],
+  ['gbk', 'a2e3', '€'],
+  ['gbk', '8139ee39', '㐀'],
+  ['big5', 'a440', '一'],
+  ['cp932', '8740', '①'],
+])('in %s the bytes %s are %s', async (encoding, hex, text) => {
+  const target = openStored()
+  await imported(target, withBytes(hex), '--encoding', encoding)
+  expect(target.values()).toEqual({ a: 'x', b: text })
+})
+
+test.each([
+  ['euc-kr', '8c63', '똠', 'CP949'],
+  ['euc-kr', '818e', '걥', 'CP949'],
+  ['big5', '8740', '䏰', 'BIG5-HKSCS'],
+])(
+  'in %s the bytes %s are %s, or are refused with the way to convert them',
+  async (encoding, hex, text, iconv) => {
+    const target = openStored()
+    const { err } = await imported(target, withBytes(hex), '--encoding', encoding)
+    // Later versions of Node decode more.
+    const isKnown = new TextDecoder(encoding).decode(Buffer.from(hex, 'hex')) === text
+    expect(target.values()).toEqual(isKnown ? { a: 'x', b: text } : {})
+    expect(err).toMatch(isKnown ? /^$/ : new RegExp(`line 3 is not valid .*\\n.* iconv -f ${iconv} -t UTF-8`))
+  },
+)
+
+test('an import warns if a file that it reads as GBK is also valid UTF-8', async () => {
+  const { err } = await imported(openStored(), 'key,value\na,中文\n', '--encoding', 'gbk')
+  expect(err).toContain('is also valid UTF-8')
+})
+
+test('an import warns once of numbers that lose their form, and of a column with numbers and codes', async () => {
+  const file = 'key,value\napi,1.10\napp,2.0\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
+  expect((await imported(openStored(), file)).err.split('\n')).toEqual([
+    expect.stringContaining('line 2: "1.10" is read as the number 1.1; add --type text'),
+    expect.stringContaining('in line 2 is read as a number, but "01067" in line 5 as text; add --type text'),
+    '',
+  ])
+  const target = openStored()
+  expect((await imported(target, file, '--type', 'text')).err).toBe('')
+  expect(target.values()).toMatchObject({ api: '1.10', 'zip:a': '10115' })
+})
+
+test.each<[string, ...string[]]>([
+  ['key,value\na,1.5\nb,-2\nc,Ada\n'],
+  ['key;value\na;1,5\nb;1.234,5\n', '--decimal', 'comma'],
+  ['key,value\na,19.90\n', '--type', 'number'],
+  ['key,value,type\na,19.90,number\nb,01067,text\n'],
+])('the numbers of %j cause no warning', async (file, ...flags) => {
+  expect(await imported(openStored(), file, ...flags)).toMatchObject({ code: 0, err: '' })
+})
+
+test('many unread columns hide no other warning', async () => {
+  const names = Array.from({ length: 30 }, (_, at) => `c${at}`)
+  const { err } = await imported(openStored(), `key,value,${names.join()}\na,1.10\n`)
+  expect(err.match(/is ignored/g)).toHaveLength(10)
+  expect(err).toContain('--type text')
+})
+
+test('an import warns of a last row that may be cut off, and of no other', async () => {
+  const warning = 'warning: the row in line 3 has no trailing newline'
+  expect((await imported(openStored(), 'key,value\na,1\nb,12')).err).toContain(warning)
+  for (const whole of ['key,value\na,1\nb,12\n', 'key,value\na,1\n,', 'key,value'])
+    expect((await imported(openStored(), whole)).err).not.toContain('no trailing newline')
+})
+
+test('a time to live keeps its own unit, and its decimal mark is never guessed', async () => {
+  const file = 'key;value;ttlSeconds\na;1;5m\nb;1;86.400\n'
+  const target = openStored()
+  expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" is ambiguous')
+  await imported(target, file, '--decimal', 'comma')
+  expect([...target.kept.values()].map(({ expiresAt = 0 }) => expiresAt - CLOCK)).toEqual([
+    300_000, 86_400_000,
+  ])
+})
+
+test('a delimiter within the name of a column takes no blanks from keys and values', async () => {
+  const target = openStored()
+  await imported(target, 'key,value,"name, first"\na, b ,c\n')
+  expect(target.values()).toEqual({ a: ' b ' })
+})
+
+test('a refused row has the number of its line, also behind line breaks within cells', async () => {
+  const target = openStored()
+  const rows = [
+    'Title',
+    'key,value',
+    'a,"one\r\ntwo"',
+    '',
+    'b,1,5',
+    'c',
+    'key,value',
+    '4.1E+15,1',
+    '{tag}d ,',
+  ]
+  const { err } = await imported(target, rows.join('\r\n'))
+  expect(target.values()).toEqual({ a: 'one\r\ntwo', '{tag}d ': '' })
+  expect(err).toContain('warning: some keys begin or end with whitespace')
+  expect(err.match(/^line.*/gm)).toEqual(
+    [
+      'line 6, key b: "5" is outside the named columns',
+      'line 7, key c: the row ends before',
+      'line 8: the row repeats the header',
+      'line 9: "4.1E+15" may be a long ID',
+    ].map((start) => expect.stringContaining(start)),
+  )
+})
+
+test.each([
+  ['42', ',', 42],
+  ['-1.50', ',', -1.5],
+  ['1.234', ',', 1.234],
+  ['1,234.5', ',', 1234.5],
+  ['1.234,5', ';', 1234.5],
+  ['0,125', ';', 0.125],
+  ['1.999E+01', ',', 19.99],
+  ['\u22127', ';', -7],
+  ['1E-05', ',', 0.000_01],
+  ['0.30000000000000004', ',', 0.1 + 0.2],
+  ["'42", ',', '42'],
+  ["''=A1", ',', "'=A1"],
+] as const)('the cell %s between %s is %j', (cell, delimiter, value) => {
+  expect(parseValueCell(cell, undefined, { delimiter })).toBe(value)
+})
+
+test.each([
+  '007',
+  '+4930123',
+  '4111111111111111',
+  '0.12345678901234567890',
+  '192.168.100.200',
+  '12e34',
+  '=A1',
+  "'tis",
+  '1.2.3',
+])('the cell %s stays text', (cell) => {
+  for (const decimal of [undefined, 'point', 'comma'] as const)
+    expect(parseValueCell(cell, undefined, { delimiter: ';', decimal })).toBe(cell)
+})
+
+test.each([
+  ['1.234', ';', 1.234, 1234],
+  ['1,234', ',', 1234, 1.234],
+  ['1,5', ',', '1,5', 1.5],
+  ['10.100.200', ';', '10.100.200', 10_100_200],
+])('the cell %s between %s needs a decimal mark', (cell, delimiter, ...values) => {
+  expect(() => parseValueCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
+  expect(
+    (['point', 'comma'] as const).map((decimal) => parseValueCell(cell, undefined, { delimiter, decimal })),
+  ).toEqual(values)
+})
+
+test.each([
+  ['1.89346E+12', 'number'],
+  ['4.11111E+15', 'text'],
+  ['-1.00123E+12', undefined],
+  ['4,11111E+15', undefined],
+] as const)('the rounded cell %s of the type %s is refused', (cell, type) => {
+  expect(() => parseValueCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
+})
+
+test.each(['point', 'comma'] as const)('a tiny number with a decimal %s has one meaning', (decimal) => {
+  expect(parseValueCell(formatNumberCell(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
+})

@@ -1,0 +1,470 @@
+// The commands that change a cluster, against one that the test makes up.
+import { writeFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { QuorateError } from '@quorate/protocol'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { moveView, nodeView } from '../support/fake-admin.ts'
+import {
+  answered,
+  nodeStatus,
+  openTerminal,
+  shardMap,
+  shardStatus,
+  type Terminal,
+  unanswered,
+} from '../support/fake-cache.ts'
+
+const names = ['n1', 'n2', 'n3', 'n4']
+let terminal: Terminal
+
+/** Four nodes with two shards of 20 MB each; n4 hosts both. Draining it moves them to n1. */
+function fill({ cache }: Terminal): void {
+  cache.map = shardMap([names, names], names)
+  cache.reports = names.map((name, index) =>
+    answered(
+      nodeStatus(
+        name,
+        [0, 1, 2].map((group) =>
+          shardStatus(group, group === index ? 'leader' : 'follower', {
+            bytes: group === 0 ? 0 : 20_000_000,
+          }),
+        ),
+      ),
+    ),
+  )
+  cache.admin.follows = ({ drain }) =>
+    drain?.includes('n4') === true ? { next: [moveView(1), moveView(2, { coming: ['n2'] })] } : {}
+}
+
+beforeEach(() => {
+  terminal = openTerminal()
+  fill(terminal)
+})
+
+const atTerminal = (answer: string | null): Terminal => {
+  const screen = openTerminal({ inIsTerminal: true, errIsTerminal: true, outIsTerminal: true })
+  fill(screen)
+  screen.answer = answer
+  return screen
+}
+
+describe('node', () => {
+  const consequence = 'n4 hosts 2 replicas, 40 MB; they will move to n1, n2. Then n4 can be stopped.\n'
+
+  test('drain says what follows, and drains after a yes alone', async () => {
+    const yes = atTerminal(' Yes')
+    expect(await yes.type('node', 'drain', 'N4')).toEqual({
+      code: 0,
+      out: 'done; 2 moves pending: quorate rebalance status --watch\n',
+      err: `${consequence}Continue? [y/N] `,
+    })
+    expect(yes.cache.admin.requests).toEqual([{ drain: ['n4'] }])
+    for (const answer of ['', 'n', 'yesterday', null]) {
+      const no = atTerminal(answer)
+      expect(await no.type('node', 'drain', 'n4')).toMatchObject({
+        code: 1,
+        err: `${consequence}Continue? [y/N] ${answer === null ? '\n' : ''}nothing was changed\n`,
+      })
+      expect(no.cache.admin.requests).toEqual([])
+    }
+    const interrupted = atTerminal(null)
+    interrupted.interruption.abort()
+    expect(await interrupted.type('node', 'drain', 'n4')).toMatchObject({ code: 130 })
+  })
+
+  test('without a terminal a change needs --yes, and says so', async () => {
+    const { code, err } = await terminal.type('node', 'drain', 'n4')
+    expect(code).toBe(2)
+    expect(err).toContain('hint: add --yes; --dry-run shows what would happen\n')
+    expect(terminal.cache.admin.requests).toEqual([])
+    expect(await terminal.type('node', 'drain', 'n4', '-y')).toMatchObject({ code: 0, err: consequence })
+    expect(terminal.cache.admin.requests).toEqual([{ drain: ['n4'] }])
+  })
+
+  test('--dry-run shows the moves, changes nothing, and exits 10; 0 if nothing would change', async () => {
+    const { code, out } = await terminal.type('node', 'drain', 'n4', '--dry-run')
+    expect(code).toBe(10)
+    expect(out).toBe(
+      `SHARD  MOVES    COPIES  WHY    STATE\n1      +n1 -n4  20 MB   drain  next\n2      +n2 -n4  20 MB   drain  next\n${consequence}`,
+    )
+    expect((await terminal.type('node', 'undrain', 'n4', '--dry-run')).code).toBe(0)
+    expect(terminal.cache.admin.requests).toEqual([])
+  })
+
+  test('a node that nobody can relieve is not called free to be stopped', async () => {
+    terminal.cache.admin.follows = () => ({ waits: 'n4 cannot be emptied: shard 1 needs another node' })
+    const { code, err } = await terminal.type('node', 'drain', 'n4', '--yes', '--wait')
+    expect(code).toBe(1)
+    expect(err).toBe(
+      'n4 hosts 2 replicas, 40 MB. None can move: n4 cannot be emptied: shard 1 needs another node.\n' +
+        'not all moves finished: n4 cannot be emptied: shard 1 needs another node\n',
+    )
+  })
+
+  test('a mistyped name gets the nearest one as advice', async () => {
+    const { code, err } = await terminal.type('node', 'drain', 'm4', '--yes')
+    expect(code).toBe(2)
+    expect(err).toBe('error: there is no node "m4"\nhint: did you mean n4?\n')
+  })
+
+  test('labels are taken as people type them, spelled as on other nodes', async () => {
+    const { admin } = terminal.cache
+    admin.current = {
+      ...admin.current,
+      nodes: [nodeView('n1', { labels: { zone: 'eu-a' } }), nodeView('n2')],
+    }
+    await terminal.type('node', 'label', 'n2', 'Zone = EU-A', 'host=Rack7,disk=ssd', '--yes')
+    await terminal.type('node', 'label', 'n2', 'zone=', 'host=h8', 'disk-', '--yes')
+    expect(admin.requests).toEqual([
+      { labels: { n2: { zone: 'eu-a', host: 'Rack7', disk: 'ssd' } } },
+      { labels: { n2: { zone: null, host: 'h8', disk: null } } },
+    ])
+    for (const wrong of ['zone', '=a', ','])
+      expect(await terminal.type('node', 'label', 'n2', wrong, '--yes')).toMatchObject({ code: 2 })
+  })
+
+  test('remove lets go only of what is empty', async () => {
+    expect(await terminal.type('node', 'remove', 'n4', '--yes')).toMatchObject({
+      code: 2,
+      err: 'error: n4 still hosts 2 replicas\nhint: quorate node drain n4 --wait\n',
+    })
+    const { admin } = terminal.cache
+    admin.current = { ...admin.current, nodes: [nodeView('n1'), nodeView('n4', { replicas: 0 })] }
+    expect((await terminal.type('node', 'remove', 'n4', '--dry-run')).code).toBe(10)
+    expect(await terminal.type('node', 'remove', 'n4', '--yes')).toMatchObject({
+      code: 0,
+      out: 'n4 was removed\n',
+    })
+    expect(admin.requests).toEqual([{ remove: 'n4' }])
+  })
+})
+
+describe('rebalance', () => {
+  let directory: string
+  beforeEach(() => {
+    directory = mkdtempSync(path.join(tmpdir(), 'quorate-plan-'))
+  })
+  afterEach(() => rmSync(directory, { recursive: true }))
+
+  test('a plan is printed, applied, and refused once the cluster has changed', async () => {
+    const { admin } = terminal.cache
+    expect(await terminal.type('rebalance', 'plan')).toEqual({ code: 0, out: 'nothing will move\n', err: '' })
+    admin.current = { ...admin.current, next: [moveView(1, { why: 'balance' })] }
+    const { code, out } = await terminal.type('rebalance', 'plan', '-o', 'json')
+    expect(code).toBe(10)
+    const file = path.join(directory, 'plan.json')
+    writeFileSync(file, out)
+    expect(await terminal.type('rebalance', 'apply', file, '--yes')).toMatchObject({ code: 0 })
+    expect(admin.requests).toEqual([
+      { change: { moves: [{ group: 1, nodes: ['n1', 'n2', 'n3'] }] }, basis: 'basis-1' },
+    ])
+    const again = await terminal.type('rebalance', 'apply', file)
+    expect(again.code).toBe(3)
+    expect(again.err).toContain('STALE (not-done)')
+  })
+
+  test('a plan without moves undoes nothing', async () => {
+    const { admin } = terminal.cache
+    admin.current = { ...admin.current, underWay: [moveView(1)] }
+    const { out } = await terminal.type('rebalance', 'plan', '-o', 'json')
+    const file = path.join(directory, 'plan.json')
+    writeFileSync(file, out)
+    expect((await terminal.type('rebalance', 'apply', file, '--yes')).code).toBe(0)
+    expect(admin.requests).toEqual([])
+  })
+
+  test('where replicas move only when they are ordered, a plan has what the cluster needs', async () => {
+    const { admin } = terminal.cache
+    const grown = { nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: [] }
+    const spread = { nodes: ['n1', 'n4', 'n5'], coming: ['n5'], going: ['n2'] }
+    admin.current = {
+      ...admin.current,
+      replaceAfterMs: 0,
+      possible: [moveView(2, { ...grown, why: 'copies' }), moveView(2, { ...spread, why: 'balance' })],
+    }
+    admin.follows = ({ moves = [] }) => ({
+      next: moves.map((move) => moveView(move.group, { ...move, why: 'ordered' })),
+    })
+    expect((await terminal.type('rebalance', 'plan')).code).toBe(10)
+    await terminal.type('rebalance', 'apply', '--yes')
+    // Only the last of both steps is ordered, as it leads to where the shard shall be.
+    expect(admin.requests).toEqual([{ moves: [{ group: 2, nodes: ['n1', 'n4', 'n5'] }] }])
+    const { out } = await terminal.type('rebalance', 'set', '--copies', '5', '--dry-run')
+    expect(out).toContain(
+      'could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"',
+    )
+  })
+
+  test('what is no plan is refused', async () => {
+    const file = path.join(directory, 'plan.json')
+    for (const text of ['', '[]', '{"change":5,"basis":"b"}', '{"change":{}}']) {
+      writeFileSync(file, text)
+      expect(await terminal.type('rebalance', 'apply', file, '--yes')).toMatchObject({ code: 2 })
+    }
+    for (const words of [['no such file'], [file, '--move', '1=n1']])
+      expect(await terminal.type('rebalance', 'apply', ...words, '--yes')).toMatchObject({ code: 2 })
+    expect(terminal.cache.admin.requests).toEqual([])
+  })
+
+  test('another limit of bytes says beforehand what it evicts', async () => {
+    const { admin } = terminal.cache
+    const forecast = { maxBytesLeast: 0, bytes: 1.1e9, entries: 540_000, ms: 26_000 }
+    admin.follows = ({ maxBytes }) => (maxBytes === undefined ? {} : { maxBytes, forecast })
+    const { err } = await terminal.type('rebalance', 'set', '--max-bytes', '2gib', '--yes')
+    expect(err).toContain(
+      'about 1.1 GB will be evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
+    )
+    expect(admin.requests).toEqual([{ maxBytes: 2_147_483_648 }])
+    expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.1 GB')
+  })
+
+  test('moves and settings are taken as typed', async () => {
+    const { admin } = terminal.cache
+    await terminal.type('rebalance', 'apply', '--move', '1=N1,n2', '--move', '2 = n3', '--yes')
+    await terminal.type(
+      'rebalance',
+      'set',
+      '--copies',
+      '5',
+      '--moves-at-once',
+      '2',
+      '--bytes-per-second',
+      '50mb',
+      '--yes',
+    )
+    expect(admin.requests).toEqual([
+      {
+        moves: [
+          { group: 1, nodes: ['n1', 'n2'] },
+          { group: 2, nodes: ['n3'] },
+        ],
+      },
+      { copies: 5, movesAtOnce: 2, bytesPerSecond: 50_000_000 },
+    ])
+    for (const words of [[], ['--copies', '4'], ['--moves-at-once', '0'], ['--bytes-per-second', 'fast']])
+      expect(await terminal.type('rebalance', 'set', ...words, '--yes')).toMatchObject({ code: 2 })
+  })
+
+  test('pause asks nobody; what is so already is not done again', async () => {
+    const { admin } = terminal.cache
+    expect((await terminal.type('rebalance', 'pause')).code).toBe(0)
+    expect(await terminal.type('rebalance', 'pause')).toMatchObject({ code: 0, out: 'nothing to change\n' })
+    expect((await terminal.type('rebalance', 'resume')).code).toBe(2)
+    await terminal.type('rebalance', 'resume', '--yes')
+    await terminal.type('rebalance', 'cancel', '--yes')
+    expect(admin.requests).toEqual([{ paused: true }, { paused: false }, { moves: [] }])
+  })
+
+  test('status reports settings, nodes and moves', async () => {
+    const { admin } = terminal.cache
+    const labelled = nodeView('n1', { labels: { zone: 'a' }, drained: true })
+    admin.current = {
+      ...admin.current,
+      nodes: [nodeView('n10', { state: 'lost' }), labelled],
+      underWay: [moveView(2, { change: 7 })],
+      waits: 'n10 is lost',
+    }
+    expect((await terminal.type('rebalance', 'status')).out)
+      .toBe(`NODE  STATE  REPLICAS  BYTES  DRAINED  LABELS
+n1    up     2         40 MB  drained  zone=a
+n10   lost   2         0 B
+
+SHARD  MOVES    COPIES  WHY    STATE
+2      +n1 -n4  20 MB   drain  under way
+
+3 copies of each shard; 4 moves at once, no rate limit; lost nodes are replaced after 5 min
+blocked: n10 is lost
+`)
+    const { out } = await terminal.type('moves', '-o', 'jsonl')
+    expect(JSON.parse(out)).toMatchObject({ state: 'under way', group: 2, bytes: 20_000_000, step: null })
+    expect((await terminal.type('moves', '-o', 'name')).out).toBe('2\n')
+  })
+})
+
+describe('waiting', () => {
+  beforeEach(() => {
+    const { admin } = terminal.cache
+    const moves = [moveView(1), moveView(2)]
+    admin.way = [
+      { ...admin.current, next: moves },
+      { ...admin.current, underWay: moves.slice(0, 1), next: moves.slice(1) },
+      { ...admin.current, underWay: moves.slice(1) },
+    ]
+  })
+
+  test('without a terminal each step is a line, with -o jsonl an object', async () => {
+    expect((await terminal.type('node', 'drain', 'n3', '--yes', '--wait')).out).toBe(
+      '0 of 2 moves done, 0 B of 40 MB\n1 of 2 moves done, 20 MB of 40 MB\n2 of 2 moves done, 40 MB of 40 MB\ndone\n',
+    )
+    const { out } = await terminal.type('rebalance', 'status', '--watch', '-o', 'jsonl')
+    const lines = out.trimEnd().split('\n')
+    expect(lines.map((line) => JSON.parse(line) as object)).toMatchObject([
+      { moves: 2, movesDone: 0, bytes: 40_000_000, bytesDone: 0, secondsLeft: null, underWay: [] },
+      { movesDone: 0, underWay: [1] },
+      { movesDone: 1, bytesDone: 20_000_000, underWay: [2] },
+      { movesDone: 2, secondsLeft: 0, underWay: [] },
+    ])
+  })
+
+  test('a move stays as large as it was when nobody knows any more who comes', async () => {
+    const { admin } = terminal.cache
+    const [first = admin.current] = admin.way
+    admin.way = [first, { ...first, next: first.next.map((move) => ({ ...move, coming: [] })) }]
+    expect((await terminal.type('rebalance', 'status', '--watch')).out).toMatch(
+      /^0 of 2 moves done, 0 B of 40 MB\n2 of 2 moves done/,
+    )
+  })
+
+  test('what is done stays done when a plan changes on the way', async () => {
+    const { admin } = terminal.cache
+    const { current } = admin
+    const other = moveView(2, { nodes: ['n2', 'n3', 'n4'] })
+    admin.way = [
+      { ...current, underWay: [moveView(1)], next: [moveView(2)] },
+      // Shard 1 has moved, and shard 2 will go elsewhere.
+      { ...current, next: [other] },
+      // Shard 1 has to move once more.
+      { ...current, underWay: [other], next: [moveView(1, { nodes: ['n2', 'n3', 'n4'] })] },
+    ]
+    const { out } = await terminal.type('rebalance', 'status', '--watch', '-o', 'jsonl')
+    const lines = out
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line) as Record<string, unknown>)
+    expect(lines.map(({ movesDone, moves }) => [movesDone, moves])).toEqual([
+      [0, 2],
+      [1, 2],
+      [1, 3],
+      [3, 3],
+    ])
+  })
+
+  test('Ctrl-C ends the waiting alone, and says that the moves go on', async () => {
+    terminal.cache.admin.onView = () => terminal.interruption.abort()
+    const { code, err } = await terminal.type('node', 'drain', 'n3', '--yes', '--wait')
+    expect(code).toBe(130)
+    expect(err).toContain(
+      'the moves continue in the background; follow them with: quorate rebalance status --watch\n',
+    )
+    expect(terminal.cache.admin.requests).toEqual([{ drain: ['n3'] }])
+  })
+
+  test('a paused cluster is not waited for for ever', async () => {
+    const { admin } = terminal.cache
+    admin.current = { ...admin.current, paused: true, next: [moveView(1)] }
+    const { code, err } = await terminal.type('rebalance', 'status', '--watch')
+    expect(code).toBe(1)
+    expect(err).toContain('moves are paused with 1 left')
+  })
+
+  test('a pause is waited for until nothing moves, and then all is done', async () => {
+    const { admin } = terminal.cache
+    admin.follows = () => ({ paused: true, waits: 'paused: nothing moves until it is resumed' })
+    expect(await terminal.type('rebalance', 'pause', '--wait')).toMatchObject({ code: 0 })
+  })
+})
+
+describe('shard transfer-leader', () => {
+  test('reports who leads now, and names mistakes', async () => {
+    const { admin } = terminal.cache
+    admin.onTransfer = (shard, node = 'n3') => {
+      terminal.cache.reports = names.map((name) =>
+        answered(nodeStatus(name, [shardStatus(shard, name === node ? 'leader' : 'follower')])),
+      )
+    }
+    expect(await terminal.type('shard', 'transfer-leader', '1', '--to', 'N4')).toEqual({
+      code: 0,
+      out: 'shard 1 is led by n4, previously by n2\n',
+      err: '',
+    })
+    expect((await terminal.type('shard', 'transfer-leader', '1', '--to', 'n4')).out).toBe(
+      'shard 1 is already led by n4\n',
+    )
+    expect((await terminal.type('shard', 'transfer-leader', '1', '--dry-run')).code).toBe(10)
+    expect(admin.requests).toEqual([{ transfer: 1, to: 'n4' }])
+    terminal.cache.map = shardMap([['n1', 'n2']])
+    for (const words of [['9'], ['x'], ['1', '--to', 'n3'], ['1', '--to', 'n7']])
+      expect(await terminal.type('shard', 'transfer-leader', ...words)).toMatchObject({ code: 2 })
+  })
+
+  test('a leader that stays is a failure', async () => {
+    const { code, err } = await terminal.type('shard', 'transfer-leader', '1', '--timeout', '50ms')
+    expect(code).toBe(1)
+    expect(err).toContain('shard 1 is led by n2\n')
+  })
+})
+
+test('a command that was mistyped within its group gets advice', async () => {
+  const advice = async (...words: string[]) => (await terminal.type(...words)).err.split('hint: ')[1]
+  expect(await advice('node', 'DRAIN', 'n4')).toBe('did you mean quorate node drain n4?\n')
+  expect(await advice('node', 'n4', 'drain')).toBe('the command comes first: quorate node drain n4\n')
+  expect(await advice('rebalance', 'pase')).toBe('did you mean quorate rebalance pause?\n')
+  expect(await advice('drain', 'n4')).toBe('did you mean quorate node drain?\n')
+})
+
+test('somebody who may only look sees the cluster and what a change would do, and is not asked to confirm one', async () => {
+  const { admin } = terminal.cache
+  admin.current = { ...admin.current, onlyLooks: 'only from here' }
+  for (const words of ['rebalance status', 'moves', 'rebalance plan'])
+    expect((await terminal.type(...words.split(' '))).code).toBe(0)
+  expect((await terminal.type('node', 'drain', 'n4', '--dry-run')).code).toBe(10)
+  for (const words of ['node drain n4', 'node remove n4 --lost', 'token list', 'token revoke web'])
+    expect(await terminal.type(...words.split(' '))).toMatchObject({
+      code: 4,
+      out: '',
+      err: expect.stringContaining('only from here'),
+    })
+  expect(admin.requests).toEqual([])
+})
+
+test('a shard that moves in several steps is listed once, with where it goes in the end', async () => {
+  const { admin } = terminal.cache
+  const first = moveView(1, { nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: ['n3'] })
+  const then = moveView(1, { nodes: ['n1', 'n4', 'n5'], coming: ['n5'], going: ['n2'] })
+  admin.current = { ...admin.current, next: [first, moveView(2), then] }
+  const { out } = await terminal.type('rebalance', 'status')
+  expect(out.match(/^\d .*next$/gm)).toEqual([
+    expect.stringMatching(/^1 +\+n4 \+n5 -n2 -n3 /),
+    expect.stringMatching(/^2 +\+n1 -n4 /),
+  ])
+})
+
+test('a script may say --yes to every command that changes the cluster', async () => {
+  const words = ['token', 'create', 'web', '--rights', 'read', '--yes']
+  expect(await terminal.type(...words)).toMatchObject({ code: 0, out: 'secret\n' })
+})
+
+test('token list says when each token was last used, or since when the nodes would know', async () => {
+  const { cache } = terminal
+  cache.admin.current = {
+    ...cache.admin.current,
+    tokens: ['web', 'old'].map((name) => ({ name, rights: ['read'], prefixes: [] })),
+  }
+  const node = (id: string, knownMs: number, usedMsAgo: number) =>
+    answered({ ...nodeStatus(id, []), tokens: { knownMs, used: [{ name: 'web', usedMsAgo }] } })
+  cache.reports = [node('n1', 7_200_000, 90_000), node('n2', 36_000_000, 30_000)]
+  const { out } = await terminal.type('token', 'list')
+  expect(out).toMatch(
+    /^TOKEN +RIGHTS +LAST USED +KEYS\nweb +read +30 s ago +all\nold +read +not in the last 2\.0 h +all\n$/,
+  )
+  const records = JSON.parse((await terminal.type('token', 'list', '-o', 'json')).out) as object[]
+  expect(records[0]).toEqual({
+    name: 'web',
+    rights: ['read'],
+    prefixes: [],
+    usedMsAgo: 30_000,
+    knownMs: 7_200_000,
+  })
+  // One node is of an older version, or does not answer: it may have seen the token.
+  cache.reports = [node('n1', 7_200_000, 90_000), unanswered('n2')]
+  expect((await terminal.type('token', 'list')).out).toMatch(/old +read +unknown +all/)
+})
+
+test('a refusal has its exit code', async () => {
+  const codes = { NOT_ALLOWED: 4, UNSAFE: 1, MIXED_VERSIONS: 1, UNKNOWN_COMMAND: 1, NO_LEADER: 1 } as const
+  for (const [name, code] of Object.entries(codes)) {
+    terminal.cache.admin.failure = new QuorateError(name as 'UNSAFE', 'not-done', 'no')
+    expect((await terminal.type('moves')).code).toBe(code)
+  }
+})

@@ -1,0 +1,327 @@
+// What the port for operators reports in JSON, on a real socket, and the commands that show it.
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
+import type { ClientReport, HotReport } from '@quorate/node'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { waitingMax } from '../../src/serve/hot-reports.ts'
+import type { HttpPort } from '../../src/serve/http-port.ts'
+import { openOperatorHttp, type OperatorHttpDeps } from '../../src/serve/operator-http.ts'
+import { RecentEvents } from '../../src/serve/recent-events.ts'
+import { answered, nodeStatus, openTerminal, unanswered } from '../support/fake-cache.ts'
+import { operatorDeps, quietNode } from '../support/operator-deps.ts'
+
+let http: HttpPort
+let clients: readonly ClientReport[] = []
+let redisClients: ReturnType<OperatorHttpDeps['redisClients']> = []
+let hotKeys = quietNode.hotKeys
+let time = Date.parse('2026-12-22T12:00:00Z')
+let events: RecentEvents
+/** What each token may do; an empty one is that of nobody. Null: nobody needs one. */
+let rights: Readonly<Record<string, readonly string[]>> | null = null
+
+async function open(): Promise<void> {
+  events = new RecentEvents('n1', () => time)
+  rights = null
+  const node: OperatorHttpDeps['node'] = {
+    ...quietNode,
+    admits: (token = '', right) =>
+      rights === null ||
+      (rights[token] !== undefined && (right === undefined || rights[token].includes(right))),
+    clients: () => clients,
+    hotKeys: (durationMs) => hotKeys(durationMs),
+    tokenName: (secret) => (secret === 'secret' ? 'web' : null),
+  }
+  http = await openOperatorHttp(operatorDeps({ node, events, redisClients: () => redisClients }))
+}
+
+afterEach(async () => http.close())
+
+async function fetchPath(
+  pathname: string,
+  init: RequestInit = {},
+): Promise<{ status: number; body: string }> {
+  const response = await fetch(`http://${http.address}${pathname}`, init)
+  return { status: response.status, body: await response.text() }
+}
+
+describe('/events', () => {
+  interface Reported {
+    readonly since: string
+    readonly next: string
+    readonly events: readonly { readonly code: string; readonly time: string }[]
+  }
+  const recent = async (query = '', token?: string): Promise<Reported> => {
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+    const { status, body } = await fetchPath(`/events${query}`, { headers })
+    expect(status, body).toBe(200)
+    return JSON.parse(body) as Reported
+  }
+  const codes = async (...given: Parameters<typeof recent>): Promise<string[]> =>
+    (await recent(...given)).events.map(({ code }) => code)
+
+  test('are lines of the log, from a level on, after a time or after an earlier answer', async () => {
+    await open()
+    events.record({ code: 'leads', group: 3, term: 2 })
+    time += 1000
+    events.record({ code: 'led_elsewhere', group: 4, term: 2, leader: 'n2' })
+    events.record({ code: 'halted', error: new Error('EIO\u009b'), path: 'x'.repeat(2000) })
+    const { next, ...all } = await recent()
+    expect(all).toMatchObject({
+      node: 'n1',
+      since: '2026-12-22T12:00:00.000Z',
+      events: [
+        { level: 'info', time: '2026-12-22T12:00:00.000Z', node: 'n1', code: 'leads', group: 3, term: 2 },
+        { level: 'debug', code: 'led_elsewhere', leader: 'n2' },
+        { level: 'error', code: 'halted', error: 'Error: EIO\u009b', path: `${'x'.repeat(1000)}…` },
+      ],
+    })
+    expect((await fetchPath('/events')).body).toContain(String.raw`EIO\u009b`)
+    expect(await codes('?level=info')).toEqual(['leads', 'halted'])
+    expect(await codes('?since=2026-12-22T12:00:01Z')).toEqual(['led_elsewhere', 'halted'])
+    expect(await codes(`?since=${next}`)).toEqual([])
+    events.record({ code: 'stopping', reason: { version: 7n } })
+    expect(await codes(`?since=${next}`)).toEqual(['stopping'])
+    expect(await codes('?since=1500000000000-99'), 'of an earlier process').toHaveLength(4)
+    for (const query of ['since=yesterday', 'since=7', 'since=2026-99-99', 'level=fatal'])
+      expect((await fetchPath(`/events?${query}`)).status, query).toBe(400)
+  })
+
+  test('are bounded; many new leaders do not push out all else; the answer says since when it is whole', async () => {
+    await open()
+    const begin = time
+    events.record({ code: 'listening' })
+    for (let group = 1; group <= 2000; group += 1) {
+      time += 1
+      events.record({ code: 'led_elsewhere', group })
+    }
+    const { events: kept, since } = await recent()
+    expect([kept.length, kept[0]?.code]).toEqual([501, 'listening'])
+    expect(Date.parse(since) - begin).toBe(1500)
+    for (let group = 1; group <= 2000; group += 1) events.record({ code: 'leads', group })
+    expect((await recent()).events.map(({ code }) => code)).toEqual(
+      Array.from({ length: 1000 }, () => 'leads'),
+    )
+  })
+
+  test('need a token where clients do, and the right admin to see who did what', async () => {
+    await open()
+    events.record({ code: 'operation', by: 'me', operation: { do: 'change' } })
+    events.record({ code: 'leads', group: 3 })
+    rights = { web: ['read', 'write'], me: ['admin'] }
+    expect((await fetchPath('/events')).status).toBe(401)
+    expect(await codes('', 'web')).toEqual(['leads'])
+    expect(await codes('', 'me')).toEqual(['operation', 'leads'])
+  })
+
+  test('are shown by `quorate events`, of several nodes in order; a node without an answer is named', async () => {
+    await open()
+    vi.stubEnv('QUORATE_TOKEN', undefined)
+    const broken = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+    await once(broken, 'listening')
+    const silent = `127.0.0.1:${(broken.address() as AddressInfo).port}`
+    events.record({ code: 'replica_stopped', group: 3, reason: 'a\u001b[2J' })
+    const terminal = openTerminal()
+    const nodes = `${http.address},${silent}`
+    const shown = await terminal.type('events', '--node', nodes)
+    expect(shown.code, shown.err).toBe(0)
+    expect(shown.out).toContain(String.raw`n1    error  replica_stopped  group=3 reason=a\u001b[2J`)
+    expect(shown.err).toBe(`${silent}: socket hang up\n`)
+    const { out } = await terminal.type('events', '--node', http.address, '-o', 'jsonl')
+    expect(JSON.parse(out)).toMatchObject({ level: 'error', code: 'replica_stopped', reason: 'a\u001b[2J' })
+    const none = await terminal.type('events', '--node', silent)
+    expect([none.code, none.out]).toEqual([4, ''])
+    rights = {}
+    const refused = await terminal.type('events', '--node', http.address)
+    expect([refused.code, refused.err]).toEqual([
+      4,
+      expect.stringMatching(/NOT_ALLOWED.*\nhint: pass a token with --token-file/),
+    ])
+    vi.unstubAllEnvs()
+    broken.close()
+  })
+})
+
+const bytes = (text: string, encoding: BufferEncoding = 'utf8'): Uint8Array => Buffer.from(text, encoding)
+const report: HotReport = {
+  seconds: 2.001,
+  shards: [1],
+  operations: 40,
+  busiestKeys: [
+    { key: bytes('user:\u001b[2J\u009b'), operations: 30 },
+    { key: bytes('ff00', 'hex'), operations: 10 },
+  ],
+  busiestPrefixes: [{ prefix: bytes('user:'), operations: 30 }],
+  entries: 1000,
+  entriesSeen: 100,
+  largestKeys: [{ key: bytes('film'), bytes: 1_000_000 }],
+  largestPrefixes: [],
+}
+
+describe('operator ports', () => {
+  afterEach(() => vi.unstubAllEnvs())
+  const node = (id: string, clientAddress: string, httpAddress?: string | null) =>
+    answered({ ...nodeStatus(id, []), clientAddress, ...(httpAddress === undefined ? {} : { httpAddress }) })
+
+  test.each([['events'], ['clients'], ['hot', '--seconds', '1']])(
+    'are learnt by %s from the nodes at QUORATE_ENDPOINTS; a node that cannot be asked is named',
+    async (...command) => {
+      await open()
+      hotKeys = async () => report
+      vi.stubEnv('QUORATE_ENDPOINTS', 'cache.example')
+      const terminal = openTerminal()
+      terminal.cache.reports = [
+        node('n1', '127.0.0.1:1', http.address.replace('127.0.0.1', '0.0.0.0')),
+        node('n2', 'n2.example:7400', http.address),
+        node('n3', 'n3.example:7400', null),
+        node('n4', 'n4.example:7400'),
+        unanswered('n5'),
+      ]
+      const { code, err } = await terminal.type(...command)
+      expect(terminal.connections).toMatchObject([{ endpoints: ['cache.example:7400'] }])
+      expect([code, ...err.trimEnd().split('\n')]).toEqual([
+        0,
+        `n2: its operator port ${http.address} is open only on its own machine`,
+        'n3: it runs without --http',
+        'n4: its version does not report its operator port',
+        'n5: no answer at n5:7400',
+      ])
+    },
+  )
+
+  test('are not learnt where QUORATE_HTTP names one, unless --endpoints is given', async () => {
+    await open()
+    vi.stubEnv('QUORATE_HTTP', http.address).stubEnv('QUORATE_ENDPOINTS', 'cache.example')
+    const terminal = openTerminal()
+    terminal.cache.reports = [node('n1', '127.0.0.1:1', null)]
+    expect([(await terminal.type('events')).code, terminal.connections]).toEqual([0, []])
+    expect(await terminal.type('events', '--endpoints', 'other.example')).toMatchObject({
+      code: 4,
+      err: expect.stringMatching(/n1: it runs without --http\nhint: use --node/),
+    })
+  })
+})
+
+describe('/clients', () => {
+  const client = (address: string, done: number): ClientReport => ({
+    address,
+    token: 'web',
+    connectedMsAgo: 5000,
+    underWay: 1,
+    done,
+  })
+
+  test('names who is connected, at both kinds of ports, those with most requests first; secrets stay secret', async () => {
+    await open()
+    clients = [client('10.0.0.1:5000', 3), client('10.0.0.2:5000', 9)]
+    redisClients = [
+      { address: '10.0.0.3:5000', since: 0, token: 'secret', underWay: 0, done: 5, heldMs: 7 },
+      { address: '10.0.0.4:5000', since: 0, token: null, underWay: 0, done: 0, heldMs: 0 },
+    ]
+    const { status, body } = await fetchPath('/clients')
+    expect(status).toBe(200)
+    expect(body).not.toContain('secret')
+    const { clients: shown, ...rest } = JSON.parse(body) as { clients: ClientReport[] }
+    expect(rest).toEqual({ node: 'n1', connections: 4 })
+    expect(shown[0]).toEqual({ protocol: 'quorate', ...client('10.0.0.2:5000', 9) })
+    expect(shown[1]).toMatchObject({
+      protocol: 'redis',
+      address: '10.0.0.3:5000',
+      token: 'web',
+      done: 5,
+      heldMs: 7,
+    })
+    expect(shown.slice(2)).toMatchObject([{ address: '10.0.0.1:5000' }, { protocol: 'redis', token: null }])
+    clients = Array.from({ length: 1500 }, (_, done) => client(`10.0.0.1:${done + 1}`, done))
+    const many = JSON.parse((await fetchPath('/clients')).body) as {
+      connections: number
+      clients: ClientReport[]
+    }
+    expect([many.connections, many.clients.length, many.clients[0]?.done]).toEqual([1502, 1000, 1499])
+  })
+
+  test('are for those with the right admin, where clients need tokens; `quorate clients` shows them', async () => {
+    await open()
+    clients = [client('10.0.0.1:5000', 3), { ...client('10.0.0.2:5000', 2), heldMs: 4_000 }]
+    redisClients = []
+    const terminal = openTerminal()
+    const { out } = await terminal.type('clients', '--node', http.address)
+    expect(out).toMatch(/^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3\nn1 .* 2 +4 s\n$/)
+    rights = { web: ['read', 'write'], me: ['admin'] }
+    const statuses = ['', 'web', 'me'].map((token) =>
+      fetchPath('/clients', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
+    )
+    expect((await Promise.all(statuses)).map(({ status }) => status)).toEqual([401, 403, 200])
+  })
+})
+
+describe('/hot', () => {
+  test('counts for as long as was asked, and shows keys as text that moves no cursor', async () => {
+    await open()
+    const durations: number[] = []
+    hotKeys = async (durationMs) => {
+      durations.push(durationMs)
+      return report
+    }
+    const { status, body } = await fetchPath('/hot')
+    expect([status, durations]).toEqual([200, [10_000]])
+    expect(body).toContain(String.raw`"user:\u001b[2J\u009b"`)
+    expect(JSON.parse(body)).toMatchObject({
+      node: 'n1',
+      seconds: 2.001,
+      busiestKeys: [{ operations: 30 }, { key: '0xff00', operations: 10 }],
+      largestKeys: [{ key: 'film', bytes: 1_000_000 }],
+    })
+    for (const seconds of ['0', '61', '1.5', 'x', ''])
+      expect((await fetchPath(`/hot?seconds=${seconds}`)).status, seconds).toBe(400)
+    const { code, out } = await openTerminal().type('hot', '--seconds', '2', '--node', http.address)
+    expect([code, durations]).toEqual([0, [10_000, 2000]])
+    expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
+    expect(out).toMatch(/^user:\\u001b\[2J\\u009b +30 +75\.0 %$/m)
+    expect(out).toMatch(/^film +1\.0 MB$/m)
+  })
+
+  test('shows keys only to those who may read all of them', async () => {
+    await open()
+    hotKeys = async () => report
+    rights = { web: ['read', 'write'], part: [], me: ['admin'] }
+    const statuses = ['', 'web', 'part', 'me'].map((token) =>
+      fetchPath('/hot', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
+    )
+    expect((await Promise.all(statuses)).map(({ status }) => status)).toEqual([401, 200, 403, 403])
+  })
+
+  test('shows keys and clients to this machine alone where nobody needs a token', async () => {
+    await open()
+    hotKeys = async () => report
+    const elsewhere = { headers: { 'x-forwarded-for': '10.0.0.9' } }
+    const statusOf = async (path: string): Promise<number[]> => [
+      (await fetchPath(path)).status,
+      (await fetchPath(path, elsewhere)).status,
+    ]
+    expect(await Promise.all(['/hot', '/clients', '/events', '/page/hot'].map(statusOf))).toEqual([
+      [200, 403],
+      [200, 403],
+      [200, 200],
+      [200, 403],
+    ])
+  })
+
+  test('leaves connections for probes, and says so if the node does not run', async () => {
+    await open()
+    let end = (): void => undefined
+    const ended = new Promise<void>((resolve) => (end = resolve))
+    let waiting = 0
+    hotKeys = async () => {
+      waiting += 1
+      return ended.then(() => report)
+    }
+    const answers = Array.from({ length: waitingMax }, () => fetchPath('/hot'))
+    await vi.waitUntil(() => waiting === waitingMax)
+    expect((await fetchPath('/hot')).status).toBe(503)
+    expect((await fetchPath('/healthz')).status).toBe(200)
+    end()
+    expect((await Promise.all(answers)).every(({ status }) => status === 200)).toBe(true)
+    hotKeys = quietNode.hotKeys
+    expect(await fetchPath('/hot')).toEqual({ status: 503, body: 'it does not run\n' })
+  })
+})

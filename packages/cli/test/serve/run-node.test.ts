@@ -1,0 +1,198 @@
+import type { NodeEvent, QuorateNode } from '@quorate/node'
+import { QuorateError } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { type Port, type Process, runNode } from '../../src/serve/run-node.ts'
+import { stopSignals } from '../../src/stop-signals.ts'
+
+const forever = new Promise<never>(() => undefined)
+
+function play(node: Partial<QuorateNode>, openHttp?: Port['open']) {
+  const events: NodeEvent[] = []
+  const lines: string[] = []
+  let stop: (reason: string) => void = () => undefined
+  let hurry: () => void = () => undefined
+  let deadline: () => void = () => undefined
+  const process: Process = {
+    log: (event) => events.push(event),
+    err: (text) => lines.push(text),
+    stopTimeoutMs: 120_000,
+    onStop: (given, again) => {
+      stop = given
+      hurry = again
+    },
+    delay: () =>
+      new Promise((resolve) => {
+        deadline = resolve
+      }),
+  }
+  const whole: QuorateNode = {
+    endpoint: 'quorate://127.0.0.1:1',
+    clientAddress: 'c:1',
+    peerAddress: 'p:1',
+    start: async () => undefined,
+    leave: async () => undefined,
+    stop: async () => undefined,
+    record: async () => [],
+    halted: forever,
+    status: () => {
+      throw new Error('not asked for here')
+    },
+    admits: () => true,
+    openMessages: () => expect.unreachable(),
+    openShare: () => expect.unreachable(),
+    tokenName: () => null,
+    clients: () => [],
+    hotKeys: () => forever,
+    measures: () => null,
+    slotOwner: () => null,
+    slotMoves: () => [],
+    readiness: () => [],
+    transferLeadership: () => false,
+    changeMembership: () => forever,
+    cancelMembershipChange: () => forever,
+    removeNode: () => forever,
+    operate: () => forever,
+    ...node,
+  }
+  const code = runNode(
+    whole,
+    process,
+    openHttp === undefined ? [] : [{ code: 'http_listening', open: openHttp }],
+  )
+  return {
+    code,
+    events,
+    lines,
+    stop: () => stop('SIGTERM'),
+    hurry: () => hurry(),
+    deadline: () => deadline(),
+  }
+}
+
+test('a node that is asked to stop stops and exits 0', async () => {
+  const played = play({})
+  played.stop()
+  expect(await played.code).toBe(0)
+  expect(played.events.map(({ code }) => code)).toEqual(['listening', 'stopping', 'stopped'])
+  expect(played.lines).toEqual([])
+})
+
+test('a stop waits until the node may leave, and no longer than until the next signal', async () => {
+  const order: string[] = []
+  const played = play({
+    leave: (timeoutMs) => {
+      order.push(`leaves within ${timeoutMs} ms`)
+      return forever
+    },
+    stop: async () => void order.push('stops'),
+  })
+  played.stop()
+  while (order.length === 0) await Promise.resolve()
+  expect(order).toEqual(['leaves within 120000 ms'])
+  played.hurry()
+  expect(await played.code).toBe(0)
+  expect(order).toEqual(['leaves within 120000 ms', 'stops'])
+})
+
+test('a node that halts exits 7 with one line', async () => {
+  const played = play({ halted: Promise.resolve(new Error('fdatasync failed\nEIO')) })
+  expect(await played.code).toBe(7)
+  expect(played.lines).toEqual(['error: the node has halted: Error: fdatasync failed EIO\n'])
+})
+
+test('a node that cannot start exits 1 and names the code', async () => {
+  const refusal = Object.assign(new Error('listen 127.0.0.1:7400'), { code: 'EADDRINUSE' })
+  const played = play({ start: () => Promise.reject(refusal) })
+  expect(await played.code).toBe(1)
+  expect(played.lines[0]).toContain('EADDRINUSE')
+})
+
+test('what would come again at each start exits 7, what passes by itself exits 1', async () => {
+  const failure = (code: string, cause?: Error) => Object.assign(new Error('no', { cause }), { code })
+  const start = (code: string) => play({ start: () => Promise.reject(failure(code)) }).code
+  for (const code of ['WRONG_IDS', 'NEWER_FORMAT', 'DAMAGED', 'LOG_ENDED', 'RESTORED', 'REMOVED'])
+    expect(await start(code), code).toBe(7)
+  for (const code of ['IN_USE', 'READ_ONLY', 'NO_SPACE', 'EADDRINUSE', 'EACCES', 'EMFILE'])
+    expect(await start(code), code).toBe(1)
+  const halt = (reason: Error) => play({ halted: Promise.resolve(reason) }).code
+  for (const code of ['EIO', 'RESTORED', 'LOG_ENDED']) expect(await halt(failure(code)), code).toBe(7)
+  // The full disk is the cause behind the store's own error.
+  for (const code of ['ENOSPC', 'EDQUOT', 'ENOMEM'])
+    expect(await halt(failure('FAILED', failure(code))), code).toBe(1)
+})
+
+test('a node that was told what cannot be is a mistake of usage, with a hint', async () => {
+  const hint = 'say where clients reach this node'
+  const refusal = new QuorateError('ARGUMENT_INVALID', 'not-done', '0.0.0.0:1 is every address', { hint })
+  const played = play({ start: () => Promise.reject(refusal) })
+  expect(await played.code).toBe(2)
+  expect(played.lines).toEqual([expect.stringContaining('every address'), `hint: ${hint}\n`])
+})
+
+test('the port for operators is open before the start and until after the stop', async () => {
+  const order: string[] = []
+  const played = play(
+    {
+      start: async () => void order.push('start'),
+      stop: async () => void order.push('stop'),
+    },
+    async () => {
+      order.push('open')
+      return { address: 'h:1', close: async () => void order.push('close') }
+    },
+  )
+  played.stop()
+  expect(await played.code).toBe(0)
+  expect(order).toEqual(['open', 'start', 'stop', 'close'])
+  expect(played.events[0]).toEqual({ code: 'http_listening', address: 'h:1' })
+})
+
+test('a port for operators that is in use keeps the node from starting, and nothing is opened', async () => {
+  let started = false
+  const busy = Object.assign(new Error('listen EADDRINUSE'), { code: 'EADDRINUSE' })
+  const played = play({ start: async () => void (started = true) }, () => Promise.reject(busy))
+  expect(await played.code).toBe(1)
+  expect(played.lines).toEqual([expect.stringMatching(/cannot start.*EADDRINUSE/)])
+  expect(played.events).toEqual([expect.objectContaining({ code: 'start_failed' })])
+  expect(started).toBe(false)
+})
+
+test('a stop that does not end by its deadline exits 1', async () => {
+  const played = play({ stop: () => forever })
+  played.stop()
+  // The deadline is armed a few promise turns after the stop was asked for.
+  for (let turn = 0; turn < 20; turn += 1) await Promise.resolve()
+  played.deadline()
+  expect(await played.code).toBe(1)
+  expect(played.lines[0]).toContain('did not stop')
+})
+
+test('Ctrl-C that npm repeats within a second does not force; a later one does', () => {
+  const calls: string[] = []
+  let now = 0
+  const signal = stopSignals({ stop: () => calls.push('stop'), force: () => calls.push('force') }, () => now)
+  signal('SIGINT')
+  now = 3
+  signal('SIGINT')
+  now = 5000
+  signal('SIGTERM')
+  expect(calls).toEqual(['stop'])
+  signal('SIGINT')
+  expect(calls).toEqual(['stop', 'force'])
+})
+
+test('a further SIGTERM hurries a stop that waits for others', () => {
+  const calls: string[] = []
+  let now = 0
+  const handlers = {
+    stop: () => calls.push('stop'),
+    force: () => calls.push('force'),
+    fastStop: () => calls.push('hurry'),
+  }
+  const signal = stopSignals(handlers, () => now)
+  signal('SIGTERM')
+  signal('SIGTERM')
+  now = 1_000
+  signal('SIGTERM')
+  expect(calls).toEqual(['stop', 'hurry'])
+})

@@ -1,0 +1,292 @@
+// `cache.admin` against nodes that answer, refuse, are silent or old.
+import type { ClusterView, MoveView, Operation, OperationRefusal } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { QuorateError } from '../../src/index.ts'
+import type { FakeNode } from '../support/fake-cluster.ts'
+import { type Scripted, createScripted, ending } from '../support/scripted.ts'
+
+const emptyView: ClusterView = {
+  basis: 'b1',
+  decidedBy: 'n1',
+  copies: 3,
+  paused: false,
+  movesAtOnce: 4,
+  bytesPerSecond: 0,
+  replaceAfterMs: 0,
+  nodes: [],
+  underWay: [],
+  next: [],
+  possible: [],
+  waits: null,
+}
+const move: MoveView = { group: 1, nodes: ['n1'], coming: [], going: ['n2'], why: 'drain' }
+const refusal = (code: OperationRefusal) => ({ ok: false, code, message: `told ${code}` }) as const
+const answered = { ok: true, view: emptyView } as const
+
+type ScriptedResponse = ReturnType<Scripted['cluster']['operate']>
+
+/** Answers every view, and changes as told: before each change the client asks for a view. */
+const toChanges =
+  (say: () => ScriptedResponse) =>
+  ({ do: what }: Operation): ScriptedResponse =>
+    what === 'view' ? answered : say()
+
+/** Connects to three nodes that answer as `say` decides. Notes what they are asked. */
+async function createAdmin(say: (operation: Operation, node: FakeNode) => ScriptedResponse) {
+  const { cluster, cache } = await createScripted()
+  const received: { readonly node: string; readonly operation: Operation }[] = []
+  cluster.operate = (operation, node) => {
+    received.push({ node: node.name, operation })
+    return say(operation, node)
+  }
+  const changes = () => received.filter(({ operation }) => operation.do !== 'view')
+  return {
+    cluster,
+    cache,
+    admin: cache.admin,
+    received,
+    changes,
+    until: cluster.time.until.bind(cluster.time),
+  }
+}
+
+test('a setting that only the node that decides does not know is refused as one for which nodes are too old', async () => {
+  for (const [setting, code] of [
+    ['maxBytes', 'MIXED_VERSIONS'],
+    ['colour', 'ARGUMENT_INVALID'],
+  ]) {
+    const message = `there is no setting ${setting}`
+    const { admin, cache, until } = await createAdmin(
+      toChanges(() => ({ ok: false, code: 'BAD_REQUEST', message })),
+    )
+    const thrown = await until(admin.apply({ maxBytes: 1 }).catch((error: unknown) => error))
+    expect(thrown).toMatchObject({ code, outcome: 'not-done' })
+    await until(cache.close())
+  }
+})
+
+test('each method sends its operation, and resolves with the view that comes back', async () => {
+  const { admin, received, cache, changes, until } = await createAdmin(({ do: what }) =>
+    what === 'transfer' ? '{"ok":true,"view":null}' : answered,
+  )
+  const calls = [
+    () => admin.view(),
+    () => admin.plan(),
+    () => admin.plan({ copies: 5 }),
+    () => admin.apply({ movesAtOnce: 2 }, { basis: 'b1' }),
+    () => admin.drain('n3'),
+    () => admin.undrain('n3'),
+    () => admin.removeNode('n3'),
+    () => admin.label('n3', { zone: 'a', rack: null }),
+    () => admin.setCopies(5),
+    () => admin.pause(),
+    () => admin.resume(),
+    () => admin.cancel(),
+  ]
+  for (const call of calls) expect(await until(call())).toEqual(emptyView)
+  await until(admin.transferLeader(3))
+  await until(admin.transferLeader(3, 'n2'))
+  const change = (what: object) => ({ do: 'change', change: what })
+  expect(received.slice(0, 3).map(({ operation }) => operation)).toEqual([
+    { do: 'view', onlyLooks: true },
+    { do: 'view', change: {}, onlyLooks: true },
+    { do: 'view', change: { copies: 5 }, onlyLooks: true },
+  ])
+  expect(changes().map(({ operation }) => operation)).toEqual([
+    { ...change({ movesAtOnce: 2 }), basis: 'b1' },
+    change({ drain: ['n3'] }),
+    change({ undrain: ['n3'] }),
+    { do: 'remove', node: 'n3' },
+    change({ labels: { n3: { zone: 'a', rack: null } } }),
+    change({ copies: 5 }),
+    change({ paused: true }),
+    change({ paused: false }),
+    change({ moves: [] }),
+    { do: 'transfer', group: 3 },
+    { do: 'transfer', group: 3, to: 'n2' },
+  ])
+  await until(cache.close())
+})
+
+test('a refusal is a QuorateError with its code and message, and a final one is not asked for again', async () => {
+  let code: OperationRefusal = 'UNSAFE'
+  const { admin, cache, changes, until } = await createAdmin(toChanges(() => refusal(code)))
+  const codes = {
+    BAD_REQUEST: 'ARGUMENT_INVALID',
+    UNKNOWN_NODE: 'UNKNOWN_NODE',
+    UNKNOWN_SHARD: 'UNKNOWN_SHARD',
+    STALE: 'STALE',
+    UNSAFE: 'UNSAFE',
+    MIXED_VERSIONS: 'MIXED_VERSIONS',
+    NEWER_THAN_THIS: 'UNSAFE',
+  } as const
+  for (const [reported, expected] of Object.entries(codes)) {
+    code = reported as OperationRefusal
+    const error = await until(admin.drain('n3').catch((thrown: unknown) => thrown))
+    expect(error).toBeInstanceOf(QuorateError)
+    expect(error).toMatchObject({ code: expected, outcome: 'not-done', message: `told ${reported}` })
+  }
+  expect(changes()).toHaveLength(Object.keys(codes).length)
+  await until(cache.close())
+})
+
+test('while nobody leads the meta group a change waits, until the deadline', async () => {
+  let refusals = 5
+  const { admin, cache, until } = await createAdmin(() => (refusals-- > 0 ? refusal('NO_LEADER') : answered))
+  expect(await until(admin.drain('n3'))).toEqual(emptyView)
+  refusals = Number.POSITIVE_INFINITY
+  expect(await until(ending(admin.drain('n3', { timeout: 1_000 })))).toEqual({
+    code: 'NO_LEADER',
+    outcome: 'not-done',
+  })
+  await until(cache.close())
+})
+
+test('a change whose answer is lost ends as unknown and is not sent again; a view is', async () => {
+  for (const lost of ['cut', 'silent', 'no json', refusal('UNKNOWN')] as const) {
+    const response: ScriptedResponse[] = [lost]
+    const { admin, cache, changes, until } = await createAdmin(toChanges(() => response.shift() ?? answered))
+    expect(await until(ending(admin.drain('n3', { timeout: 900 })))).toMatchObject({ outcome: 'unknown' })
+    expect(changes()).toHaveLength(1)
+    await until(cache.close())
+    const views: ScriptedResponse[] = [lost, lost]
+    const other = await createAdmin(() => views.shift() ?? answered)
+    expect(await other.until(other.admin.view())).toEqual(emptyView)
+    await other.until(other.cache.close())
+  }
+})
+
+test('a change does not go to a node that is silent, nor to one that may not take it from here', async () => {
+  for (const response of ['silent', refusal('NOT_ALLOWED')] as const) {
+    const { admin, cache, changes, until } = await createAdmin((_, { name }) =>
+      name === 'n3' ? answered : response,
+    )
+    expect(await until(admin.drain('n1'))).toEqual(emptyView)
+    expect(changes().map(({ node }) => node)).toEqual(['n3'])
+    await until(cache.close())
+  }
+  const { admin, received, cache, until } = await createAdmin(() => refusal('NOT_ALLOWED'))
+  expect(await until(ending(admin.pause()))).toEqual({ code: 'NOT_ALLOWED', outcome: 'not-done' })
+  expect(received).toHaveLength(3)
+  await until(cache.close())
+})
+
+test('a caller that may not change the cluster may view it, and sees everything if any node accepts its changes', async () => {
+  const shown = { ok: true, view: { ...emptyView, onlyLooks: 'go there' } } as const
+  let open = 'n3'
+  const { admin, received, cache, changes, until } = await createAdmin((operation, { name }) => {
+    if (name === open) return answered
+    return operation.do === 'view' && operation.onlyLooks === true ? shown : refusal('NOT_ALLOWED')
+  })
+  expect(await until(admin.view())).toEqual(emptyView)
+  expect(await until(admin.drain('n1'))).toEqual(emptyView)
+  expect(changes().map(({ node }) => node)).toEqual(['n3'])
+  open = 'none'
+  expect(await until(admin.view())).toEqual(shown.view)
+  received.length = 0
+  expect(await until(admin.view())).toEqual(shown.view)
+  expect(received).toHaveLength(1)
+  expect(await until(ending(admin.pause()))).toEqual({ code: 'NOT_ALLOWED', outcome: 'not-done' })
+  await until(cache.close())
+})
+
+test('a change goes to another node if the first one cannot be reached', async () => {
+  const { admin, cache, changes, cluster, until } = await createAdmin(() => answered)
+  cluster.hub.cut(() => true)
+  await cluster.time.run(10)
+  cluster.hub.partition((_, to) => to === 'n1')
+  expect(await until(admin.drain('n3'))).toEqual(emptyView)
+  expect(changes()).toHaveLength(1)
+  await until(cache.close())
+})
+
+test('an older node is passed over, and an older cluster is called so', async () => {
+  const { admin, cache, changes, cluster, until } = await createAdmin(() => answered)
+  const cutAll = async (): Promise<void> => {
+    cluster.hub.cut(() => true)
+    await cluster.time.run(10)
+  }
+  cluster.featuresOf.set('n1', 0)
+  await cutAll()
+  expect(await until(admin.pause())).toEqual(emptyView)
+  expect(changes().map(({ node }) => node)).toEqual(['n2'])
+  cluster.features = 0
+  await cutAll()
+  const error = await until(admin.pause().catch((thrown: unknown) => thrown))
+  expect(error).toMatchObject({
+    code: 'UNKNOWN_COMMAND',
+    outcome: 'not-done',
+    message: 'all nodes run an older version that does not support admin requests',
+  })
+  await until(cache.close())
+})
+
+test('a signal and close end an operation: a change that has left is unknown', async () => {
+  const { admin, cache, until } = await createAdmin((operation) =>
+    operation.do === 'view' && operation.change === undefined ? answered : 'silent',
+  )
+  const abort = new AbortController()
+  const signal = abort.signal
+  const aborted = Promise.all([ending(admin.plan({}, { signal })), ending(admin.pause({ signal }))])
+  const closed = Promise.all([ending(admin.plan()), ending(admin.pause())])
+  await until(cache.get('any'))
+  abort.abort()
+  expect(await until(aborted)).toEqual([
+    { code: 'ABORTED', outcome: 'not-done' },
+    { code: 'ABORTED', outcome: 'unknown' },
+  ])
+  expect(await until(ending(admin.pause({ signal })))).toEqual({ code: 'ABORTED', outcome: 'not-done' })
+  await until(cache.close())
+  expect(await until(closed)).toEqual([
+    { code: 'CLOSED', outcome: 'not-done' },
+    { code: 'CLOSED', outcome: 'unknown' },
+  ])
+  expect(await until(ending(admin.view()))).toEqual({ code: 'CLOSED', outcome: 'not-done' })
+})
+
+test('mistakes are refused before anything is sent', async () => {
+  const { admin, received, cache, until } = await createAdmin(() => answered)
+  const mistakes = [
+    () => admin.drain(''),
+    () => admin.undrain(undefined as never),
+    () => admin.transferLeader(1.5),
+    () => admin.transferLeader(1, 5 as never),
+    () => admin.apply(null as never),
+    () => admin.apply({}, { basis: 7 as never }),
+    () => admin.view({ timeout: 0 }),
+    () => admin.settled({ timeout: -1 }),
+    () => admin.label('n1', { note: 'x'.repeat(1_048_576) }),
+  ]
+  for (const mistake of mistakes)
+    expect(await until(ending(mistake()))).toEqual({ code: 'ARGUMENT_INVALID', outcome: 'not-done' })
+  expect(received).toEqual([])
+  await until(cache.close())
+})
+
+test('settled waits until nothing moves, reports the way there, and survives an election', async () => {
+  const views: ReturnType<Scripted['cluster']['operate']>[] = [
+    { ok: true, view: { ...emptyView, next: [move] } },
+    refusal('NO_LEADER'),
+    { ok: true, view: { ...emptyView, underWay: [move] } },
+  ]
+  const { admin, cache, until } = await createAdmin(() => views.shift() ?? answered)
+  const left: number[] = []
+  const onProgress = ({ underWay, next }: ClusterView): void => void left.push(underWay.length + next.length)
+  expect(await until(admin.settled({ onProgress }))).toEqual(emptyView)
+  expect(left).toEqual([1, 1, 0])
+  await until(cache.close())
+})
+
+test('settled does not wait for moves that are paused, and says at its deadline what is left', async () => {
+  let view: ClusterView = { ...emptyView, paused: true, next: [move] }
+  const { admin, cache, until } = await createAdmin(() => ({ ok: true, view }))
+  expect(await until(admin.settled())).toEqual(view)
+  view = { ...emptyView, next: [move], waits: 'n4 is silent' }
+  const error = await until(admin.settled({ timeout: 3_000 }).catch((thrown: unknown) => thrown))
+  expect(error).toMatchObject({
+    code: 'TIMEOUT',
+    outcome: 'not-done',
+    message: 'the deadline passed with 0 changes in progress and 1 pending; n4 is silent',
+  })
+  await until(cache.close())
+})

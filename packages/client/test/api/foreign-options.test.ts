@@ -1,0 +1,43 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Cache } from '../../src/index.ts'
+import { createScripted } from '../support/scripted.ts'
+
+async function warningsOf(call: (cache: Cache) => Promise<unknown>): Promise<unknown[]> {
+  const { cluster, cache } = await createScripted()
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  await cluster.time.until(call(cache).then(() => call(cache)))
+  return warn.mock.calls.map(([message]) => message)
+}
+
+test.each<[string, (cache: Cache) => Promise<unknown>]>([
+  ['"nx": use "ifAbsent"', (cache) => cache.set('key', 1, { nx: true } as never)],
+  ['"ex": use "ttl"', (cache) => cache.keyspace('k', { ttl: '1h' }).set('ey', 1, { ex: 1 } as never)],
+  ['"PX": use "ttl"', (cache) => cache.incr('key', 1, { PX: 1 } as never)],
+  ['"stdTTL": use "ttl"', (cache) => cache.keyspace('k', { stdTTL: 1 } as never).get('ey')],
+  ['"tags" in incr', (cache) => cache.incr('key', 1, { tags: ['a'] } as never)],
+  ['"tags" in update', (cache) => cache.keyspace('k').update('ey', () => 1, { tags: ['a'] } as never)],
+  [
+    '"tags" in transact',
+    (cache) => cache.transact([{ op: 'set', key: 'key', value: 1, tags: ['a'] } as never]),
+  ],
+  ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
+])('a call succeeds, and warns once: %s', async (message, call) => {
+  expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
+})
+
+test('an object with the right option, or with fields of the program, causes no warning', async () => {
+  const options = { ttl: 1_000, maxAge: 500, owner: 'billing', xx: undefined }
+  expect(await warningsOf((cache) => cache.set('key', 1, options))).toEqual([])
+})
+
+test.each([50, 'EX', null])(
+  'set refuses %j in place of its options, and shows the right call',
+  async (wrong) => {
+    const { cache } = await createScripted()
+    await expect(cache.set('key', 1, wrong as never)).rejects.toMatchObject({
+      code: 'ARGUMENT_INVALID',
+      hint: expect.stringContaining('ttl'),
+    })
+  },
+)

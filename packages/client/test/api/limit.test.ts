@@ -1,0 +1,94 @@
+// The client's part of `limit`: arguments, batching, and reading the stored value.
+import { encodeLimitValue } from '@quorate/protocol'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { type Cache, connect, type LimitOptions, resolveCodec } from '../../src/index.ts'
+import { decodeUserValue } from '../../src/values/value.ts'
+import { createFakeCluster, type FakeCluster } from '../support/fake-cluster.ts'
+
+const rule = { max: 10, window: '1m' } as const
+let cluster: FakeCluster
+let cache: Cache
+
+beforeEach(async () => {
+  cluster = await createFakeCluster()
+  cache = await cluster.time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
+  await cluster.time.until(cache.set('{t}a', 0))
+})
+afterEach(() => cluster.time.until(cache.close()))
+
+/** Sends two limits between other writes. Returns the commands of each request, and how each call ended. */
+async function burst(
+  refusal?: 'BAD_FRAME' | 'MIXED_VERSIONS',
+): Promise<{ requests: string[]; ends: string[] }> {
+  const requests: string[] = []
+  cluster.script = (received) => {
+    if (received.type !== 'write' || received.section.kind !== 'commands') return 'serve'
+    const ops = received.section.commands.map(({ op }) => op)
+    requests.push(ops.join(' '))
+    return refusal !== undefined && ops.includes('limit')
+      ? { type: 'refused', code: refusal, leader: null }
+      : 'serve'
+  }
+  const calls = [
+    cache.set('{t}a', 1),
+    cache.limit('{t}b', rule),
+    cache.limit('{t}c', rule),
+    cache.incr('{t}a'),
+  ]
+  const ends = calls.map((call) =>
+    call.then(
+      () => 'ok',
+      (error: unknown) => (error as { code: string }).code,
+    ),
+  )
+  return { requests, ends: await cluster.time.until(Promise.all(ends)) }
+}
+
+test('limits share a request with other writes once the cluster has applied a limit', async () => {
+  expect((await burst()).requests).toEqual(['set', 'limit limit', 'incr'])
+  expect((await burst()).requests).toEqual(['set limit limit incr'])
+})
+
+test.each(['BAD_FRAME', 'MIXED_VERSIONS'] as const)('%s for a limit fails no other write', async (code) => {
+  const ends = ['ok', 'MIXED_VERSIONS', 'MIXED_VERSIONS', 'ok']
+  expect(await burst(code)).toEqual({ ends, requests: ['set', 'limit limit', 'incr'] })
+  await burst()
+  expect(await burst(code)).toEqual({ ends, requests: ['set limit limit incr', 'set', 'incr'] })
+})
+
+test('a keyspace sends the cost and the window under its prefix', async () => {
+  const keyspace = cache.keyspace('{t}')
+  expect(await cluster.time.until(keyspace.limit('b', { ...rule, cost: 3 }))).toEqual({
+    allowed: true,
+    remaining: 7,
+    resetMs: 60_000,
+  })
+  await expect(cluster.time.until(keyspace.limit('a', rule))).rejects.toMatchObject({
+    code: 'VALUE_INVALID',
+    outcome: 'not-done',
+  })
+})
+
+test.each([
+  [undefined, 'limit needs options'],
+  [{ ...rule, max: '10' }, 'max must be'],
+  [{ ...rule, cost: -1 }, 'cost must be'],
+  [{ ...rule, cost: 0.5 }, 'cost must be'],
+  [{ ...rule, window: 0 }, 'window must be'],
+  [{ max: 1, windowMs: 5 }, 'window must be'],
+])('the options %j are refused', async (options, message) => {
+  await expect(cache.limit('key', options as LimitOptions)).rejects.toThrow(message)
+})
+
+test.each(['msgpack', 'json'] as const)(
+  'the stored value has a fixed layout, and is readable with %s',
+  (codec) => {
+    const bytes = encodeLimitValue([[1_024, 2]])
+    expect(Buffer.from(bytes).toString('hex')).toBe(
+      '81ac71756f726174654c696d6974dc000192cb4090000000000000cb4000000000000000',
+    )
+    expect(decodeUserValue({ type: 'bytes', bytes }, resolveCodec(codec))).toEqual({
+      quorateLimit: [[1_024, 2]],
+    })
+  },
+)

@@ -1,0 +1,217 @@
+// An operation in trouble must not flood the nodes, harm other operations, or take effect after its deadline.
+import { describe, expect, test } from 'vitest'
+import type { Network } from '@quorate/runtime'
+import { connect } from '../../src/index.ts'
+import { notAfterOf } from '../../src/time/not-after.ts'
+import { createFakeCluster, must } from '../support/fake-cluster.ts'
+import { tap } from '../support/network-tap.ts'
+import { createScripted, ending, open, refused } from '../support/scripted.ts'
+
+describe('a session that cannot be opened', () => {
+  test('is not asked for in a hot loop while the disks are full: who waits for it ends like any other write', async () => {
+    const cluster = await createFakeCluster({ shards: 1 })
+    const { time, runtime } = cluster
+    const cache = await time.until(connect(cluster.addresses, { runtime }))
+    cluster.script = ({ type }) => (type === 'write' ? refused('DISK_FULL') : 'serve')
+    const startedAt = time.nowMs
+    const ends = Array.from({ length: 3 }, (_, key) => ending(cache.set(`key${key}`, 1)))
+    for (const end of ends) expect(await time.until(end)).toEqual({ code: 'DISK_FULL', outcome: 'not-done' })
+    expect(time.nowMs - startedAt).toBeLessThan(100)
+    expect(cluster.received.length).toBeLessThan(4)
+    // The refused operations hold no names: the next one is served as soon as there is room.
+    cluster.script = () => 'serve'
+    expect(await time.until(cache.incr('key0'))).toBe(1)
+  })
+
+  test('nor while a node refuses it for good', async () => {
+    const cluster = await createFakeCluster({ shards: 1 })
+    const { time, runtime } = cluster
+    const cache = await time.until(connect(cluster.addresses, { runtime }))
+    cluster.script = ({ type }) => (type === 'write' ? refused('UNKNOWN_COMMAND') : 'serve')
+    expect(await time.until(ending(cache.set('key', 1)))).toEqual({
+      code: 'UNKNOWN_COMMAND',
+      outcome: 'not-done',
+    })
+    expect(cluster.received.length).toBeLessThan(4)
+  })
+})
+
+test.each([
+  ['NOT_LEADER', 'NO_LEADER'],
+  ['OVERLOADED', 'OVERLOADED'],
+] as const)('a write whose session is refused as %s until its deadline says so', async (code, reported) => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  cluster.script = ({ type }) => (type === 'write' ? refused(code) : 'serve')
+  for (const timeout of [300, 5_000, 20_000])
+    expect(await time.until(ending(cache.set('key', 1, { timeout })))).toEqual({
+      code: reported,
+      outcome: 'not-done',
+    })
+})
+
+test('a write for which its leader has no room goes to no other node, and seldomer each time', async () => {
+  const scripted = await createScripted()
+  const { cluster, cache } = scripted
+  const { time } = cluster
+  await time.until(cache.set('key', 1))
+  const [leader] = scripted.commands().map(({ node }) => node)
+  const before = scripted.commands().length
+  cluster.script = ({ type }, { address }) => (type === 'write' ? refused('OVERLOADED', address) : 'serve')
+  expect(await time.until(ending(cache.set('key', 2, { timeout: 10_000 })))).toEqual({
+    code: 'OVERLOADED',
+    outcome: 'not-done',
+  })
+  const received = scripted.commands().slice(before)
+  expect(new Set(received.map(({ node }) => node))).toEqual(new Set([leader]))
+  // The first three pauses take 0.14 to 0.7 s together, each other one 0.16 to 0.8 s.
+  expect(received.length).toBeGreaterThan(12)
+  expect(received.length).toBeLessThan(67)
+})
+
+test('a client whose cluster is gone dials seldom, and is served soon once the cluster is back', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const observed = tap(runtime.network)
+  const own = { ...runtime, network: observed.network }
+  const cache = await time.until(connect(cluster.addresses, { runtime: own }))
+  await time.until(cache.set('key', 1))
+  for (const { name } of cluster.nodes) cluster.hub.disconnect(name)
+  const before = observed.dials()
+  await time.until(ending(cache.set('key', 2, { timeout: 10_000 })))
+  expect(observed.dials() - before).toBeLessThan(80)
+  for (const node of cluster.nodes) await cluster.listen(node)
+  const startedAt = time.nowMs
+  await time.until(cache.set('key', 3))
+  expect(time.nowMs - startedAt).toBeLessThan(1_000)
+})
+
+describe('a machine that takes connections while its program says nothing', () => {
+  /** Connects a client, and lets what `isHung` names say nothing from now on until `until` ms. */
+  const hang = async (isHung: (address: string) => boolean, untilMs: number) => {
+    const cluster = await createFakeCluster({ shards: 1 })
+    const { time, runtime } = cluster
+    const observed = tap(runtime.network)
+    let hungUntil = 0
+    const network: Network = {
+      ...observed.network,
+      dial: (address, handlers) => {
+        const frame = (bytes: Uint8Array): void => {
+          const own = bytes.slice()
+          const waitMs = isHung(address) ? hungUntil - time.nowMs : 0
+          if (waitMs <= 0) handlers.frame(own)
+          else runtime.timers.after(waitMs, () => handlers.frame(own))
+        }
+        return { ...observed.network.dial(address, { ...handlers, frame }), isReached: true }
+      },
+    }
+    const cache = await time.until(connect(cluster.addresses, { runtime: { ...runtime, network } }))
+    await time.until(cache.set('key', 1))
+    hungUntil = time.nowMs + untilMs
+    for (const node of cluster.nodes) for (const one of node.connections) one.close()
+    return { cluster, cache, observed }
+  }
+
+  test('is dialled seldom, and serves at once when it goes on', async () => {
+    const { cluster, cache, observed } = await hang(() => true, 6_000)
+    const { time } = cluster
+    const before = observed.dials()
+    const startedAt = time.nowMs
+    expect(await time.until(cache.incr('count', 1, { timeout: 20_000 }))).toBe(1)
+    expect(time.nowMs - startedAt).toBeLessThan(6_200)
+    expect(observed.dials() - before).toBeLessThan(10)
+  })
+
+  test('delays an operation by no more than a connection may take, however much time that has', async () => {
+    const { cluster, cache } = await hang((address) => address === 'n1:7400', 60_000)
+    const { time } = cluster
+    cluster.group(1).leader = cluster.node(2).address
+    for (let at = 0; at < 20; at += 1) {
+      const startedAt = time.nowMs
+      await time.until(cache.get('key', { consistency: 'stale', timeout: 30_000 }))
+      await time.until(cache.set('key', at, { timeout: 30_000 }))
+      expect(time.nowMs - startedAt).toBeLessThan(3_500)
+      await time.run(500)
+    }
+    const requestedAt = time.nowMs
+    const health = await time.until(cache.health())
+    expect(health.nodes.filter(({ error }) => error !== null)).toHaveLength(1)
+    expect(time.nowMs - requestedAt).toBeLessThan(1_600)
+  })
+})
+
+test('while others answer, a node that is gone delays the first operation of none of its shards', async () => {
+  const cluster = await createFakeCluster({ shards: 16 })
+  const { time, runtime } = cluster
+  const [gone, heir] = [cluster.node(0), cluster.node(1)]
+  for (const group of cluster.groups.values()) group.leader = gone.address
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  const keys = Array.from({ length: 200 }, (_, at) => `key${at}`)
+  for (const key of keys) await time.until(cache.set(key, 1))
+  cluster.hub.disconnect(gone.name)
+  for (const group of cluster.groups.values()) group.leader = heir.address
+  for (const key of keys) {
+    const startedAt = time.nowMs
+    await time.until(cache.set(key, 2))
+    // Dialled in vain, sent to a host that does not lead, and to the one that it named.
+    expect(time.nowMs - startedAt).toBeLessThan(20)
+  }
+})
+
+test('an impatient operation does not close the connection that others wait on', async () => {
+  const scripted = await createScripted({ latencyMs: 20 })
+  const { cluster, cache } = scripted
+  const hellos = cluster.nodes.map(({ helloCount }) => helloCount)
+  const longRunning = cache.set('patient', 1)
+  await cluster.time.run(1)
+  // An attempt waits for a third of 30 ms, less than an answer takes: such a short silence says nothing about the node.
+  await cluster.time.until(ending(cache.set('impatient', 1, { timeout: 30 })))
+  await cluster.time.until(longRunning)
+  expect(cluster.nodes[0]?.helloCount).toBe(hellos[0])
+  expect(scripted.events.find(({ key }) => Buffer.from(key).toString() === 'patient')).toMatchObject({
+    outcome: 'ok',
+    attempts: 1,
+  })
+})
+
+test('a connection that swallows everything is given up, though every single operation is impatient', async () => {
+  const scripted = await createScripted()
+  const { cluster, cache } = scripted
+  const hellos = cluster.nodes[0]?.helloCount ?? 0
+  cluster.script = () => 'silent'
+  for (let round = 0; round < 10; round += 1)
+    await cluster.time.until(ending(cache.set('key', 1, { timeout: 90 })))
+  expect(cluster.nodes[0]?.helloCount).toBeGreaterThan(hellos)
+})
+
+test('a command that leaves after its deadline (a stalled process) carries a notAfter that has passed', () => {
+  // When the request of the last reply left, at 0, L was at most 1,000. So the deadline is at 6,000 of L or before.
+  const time = { leaderTime: 1_000, sentAt: 0, receivedAt: 2 }
+  expect(notAfterOf(time, 30_000, 5_000)).toBe(6_000)
+  expect(notAfterOf({ leaderTime: 10, sentAt: 9_000, receivedAt: 9_001 }, 30_000, 5_000)).toBe(0)
+})
+
+test('one slow reply does not let the next commands take effect long after their deadline', async () => {
+  const scripted = await createScripted()
+  const { cluster, cache } = scripted
+  const [node] = cluster.nodes
+  // The node answers a read only after four seconds: L in its reply may be much later than the request.
+  cluster.script = ({ type }) => (type === 'read' ? 'silent' : 'serve')
+  const slow = ending(cache.get('slow', { timeout: 60_000 }))
+  await cluster.time.run(4_000)
+  const read = must(cluster.received.find(({ request }) => request.type === 'read')).request
+  const position = { epoch: 1, version: 1, t: cluster.logTime() }
+  const answers = [{ type: 'applied', position, result: { type: 'absent' } }] as const
+  const { requestId } = read
+  const reply = { type: 'answers', requestId, leaderTime: cluster.logTime(), answers } as const
+  cluster.send(must(node), { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] })
+  expect(await cluster.time.until(slow)).toEqual({ ok: undefined })
+  scripted.say(open())
+  const deadlineAt = cluster.logTime() + 1_000
+  await cluster.time.until(ending(cache.set('key', 1, { timeout: 1_000 })))
+  for (const { request } of scripted.commands()) {
+    if (request.type !== 'write' || request.section.kind !== 'commands') continue
+    for (const { notAfter } of request.section.commands) expect(notAfter).toBeLessThan(deadlineAt + 10)
+  }
+})

@@ -1,0 +1,97 @@
+// `setMany` of more than the cluster takes at once.
+import { getEventListeners } from 'node:events'
+import { QuorateError, slotOf } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import type { OperationEvent, Written } from '../../src/index.ts'
+import { createScripted, type Scripted } from '../support/scripted.ts'
+
+const VALUE_BYTES = 32_768
+const COUNT = 128
+/** An upper bound for how many writes of the batch one shard has to answer at a time; the real number is far below. */
+const PART = COUNT / 4
+
+const entries = Array.from(
+  { length: COUNT },
+  (_, index) => [`key ${index}`, new Uint8Array(VALUE_BYTES).fill(index)] as const,
+)
+
+/** Returns the keys of each request with commands, in order. */
+function sent({ commands }: Scripted): { readonly at: number; readonly keys: readonly string[] }[] {
+  return commands().map(({ at, request }) => {
+    if (request.type !== 'write' || request.section.kind !== 'commands') return { at, keys: [] }
+    return { at, keys: request.section.commands.map(({ key }) => Buffer.from(key).toString()) }
+  })
+}
+
+function endOf(result: Written | QuorateError | undefined): string {
+  return result instanceof QuorateError ? `${result.outcome} ${result.code}` : 'ok'
+}
+
+test('a batch leaves as fast as it is answered, and as it was when it was given', async () => {
+  const scripted = await createScripted({ codec: 'raw', latencyMs: 5 })
+  const { cluster, cache } = scripted
+  const given = entries.map(([key, value]) => [key, value.slice()] as const)
+  const writing = cache.setMany(given)
+  for (const [, value] of given) value.fill(255)
+  const results = await cluster.time.until(writing)
+  expect(new Set([...results.values()].map(endOf))).toEqual(new Set(['ok']))
+  for (const [key, value] of entries)
+    expect(Buffer.from((await cluster.time.until(cache.get<Uint8Array>(key))) ?? []).equals(value)).toBe(true)
+  const atOnce = new Map<number, number>()
+  for (const { at, keys } of sent(scripted)) atOnce.set(at, (atOnce.get(at) ?? 0) + keys.length)
+  expect(Math.max(...atOnce.values())).toBeLessThan(PART)
+  expect(sent(scripted).flatMap(({ keys }) => keys)).toHaveLength(COUNT)
+})
+
+test('of a batch that nobody answers each key says whether it may be written yet, by one deadline', async () => {
+  const scripted = await createScripted({ codec: 'raw' })
+  const { cluster, cache } = scripted
+  cluster.script = () => 'silent'
+  const observed: OperationEvent[] = []
+  const startedAt = cluster.time.nowMs
+  const results = await cluster.time.until(
+    cache.setMany(entries, { timeout: 3_000, observer: (event) => observed.push(event) }),
+  )
+  expect(cluster.time.nowMs - startedAt).toBeLessThan(3_010)
+  const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
+  expect(left.size).toBeLessThan(PART)
+  for (const [key] of entries)
+    expect([key, endOf(results.get(key))]).toEqual([
+      key,
+      left.has(key) ? 'unknown TIMEOUT' : 'not-done TIMEOUT',
+    ])
+  expect(observed).toHaveLength(COUNT)
+})
+
+test('a shard that does not answer holds up nothing but its own part of a batch', async () => {
+  const scripted = await createScripted({ codec: 'raw', shards: 2 })
+  const { cluster, cache } = scripted
+  cluster.script = ({ group }) => (group === 1 ? 'silent' : 'serve')
+  const results = await cluster.time.until(cache.setMany(entries, { timeout: 1_000 }))
+  for (const [key] of entries) {
+    const group = cluster.map.slots[slotOf(Buffer.from(key))]
+    expect(endOf(results.get(key)) === 'ok').toBe(group === 2)
+  }
+})
+
+test.each(['aborted', 'closed'])('what waits of a batch ends at once when it is %s', async (how) => {
+  const scripted = await createScripted({ codec: 'raw' })
+  const { cluster, cache } = scripted
+  cluster.script = () => 'silent'
+  const controller = new AbortController()
+  const writing = cache.setMany(entries, { signal: controller.signal })
+  await cluster.time.run(20)
+  // Node warns of a leak if a signal has more than ten listeners.
+  expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1)
+  const startedAt = cluster.time.nowMs
+  const code = how === 'aborted' ? 'ABORTED' : 'CLOSED'
+  const closing = how === 'aborted' ? controller.abort() : cache.close()
+  const results = await cluster.time.until(writing)
+  expect(cluster.time.nowMs).toBe(startedAt)
+  const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
+  expect(left.size).toBeLessThan(COUNT)
+  for (const [key] of entries)
+    expect(endOf(results.get(key))).toBe(`${left.has(key) ? 'unknown' : 'not-done'} ${code}`)
+  expect(getEventListeners(controller.signal, 'abort')).toEqual([])
+  await cluster.time.until(Promise.resolve(closing))
+})

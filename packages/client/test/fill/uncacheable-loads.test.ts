@@ -1,0 +1,108 @@
+// What a loader brings reaches its callers, also if no cluster can keep it.
+import process from 'node:process'
+import { beforeEach, expect, type MockInstance, test, vi } from 'vitest'
+import { type Cache, connect } from '../../src/index.ts'
+import { openTwo as open, slow } from '../support/loaders.ts'
+
+const row = { homepage: new URL('https://example.org') }
+const large = 'x'.repeat(1_100_000)
+
+let warn: MockInstance
+beforeEach(() => {
+  warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  return () => warn.mockRestore()
+})
+
+function errorsOf(cache: Cache): string[] {
+  const codes: string[] = []
+  cache.on('error', ({ error }) => codes.push((error as { readonly code: string }).code))
+  return codes
+}
+
+test.each([
+  ['VALUE_TOO_LARGE', large],
+  ['VALUE_INVALID', 'Holiday \u{1F3D6}'.slice(0, 9)],
+  ['VALUE_INVALID', row],
+] as const)(
+  'the value itself is returned and not kept, and one event reports it: %s',
+  async (code, value) => {
+    const { cluster, cache, other, run } = await open()
+    const errors = errorsOf(cache)
+    const source = slow<unknown>(cluster, value, 100)
+    const callers = Array.from({ length: 100 }, () => cache.getOrSet('key', source.loader))
+    for (const got of await run(Promise.all(callers))) expect(got).toBe(value)
+    expect(source.calls).toBe(1)
+    expect(errors).toEqual([code])
+    expect(await run(cache.get('key'))).toBeUndefined()
+    // It can be kept again.
+    expect(await run(other.getOrSet('key', () => 'short'))).toBe('short')
+    expect(await run(cache.get('key'))).toBe('short')
+  },
+)
+
+test('clients that wait for a value which cannot be kept then load it all at once, and from then on without waiting', async () => {
+  const { cluster, run } = await open()
+  const clients = await run(
+    Promise.all(Array.from({ length: 20 }, () => connect(cluster.addresses, { runtime: cluster.runtime }))),
+  )
+  const source = slow(cluster, large, 1_000)
+  const request = async (): Promise<number> => {
+    const begun = cluster.time.nowMs
+    const got = await run(
+      Promise.all(clients.flatMap((one) => [1, 2].map(() => one.getOrSet('key', source.loader)))),
+    )
+    expect(got.every((value) => value === large)).toBe(true)
+    return cluster.time.nowMs - begun
+  }
+  expect(await request()).toBeLessThan(2_100)
+  expect(source.calls).toBe(20)
+  for (let round = 0; round < 12; round += 1) expect(await request()).toBeLessThan(1_020)
+  // A loader that finds nothing takes the note away.
+  const [first] = clients
+  expect(await run(first?.getOrSet('key', () => undefined) ?? Promise.resolve(1))).toBeUndefined()
+  await cluster.time.run(20)
+  expect(cluster.group(1).entries.has('key')).toBe(false)
+})
+
+test('a stale value does not outlive a next one that cannot be kept', async () => {
+  const { cluster, cache, other, run } = await open()
+  const errors = errorsOf(cache)
+  const times = { ttl: 1_000, staleWhileRevalidate: 60_000 }
+  await run(cache.getOrSet('page', () => 'old', times))
+  await cluster.time.run(1_500)
+  expect(await run(cache.getOrSet('page', () => large, times))).toBe('old')
+  await cluster.time.run(20)
+  expect(errors).toEqual(['VALUE_TOO_LARGE'])
+  expect(await run(other.get('page'))).toBeUndefined()
+  expect(await run(other.getOrSet('page', () => large, times))).toBe(large)
+})
+
+test('a write or a deletion while such a value is being loaded wins', async () => {
+  const { cluster, cache, other, run } = await open()
+  const loading = cache.getOrSet('key', slow(cluster, large).loader)
+  await cluster.time.run(50)
+  await run(other.set('key', 'newer'))
+  expect(await run(loading)).toBe(large)
+  await cluster.time.run(20)
+  expect(await run(other.get('key'))).toBe('newer')
+})
+
+test('a client warns once of a value that is not cached, and only if nobody listens for errors', async () => {
+  const { cache, run } = await open()
+  const stopListening = cache.on('error', () => {})
+  await run(cache.getOrSet('first', () => row))
+  stopListening()
+  await run(cache.getOrSet('second', () => row))
+  await run(cache.keyspace('other:').getOrSet('third', () => large))
+  expect(warn).toHaveBeenCalledExactlyOnceWith(
+    expect.stringContaining('"second" was not cached: cannot store an instance of URL at value.homepage'),
+    expect.objectContaining({ code: 'QUORATE_NOT_CACHED' }),
+  )
+})
+
+test('a row with a Date is loaded once', async () => {
+  const { cache, other, run } = await open()
+  const user = { id: 1, createdAt: new Date(5), deletedAt: undefined }
+  await run(cache.getOrSet('user', () => user))
+  expect(await run(other.getOrSet('user', () => 'loaded again'))).toStrictEqual(user)
+})

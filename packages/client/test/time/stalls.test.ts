@@ -1,0 +1,262 @@
+// A process that computed for long, or was stopped, must not take its own silence for that of the nodes.
+import type { Connection, Network } from '@quorate/runtime'
+import { expect, test } from 'vitest'
+import { connect, type ConnectOptions } from '../../src/index.ts'
+import { createFakeCluster, type FakeCluster } from '../support/fake-cluster.ts'
+import { ending, open } from '../support/scripted.ts'
+
+interface Stalling {
+  readonly cluster: FakeCluster
+  readonly runtime: NonNullable<ConnectOptions['runtime']>
+  /** Stops the client's process for `ms`. Afterwards the timers that became due run first, and then what has arrived is read. */
+  readonly stall: (ms: number) => Promise<void>
+}
+
+/** Creates a cluster and a runtime whose arrivals wait for the end of a stall, as in sockets. */
+async function createStalling(latencyMs = 1): Promise<Stalling> {
+  const cluster = await createFakeCluster({ shards: 1, latencyMs })
+  const { clock, timers, network, random } = cluster.runtime
+  let isStalled = false
+  let due: (() => void)[] = []
+  let arrived: (() => void)[] = []
+  const later =
+    (held: () => (() => void)[]) =>
+    (run: () => void): void =>
+      isStalled ? void held().push(run) : run()
+  const onTime = later(() => due)
+  const onArrival = later(() => arrived)
+  const dial: Network['dial'] = (address, handlers) =>
+    network.dial(address, {
+      opened: () => onArrival(() => handlers.opened?.()),
+      frame: (bytes) => {
+        const copy = bytes.slice()
+        onArrival(() => handlers.frame(copy))
+      },
+      closed: (reason) => onArrival(() => handlers.closed(reason)),
+    })
+  const runtime = {
+    clock,
+    random,
+    network: { ...network, dial },
+    timers: {
+      after: (ms: number, run: () => void) => {
+        let isCancelled = false
+        const timer = timers.after(ms, () => onTime(() => isCancelled || run()))
+        return {
+          cancel: () => {
+            isCancelled = true
+            timer.cancel()
+          },
+        }
+      },
+      endOfTurn: (run: () => void) => timers.endOfTurn(() => onTime(run)),
+    },
+  }
+  const stall = async (ms: number): Promise<void> => {
+    isStalled = true
+    await cluster.time.run(ms)
+    isStalled = false
+    const [timersDue, readable] = [due, arrived]
+    due = []
+    arrived = []
+    for (const run of timersDue) run()
+    for (const run of readable) run()
+  }
+  return { cluster, runtime, stall }
+}
+
+test('what was answered while the program computed is answered, however long that took', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.set('key', 1))
+  const calls = [cache.get('key'), cache.set('key', 5, { ifPresent: true }), cache.incr('key')]
+  // The calls leave, and then the program computes for longer than their timeout.
+  await time.run(0)
+  await stall(6_000)
+  const [value, set, sum] = await time.until(Promise.all(calls))
+  expect([value, sum]).toEqual([1, 6])
+  expect(set).toMatchObject({ applied: true })
+})
+
+test('what never left while the program computed has its whole time after that', async () => {
+  const { cluster, runtime, stall } = await createStalling(20)
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  // There is no session yet: the client opens one first.
+  const first = cache.incr('count')
+  await stall(6_000)
+  expect(await time.until(first)).toBe(1)
+  const more = Promise.all([
+    cache.incr('count'),
+    cache.get('count'),
+    cache.update<number>('count', (n = 0) => n + 5),
+  ])
+  await stall(6_000)
+  expect((await time.until(more))[0]).toBe(2)
+})
+
+test('a batch that leaves in parts has its whole time after a stall', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.set('key', 1))
+  const value = new Uint8Array(200_000)
+  const written = cache.setMany(Array.from({ length: 20 }, (_, index) => [`key ${index}`, value] as const))
+  await stall(6_000)
+  const results = [...(await time.until(written)).values()]
+  expect(results.filter((result) => result instanceof Error)).toEqual([])
+})
+
+test('what was held back to read first has its whole time after a stall in that turn', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.set('key', 1))
+  // Nothing is read for long, as nothing is asked.
+  await time.run(1_000)
+  const sum = ending(cache.incr('key'))
+  let hasTurned = false
+  runtime.timers.endOfTurn(() => (hasTurned = true))
+  await time.run(0, () => hasTurned)
+  await stall(6_000)
+  expect(await time.until(sum)).toEqual({ ok: 2 })
+})
+
+test('behind a stall a node that is silent is waited for no longer than one more turn', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
+  await time.until(cache.set('key', 1))
+  cluster.script = () => 'silent'
+  const ends = Promise.all([ending(cache.get('key')), ending(cache.incr('key'))])
+  await time.run(0)
+  await stall(6_000)
+  const startedAt = time.nowMs
+  expect(await time.until(ends)).toEqual([
+    { code: 'TIMEOUT', outcome: 'not-done' },
+    { code: 'TIMEOUT', outcome: 'unknown' },
+  ])
+  expect(time.nowMs - startedAt).toBeLessThanOrEqual(1)
+})
+
+test('a program that computes while it connects is connected all the same, and one without a cluster still hears so', async () => {
+  const { cluster, runtime, stall } = await createStalling(30)
+  const { time } = cluster
+  const connecting = connect(cluster.addresses, { runtime, timeout: 1_000 })
+  await stall(7_000)
+  const cache = await time.until(connecting)
+  await time.until(cache.set('key', 1))
+  const lost = ending(connect('nowhere:1', { runtime, timeout: 1_000 }))
+  await stall(7_000)
+  const startedAt = time.nowMs
+  expect(await time.until(lost)).toEqual({ code: 'CANNOT_CONNECT', outcome: 'not-done' })
+  expect(time.nowMs - startedAt).toBeLessThanOrEqual(1_000)
+})
+
+test('a connection that was closed while nobody read it is not written to', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const wires: { isClosed: boolean; isRead: boolean; connection: Connection }[] = []
+  const network: Network = {
+    ...runtime.network,
+    dial: (address, handlers) => {
+      const connection = runtime.network.dial(address, handlers)
+      const wire = { isClosed: false, isRead: false, connection }
+      wires.push(wire)
+      return {
+        remote: address,
+        bufferedBytes: 0,
+        get isEnding() {
+          return wire.isRead
+        },
+        // A frame that is written after the other side has closed is lost.
+        send: (frame) => void (wire.isClosed || connection.send(frame)),
+        close: () => connection.close(),
+      }
+    },
+  }
+  const cache = await time.until(connect(cluster.addresses, { runtime: { ...runtime, network } }))
+  await time.until(cache.incr('count'))
+  await time.run(10_000)
+  cluster.group(1).sessions.clear()
+  for (const wire of wires) {
+    wire.isClosed = true
+    // Sockets are read between two turns.
+    runtime.timers.endOfTurn(() => runtime.timers.endOfTurn(() => (wire.isRead = true)))
+  }
+  expect(await time.until(ending(cache.incr('count')))).toEqual({ ok: 2 })
+})
+
+test('with an attempt open behind a stall it stays unknown', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  await time.until(cache.set('key', 1))
+  cluster.script = (received) => {
+    if (received.type !== 'write') return 'serve'
+    cluster.script = () => 'serve'
+    cluster.apply(cluster.group(1), received.section)
+    cluster.group(1).sessions.clear()
+    return open()
+  }
+  const end = ending(cache.incr('key'))
+  await time.run(0)
+  await stall(3_000)
+  expect(await time.until(end)).toEqual({ code: 'SESSION_EXPIRED', outcome: 'unknown' })
+  expect(await time.until(cache.get('key'))).toBe(2)
+})
+
+/** Longer than the bound from which on a turn of the event loop counts as a stall. */
+const LONG_TURN_MS = 60
+
+/** Returns a runtime in which every turn of the event loop takes long, as on a server under full load. */
+function busy({ runtime }: FakeCluster): NonNullable<ConnectOptions['runtime']> {
+  const { timers } = runtime
+  return {
+    ...runtime,
+    timers: {
+      after: (ms, run) => timers.after(ms, run),
+      endOfTurn: (run) => void timers.after(LONG_TURN_MS, run),
+    },
+  }
+}
+
+test('a program whose every turn is long is served all the same', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime: busy(cluster), timeout: 1_000 }))
+  expect(await time.until(ending(cache.incr('count')))).toEqual({ ok: 1 })
+  const startedAt = time.nowMs
+  expect(await time.until(ending(cache.get('count')))).toEqual({ ok: 1 })
+  // It leaves with the turn in which it began.
+  expect(time.nowMs - startedAt).toBeLessThan(2 * LONG_TURN_MS)
+})
+
+test('without a cluster an operation ends by its deadline, however long the turns are in which others begin', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time } = cluster
+  const runtime = busy(cluster)
+  let isReachable = true
+  const network: Network = {
+    ...runtime.network,
+    dial: (address, handlers) =>
+      isReachable
+        ? runtime.network.dial(address, handlers)
+        : { remote: address, bufferedBytes: 0, send: () => undefined, close: () => undefined },
+  }
+  const cache = await time.until(
+    connect(cluster.addresses, { runtime: { ...runtime, network }, timeout: 1_000 }),
+  )
+  isReachable = false
+  for (const node of cluster.nodes) for (const connection of node.connections) connection.close()
+  await time.run(10)
+  const startedAt = time.nowMs
+  let endedAt = Number.POSITIVE_INFINITY
+  void ending(cache.get('key')).then(() => (endedAt = time.nowMs))
+  for (let turn = 0; turn < 100; turn += 1) {
+    void ending(cache.get('key'))
+    await time.run(LONG_TURN_MS)
+  }
+  expect(endedAt - startedAt).toBeLessThan(1_000 + 5 * LONG_TURN_MS)
+})

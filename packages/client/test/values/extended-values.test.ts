@@ -1,0 +1,142 @@
+// `Date`, `Map`, `Set`, `undefined` and `-0` come back as they were set, also from the near cache.
+import { inspect } from 'node:util'
+import { runInNewContext } from 'node:vm'
+import * as fc from 'fast-check'
+import { Packr } from 'msgpackr'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { CachedValue, withFrozen } from '../../src/values/cached-value.ts'
+import { decodeUserValue, encodeUserValue, resolveCodec } from '../../src/values/value.ts'
+import { createScripted } from '../support/scripted.ts'
+
+const msgpack = resolveCodec('msgpack')
+const roundTrip = (value: unknown): unknown => msgpack.decode(new Uint8Array(msgpack.encode(value)))
+const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
+/** Unlike `toStrictEqual`, this shows the order of maps and sets. */
+const printed = (value: unknown): string => inspect(value, { depth: null })
+
+const key = fc.constantFrom('a', 'b', '7', 'size', 'length')
+const leaves = [fc.date(), fc.constantFrom(undefined, null, -0, 5n), fc.double(), fc.string()]
+const values = fc
+  .anything({ key, values: leaves, withMap: true, withSet: true, maxDepth: 3 })
+  .map((value) => [value])
+
+test('any mix of these types comes back equal and in order', () => {
+  fc.assert(
+    fc.property(values, (value) => {
+      expect(printed(roundTrip(value))).toBe(printed(value))
+    }),
+    { numRuns: 300 },
+  )
+})
+
+test('so do dates at the edges of each timestamp form, and a value that outgrows the encoder’s buffer', () => {
+  const times = [0, 2 ** 32 * 1_000, 8.64e15, -8.64e15].flatMap((ms) => [ms - 1, ms, ms + 1, ms + 999])
+  const dates = times.map((ms) => new Date(ms))
+  expect(printed(roundTrip(dates))).toBe(printed(dates))
+  const large = Array.from({ length: 5_000 }, (_, at) => new Map([[at, new Date(at)]]))
+  expect(roundTrip(large)).toEqual(large)
+})
+
+test.each([
+  [new Date(1_001), 'd7ff003d090000000001'],
+  [new Date(-1_000), 'c70cff00000000ffffffffffffffff'],
+  [new Map([['a', [2]]]), 'd46d009300a1619102'],
+  [new Set([7]), 'd46d00920107'],
+  [[undefined], '91d40000'],
+  [-0, 'cb8000000000000000'],
+])('%o has a fixed stored form, and the json codec refuses it', (value, hex) => {
+  expect(hexOf(msgpack.encode(value))).toBe(hex)
+  expect(msgpack.decode(Buffer.from(hex, 'hex'))).toStrictEqual(value)
+  expect(() => resolveCodec('json').encode(value)).toThrow(/^cannot store/)
+})
+
+test.each(['d46d0001', 'd46d0090', 'd46d00920001', 'd46d009102'])(
+  'the malformed collection %s is refused',
+  (hex) => {
+    expect(() => decodeUserValue({ type: 'bytes', bytes: Buffer.from(hex, 'hex') }, msgpack)).toThrow(
+      'cannot be decoded',
+    )
+  },
+)
+
+test('a program’s own msgpackr encodes as before', () => {
+  expect(hexOf(new Packr().pack([new Map([[1, 2]]), new Set([3]), new Date(0)]))).toBe(
+    '938101029103d6ff00000000',
+  )
+})
+
+const cyclic = new Set<unknown>()
+cyclic.add(cyclic)
+
+test.each([
+  ['an instance of Day', new (class Day extends Date {})(0)],
+  ['an instance of Index', new (class Index extends Map {})()],
+  ['an instance of Group', new (class Group extends Set {})()],
+  ['an instance of Date with properties', Object.assign(new Date(0), { zone: 'UTC' })],
+  ['an instance of WeakMap', new WeakMap()],
+  ['a cycle at value.values()[0]', cyclic],
+  ['a symbol at value.keys()[0]', new Map([[Symbol('s'), 1]])],
+  ['an instance of RegExp at value.by.values()[0].rule', { by: new Map([[1, { rule: /x/ }]]) }],
+])('%s is refused', (what, value) => {
+  expect(() => msgpack.encode(value)).toThrow(`cannot store ${what}:`)
+})
+
+test('values of another realm are accepted', () => {
+  const foreign: unknown = runInNewContext('new Map([[new Date(5), new Set([{ a: Uint8Array.of(1) }])]])')
+  expect(roundTrip(foreign)).toStrictEqual(new Map([[new Date(5), new Set([{ a: Uint8Array.of(1) }])]]))
+})
+
+test.each([
+  ['fake timers', () => vi.useFakeTimers({ now: 9 })],
+  ['a fake system time', () => vi.setSystemTime(9)],
+])('real and fake dates are accepted under %s', (_, fake) => {
+  const real = new Date(5)
+  onTestFinished(() => void vi.useRealTimers())
+  fake()
+  expect((roundTrip([real, new Date()]) as Date[]).map((date) => date.getTime())).toEqual([5, 9])
+})
+
+test('the options bytes and frozen reach into maps and sets', async () => {
+  const { cluster, cache } = await createScripted()
+  const files = cache.keyspace<Map<string, object>>('files:', { bytes: 'buffer', frozen: true })
+  const value = new Map([['a', { parts: new Set([Buffer.of(1)]) }]])
+  await cluster.time.until(files.set('1', value))
+  const read = await cluster.time.until(files.get('1'))
+  expect(printed(read)).toBe(printed(value))
+  expect(Object.isFrozen(read?.get('a'))).toBe(true)
+})
+
+class UnlimitedValue extends CachedValue {
+  protected override reserve(): boolean {
+    return true
+  }
+}
+
+function objectsIn(value: unknown): object[] {
+  if (typeof value !== 'object' || value === null) return []
+  const parts: unknown[] =
+    value instanceof Map ? [...value].flat() : value instanceof Set ? [...value] : Object.values(value)
+  return [value, ...parts.flatMap(objectsIn)]
+}
+
+test.each([false, true])(
+  'a near cache decodes once, and its readers share nothing mutable; frozen: %s',
+  (isFrozen) => {
+    const isImmutable = (part: object): boolean =>
+      isFrozen && ![Date, Map, Set].some((type) => part instanceof type)
+    const property = fc.property(values, (value) => {
+      const codec = { ...(isFrozen ? withFrozen(msgpack, true) : msgpack) }
+      const decode = vi.spyOn(codec, 'decode')
+      const policy = { codec, isFrozen, canClone: true }
+      const cached = new UnlimitedValue()
+      const stored = encodeUserValue(value, msgpack)
+      const [first, second] = [cached.valueFor(policy, stored), cached.valueFor(policy, stored)]
+      expect(printed(second)).toBe(printed(value))
+      expect(decode).toHaveBeenCalledOnce()
+      const [earlier, parts] = [objectsIn(first), objectsIn(second)]
+      expect(parts.filter((part) => earlier.includes(part) && !isImmutable(part))).toEqual([])
+      expect(parts.map((part) => Object.isFrozen(part))).toEqual(parts.map(isImmutable))
+    })
+    fc.assert(property)
+  },
+)

@@ -1,0 +1,27 @@
+import { describe, expect, it } from 'vitest'
+import { checkFloor, floorFor, runFloor, type RunSize } from '../../src/check/floor.ts'
+
+/** What a run has to reach, as docs/contributing/testing.md says it. */
+const enough: RunSize = {
+  simulatedSeconds: 60,
+  completedOperations: 300,
+  effectiveFaults: 5,
+  comparedStates: 10,
+  durableWrites: 10,
+}
+
+describe('a run that did too little', () => {
+  it('is none that did enough', () => expect(checkFloor(enough)).toEqual([]))
+
+  it('is judged in proportion to its length, but never without a fault', () => {
+    expect(floorFor(60)).toEqual(runFloor)
+    expect(floorFor(6)).toMatchObject({ simulatedSeconds: 6, completedOperations: 30, effectiveFaults: 1 })
+  })
+
+  it.each(Object.keys(enough) as (keyof RunSize)[])('fails for its %s', (name) => {
+    const little = { ...enough, [name]: enough[name] - 1 }
+    expect(checkFloor(little).map(({ message }) => message)).toEqual([
+      `the run did too little: ${name} is ${little[name]}, expected at least ${enough[name]}`,
+    ])
+  })
+})

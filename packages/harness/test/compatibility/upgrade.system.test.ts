@@ -1,0 +1,28 @@
+// Nodes of a release become today's under load, one by one: no operation fails, and one history explains all. The load comes from
+// clients of today and of each release. What the release founded moves to other shards once all nodes are upgraded. Then the
+// upgrade is finalized, and the release refuses to start.
+import { expect, test } from 'vitest'
+import { lastRelease } from '../../src/process/released-build.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-directory.ts'
+import { runBuilt } from '../support/run-built.ts'
+
+test.each([
+  { from: lastRelease, steps: 'n1,n2,n3,n1,n2,n1,n2' },
+  // The oldest release that can run beside today's nodes.
+  { from: '02fa112', steps: 'n1,n1,n1,n2,n3' },
+])(
+  'a cluster of $from is upgraded in part, goes back, and is upgraded, while clients of all versions work',
+  async ({ from, steps }) => {
+    const out = makeWorkDirectory('upgrade')
+    const flags = ['--from', from, '--steps', steps, '--clients', '8', '--out', out]
+    const { code, output } = await runBuilt('main-harness', 'run', 'upgrade', ...flags)
+    expect(output).toContain('verdict: ok')
+    expect(output).toContain('upgraded nodes at the end: n1, n2, n3\n')
+    expect(output).toMatch(/^\d\d slots move: \d/m)
+    expect(output).toContain(`n1 refuses to start as ${from}: `)
+    expect(output.includes('Redis scripts and transactions, each applied once')).toBe(from === lastRelease)
+    expect(code).toBe(0)
+    removeWorkDirectory(out)
+  },
+  360_000,
+)

@@ -1,0 +1,298 @@
+// Real clients take locks at real nodes, in virtual time (rule 30).
+import type { LockContext } from '@quorate/client'
+import { encodeLockValue } from '@quorate/protocol'
+import { describe, expect, test } from 'vitest'
+import {
+  faultFreeWorld,
+  programIn,
+  holding,
+  lineUp,
+  logIndex,
+  moveLock,
+  NAME,
+  queue,
+  timeUntilEnd,
+  TTL,
+} from '../support/lock-world.ts'
+import type { NearWorld } from '../support/near-world.ts'
+
+/** An operation that waits for nobody takes a few ms here. */
+const PROMPT_MS = 100
+const never = (): Promise<never> => new Promise(() => {})
+const untilAborted = ({ signal }: LockContext): Promise<unknown> =>
+  new Promise((resolve) => signal.addEventListener('abort', resolve))
+
+describe('a holder', () => {
+  test('has the version of the entry as its token, so that a write can check it', async () => {
+    const { near, other, lock } = await holding()
+    const write = (token: number): Promise<unknown> =>
+      near.wait(
+        other.cache.transact([
+          { op: 'check', key: NAME, ifVersion: token },
+          { op: 'set', key: '{job}out', value: 1 },
+        ]),
+      )
+    expect(await near.wait(other.cache.getEntry(NAME))).toMatchObject({
+      version: lock.token,
+      value: { ttl: TTL },
+    })
+    expect(await near.wait(other.cache.keyspace('{job}', { codec: 'json' }).get('lock'))).toMatchObject({
+      ttl: TTL,
+    })
+    expect(await write(lock.token)).toMatchObject({ applied: true })
+    await near.wait(lock.release())
+    expect(lock.signal.aborted).toBe(true)
+    expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
+    const next = await near.wait(other.cache.keyspace('{job}').lock('lock', { holder: 'me' }))
+    expect(await near.wait(other.cache.getEntry(NAME))).toMatchObject({
+      version: next.token,
+      value: { holder: 'me' },
+    })
+    expect(next.token).toBeGreaterThan(lock.token)
+    expect(await write(lock.token)).toMatchObject({ applied: false })
+  })
+
+  test('that stands still knows of the loss before any timer fires, and the lock lasts for its ttl', async () => {
+    const { near, holder, other, lock } = await holding()
+    const wait = await queue(near, other)
+    holder.process.pause()
+    await near.pass(TTL / 4)
+    expect(() => lock.signal.throwIfAborted()).toThrow('no renewal was confirmed for 2000 ms')
+    expect(lock.signal.reason).toMatchObject({ code: 'LOCK_LOST' })
+    const waitedMs = TTL / 4 + (await timeUntilEnd(near, wait))
+    expect(waitedMs).toBeGreaterThan(TTL - PROMPT_MS)
+    expect(waitedMs).toBeLessThan(TTL + PROMPT_MS)
+    holder.process.resume()
+    await near.wait(lock.release())
+    expect((await near.wait(other.cache.getEntry(NAME)))?.version).toBe(wait.lock?.token)
+  })
+
+  test('whose machine has slept loses the lock by the wall clock', async () => {
+    const { near, holder, lock } = await holding()
+    holder.process.skew({ rate: 1, wallOffsetMs: TTL })
+    expect(lock.signal.aborted).toBe(true)
+    await near.wait(lock.release())
+  })
+
+  test.each(['del', 'set'] as const)('loses the lock to a %s by hand, and its call rejects', async (op) => {
+    const near = await faultFreeWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
+    const ended = holder.cache.lock(NAME, { ttl: TTL }, untilAborted).catch((error: unknown) => error)
+    await near.pass(500)
+    const wait = await queue(near, other)
+    await near.wait<unknown>(op === 'del' ? other.cache.del(NAME) : other.cache.set(NAME, 'mine'))
+    expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
+    expect(wait).toMatchObject(op === 'del' ? { error: null } : { error: { code: 'NOT_A_LOCK' } })
+    expect(await near.time(ended)).toBeLessThan(TTL / 12)
+    expect(await ended).toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' })
+    await near.wait(other.cache.del(NAME))
+  })
+
+  test('gives the lock back if its work throws, and when its client closes', async () => {
+    const near = await faultFreeWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
+    const failing = holder.cache.lock(NAME, () => Promise.reject(new Error('no luck')))
+    await expect(near.wait(failing)).rejects.toThrow('no luck')
+    const lock = await near.wait(holder.cache.lock(NAME, { timeout: 0 }))
+    const [own, wait] = [await queue(near, holder), await queue(near, other)]
+    await near.wait(holder.cache.close())
+    expect([lock.signal.aborted, own.error]).toMatchObject([true, { code: 'CLOSED' }])
+    expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
+    expect(wait.error).toBeNull()
+  })
+})
+
+describe('waiters', () => {
+  test('cost no log entry while they wait, longer than any operation may, and one for each hand-over', async () => {
+    const { near, holder, other, lock } = await holding()
+    const served = await lineUp(near, [other, holder, other, other])
+    const before = logIndex(near)
+    await near.pass(62_000)
+    expect([logIndex(near), served, lock.signal.aborted]).toEqual([before, [], false])
+    void lock.release()
+    await near.pass(500)
+    expect([logIndex(near), served]).toEqual([before + 5, [0, 1, 2, 3]])
+  })
+
+  test('that ask again and again pass the lock on in about the time of a write', async () => {
+    const { near, holder, other, lock } = await holding()
+    const repeat = async (rounds: number, step: () => Promise<unknown>): Promise<void> => {
+      for (let round = 0; round < rounds; round += 1) await step()
+    }
+    const writesMs = await near.time(repeat(40, () => other.cache.set('{job}out', 1)))
+    const turns = [holder, other, holder, other].map(({ cache }) =>
+      repeat(10, () => cache.lock(NAME, () => {})),
+    )
+    void lock.release()
+    const ms = await near.time(Promise.all(turns))
+    expect(ms).toBeLessThan(2 * writesMs)
+  })
+
+  test('leave the queue at once by a timeout, an abort or the end of their program', async () => {
+    const { near, other, lock } = await holding()
+    const dying = await programIn(near)
+    const stop = new AbortController()
+    const gone = [
+      await queue(near, other, { timeout: 0 }),
+      await queue(near, other, { timeout: 60 }),
+      await queue(near, other, { signal: stop.signal }),
+    ]
+    await queue(near, dying)
+    const last = await queue(near, other)
+    dying.process.kill()
+    near.world.hub.disconnect(dying.process.name)
+    // The abort crosses the hand-over.
+    void lock.release()
+    await near.pass(1)
+    stop.abort()
+    expect(await timeUntilEnd(near, last)).toBeLessThan(PROMPT_MS)
+    expect(gone.map(({ error }) => error)).toMatchObject([
+      { code: 'LOCK_HELD' },
+      { code: 'LOCK_HELD' },
+      { code: 'ABORTED' },
+    ])
+  })
+
+  test('that stand still miss their turns together, and keep their places', async () => {
+    const { near, holder, other, lock } = await holding()
+    const frozen = [
+      await programIn(near),
+      await programIn(near),
+      await programIn(near),
+      await programIn(near),
+    ]
+    const served = await lineUp(near, frozen)
+    const awake = await queue(near, other)
+    const last = await queue(near, holder)
+    for (const { process } of frozen) process.pause()
+    void lock.release()
+    expect(await timeUntilEnd(near, awake)).toBeLessThan(2_000 + PROMPT_MS)
+    for (const { process } of frozen.toReversed()) process.resume()
+    await near.pass(PROMPT_MS)
+    void awake.lock?.release()
+    await timeUntilEnd(near, last)
+    expect(served).toEqual([0, 1, 2, 3])
+  })
+})
+
+test('a watcher sees each holder, and whether a lock was released or has expired', async () => {
+  const { near, holder, other, lock } = await holding()
+  const watch = other.cache.watch({ key: NAME })
+  await near.wait(watch.ready)
+  await near.wait(lock.release())
+  const { token } = await near.wait(holder.cache.lock(NAME, { ttl: 1_000, holder: 'dying' }))
+  holder.process.kill()
+  const changes = watch[Symbol.asyncIterator]()
+  const next = async (): Promise<unknown> => (await near.wait(changes.next())).value
+  expect([await next(), await next(), await next()]).toMatchObject([
+    { type: 'gone', why: 'deleted' },
+    { type: 'set', version: token, value: { holder: 'dying' } },
+    { type: 'gone', why: 'expired' },
+  ])
+})
+
+test('a lock that a restore has written expires', async () => {
+  const { near, other, lock } = await holding()
+  await near.wait(lock.release())
+  const value = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: 'dead' })
+  await near.wait(other.cache.keyspace('{job}', { codec: 'raw' }).set('lock', value, { evict: false }))
+  await near.pass(1_000 + PROMPT_MS)
+  expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
+})
+
+describe('a lock and its queue', () => {
+  const changes: Record<string, (near: NearWorld) => unknown> = {
+    'the crash of the leader': (near) => near.cluster.crashNode(near.leader().name, { powerLoss: true }),
+    'a leader that stands still': (near) => near.leader().process.pause(),
+    'a hand-over of the lead': (near) => near.leader().transferLeadership([1]),
+    'a move of the slot, and back': async (near) => {
+      await moveLock(near)
+      // The first shard hears of no renewal meanwhile.
+      await near.pass(TTL)
+      await moveLock(near)
+    },
+  }
+
+  test.each(Object.keys(changes))('outlast %s', async (change) => {
+    const { near, other, lock } = await holding({ shards: change.includes('slot') ? 2 : 1 })
+    const third = await programIn(near)
+    const served = await lineUp(near, [other, third, third, other, third])
+    await changes[change]?.(near)
+    await near.pass(TTL / 4)
+    expect([lock.signal.aborted, served]).toEqual([false, []])
+    void lock.release()
+    await near.until(() => served.length === 5)
+    expect(served).toEqual([0, 1, 2, 3, 4])
+  })
+
+  test('begin a whole ttl at a new leader', async () => {
+    const { near, holder, other } = await holding({})
+    const wait = await queue(near, other)
+    holder.process.kill()
+    await near.pass(TTL / 2)
+    near.leader().transferLeadership([1])
+    const waitedMs = await timeUntilEnd(near, wait)
+    expect(waitedMs).toBeGreaterThan(TTL)
+    expect(waitedMs).toBeLessThan(TTL + 500)
+  })
+
+  test('end after a restart of all nodes although nobody asks for the lock', async () => {
+    const { near, holder, other } = await holding({})
+    // Until the lock is in a checkpoint, so that no node applies it again.
+    await near.pass(11_000)
+    holder.process.kill()
+    for (const { name } of near.cluster.machines) near.cluster.crashNode(name, { powerLoss: false })
+    for (const { name } of near.cluster.machines) near.cluster.restartNode(name)
+    await near.pass(TTL)
+    expect(await near.wait(other.cache.get(NAME))).toBeDefined()
+    await near.pass(TTL / 2)
+    expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
+  })
+})
+
+test('a lock is granted only when no near cache shows it as free (rule 28)', async () => {
+  const { near, holder, lock } = await holding({})
+  await near.wait(lock.release())
+  const reader = await near.reader()
+  await near.remember(reader, NAME)
+  reader.process.pause()
+  expect(await near.time(holder.cache.lock(NAME))).toBeGreaterThan(400)
+})
+
+test('lead runs the work again after a lost lead, and ends with its signal or an error of the work', async () => {
+  const near = await faultFreeWorld()
+  const [one, other] = [await programIn(near), await programIn(near)]
+  const stop = new AbortController()
+  const tokens: number[] = []
+  const work = async (context: LockContext): Promise<void> => {
+    tokens.push(context.token)
+    await untilAborted(context)
+    context.signal.throwIfAborted()
+  }
+  const leading = one.cache.lead(NAME, work, { ttl: TTL, signal: stop.signal })
+  await near.until(() => tokens.length === 1)
+  await near.wait(other.cache.del(NAME))
+  await near.until(() => tokens.length === 2)
+  const failed = other.cache
+    .lead(NAME, () => Promise.reject(new Error('no luck')))
+    .catch((error: unknown) => error)
+  stop.abort()
+  await near.wait(leading)
+  expect(await near.wait(failed)).toMatchObject({ message: 'no luck' })
+  expect([tokens.length, await near.wait(other.cache.get(NAME))]).toEqual([2, undefined])
+})
+
+test('invalid arguments are refused before anything is sent', async () => {
+  const { cache } = await programIn(await faultFreeWorld())
+  const invalid = [
+    { ttl: 999 },
+    { ttl: 999.5 },
+    { timeout: -1 },
+    { timeout: Number.NaN },
+    { holder: 'x'.repeat(256) },
+  ]
+  for (const options of invalid)
+    await expect(cache.lock(NAME, options, never)).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
+  await expect(cache.lock('')).rejects.toMatchObject({ code: 'KEY_INVALID' })
+  await expect(cache.lock(NAME, { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'ABORTED' })
+})

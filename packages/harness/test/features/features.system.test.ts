@@ -1,0 +1,64 @@
+// Every kind of data that the product writes meets everything that can happen to data (features/README.md).
+import { QuorateKeyv } from '@quorate/keyv'
+import { Keyv } from 'keyv'
+import path from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { columns } from './columns/index.ts'
+import { limitOf, limits } from './limits.ts'
+import { recipeTitles, wordsOf } from './manual.ts'
+import { rows } from './rows/index.ts'
+import { Scenario } from './scenario.ts'
+import type { AppOf } from './row.ts'
+
+/** A column starts, waits for and restarts several processes, and gets as long as the other tests that do so. */
+const COLUMN_MS_MAX = 240_000
+
+describe.each(columns.map((column) => [column.name, column] as const))('%s', (_, column) => {
+  const scenario = new Scenario(rows)
+  let appOf: AppOf
+  beforeAll(async () => {
+    appOf = await column.run(scenario)
+  }, COLUMN_MS_MAX)
+  afterAll(() => scenario.close())
+
+  for (const row of rows) {
+    const limit = limitOf(column, row)
+    const outcome = limit?.outcome ?? column.outcome
+    test(`${row.name}: ${outcome}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
+      const isCited = limit === undefined || wordsOf(limit.page).includes(limit.sentence)
+      expect(isCited, `the manual says: ${limit?.sentence}`).toBe(true)
+      expect(row.outcomes).toHaveProperty(outcome)
+      expect(await scenario.read(row, appOf(row))).toEqual(row.outcomes[outcome])
+    })
+  }
+})
+
+// The release itself could not read these entries back, so its programs cannot check them.
+test.each([
+  ['restore', 'quorate.bak'],
+  ['import', 'entries.jsonl'],
+])('Keyv finds its entries, and no cleared one, after %s of a file of 66dfe779', async (command, file) => {
+  const scenario = new Scenario([])
+  onTestFinished(() => scenario.close())
+  const app = await scenario.start()
+  await app.quorate(command, path.join(import.meta.dirname, '../released/66dfe779/files', file))
+  const keyv = new Keyv({ store: new QuorateKeyv(app.cache), namespace: 'kept', throwOnErrors: true })
+  expect(await keyv.getMany(['ada', 'grace'])).toEqual([{ name: 'Ada' }, undefined])
+})
+
+test('every recipe of the manual has a row', () => {
+  const names = rows.map(({ name }) => name).filter((name) => name.startsWith('recipe '))
+  expect(names).toEqual(recipeTitles().map((title) => `recipe "${title}"`))
+})
+
+test('no prefix of a row covers another row, which would hide a key that a filter misses', () => {
+  const covering = rows.filter((row) =>
+    rows.some((other) => other !== row && other.prefix.startsWith(row.prefix)),
+  )
+  expect(covering.map(({ name }) => name)).toEqual([])
+})
+
+test('every limit is about some cell', () => {
+  const used = new Set(columns.flatMap((column) => rows.map((row) => limitOf(column, row))))
+  expect(limits.filter((limit) => !used.has(limit))).toEqual([])
+})

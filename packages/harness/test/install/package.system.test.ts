@@ -1,0 +1,210 @@
+/**
+ * The package `quorate` as a user has it who follows the README in an empty folder. `quorate-harness run install` does what takes longer
+ * and needs other packages of the registry.
+ */
+import { build } from 'esbuild'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import process from 'node:process'
+import { buildVersion } from '@quorate/runtime'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { type DevCluster, startDevCluster } from '../../../keyv/test/support/dev-cluster.ts'
+import { checkout, runIn } from '../../src/install/package.ts'
+import { writeTypeProjects } from '../../src/install/type-projects.ts'
+import { filesOf, isInside, referencesOf } from '../support/file-references.ts'
+
+const directory = mkdtempSync(path.join(tmpdir(), 'quorate-package-'))
+const project = path.join(directory, 'project')
+const installed = path.join(project, 'node_modules', 'quorate')
+
+// scripts/test.mjs takes these certificates from all other tests. npm may need them to reach the registry.
+if (process.env['REGISTRY_CA_CERTS'] !== undefined)
+  process.env['NODE_EXTRA_CA_CERTS'] = process.env['REGISTRY_CA_CERTS']
+
+let cluster: DevCluster
+beforeAll(async () => {
+  mkdirSync(project)
+  const commands = fromReadme('sh').trimEnd().split('\n')
+  expect(commands.pop()).toBe('npx quorate dev')
+  for (const command of commands) {
+    const typed = command.replace('/path/to/quorate', `'${checkout}'`)
+    // npm prefers its cache, so that this also runs where the registry cannot be reached.
+    await runIn(project, 'sh', '-c', typed.replace('npm install', 'npm install --prefer-offline'))
+  }
+  // Runs what npx would run, as npx leaves the command behind when it is told to end.
+  cluster = await startDevCluster([path.join(project, 'node_modules/.bin/quorate')], project)
+  // The time limit is long, as the registry may take its time.
+}, 300_000)
+afterAll(async () => {
+  await cluster.stop()
+  rmSync(directory, { recursive: true })
+})
+
+/** Returns the first block in a language. */
+function fromReadme(language: string): string {
+  const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8')
+  return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'ms').exec(readme)?.[1] ?? ''
+}
+
+/** Writes a program into a folder, and returns what it prints. */
+async function run(folder: string, name: string, text: string, ...flags: readonly string[]): Promise<string> {
+  writeFileSync(path.join(folder, name), text)
+  return runIn(folder, process.execPath, ...flags, name)
+}
+
+/** Returns a program that writes, reads, and meets an error, which must be an instance of the one class. */
+const useOf = (target: string) => `
+async function use() {
+  const cache = await connect(${target}, { timeout: 30_000 })
+  await cache.set('user:2', { name: 'Grace' })
+  const error = await cache.incr('user:2').catch((reason) => reason)
+  console.log(await cache.get('user:2'), error instanceof QuorateError, error.code)
+  await cache.close()
+}
+`
+const used = "{ name: 'Grace' } true NOT_A_NUMBER\n"
+const overNetwork = () => useOf(`'${cluster.endpoints.join(',')}'`)
+const embedded = `${useOf('node.endpoint')}
+const node = createNode({ name: 'n1', dataDirectory: process.argv[1] + '.data' })
+node.start().then(use).then(() => node.stop())
+`
+
+test('the program of the README prints what it says there', async () => {
+  const program = fromReadme('js').replace(/quorate:\/\/[\d.:,]+/, `quorate://${cluster.endpoints.join(',')}`)
+  expect(program).toContain(cluster.endpoints[0])
+  expect(await run(project, 'first.mjs', program)).toBe("{ name: 'Ada' }\n")
+})
+
+test('npx runs the command, which says its version and the commit that it was built from', async () => {
+  const describe = ['describe', '--always', '--dirty', '--abbrev=7', '--exclude=*']
+  const commit = existsSync(path.join(checkout, '.git'))
+    ? `+${await runIn(checkout, 'git', ...describe)}`
+    : '\n'
+  expect(await runIn(project, 'npx', 'quorate', '--version')).toBe(`${buildVersion}${commit}`)
+})
+
+test('a program can require it, and has what another one imports', async () => {
+  const program = `const { connect, QuorateError } = require('quorate')
+    ${overNetwork()}
+    console.log(require('quorate/package.json').name)
+    import('quorate').then((module) => console.log(module.connect === connect)).then(use)`
+  expect(await run(project, 'require.cjs', program)).toBe(`quorate\ntrue\n${used}`)
+})
+
+test('where nothing can require an ES module, as in Jest, it is CommonJS', async () => {
+  const program = `const { connect, QuorateError } = require('quorate')
+    const { createNode } = require('quorate/node')
+    ${embedded}`
+  expect(await run(project, 'jest.cjs', program, '--no-experimental-require-module')).toBe(used)
+})
+
+test.each([
+  ['memory.mjs', "import { createTestCache } from 'quorate/testing'"],
+  ['memory.cjs', "const { createTestCache } = require('quorate/testing')"],
+])('a test cache needs no native module, and lets %s exit without a close', async (name, header) => {
+  const program = `${header}
+    createTestCache({ nearCacheBytes: 1_000_000 }).then(async (cache) => {
+      await cache.set('key', 1, { ttl: '1d' })
+      const before = await cache.get('key')
+      await cache.advanceTime('1d')
+      console.log(before, await cache.get('key'))
+    })`
+  const flags = ['--no-addons', '--no-experimental-require-module']
+  expect(await run(project, name, program, ...flags)).toBe('1 undefined\n')
+})
+
+test('a node that cannot load LevelDB names the module, and does not blame its directory', async () => {
+  const program = `import { createNode } from 'quorate/node'
+    const node = createNode({ name: 'n1', dataDirectory: process.argv[1] + '.data' })
+    await node.start().catch((error) => console.log(error.code, error.message))`
+  expect(await run(project, 'addons.mjs', program, '--no-addons')).toMatch(
+    /^undefined cannot load classic-level/,
+  )
+})
+
+test('errors of every entry are instances of the one class', async () => {
+  for (const name of ['express-session', 'keyv', 'unstorage'])
+    symlinkSync(path.join(checkout, 'node_modules', name), path.join(project, 'node_modules', name))
+  const program = `import { connect, QuorateError } from 'quorate'
+    import { QuorateSessionStore } from 'quorate/express-session'
+    import { QuorateKeyv } from 'quorate/keyv'
+    import { quorateDriver } from 'quorate/unstorage'
+    const cache = await connect('${cluster.endpoints.join(',')}', { timeout: 30_000 })
+    const tooLong = 'k'.repeat(2_000)
+    const store = new QuorateSessionStore(cache)
+    const errors = await Promise.all([
+      new QuorateKeyv(cache).set(tooLong, 1).catch((error) => error),
+      quorateDriver(cache).setItem(tooLong, '1', {}).catch((error) => error),
+      new Promise((resolve) => store.set(tooLong, { cookie: { originalMaxAge: null } }, resolve)),
+    ])
+    console.log(...errors.map((error) => error instanceof QuorateError && error.code))
+    await cache.close()`
+  expect(await run(project, 'adapters.mjs', program)).toBe('KEY_INVALID KEY_INVALID KEY_INVALID\n')
+})
+
+test.each(['esm', 'cjs'] as const)('esbuild makes one file of a program, as %s', async (format) => {
+  const lonely = mkdtempSync(path.join(directory, 'lonely-'))
+  const bundle = async (folder: string, program: string): Promise<string> => {
+    const outfile = path.join(folder, `bundle.${format === 'esm' ? 'mjs' : 'cjs'}`)
+    await build({
+      stdin: { contents: program, resolveDir: project },
+      outfile,
+      format,
+      bundle: true,
+      platform: 'node',
+      external: ['classic-level'],
+      logLevel: 'silent',
+    })
+    return runIn(folder, process.execPath, outfile)
+  }
+  const client = `import { connect, QuorateError } from 'quorate'\n${overNetwork()}\nuse()`
+  expect(await bundle(lonely, client)).toBe(used)
+  const node = `import { connect, QuorateError } from 'quorate'\nimport { createNode } from 'quorate/node'\n${embedded}`
+  expect(await bundle(project, node)).toBe(used)
+})
+
+test.each([
+  ['5.9', 'packages/harness/node_modules/typescript-5/lib/tsc.js'],
+  ['of this workspace', 'node_modules/typescript/bin/tsc'],
+])('TypeScript %s finds its types, without those of Node', async (version, compiler) => {
+  // Without this flag most of the time goes into the libraries of TypeScript itself.
+  const projects = writeTypeProjects(path.join(project, 'types'), { types: [], skipDefaultLibCheck: true })
+  const known = version === '5.9' ? projects : projects.filter((name) => !name.endsWith('node10'))
+  await runIn(project, process.execPath, path.join(checkout, compiler), '-b', ...known)
+})
+
+test('it has no sources, tests or maps, and nothing in it leads out of it', () => {
+  const files = filesOf(installed)
+  expect(files.filter((file) => /(?<!\.d)\.ts$|\.map$|\b(?:src|test)\b.*(?<!\.md)$/.test(file))).toEqual([])
+  const leads = referencesOf(installed, files)
+  const relative = leads.filter(({ file, target }) => file.endsWith('.md') || target.startsWith('.'))
+  expect(relative.length).toBeGreaterThan(100)
+  // The pages for contributors may link to sources, which no package holds. A release omits those pages.
+  const isLinkToSource = ({ file, target }: (typeof leads)[number]): boolean =>
+    /^docs\/(?:internals|contributing)\//.test(file) && /\/packages\/.+(?<!\.md)$/.test(target)
+  expect(relative.filter((lead) => !isInside(installed, lead) && !isLinkToSource(lead))).toEqual([])
+})
+
+test('it needs what it imports and nothing else, in the versions that the workspace is tested with', () => {
+  const manifest = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8')) as {
+    readonly dependencies: Record<string, string>
+    readonly peerDependencies: Record<string, string>
+  }
+  const imported = referencesOf(path.join(installed, 'dist'), filesOf(path.join(installed, 'dist')))
+    .filter(({ target }) => !target.startsWith('.') && !isBuiltin(target))
+    .map(({ target }) => /^(?:@[^/]+\/)?[^/]+/.exec(target)?.[0] ?? '')
+  // The package that an adapter is for may be missing.
+  const needed = imported.filter((name) => !Object.hasOwn(manifest.peerDependencies, name))
+  expect([...new Set(needed)].toSorted()).toEqual(Object.keys(manifest.dependencies).toSorted())
+  const lock = readFileSync(path.join(checkout, 'pnpm-lock.yaml'), 'utf8')
+  const locked = [...lock.matchAll(/^ {2}'?(@?[^@'\n]+)@([^:('\n]+)/gm)].map(([, name, version]) => ({
+    name,
+    version,
+  }))
+  for (const [name, version] of Object.entries(manifest.dependencies))
+    expect(new Set(locked.filter((one) => one.name === name).map((one) => one.version))).toEqual(
+      new Set([version]),
+    )
+})

@@ -1,0 +1,94 @@
+// The network without namespaces: what a proxy does to a connection (src/lab/proxies.ts).
+import { once } from 'node:events'
+import { connect, createServer, type Server, type Socket } from 'node:net'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Machine } from '../../src/lab/machine.ts'
+import type { FaultHandle, Impairment } from '../../src/lab/network.ts'
+import { ProxiesNetwork } from '../../src/lab/proxies.ts'
+import { inodeOf } from '../../src/lab/proxies-origin.ts'
+import { freePorts } from '../../src/process/free-ports.ts'
+
+const isLinux = process.platform === 'linux'
+const there = { from: 'n1', to: 'n2' }
+const back = { from: 'n2', to: 'n1' }
+
+let network: ProxiesNetwork
+let server: Server
+let socket: Socket
+
+/** n1 is this process, and talks to an echo on n2. */
+beforeEach(async () => {
+  const [port = 0, before = 0] = await freePorts(2)
+  server = createServer((one) => one.on('error', () => {}).pipe(one)).listen(port, '127.0.0.1')
+  await once(server, 'listening')
+  network = new ProxiesNetwork()
+  await network.open(before, 'n2', port)
+  network.attach([{ name: 'n1', pid: process.pid } as Machine])
+  socket = connect(before, '127.0.0.1')
+  await once(socket, 'connect')
+})
+
+afterEach(async () => {
+  socket.destroy()
+  await network.dispose()
+  server.close()
+})
+
+async function echo(text: string): Promise<string> {
+  socket.write(text)
+  const [answer] = (await once(socket, 'data')) as [Buffer]
+  return answer.toString()
+}
+
+/** Resolves once the fault has met something. */
+async function met(impaired: FaultHandle): Promise<string> {
+  for (;;) {
+    const effect = await impaired.evidence()
+    if (effect !== null) return effect
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+}
+
+test.runIf(isLinux)('what a cut link has held back arrives in order when it is healed', async () => {
+  expect(await echo('before')).toBe('before')
+  const cutBack = await network.impair([back], { cut: 'drop' })
+  const cutThere = await network.impair([there], { cut: 'drop' })
+  socket.write('during, ')
+  expect(await met(cutThere)).toBe('8 bytes held back')
+  expect(await cutBack.evidence()).toBeNull()
+  const answer = once(socket, 'data')
+  for (const cut of [cutBack, cutThere]) await cut.end()
+  expect(String((await answer)[0])).toBe('during, ')
+  expect(await echo('after')).toBe('after')
+})
+
+test.runIf(isLinux)('links of others are not hurt', async () => {
+  const other = await network.impair([{ from: 'n3', to: 'n2' }], { cut: 'reject' })
+  expect(await echo('hello')).toBe('hello')
+  expect(await other.evidence()).toBeNull()
+})
+
+test.runIf(isLinux)('a rejected link resets its connections', async () => {
+  expect(await echo('before')).toBe('before')
+  const failed = once(socket, 'error')
+  const cut = await network.impair([there], { cut: 'reject' })
+  expect(String((await failed)[0])).toMatch(/ECONNRESET/)
+  expect(await cut.evidence()).toBe('1 connections reset')
+})
+
+test.runIf(isLinux)('a slow link takes its time both ways', async () => {
+  const impairment: Impairment = { delayMs: 30 }
+  const slow = await network.impair([there, back], impairment)
+  const fromMs = performance.now()
+  expect(await echo('hello')).toBe('hello')
+  expect(performance.now() - fromMs).toBeGreaterThanOrEqual(60)
+  expect(await slow.evidence()).toMatch(/^messages took up to \d+ ms$/)
+})
+
+test('the table of sockets names the one between two ports', () => {
+  const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
+   0: 0100007F:1B59 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1121 1 0000 100 0 0 10 0
+   1: 0100007F:D431 0100007F:1B59 01 00000000:00000000 00:00000000 00000000  1000        0 4711 1 0000 20 4 30 10 -1`
+  expect(inodeOf(table, 0xd431, 0x1b59)).toBe('4711')
+  expect(inodeOf(table, 0x1b59, 0xd431)).toBeNull()
+})

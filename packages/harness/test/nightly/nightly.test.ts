@@ -1,0 +1,138 @@
+// The nightly tier: which jobs it runs, how it ends them, and what it prints.
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { checkout } from '../../src/install/package.ts'
+import { allJobs, plannedJobs } from '../../src/nightly/jobs.ts'
+import { runJob } from '../../src/nightly/run-job.ts'
+import { summarize } from '../../src/nightly/summary.ts'
+import { runs } from '../../src/runs/runs.ts'
+
+function firstJobs(count, only?) {
+  const jobs = []
+  for (const job of allJobs(plannedJobs(500, runs), { seed: 500, out: 'out', only }))
+    if (jobs.push(job) === count) break
+  return jobs
+}
+
+describe('the jobs', () => {
+  it('are all mutants, every named run but the foreign suite, and seeds that never repeat', () => {
+    const jobs = firstJobs(100)
+    const names = new Set(jobs.map(({ name }) => name))
+    expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual([
+      'redis-suite',
+      'bullmq-suite',
+    ])
+    expect(names).toContain('mutants')
+    const ranges = jobs.filter(({ name }) => name === 'seeds').map(({ args }) => args[1])
+    expect(ranges).toEqual(ranges.map((_, number) => `${500 + 20 * number}..${519 + 20 * number}`))
+    expect(jobs.find(({ name }) => name === 'kill').args).toEqual(['run', 'kill', '--seed', '500'])
+  })
+
+  it('have names of their own, and each is the first for some seed', () => {
+    const { length } = plannedJobs(0, runs)
+    expect(new Set(Array.from({ length }, (_, seed) => plannedJobs(seed, runs)[0].name)).size).toBe(length)
+  })
+
+  it('end after the selected ones, unless seeds are selected', () => {
+    expect(firstJobs(5, ['mutants']).map(({ name }) => name)).toEqual(['mutants'])
+    expect(firstJobs(4, ['mutants', 'seeds']).map(({ name }) => name)).toEqual([
+      'seeds',
+      'seeds',
+      'mutants',
+      'seeds',
+    ])
+  })
+
+  it('lengthen a repetition by a variable that its test file reads', () => {
+    const repetitions = plannedJobs(1, runs).filter(
+      ({ script, args }) => script === 'test' && args.length === 3,
+    )
+    expect(repetitions.length).toBeGreaterThan(0)
+    for (const { args, environment } of repetitions) {
+      const folder = path.join(checkout, 'packages', args[1].split(':')[0], 'test')
+      const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) =>
+        `test/${file}`.startsWith(args[2]),
+      )
+      const source = files.map((file) => readFileSync(path.join(folder, file), 'utf8')).join('')
+      expect(source).toContain(`process.env['${Object.keys(environment)[0]}']`)
+    }
+  })
+})
+
+describe('a job', () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-nightly-'))
+  const scripts = { exit: 'node exit.mjs', hang: 'node -e "setTimeout(() => {}, 600000)"' }
+  writeFileSync(path.join(directory, 'package.json'), JSON.stringify({ scripts }))
+  writeFileSync(
+    path.join(directory, 'exit.mjs'),
+    'console.log("seed", process.env.SEED); process.exit(+process.argv[2])',
+  )
+  afterAll(() => rmSync(directory, { recursive: true }))
+
+  it.concurrent.for([
+    ['0', 'passed'],
+    ['1', 'failed'],
+    ['77', 'unavailable'],
+  ])('that exits with %s has %s, and its output is kept', async ([code, outcome]) => {
+    const logFile = path.join(directory, `${code}.log`)
+    const job = { name: 'exit', script: 'exit', args: [code], environment: { SEED: 7 } }
+    expect(await runJob(job, { directory, logFile, remainingMs: 60_000 })).toBe(outcome)
+    expect(readFileSync(logFile, 'utf8')).toContain('seed 7\n')
+  })
+
+  it.concurrent.for([
+    { outcome: 'interrupted', remainingMs: 50 },
+    { outcome: 'hung', remainingMs: 60_000, jobMsMax: 50 },
+  ])(
+    'that does not end is $outcome, depending on the limit that stops it',
+    async ({ outcome, ...limits }) => {
+      const logFile = path.join(directory, `${outcome}.log`)
+      expect(
+        await runJob({ name: 'hang', script: 'hang', args: [] }, { directory, logFile, ...limits }),
+      ).toBe(outcome)
+      expect(existsSync(logFile)).toBe(true)
+    },
+  )
+})
+
+describe('the summary', () => {
+  const result = (name, outcome) => ({
+    job: { name, script: 'test', args: ['--project', '*:unit'], environment: { PROPERTY_SEED: 9 } },
+    outcome,
+    logFile: `${name}.log`,
+  })
+
+  it('says how to repeat a failure, and which jobs did not run', () => {
+    const results = [
+      result('a', 'passed'),
+      result('b', 'failed'),
+      result('c', 'unavailable'),
+      result('d', 'interrupted'),
+    ]
+    expect(summarize(results, ['a', 'b', 'c', 'd', 'e'])).toEqual({
+      isOk: false,
+      lines: [
+        'NOT TESTED HERE: c; c.log says why',
+        'LEFT OUT for lack of time: --only d,e',
+        'FAILED: b; its output is in b.log. To repeat it:',
+        "  PROPERTY_SEED=9 npm run test -- --project '*:unit'",
+        '1 passed, 1 failed',
+      ],
+    })
+  })
+
+  it.each([
+    [['passed', 'interrupted'], true],
+    [['passed', 'hung'], false],
+    [['interrupted'], false],
+  ])('of %j is ok: %s', (outcomes, isOk) => {
+    expect(
+      summarize(
+        outcomes.map((outcome) => result(outcome, outcome)),
+        [],
+      ).isOk,
+    ).toBe(isOk)
+  })
+})

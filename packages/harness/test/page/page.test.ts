@@ -1,0 +1,280 @@
+// The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
+import { expect, test } from 'vitest'
+import { reproduceCommand } from '../../src/command/flags.ts'
+import { formatMatrix } from '../../src/page/matrix-page.ts'
+import { formatDuration, formatTimestamp } from '../../src/page/numbers.ts'
+import { formatPage, leadershipBars } from '../../src/page/page.ts'
+import { formatSeedPage, type TracedSeed } from '../../src/page/seed-page.ts'
+import type { FaultRecord, TrialResult } from '../../src/trial/result.ts'
+import type { Operation } from '../../src/workload/history.ts'
+
+const hostile = `</title><script>alert("x")</script>&'\u001b[2J`
+
+function operation(fields: Partial<Operation> & Pick<Operation, 'callMs' | 'returnMs'>): Operation {
+  return {
+    process: 'register-1',
+    type: 'ok',
+    f: 'get',
+    key: 'key-1',
+    argument: null,
+    expectedVersion: null,
+    applied: false,
+    seen: { value: null, version: null },
+    position: null,
+    shard: 1,
+    error: null,
+    ...fields,
+  }
+}
+
+function fault(fields: Partial<FaultRecord>): FaultRecord {
+  return {
+    nemesis: 'crash',
+    what: 'n1 is killed',
+    machines: ['n1'],
+    fromMs: 2_000,
+    toMs: 4_000,
+    proof: 'process 7 is gone',
+    recoveryMs: 512,
+    ...fields,
+  }
+}
+
+const nothing: TrialResult = {
+  verdict: 'ok',
+  store: 'quorate',
+  workloads: ['register'],
+  nemeses: [],
+  nodes: 3,
+  clients: 8,
+  seed: 7,
+  startedAt: '2026-01-02T03:04:05.678Z',
+  lengthMs: 10_000,
+  isolation: { network: 'none', disks: 'folder' },
+  counts: { ok: 0, fail: 0, info: 0 },
+  rates: { before: 0, during: 0, after: 0 },
+  faults: [],
+  leaders: [],
+  findings: [],
+}
+
+/** Returns what a reader sees: no tags, entities as their characters. */
+function textOf(page: string): string {
+  return page
+    .replace(/<style>[^<]*<\/style>/, '')
+    .replaceAll(/<[^>]*>/g, ' ')
+    .replaceAll(/\s+/g, ' ')
+}
+
+test('operations are counted by kind and by the time of their call, errors by their code', () => {
+  const page = formatPage({ ...nothing, lengthMs: 20_000 }, [
+    operation({ callMs: 100, returnMs: 110 }),
+    operation({ callMs: 200, returnMs: 230 }),
+    operation({ callMs: 900, returnMs: 2_900 }),
+    operation({ callMs: 1_500, returnMs: 1_501, type: 'fail', error: 'NO_LEADER' }),
+    operation({ callMs: 1_600, returnMs: null, type: 'info', error: 'TIMEOUT' }),
+    // A final read, behind the end.
+    operation({ callMs: 20_100, returnMs: 20_200 }),
+  ])
+  expect(textOf(page)).toContain('get 4 1 1 30 ms 2.0 s 2.0 s')
+  expect(textOf(page)).toMatch(/ 0.0 s 3 0 0 30 ms 2.0 s 2.0 s 1.0 s 0 1 1 - - - .* 19.0 s 0 0 0 - - - $/)
+  expect(textOf(page)).toContain(
+    'NO_LEADER failed: it did not happen 1 1.5 s 1.5 s TIMEOUT unknown: it may have',
+  )
+})
+
+test('each fault is a band, and a row with its proof or why it has none', () => {
+  const faults = [fault({}), fault({ proof: null, recoveryMs: null }), fault({ problem: 'n1 did not start' })]
+  const page = formatPage({ ...nothing, nemeses: ['crash'], faults }, [])
+  expect(page.match(/<g class="fault"><title>crash \(n1\)/g)).toHaveLength(3)
+  // Two rows have room for the names of bands that begin together.
+  expect(page.match(/>crash \(n1\)<\/text>/g)).toHaveLength(2)
+  for (const text of [
+    '2.0 s 2.0 s crash: n1 is killed process 7 is gone 512 ms',
+    'none: had no effect overlapped another fault',
+    'n1 did not start',
+    'crash 3 1 512 ms 512 ms',
+  ])
+    expect(textOf(page)).toContain(text)
+})
+
+test('a reign ends when the machine leads nothing, and goes on while others change', () => {
+  const leading = (machine: string, group: string, term: number) => ({ machine, group, term })
+  const leaders = [
+    { atMs: 0, leading: [leading('n1', '1', 3), leading('n1', '2', 4), leading('n2', '3', 1)] },
+    { atMs: 100, leading: [leading('n1', '1', 3), leading('n1', '2', 4)] },
+    { atMs: 200, leading: [leading('n2', '1', 5)] },
+    { atMs: 300, leading: [leading('n1', '1', 6)] },
+  ]
+  expect(leadershipBars(leaders, 1_000).map(({ from, to, title }) => [from / 1e6, to / 1e6, title])).toEqual([
+    [0, 200, 'n1 leads 1 in term 3, 2 in term 4'],
+    [0, 100, 'n2 leads 3 in term 1'],
+    [200, 300, 'n2 leads 1 in term 5'],
+    [300, 1_000, 'n1 leads 1 in term 6'],
+  ])
+})
+
+test('times read well at every length', () => {
+  expect(
+    [0, 0.4213, 9.96, 874.2, 999.7, 3_940, 59_960, 725_000, 7_300_000].map((ms) =>
+      formatDuration(ms).replaceAll('\u{A0}', ' '),
+    ),
+  ).toEqual(['0 ms', '0.42 ms', '10 ms', '874 ms', '1.0 s', '3.9 s', '1 min 0 s', '12 min 5 s', '2 h 1 min'])
+  expect([formatTimestamp(59_960), formatTimestamp(67_440.12, 4)]).toEqual(['60.0\u{A0}s', '67.4401\u{A0}s'])
+})
+
+test('the command that repeats a run survives a shell', () => {
+  expect(reproduceCommand({ workload: 'register,cas', system: "./it's mine.mjs", seed: 7 })).toBe(
+    String.raw`npx quorate-harness run --workload register,cas --system './it'\''s mine.mjs' --seed 7`,
+  )
+})
+
+test('each verdict says what it means, also without faults and operations', () => {
+  const meanings = {
+    ok: /No faults were injected/,
+    illegal: /Clients saw results that a correct store cannot return/,
+    unknown: /could not decide/,
+    failed: /proves nothing/,
+  }
+  for (const [verdict, meaning] of Object.entries(meanings)) {
+    const page = formatPage({ ...nothing, verdict: verdict as TrialResult['verdict'] }, [])
+    expect(textOf(page)).toMatch(meaning)
+    expect(page).toContain(`<span class="mark ${verdict}">`)
+    expect(page).not.toMatch(/NaN|Infinity|undefined|null/)
+  }
+})
+
+test('a finding shows its operations, and marks the one without a place', () => {
+  const write = operation({ f: 'set', argument: 'new', applied: true, callMs: 1_000, returnMs: 1_010 })
+  const read = operation({
+    process: 'register-2',
+    seen: { value: 'old', version: 3 },
+    callMs: 2_000,
+    returnMs: 2_010,
+  })
+  const other = operation({
+    key: 'key-2',
+    seen: { value: 'elsewhere', version: 1 },
+    callMs: 2_001,
+    returnMs: 2_002,
+  })
+  const first = operation({ f: 'set', argument: 'old', applied: true, callMs: 100, returnMs: 110 })
+  const finding = {
+    by: 'linearizability',
+    message: 'key-1 is not linearizable',
+    operations: [],
+    evidence: [first, write, { ...read, isSuspect: true as const }],
+  }
+  const page = formatPage({ ...nothing, verdict: 'illegal', findings: [finding] }, [
+    first,
+    write,
+    other,
+    read,
+  ])
+  expect(textOf(page)).toMatch(/4 register-2 get → old 2\.000 2\.010 cannot be linearized/)
+  expect(page).toMatch(/class="bar evidence suspect"><title>line 4, process register-2: get → old/)
+  expect(textOf(page)).toContain('had been replaced at least 990 ms before the read started')
+  expect(page).not.toContain('elsewhere')
+})
+
+test('the page needs nothing else, and text of users stays text', () => {
+  const strange = operation({
+    process: hostile,
+    key: hostile,
+    error: hostile,
+    type: 'info',
+    f: 'set',
+    argument: hostile,
+    callMs: 2_500,
+    returnMs: null,
+  })
+  const finding = { by: hostile, message: hostile, operations: [hostile], evidence: [strange] }
+  const page = formatPage(
+    {
+      ...nothing,
+      verdict: 'illegal',
+      store: hostile,
+      workloads: [hostile],
+      nemeses: [hostile],
+      repeat: hostile,
+      isolation: { network: hostile, disks: hostile },
+      faults: [fault({ nemesis: hostile, what: hostile, machines: [hostile], proof: hostile })],
+      leaders: [{ atMs: 0, leading: [{ machine: hostile, group: hostile, term: 1 }] }],
+      findings: [finding, finding],
+    },
+    [strange],
+  )
+  expect(page).toContain('&lt;script&gt;')
+  expect(page).not.toMatch(/<script/)
+  expect(page).not.toContain('\u001b')
+  expect(page.match(/<\/title>/g)?.length).toBe(page.match(/<title>/g)?.length)
+  expect(page).not.toMatch(/https?:|src=|url\(/)
+  expect(page).toContain("default-src 'none'")
+})
+
+test('the page of a matrix counts what is not ok, and links to each run that ended', () => {
+  const row = { workload: hostile, nemesis: 'crash', directory: 'a "b', result: nothing }
+  const page = formatMatrix([row, { ...row, directory: 'c', result: null }], 4)
+  expect(textOf(page)).toMatch(/1 of 2 runs failed.* ok 0 0 0 .* did not finish/)
+  expect(page.match(/href="[^"]*"/g)).toEqual(['href="a%20%22b/index.html"'])
+  expect(page).not.toMatch(/<script/)
+  expect(textOf(formatMatrix([row], 4))).toContain('1 of 4 runs ok')
+})
+
+const line = (timeMs: number, process: string, text: string) => ({ timeMs, process, text })
+const message = (timeMs: number, group: number, text: string) => ({
+  timeMs,
+  from: 'n1',
+  to: 'n2',
+  group,
+  text,
+})
+const seed: TracedSeed = {
+  seed: 7,
+  violations: [],
+  history: [],
+  schedule: [],
+  loadFromMs: 0,
+  lines: [],
+  messages: [],
+}
+
+test('the page of a seed has the faults of the whole run, and the messages before the run knew, all as text', () => {
+  const page = formatSeedPage(
+    {
+      ...seed,
+      lines: [
+        line(100, 'world', 'fault pause node=n1 for=1'),
+        line(200, 'n1', 'long ago'),
+        line(60_000, 'world', 'VIOLATION <script>'),
+        line(64_000, 'n1', 'much later'),
+      ],
+      messages: [
+        message(300, 1, 'early'),
+        message(59_000, 1, 'append 1..2 t<3>'),
+        message(63_000, 1, 'late'),
+      ],
+      violations: [{ checker: 'durable', message: 'on the disks of <nobody>\nat <a>\nat b', operations: [] }],
+    },
+    'main-sim --seed <7>',
+  )
+  for (const shown of [
+    'fault pause',
+    'VIOLATION &lt;script&gt;',
+    '→ n2: g1 append 1..2 t&lt;3&gt;',
+    '&lt;nobody&gt;</h2>\n<pre>at &lt;a&gt;<br>at b</pre>',
+  ])
+    expect(page).toContain(shown)
+  for (const hidden of ['long ago', 'much later', 'early', 'late<', '<script', '<7>'])
+    expect(page).not.toContain(hidden)
+})
+
+test('the page of a seed marks the operation without a place, and has only the messages of its shard', () => {
+  const read = operation({ callMs: 5_000, returnMs: 5_010, shard: 2 })
+  const violation = { checker: 'linearizability', message: 'wrong', operations: [read], suspects: [read] }
+  const messages = [message(4_000, 1, 'of another shard'), message(4_000, 2, 'vote? t3')]
+  const text = textOf(formatSeedPage({ ...seed, violations: [violation], history: [read], messages }, ''))
+  expect(text).toContain('register-1 get → nothing 5.000 5.010 cannot be linearized')
+  expect(text).toMatch(/4.0000 s → n2: g2 vote\? t3 5.0000 s register-1: calls get key-1/)
+  expect(text).not.toContain('of another shard')
+})

@@ -1,0 +1,169 @@
+// Promises that Redis clients rely on beyond the answer to a single command.
+import { once } from 'node:events'
+import net from 'node:net'
+import { Redis } from 'ioredis'
+import { afterAll, beforeEach, expect, it } from 'vitest'
+import { startTestServer, startWithClients } from '../support/redis-test-server.ts'
+
+const TOO_LARGE = 'x'.repeat(1_100_000)
+const server = await startWithClients()
+const { redis, other, cache } = server
+beforeEach(async () => void (await redis.flushall()))
+afterAll(() => server.close())
+
+/** Sends bytes as they are, and returns what is answered until the connection ends. */
+async function answersTo(sent: string): Promise<string> {
+  const socket = net.connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true })
+  socket.end(sent)
+  let seen = ''
+  for await (const part of socket) seen += String(part)
+  return seen
+}
+
+/** Begins to load a key, and leaves the end to the caller. */
+async function loadingOf(
+  key: string,
+): Promise<{ readonly end: (value: string) => void; readonly loaded: Promise<unknown> }> {
+  let loaded: Promise<unknown> = Promise.resolve()
+  const end = await new Promise<(value: string) => void>((begun) => {
+    loaded = cache.getOrSet(key, () => new Promise<string>((resolve) => begun(resolve)))
+  })
+  return { end, loaded }
+}
+
+it('a transaction depends on what was watched, whatever it begins with', async () => {
+  await redis.set('stock', 10)
+  await redis.watch('stock')
+  await other.set('stock', 3)
+  expect(await redis.multi().time().set('stock', 9).exec()).toBe(null)
+  expect(await redis.get('stock')).toBe('3')
+})
+
+it('only what a command is about changes: not the kind of a value, nor when it expires, nor whether it is evicted', async () => {
+  const value = { a: 1 }
+  await cache.set('o', value, { ttl: 50_000, evict: false })
+  const end = async (): Promise<number> => (await cache.getEntry('o'))?.expiresAt ?? 0
+  const first = await end()
+  for (const given of [['persist'], ['getex', 'EX', '90'], ['expire', '100', 'GT']]) {
+    const [name = '', ...rest] = given
+    await redis.call(name, 'o', ...rest)
+    expect(await cache.get('o')).toEqual(value)
+  }
+  expect(await end()).toBeGreaterThan(first)
+  await redis.set('hits', 1, 'PX', 50_000)
+  const before = (await cache.getEntry('hits'))?.expiresAt
+  await redis.multi().incr('hits').exec()
+  await redis.append('hits', '0')
+  await redis.incrbyfloat('hits', 0.5)
+  expect(await cache.getEntry('hits')).toMatchObject({ value: '20.5', expiresAt: before })
+  const limiter = `redis.call('set', KEYS[1], 0, 'NX', 'PX', ARGV[1]) return { redis.call('incr', KEYS[1]), redis.call('pttl', KEYS[1]) }`
+  const count = async (): Promise<unknown> => await redis.eval(limiter, 1, 'window', 50_000)
+  await count()
+  const windowEnd = (await cache.getEntry('window'))?.expiresAt
+  expect(await count()).toEqual([2, expect.any(Number)])
+  expect((await cache.getEntry('window'))?.expiresAt).toBe(windowEnd)
+})
+
+it('SET with IFEQ writes only over the same text', async () => {
+  expect(await redis.call('set', 'k', 'new', 'IFEQ', 'old')).toBe(null)
+  await redis.set('k', 'old')
+  expect(await redis.call('set', 'k', 'new', 'ifeq', 'other')).toBe(null)
+  expect(await redis.call('set', 'k', 'new', 'ifeq', 'old', 'GET')).toBe('old')
+  expect(await redis.get('k')).toBe('new')
+})
+
+it.each([
+  ['DEL', async () => await redis.del('page')],
+  ['GETDEL', async () => await redis.getdel('page')],
+  ['DEL in a transaction', async () => await redis.multi().del('page').exec()],
+  ['GETDEL in a transaction', async () => await redis.multi().getdel('page').exec()],
+  ['FLUSHALL', async () => await redis.flushall()],
+])('what was loaded before %s is not kept after it', async (_, remove) => {
+  const { end, loaded } = await loadingOf('page')
+  await remove()
+  end('old')
+  expect(await loaded).toBe('old')
+  expect(await redis.get('page')).toBe(null)
+})
+
+it('a transaction does not wait for what somebody is loading', async () => {
+  const { end, loaded } = await loadingOf('{l}a')
+  await redis.watch('{l}a')
+  expect(await redis.multi().set('{l}b', 1).exec()).toEqual([[null, 'OK']])
+  expect(await redis.multi().setnx('{l}c', 1).setnx('{l}a', 2).get('{l}a').exec()).toEqual([
+    [null, 1],
+    [null, 1],
+    [null, '2'],
+  ])
+  end('late')
+  await loaded
+  expect(await redis.get('{l}a')).toBe('2')
+})
+
+it('answers that are too long together are refused, and end nothing else', async () => {
+  await redis.set('big', 'x'.repeat(1_000_000))
+  const all = redis.multi()
+  for (let at = 0; at < 80; at += 1) all.get('big')
+  await expect(all.exec()).rejects.toThrow('exceed 67108864 bytes')
+  expect(await redis.strlen('big')).toBe(1_000_000)
+})
+
+it('a message may be larger than a value', async () => {
+  const subscriber = new Redis(server.port)
+  await subscriber.subscribe('documents')
+  const received = once(subscriber, 'message')
+  expect(await redis.publish('documents', 'x'.repeat(3_145_728))).toBe(1)
+  expect((await received)[1]).toHaveLength(3_145_728)
+  await expect(redis.publish('documents', 'x'.repeat(3_145_729))).rejects.toThrow(
+    'a message must not exceed 3145728 bytes',
+  )
+  subscriber.disconnect()
+})
+
+it('a port that closes answers what it has begun', async () => {
+  const own = await startTestServer()
+  const client = new Redis(own.port, { retryStrategy: () => null })
+  await client.set('n', 0)
+  // All commands are about one key, so the last ones still wait when the first is answered.
+  const counts = Array.from({ length: 10 }, () => client.incr('n'))
+  await counts[0]
+  await own.close()
+  expect(await Promise.all(counts)).toEqual(Array.from({ length: 10 }, (_, at) => at + 1))
+})
+
+it('an error says that nothing was done only where that is so', async () => {
+  await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('must not exceed 1048571 bytes')
+  expect(await redis.exists('one')).toBe(0)
+  await expect(redis.multi().incr('count').set('other', TOO_LARGE).exec()).rejects.toThrow('EXECABORT')
+  expect(await redis.exists('count')).toBe(0)
+  await redis.set('kept', 1)
+  await expect(redis.del('kept', 'x'.repeat(1_025))).rejects.toThrow('a key must be 1 to 1024 bytes')
+  expect(await redis.exists('kept')).toBe(1)
+})
+
+it('all replies arrive, also before a command that is too long and after the client has half-closed', async () => {
+  expect(await answersTo('SET h 1\r\nGET h\r\n')).toBe('+OK\r\n$1\r\n1\r\n')
+  const long = `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$6000000\r\n${'x'.repeat(6_000_000)}\r\n`
+  expect(await answersTo(`INCR n\r\n${long}INCR n\r\n`)).toMatch(/^:1\r\n-ERR Protocol error: [^\r]*\r\n$/)
+  expect(await answersTo('QUIT\r\nINCR n\r\n')).toBe('+OK\r\n')
+  expect(await redis.get('n')).toBe('1')
+})
+
+it('a client hears of its commands what it wants, and can end others', async () => {
+  const sent = [
+    'CLIENT REPLY SKIP',
+    'INCR s',
+    'INCR s',
+    'CLIENT REPLY OFF',
+    'INCR s',
+    'CLIENT REPLY ON',
+    'GET s',
+  ]
+  expect(await answersTo(`${sent.join('\r\n')}\r\n`)).toBe(':2\r\n+OK\r\n$1\r\n3\r\n')
+  const idle = new Redis(server.port, { retryStrategy: () => null })
+  const id = await idle.client('ID')
+  const ended = new Promise((resolve) => void idle.once('end', resolve))
+  expect(await redis.call('CLIENT', 'KILL', 'ID', String(id))).toBe(1)
+  await ended
+  await expect(redis.call('CLIENT', 'KILL', '127.0.0.1:1')).rejects.toThrow('No such client')
+})

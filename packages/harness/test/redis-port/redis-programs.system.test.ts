@@ -1,0 +1,76 @@
+// Programs through the Redis port of a real node: pinned databases, blocking, and what is too large for a leader.
+import { once } from 'node:events'
+import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
+import { startWithClients } from '../support/redis-test-server.ts'
+
+const server = await startWithClients({ maxBytes: 268_435_456 })
+const { redis, other } = server
+const queues = redis.duplicate({ db: 16 })
+
+beforeEach(async () => void (await redis.flushall()))
+afterAll(async () => {
+  queues.disconnect()
+  await server.close()
+})
+
+it('a pinned database has one slot and its own keys, and says that it is never evicted', async () => {
+  await expect(redis.msetnx('a', 1, 'b', 2)).rejects.toThrow(/^CROSSSLOT .* 16 to 31/)
+  await queues.multi().msetnx('a', 1, '{x}b', 2).rpush('q', 'job').exec()
+  await redis.flushdb()
+  expect([await redis.keys('*'), (await queues.keys('*')).toSorted()]).toEqual([[], ['a', 'q', '{x}b']])
+  expect(await queues.scan(0, 'TYPE', 'list')).toEqual(['0', ['q']])
+  expect(await queues.info('memory')).toContain('noeviction')
+  expect(await redis.info('memory')).toContain('allkeys-lru')
+  await queues.flushdb()
+  expect(await queues.dbsize()).toBe(0)
+  await expect(redis.call('select', 32)).rejects.toThrow('out of range')
+})
+
+it('a notification names a pinned database, and the key without its prefix', async () => {
+  const subscriber = redis.duplicate()
+  onTestFinished(() => subscriber.disconnect())
+  await redis.config('SET', 'notify-keyspace-events', 'E$')
+  await subscriber.subscribe('__keyevent@16__:set')
+  const [message] = await Promise.all([once(subscriber, 'message'), queues.set('a', 1)])
+  expect(message).toEqual(['__keyevent@16__:set', 'a'])
+})
+
+it('the native paths treat a collection as Redis does', async () => {
+  await redis.hset('h', 'f', 1)
+  await expect(redis.get('h')).rejects.toThrow(/^WRONGTYPE/)
+  await expect(redis.incr('h')).rejects.toThrow(/^WRONGTYPE/)
+  const replies = [
+    redis.mget('h', 'b'),
+    redis.exists('h', 'b'),
+    redis.setnx('h', 1),
+    redis.expire('h', 99),
+    redis.del('h'),
+  ]
+  expect(await Promise.all(replies)).toEqual([[null, null], 1, 0, 1, 1])
+})
+
+it('a pop over several slots takes the first key with an element, and waits for any', async () => {
+  await Promise.all([redis.rpush('b', 1), redis.rpush('c', 2)])
+  expect(await redis.blpop('a', 'c', 'b', 0)).toEqual(['c', '2'])
+  const popped = other.blmpop(0, 2, 'a', 'c', 'LEFT', 'COUNT', 5)
+  await expect.poll(() => redis.info('clients'), { timeout: 20_000 }).toContain('blocked_clients:1')
+  await redis.rpush('c', 3, 4)
+  expect(await popped).toEqual(['c', ['3', '4']])
+})
+
+it('a reply that is too long for a leader takes the fallback for strings, and changes nothing in a collection', async () => {
+  const script = (write: string): string =>
+    `redis.call('${write}', KEYS[1], 1) return string.rep(ARGV[1], 5000)`
+  const kilobyte = 'x'.repeat(1_000)
+  expect(await redis.eval(script('incrby'), 1, 'n', kilobyte)).toHaveLength(5_000_000)
+  await expect(redis.eval(script('rpush'), 1, 'q', kilobyte)).rejects.toThrow(/collection.*nothing was done/)
+  expect([await redis.get('n'), await redis.exists('q')]).toEqual(['1', 0])
+})
+
+it('a pipelined EVALSHA finds the script of an earlier EVAL that still waits for its key', async () => {
+  const script = `return redis.call('incr', KEYS[1])`
+  const sha = String(await redis.script('LOAD', script))
+  await redis.script('FLUSH')
+  const replies = await redis.pipeline().set('a', 5).eval(script, 1, 'a').evalsha(sha, 1, 'b').exec()
+  expect(replies?.map(([error, reply]) => error ?? reply)).toEqual(['OK', 6, 1])
+})

@@ -1,0 +1,52 @@
+// The table of named runs, and their flags.
+import { Command } from 'commander'
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { addFlags, amount, count, optional, reproduceCommand, text, toggle } from '../../src/command/flags.ts'
+import { checkout } from '../../src/install/package.ts'
+import { runs } from '../../src/runs/runs.ts'
+
+const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
+
+it('the guide has a row for each named run, and each npm script starts a run that exists', () => {
+  const names = runs.filter((run) => run.forwardsArguments !== true).map(({ name }) => name)
+  const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
+    ([, name]) => name,
+  )
+  expect(started.length).toBeGreaterThan(0)
+  expect(names).toEqual(expect.arrayContaining(started))
+  const guide = read('docs/contributing/harness.md')
+  expect(names.filter((name) => !guide.includes(`\n| \`${name}\` |`))).toEqual([])
+})
+
+function parse(...given: string[]): Record<string, string | number | boolean | undefined> {
+  const command = new Command().exitOverride().configureOutput({ writeErr: () => {} })
+  addFlags(command, {
+    shards: count('', 8),
+    killEvery: amount('', 0),
+    grow: toggle(''),
+    rate: optional(text('')),
+    out: optional(text('')),
+  })
+  return command.parse(given, { from: 'user' }).opts()
+}
+
+it('flags that are not given have their defaults', () => {
+  expect(parse()).toEqual({ shards: 8, killEvery: 0, grow: false })
+})
+
+it('the command that repeats a run has its flags, but for the directory of its results', () => {
+  expect(reproduceCommand(parse('--kill-every', '0.5', '--grow', '--out', 'results'), 'elastic')).toBe(
+    'npx quorate-harness run elastic --shards 8 --kill-every 0.5 --grow',
+  )
+})
+
+it.each([
+  ['--shards', '0'],
+  ['--shards', '1.5'],
+  ['--kill-every', 'often'],
+  ['--kill-every', '-1'],
+])('%s %s is refused', (flag, value) => {
+  expect(() => parse(flag, value)).toThrow(/is invalid/)
+})

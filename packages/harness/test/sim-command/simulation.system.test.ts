@@ -1,0 +1,124 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import os from 'node:os'
+import path from 'node:path'
+import { beforeAll, expect, it, vi } from 'vitest'
+import { formatSchedule } from '../../src/schedule/schedule.ts'
+import type { SeedJob } from '../../src/sim-command/seed-job.ts'
+import { defaultEnvironment, runSeeds } from '../../src/sim-command/worker-pool.ts'
+import type { SeedResult } from '../../src/simulation/run-seed.ts'
+import { runBuilt } from '../support/run-built.ts'
+
+// The slow tier runs this file in the background, where it gets only the time that other tests leave.
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 })
+
+const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
+const tickets = path.resolve(import.meta.dirname, '../../../../docs/examples/harness/tickets.mjs')
+
+/** Simulated seconds of load. The nightly tier sets SIM_SECONDS=60, the usual length of a run. */
+const seconds = Number(process.env['SIM_SECONDS'] ?? 10)
+const time = ['--time', `${seconds}`]
+
+/** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
+const orders: readonly SeedJob[] = [
+  { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
+  { seed: 2, slotMoves: true },
+  { seed: 59, seconds, plans: true },
+  { seed: 3, slotMoves: true },
+  { seed: 1270 },
+  { seed: 576 },
+  { seed: 6, seconds },
+  { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
+]
+const results = new Map<number, SeedResult>()
+
+beforeAll(async () => {
+  await runSeeds(program, orders, 2, defaultEnvironment, (report) => {
+    if ('error' in report) throw new Error(`seed ${report.seed}: ${report.error}`)
+    results.set(report.seed, report.result)
+  })
+})
+
+/** Returns what the run of the seed has found, after a look at its promises. */
+function resultOf(seed: number): SeedResult {
+  const result = results.get(seed)
+  if (result === undefined) throw new Error(`seed ${seed} did not run`)
+  expect(result.violations).toEqual([])
+  return result
+}
+
+it('three seeds of a simulated cluster keep every promise, twice with equal traces', async () => {
+  const { code, output } = await runBuilt('main-sim', '--seeds', '1..3', '--jobs', '2', '--twice', ...time)
+  expect(output).toContain('verdict: ok')
+  expect(output).toContain('3 seeds twice: equal traces')
+  expect(code).toBe(0)
+})
+
+it.each([58, 59])(
+  'operators change the plan all the time, and the cluster comes to rest as it says (seed %i)',
+  (seed) => {
+    expect(resultOf(seed).faults['plan']).toBeGreaterThanOrEqual(3)
+  },
+)
+
+it('a workload of one’s own runs in the simulator as it is written for real processes', () => {
+  expect(resultOf(58).workloads['tickets']).toBeGreaterThan(100)
+})
+
+it('clients with near caches and holders of locks keep every promise while they stand still', () => {
+  expect(resultOf(1001).barrierWaits).toBeGreaterThanOrEqual(20)
+  expect(resultOf(1001).workloads['locks']).toBeGreaterThan(0)
+})
+
+it('slots move between shards that come and go all the time, and two seeds keep every promise', () => {
+  expect(resultOf(2).slotsMoved + resultOf(3).slotsMoved).toBeGreaterThanOrEqual(10)
+})
+
+it('slots that are ordered to a shard before it is founded do not keep it from being founded', async () => {
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-sim-'))
+  const file = path.join(directory, 'early.schedule')
+  const change = { shards: { do: 'move', to: 1, slots: [229, 882, 4_292, 4_755, 5_715] }, maxPauseMs: 300 }
+  await writeFile(
+    file,
+    `0.010 slots node=n2 for=1586 operation=${JSON.stringify({ do: 'change', change })}\n`,
+  )
+  const flags = ['--seed', '6186', '--slot-moves', '--schedule', file, '--out', directory, ...time]
+  const { code, output } = await runBuilt('main-sim', ...flags)
+  expect(output).toContain('seed 6186: ok')
+  expect(code).toBe(0)
+  await rm(directory, { recursive: true })
+})
+
+it('a seed prints its schedule and a readable run, and is the same under that schedule', async () => {
+  const { traceHash, schedule } = resultOf(6)
+  const text = formatSchedule(schedule)
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-schedule-'))
+  try {
+    const file = path.join(directory, 'six.schedule')
+    await writeFile(file, text)
+    const [printed, given] = await Promise.all([
+      runBuilt('main-sim', '--seed', '6', '--print-schedule', ...time),
+      runBuilt('main-sim', '--seed', '6', '--schedule', file, ...time),
+    ])
+    expect(printed).toEqual({ code: 0, output: text })
+    expect(given.output).toContain('fault ')
+    expect(given.output).toContain(`trace ${traceHash}\nseed 6: ok`)
+    expect(given.code).toBe(0)
+    await writeFile(file, '1.0 flood node=n1')
+    const refused = await runBuilt('main-sim', '--seed', '6', '--schedule', file)
+    expect(refused.code).toBe(2)
+    expect(refused.output).toContain('line 1 of the schedule: unknown fault flood')
+  } finally {
+    await rm(directory, { recursive: true })
+  }
+})
+
+// A wiped node must not come back under its old identity (A11).
+it('a wiped node comes back as another one, while groups change and single connections are silent', () => {
+  const { faults } = resultOf(1270)
+  for (const kind of ['wipe', 'members', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
+})
+
+it('an old copy of a directory halts before it is believed, while groups change and links clog', () => {
+  const { faults } = resultOf(576)
+  for (const kind of ['old-copy', 'members', 'swizzle', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
+})

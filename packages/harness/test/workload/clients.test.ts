@@ -1,0 +1,97 @@
+// The driver of load, in a world whose store answers when the test says so.
+import { VirtualTime } from '@quorate/runtime'
+import { expect, it } from 'vitest'
+import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { ClientGroup, type ClientsOptions, type ClientWorld } from '../../src/workload/clients.ts'
+import { type Step, unanswered, type WorkloadClient } from '../../src/workload/worker.ts'
+
+const ANSWER_MS = 100
+const get: Step = ({ run }) => run({ f: 'get', key: 'a' })
+
+function open(step: Step, options: ClientsOptions = {}) {
+  const time = new VirtualTime()
+  const sleep = (delayMs: number) => new Promise<void>((resolve) => void time.timers.after(delayMs, resolve))
+  const seen = { isReachable: true, closed: [] as string[], crashed: [] as string[], errors: [] as unknown[] }
+  const connection = (name: string): WorkloadClient => ({
+    execute: () => sleep(ANSWER_MS).then(() => unanswered('fail', 'REFUSED')),
+    close: async () => void seen.closed.push(name),
+  })
+  const world: ClientWorld = {
+    spawn: (name) => ({
+      name,
+      isNear: false,
+      host: null,
+      clock: { nowMs: () => time.nowMs, sleep },
+      random: new SeededRandom(1, name),
+      connect: async () => (seen.isReachable ? connection(name) : null),
+      think: sleep,
+      crash: () => void seen.crashed.push(name),
+    }),
+    record: () => {},
+    failed: (error) => void seen.errors.push(error),
+  }
+  const group = new ClientGroup(world, 'c', step, { count: 1, ...options })
+  const outcomes = (): string[] => group.history.map(({ process, type }) => `${process} ${type}`)
+  return { time, seen, group, outcomes }
+}
+
+it('stop waits for the operation under way, and not for the pause behind it', async () => {
+  const { time, seen, group, outcomes } = open(get, { thinkMs: 60_000, workers: 2 })
+  await group.start()
+  await time.until(group.stop())
+  expect(time.nowMs).toBe(ANSWER_MS)
+  expect(outcomes()).toEqual(['c-1.1 fail', 'c-1.2 fail'])
+  expect(seen.closed).toEqual(['c-1'])
+})
+
+it('a client that crashes leaves its operation unknown, reports nothing later, and is replaced', async () => {
+  const { time, seen, group, outcomes } = open((worker) => {
+    if (worker.name === 'c-1') worker.crashAfter(ANSWER_MS / 2)
+    return get(worker)
+  })
+  await group.start()
+  await time.run(ANSWER_MS)
+  await time.until(group.stop())
+  expect(seen.crashed).toEqual(['c-1'])
+  expect(outcomes()).toEqual(['c-1 info', 'c-2 fail'])
+  expect(group.history[0]).toMatchObject({ callMs: 0, returnMs: null, error: 'CLIENT_CRASHED' })
+})
+
+it('no client crashes once the group is stopped, as stop would wait for it for ever', async () => {
+  const { time, seen, group } = open((worker) => {
+    worker.crashAfter(ANSWER_MS / 2)
+    return get(worker)
+  })
+  await group.start()
+  await time.until(group.stop())
+  expect(seen.crashed).toEqual([])
+})
+
+it('a client that finds no node does not hold up the start, and tries again', async () => {
+  const { time, seen, group, outcomes } = open(get)
+  seen.isReachable = false
+  await group.start()
+  await time.run(1_000)
+  expect(outcomes()).toEqual([])
+  seen.isReachable = true
+  await time.run(1.5 * ANSWER_MS)
+  expect(outcomes()).toEqual(['c-1 fail'])
+})
+
+it('what a step throws is reported at once, and again by stop', async () => {
+  const mistake = new Error('a mistake')
+  const { time, seen, group } = open(() => {
+    throw mistake
+  })
+  await group.start()
+  await time.run(1)
+  expect(seen.errors).toEqual([mistake])
+  await expect(group.stop()).rejects.toBe(mistake)
+})
+
+it('the operations of the last client are part of the history', async () => {
+  const { time, seen, group, outcomes } = open(get, { count: 0 })
+  await time.until(group.once(get))
+  expect(outcomes()).toEqual(['c-0 fail'])
+  expect(seen.closed).toEqual(['c-0'])
+})

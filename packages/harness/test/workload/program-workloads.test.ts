@@ -1,0 +1,43 @@
+// The checker of queues on short histories, and the workloads `scripts` and `queues` on a simulated cluster.
+import { expect, test } from 'vitest'
+import { checkQueue, type Pop } from '../../src/check/queues.ts'
+import { runSeed } from '../../src/simulation/run-seed.ts'
+import { queues } from '../../src/workload/queues.ts'
+import { scripts } from '../../src/workload/scripts.ts'
+
+/** A call with one element for each letter. It lasts 1 ms, so calls with consecutive times overlap. */
+const at = (callMs: number, letters: string, type: Pop['type'] = 'ok'): Pop => ({
+  type,
+  callMs,
+  returnMs: type === 'info' ? Infinity : callMs + 1,
+  elements: letters.split(''),
+  count: 1,
+})
+
+test.each([
+  [[], [at(0, 'a'), at(1, 'b'), at(4, 'cd', 'info')], [at(6, 'b'), at(8, 'a', 'info'), at(10, '')]],
+  [['a was popped twice'], [at(0, 'a')], [at(2, 'a'), at(4, 'a')]],
+  [['a was lost'], [at(0, 'a')], []],
+  [['b was lost'], [at(0, 'ab', 'info')], [at(2, 'a')]],
+  [['a was popped, but never pushed'], [at(0, 'a', 'fail')], [at(2, 'a')]],
+  [['a was popped by a refused call'], [at(0, 'a')], [at(2, 'a', 'fail')]],
+  [['a was overtaken'], [at(0, 'a'), at(2, 'b')], [at(4, 'b'), at(6, 'a')]],
+  [['a was overtaken'], [at(0, 'a')], [at(2, ''), at(4, 'a')]],
+])('the checker of queues finds %j', (problems, pushes, pops) => {
+  expect(checkQueue('q', pushes, pops).map(({ message }) => message)).toEqual(
+    problems.map((one) => `q: ${one}`),
+  )
+})
+
+test('programs keep every promise under faults, eviction and slot moves', { timeout: 120_000 }, async () => {
+  const { violations, slotsMoved, evictions } = await runSeed(3, {
+    workloads: [scripts, queues],
+    seconds: 3,
+    cache: true,
+    shards: 2,
+    slotMoves: true,
+  })
+  expect(violations).toEqual([])
+  expect(slotsMoved).toBeGreaterThan(0)
+  expect(evictions).toBeGreaterThan(0)
+})

@@ -1,0 +1,44 @@
+// The checker of the `tags` workload on short histories, and the workload itself on a simulated cluster.
+import { expect, test } from 'vitest'
+import { TagChecker } from '../../src/check/tags.ts'
+import { runSeed } from '../../src/simulation/run-seed.ts'
+import { tags } from '../../src/workload/tags.ts'
+
+test.each([
+  { kind: 'hard', tag: 'a', violations: 1 },
+  { kind: 'hard', tag: 'b', violations: 0 },
+  { kind: 'hard', tag: 'b', read: { tags: ['b'] }, violations: 1 },
+  { kind: 'hard', tag: 'a', read: { allowStale: true }, violations: 1 },
+  { kind: 'soft', tag: 'a', violations: 1 },
+  { kind: 'soft', tag: 'a', read: { allowStale: true }, violations: 0 },
+  { kind: 'soft', tag: 'a', isNested: true, violations: 1 },
+  { kind: 'all', tag: 'a', violations: 1 },
+  { kind: 'all', tag: 'a', isNested: true, violations: 0 },
+] as const)(
+  'an old value with the tag a is judged after an invalidation: %j',
+  ({ kind, tag, read, isNested, violations }) => {
+    const checker = new TagChecker(['a', 'b'])
+    const old = checker.load(['a'])
+    checker.commit([tag], kind)()
+    checker.beginRead({ description: 'get', ...read })(isNested ? checker.loadFrom(old) : old)
+    expect(checker.violations).toHaveLength(violations)
+  },
+)
+
+test('a read that overlaps the invalidation may return the old value, and its own load is no hit', () => {
+  const checker = new TagChecker(['a'])
+  const old = checker.load(['a'])
+  const acknowledge = checker.commit(['a'], 'hard')
+  const check = checker.beginRead({ description: 'get' })
+  acknowledge()
+  check(old)
+  check(checker.load(['a']))
+  expect(checker).toMatchObject({ violations: [], hits: 1, invalidations: 1 })
+})
+
+test('no read returns an invalidated value under faults', { timeout: 120_000 }, async () => {
+  const { violations, tally } = await runSeed(1, { workloads: [tags], seconds: 3, shards: 2 })
+  expect(violations).toEqual([])
+  expect(tally['tagged entries restored']).toBeGreaterThan(0)
+  expect(tally['tag state deletions']).toBeGreaterThan(0)
+})

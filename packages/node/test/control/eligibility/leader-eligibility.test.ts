@@ -1,0 +1,64 @@
+// What a node says of its disk, and what a leader concludes from what its voters say.
+import type { LeaderEligibility } from '@quorate/protocol'
+import { describe, expect, it } from 'vitest'
+import {
+  EligibilityMonitor,
+  type EligibilityMonitorDeps,
+} from '../../../src/control/eligibility/eligibility-monitor.ts'
+import { eligibilityFor } from '../../../src/replication/links/peer-transport.ts'
+import type { Replica } from '../../../src/replication/group/replica.ts'
+
+type Said = LeaderEligibility | null
+
+/** Asks the leader, replica 1, after its peers said this. Replica `n` is on node `n`. */
+function isFull(
+  said: Record<number, Said>,
+  voters: readonly number[],
+  outgoing: readonly number[] = [],
+): boolean {
+  const anyDiskIsFull = Object.values(said).includes('full')
+  const peerHealth = {
+    isEligible: () => true,
+    eligibilityOf: (node: string) => said[Number(node)] ?? null,
+    anyDiskIsFull,
+  }
+  const storage = {
+    log: { durations: { counts: [], sumMs: 0 } },
+  } as unknown as EligibilityMonitorDeps['storage']
+  const deps: Partial<EligibilityMonitorDeps> = {
+    now: () => 0,
+    storage,
+    map: { nodeOf: (_, voter) => `${voter}` },
+    peerHealth,
+  }
+  const raft = { configuration: { voters, outgoing, learners: [], learnersNext: [] } }
+  const leader = { group: 1, incarnation: 1, raft }
+  return new EligibilityMonitor(deps as EligibilityMonitorDeps).quorumIsFull(leader as unknown as Replica)
+}
+
+describe('rule 15: space keeps a quorum from taking more', () => {
+  it.each<[string, boolean, Said, Said]>([
+    ['both have room', false, 'fit', 'fit'],
+    ['one of them is full', false, 'full', 'fit'],
+    ['both are full', true, 'full', 'full'],
+    ['one is full and the other one away', true, 'full', null],
+    ['one is full and the disk of the other one stuck', true, 'full', 'unfit'],
+    ['neither is there: it is not for want of space', false, null, null],
+    ['the disks of both are stuck: it is not for want of space', false, 'unfit', 'unfit'],
+  ])('of two followers %s: %s', (_, expected, second, third) => {
+    expect(isFull({ 2: second, 3: third }, [1, 2, 3])).toBe(expected)
+  })
+
+  it('counts both halves of a joint configuration, and no learner', () => {
+    const said = { 2: 'fit', 3: 'fit', 4: 'full', 5: 'full' } as const
+    expect(isFull(said, [1, 2, 3])).toBe(false)
+    expect(isFull(said, [1, 4, 5], [1, 2, 3])).toBe(true)
+    expect(isFull(said, [1, 2, 3], [1, 4, 5])).toBe(true)
+  })
+})
+
+it('a peer that does not know of nodes that stop hears what it does know', () => {
+  const all = ['fit', 'unfit', 'full', 'stopping'] as const
+  expect(all.map((eligibility) => eligibilityFor(0, eligibility))).toEqual(['fit', 'unfit', 'full', 'fit'])
+  expect(all.map((eligibility) => eligibilityFor(0xffff_ffff, eligibility))).toEqual(all)
+})

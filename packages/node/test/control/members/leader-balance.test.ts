@@ -1,0 +1,124 @@
+// Leaderships are spread by transfers: the plan converges, never hands back, and ends within one if placement is even.
+import { describe, expect, it, vi } from 'vitest'
+import { noPlan } from '@quorate/cluster'
+import type { PeerFrame } from '@quorate/protocol'
+import { LeaderBalancer } from '../../../src/control/members/leader-balancer.ts'
+import { IdleDetector } from '../../../src/replication/heartbeat/idle-detector.ts'
+import type { HostedReplica } from '../../../src/control/hosting/host-replica.ts'
+import { TestCluster } from '../../support/cluster.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 120_000 })
+
+it('a node that has much to apply says nothing of what it leads, so that nothing is handed to it', () => {
+  const said: PeerFrame[] = []
+  const replica = { group: 1, isLeader: false, isBehind: true }
+  let now = 0
+  let passes = 0
+  const idleness = new IdleDetector()
+  const balancer = new LeaderBalancer({
+    self: 'n1',
+    settings: { balanceLeadersMs: 100 },
+    now: () => now,
+    random: { next: () => 0.5 },
+    effort: undefined,
+    map: { node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
+    plan: { record: noPlan, isDrained: () => false },
+    nodes: { isEligible: () => true },
+    replicas: {
+      get: () => undefined,
+      all: () => {
+        passes += 1
+        return [{ replica } as unknown as HostedReplica]
+      },
+    },
+    idleness,
+    pairs: { broadcastLater: (frame) => said.push(frame) },
+  })
+  const poll = (): number => {
+    now += 200
+    balancer.tick()
+    return said.length
+  }
+  expect([poll(), poll()]).toEqual([0, 0])
+  replica.isBehind = false
+  idleness.recordActivity()
+  expect([poll(), poll()]).toEqual([1, 2])
+  // The balancer does not look again while nothing happens, as there may be a thousand replicas.
+  expect(passes).toBe(2)
+})
+
+describe('the leaders of a cluster', () => {
+  const leads = (cluster: TestCluster): number[] =>
+    cluster.machines.map(
+      (machine) =>
+        machine.status()?.shards.filter((shard) => shard.group > 0 && shard.role === 'leader').length ?? 0,
+    )
+
+  it('are spread within one, stay where they are then, and come back to a node that was away', async () => {
+    const cluster = new TestCluster({ shards: 6, settings: { balanceLeadersMs: 200 } })
+    cluster.start()
+    const even = (): boolean => leads(cluster).join() === '2,2,2'
+    await cluster.until('leaders are spread', even, 60_000)
+    const terms = (): string =>
+      cluster.machines
+        .map((one) =>
+          one
+            .status()
+            ?.shards.map((shard) => shard.term)
+            .join(),
+        )
+        .join()
+    const before = terms()
+    await cluster.run(3_000)
+    expect(terms()).toBe(before)
+    const [away] = cluster.machines
+    away?.crash({ powerLoss: false })
+    await cluster.until('the others lead everything', () => leads(cluster).join() === '0,3,3', 60_000)
+    // By now every earlier attempt with this node is over, so only its return counts.
+    await cluster.run(15_000)
+    away?.start()
+    const backAt = cluster.time.nowMs
+    await cluster.until('it leads again', () => (leads(cluster)[0] ?? 0) > 0, 60_000)
+    // The node is handed nothing within twenty looks of 200 ms.
+    expect(cluster.time.nowMs - backAt).toBeGreaterThanOrEqual(4_000)
+    await cluster.until('it leads its share again', even, 60_000)
+  })
+
+  it('go together where nodes have time, and are spread from a node that has none left', async () => {
+    let fraction = 0.05
+    const cluster = new TestCluster({
+      shards: 6,
+      settings: { balanceLeadersMs: 200 },
+      // The work is where the leaders are. A status asks how busy its node is, so this reads the node's measures instead.
+      busy: (name) => {
+        const shards = cluster.machine(name).node?.measures()?.shards ?? []
+        return (shards.filter(({ group, role }) => group > 0 && role === 'leader').length / 6) * fraction
+      },
+    })
+    cluster.start()
+    await cluster.until('one node leads all', () => leads(cluster).includes(6), 60_000)
+    await cluster.run(10_000)
+    expect(leads(cluster)).toContain(6)
+    const isShared = (): boolean => {
+      const counts = leads(cluster)
+      return Math.max(...counts) === 4 && counts.reduce((sum, count) => sum + count) === 6
+    }
+    fraction = 1
+    await cluster.until('another one helps', () => isShared(), 120_000)
+    // No node is busy any more, and none has time for the work of two.
+    await cluster.run(60_000)
+    expect(isShared(), leads(cluster).join()).toBe(true)
+  })
+
+  it('stay where they are where that is wanted', async () => {
+    const cluster = new TestCluster({ shards: 4, settings: { balanceLeadersMs: 0 } })
+    cluster.start()
+    await cluster.until('all are led', () => leads(cluster).reduce((a, b) => a + b, 0) === 4)
+    cluster.machine('n1').crash({ powerLoss: false })
+    await cluster.until('the others lead', () => leads(cluster).reduce((a, b) => a + b, 0) === 4)
+    cluster.machine('n1').start()
+    await cluster.run(5_000)
+    expect(leads(cluster)[0]).toBe(0)
+  })
+})

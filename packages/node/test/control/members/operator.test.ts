@@ -1,0 +1,176 @@
+// A plan is only for nodes that know it: an older one would skip it in the meta group's log, and lose it for all if it came to lead.
+import { type MetaState, noPlan, noSlotRecord, type PlanRecord, planRecord } from '@quorate/cluster'
+import {
+  emptyPlan,
+  LEVEL,
+  LEVEL_MIN,
+  levels,
+  limits,
+  type OperationAnswer,
+  type PlanChange,
+  serializePlan,
+} from '@quorate/protocol'
+import { createSeededRandom } from '@quorate/runtime'
+import { describe, expect, it } from 'vitest'
+import { dirId, mapOf } from '../../../../cluster/test/placement-world.ts'
+import { NodeViews } from '../../../src/control/members/node-views.ts'
+import { OperationExecutor } from '../../../src/control/members/operation-executor.ts'
+import { Placement } from '../../../src/control/members/placement.ts'
+import { PlanHolder } from '../../../src/control/members/plan-holder.ts'
+import { defaultSettings } from '../../../src/base/settings.ts'
+
+const MIB = 1_048_576
+
+const planOf = (epoch: number, paused: boolean) => planRecord(epoch, serializePlan({ ...emptyPlan, paused }))
+
+/** Returns what was proposed, and the refusal, where nodes 2 and 3 know these levels; null: the node is away. */
+async function changed(
+  known: readonly (number | null)[],
+  plan = noPlan,
+  change: PlanChange = { paused: true },
+) {
+  const self = dirId(1)
+  const levelOf = (node: string): number | null => known[node === dirId(2) ? 0 : 1] ?? null
+  const isActive = (node: string): boolean => levelOf(node) !== null
+  const map = { ...mapOf(3, [[1, 2, 3]]), slots: new Uint32Array(limits.slots).fill(1) }
+  const state = { open: true, map, plan, slots: noSlotRecord } as MetaState
+  const proposed: string[] = []
+  const settings = defaultSettings
+  const peerHealth = { isActive, isEligible: isActive, eligibilityOf: () => 'fit' as const }
+  const nodes = new NodeViews({ self, peerHealth, pairs: { levelOf } })
+  const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
+  const executor = new OperationExecutor({
+    settings,
+    random: createSeededRandom(1),
+    nodes,
+    placement: new Placement({ self, settings, nodes }),
+    map: { node: () => null, nodeOf: () => null },
+    replicas: { get: () => undefined },
+    meta: {
+      state,
+      request: async (command) => {
+        const text = 'textFor' in command ? command.textFor(state) : null
+        return text === null ? 0 : proposed.push(text)
+      },
+    },
+    router: { operate: async () => ({ ok: true, view: null, forecast }) },
+  })
+  const answer = await executor.execute({ do: 'change', change })
+  const seen = await executor.execute({ do: 'view', change })
+  const codeOf = (one: OperationAnswer): string => (one.ok ? 'ok' : one.code)
+  return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen) }
+}
+
+describe('a change of the plan', () => {
+  it.each<readonly [string, readonly (number | null)[], string]>([
+    ['is taken where every node knows its level', [LEVEL, LEVEL], 'ok'],
+    ['does not wait for a node that is away', [LEVEL, null], 'ok'],
+    ['is refused while a node is older', [LEVEL, LEVEL_MIN], 'MIXED_VERSIONS'],
+  ])('%s', async (_, known, code) => {
+    for (const plan of [noPlan, planOf(7, false)])
+      expect(await changed(known, plan, { level: LEVEL })).toEqual({
+        code,
+        proposed: code === 'ok' ? 1 : 0,
+        // What would be refused is not shown either.
+        seen: code,
+      })
+  })
+
+  it('is taken beside older nodes if these know it', async () => {
+    for (const change of [{ paused: true }, { shards: { do: 'add' } }, { transactions: true }] as const)
+      expect(await changed([LEVEL_MIN, LEVEL], noPlan, change)).toMatchObject({ code: 'ok', proposed: 1 })
+  })
+})
+
+describe('a change of what the cluster keeps', () => {
+  it('is refused below what its shards need, and what entries of evict: false need', async () => {
+    const codes = [0, 11 * MIB, 13 * MIB, 30 * MIB].map(async (maxBytes) => {
+      const { code, proposed } = await changed([LEVEL, LEVEL], noPlan, { maxBytes })
+      return [code, proposed]
+    })
+    expect(await Promise.all(codes)).toEqual([
+      ['ok', 1],
+      ['UNSAFE', 0],
+      ['UNSAFE', 0],
+      ['ok', 1],
+    ])
+    expect(await changed([LEVEL, LEVEL_MIN], noPlan, { maxBytes: 0 })).toMatchObject({
+      code: 'MIXED_VERSIONS',
+    })
+  })
+
+  it('is taken if that is more than before, though entries of evict: false have more than their part', async () => {
+    const before = planRecord(7, serializePlan({ ...emptyPlan, level: LEVEL, maxBytes: 13 * MIB }))
+    const codeOf = async (maxBytes: number): Promise<string> =>
+      (await changed([LEVEL, LEVEL], before, { maxBytes })).code
+    expect([await codeOf(12 * MIB), await codeOf(14 * MIB)]).toEqual(['UNSAFE', 'ok'])
+  })
+})
+
+interface File {
+  bytes: Uint8Array | null
+}
+
+const noFile = (): File => ({ bytes: null })
+
+function holderOf(file: File, heard: (record: PlanRecord) => void = () => {}): PlanHolder {
+  const holder = new PlanHolder({
+    storage: {
+      readFile: () => file.bytes,
+      writeFile: async (_name, bytes) => {
+        file.bytes = bytes
+      },
+    },
+    halt: (error) => expect.fail(error.message),
+  })
+  holder.onChange(heard)
+  holder.load()
+  return holder
+}
+
+describe('the plan that a node knows', () => {
+  it.each([levels.slotMoves, levels.transactions])(
+    'is on disk from level %i on: a node that starts while nobody tells it goes on taking what needs that',
+    (level) => {
+      const file = noFile()
+      const record = planRecord(5, serializePlan({ ...emptyPlan, level }))
+      holderOf(file).offer(record)
+      expect(holderOf(file).record).toEqual(record)
+    },
+  )
+
+  it('is on disk once it has tokens, until a leader tells another one, be it of a recovered group that counts from less', async () => {
+    const file = noFile()
+    const first = holderOf(file)
+    first.offer(planOf(5, false))
+    expect(file.bytes).toBe(null)
+    const token = { name: 'one', hash: 'a', rights: ['read' as const], prefixes: [] }
+    const withToken = planRecord(6, serializePlan({ ...emptyPlan, tokens: [token] }))
+    first.offer(withToken)
+    const again = holderOf(file)
+    expect(again.record).toEqual(withToken)
+    // Freshly recovered replicated state is older than the file; a leader is trusted whatever its index.
+    again.offer(planOf(4, true))
+    expect([again.isFromDisk, again.record]).toEqual([true, withToken])
+    again.offer(planOf(4, true), true)
+    await Promise.resolve()
+    expect([again.isFromDisk, again.record.epoch]).toEqual([false, 4])
+    again.offer(planOf(3, true), true)
+    expect(again.record.epoch).toBe(4)
+    expect(holderOf(file).record).toEqual(planOf(4, true))
+    file.bytes = new Uint8Array([1, 2, 3])
+    expect(holderOf(file).record.epoch).toBe(0)
+  })
+
+  it('keeps out nodes that know less, and is never replaced by an older one', () => {
+    const heard: number[] = []
+    const holder = holderOf(noFile(), ({ epoch }) => heard.push(epoch))
+    expect(holder.neededLevel).toBe(LEVEL_MIN)
+    for (const epoch of [5, 4, 5, 9]) holder.offer(planOf(epoch, epoch === 9))
+    expect(holder.neededLevel).toBe(LEVEL_MIN)
+    holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL })))
+    expect(holder.neededLevel).toBe(LEVEL)
+    expect(heard).toEqual([5, 9, 10])
+    expect(holder.record.plan.paused).toBe(true)
+  })
+})

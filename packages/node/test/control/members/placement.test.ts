@@ -1,0 +1,202 @@
+// What the leader of the meta group does next: whom it takes for lost, which changes it gives up, and how long an order stands.
+import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
+import {
+  type ClusterPlan,
+  type DirId,
+  emptyPlan,
+  limits,
+  serializePlan,
+  type ShardMap,
+} from '@quorate/protocol'
+import { describe, expect, it } from 'vitest'
+import { dirId, mapOf, PlacementWorld } from '../../../../cluster/test/placement-world.ts'
+import { REPORT_INTERVAL_TICKS } from '../../../src/control/members/failure-report-table.ts'
+import { Placement } from '../../../src/control/members/placement.ts'
+
+const REPLACE_AFTER_MS = 5_000
+/** As long as the newest findings of a member may be on their way, and a plan may wait. */
+const SLACK_MS = 3_000
+const NODES = 5
+const nodes = Array.from({ length: NODES }, (_, at) => at + 1)
+
+/** Node 1 decides, and every node tells it whom it misses. */
+class Leader {
+  readonly placement: Placement
+  readonly world: PlacementWorld
+  /** Whom each node misses, by number. */
+  readonly missing = new Map<number, readonly number[]>()
+  /** Nodes of an older version. */
+  readonly older = new Set<DirId>()
+  #ticks = 0
+
+  constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
+    this.world = new PlacementWorld(map, plan)
+    const isActive = (node: DirId): boolean => !this.#misses(1).includes(node)
+    this.placement = new Placement({
+      self: dirId(1),
+      settings: { replaceAfterMs: REPLACE_AFTER_MS, retireMs: 120_000 },
+      nodes: {
+        isActive,
+        isEligible: isActive,
+        eligibilityOf: (node) => (isActive(node) ? 'fit' : null),
+        supportsLevel: (node) => !this.older.has(node),
+      },
+    })
+  }
+
+  /** Reports that the meta group has refused the newest command. */
+  refuse(): void {
+    const { map } = this.world
+    this.placement.applied({ map, refused: 'NODE_LEAVES' } as MetaState)
+  }
+
+  /** Lets time pass; returns the commands that were proposed. None of them is applied. */
+  pass(ms: number): MetaCommand[] {
+    const commands: MetaCommand[] = []
+    for (let tick = 0; tick < ms / limits.heartbeatMs; tick += 1) {
+      if (this.#ticks % REPORT_INTERVAL_TICKS === 0) this.#notify()
+      this.#ticks += 1
+      this.placement.tick(this.#state)
+      const command = this.placement.next(this.#state)
+      if (command !== null) commands.push(command)
+    }
+    return commands
+  }
+
+  stateOf(at: number): string | undefined {
+    return this.placement.view(this.#state).nodes.find((node) => node.dirId === dirId(at))?.state
+  }
+
+  get #state(): MetaState {
+    const { map, plan } = this.world
+    return { map, plan: planRecord(1, serializePlan(plan)) } as MetaState
+  }
+
+  #misses(at: number): DirId[] {
+    return (this.missing.get(at) ?? []).map(dirId)
+  }
+
+  #notify(): void {
+    for (const at of nodes)
+      if (at === 1 || !this.#misses(1).includes(dirId(at)))
+        this.placement.failureReportReceived(dirId(at), {
+          type: 'findings',
+          quarantined: [],
+          silent: this.#misses(at),
+        })
+  }
+}
+
+const meta = nodes
+const onThree = (): ShardMap => mapOf(NODES, [[1, 2, 3]], meta)
+
+it('asks for a refused change again only after a second, as each try is an entry of the log', () => {
+  // One member of three is missing.
+  const leader = new Leader(mapOf(NODES, [], [1, 2]))
+  expect(leader.pass(limits.heartbeatMs)).toHaveLength(1)
+  leader.refuse()
+  expect(leader.pass(1_000 - limits.heartbeatMs)).toEqual([])
+  expect(leader.pass(limits.heartbeatMs)).toHaveLength(1)
+})
+
+it('moves a copy off a machine that has two of three once no older node is heard, which would move it back', () => {
+  const leader = new Leader(mapOf(NODES + 1, [[1, 2, 3]], [1, 2, 4, 5, 6]))
+  leader.world.standOn([1, 2, 2, 4, 5, 6])
+  leader.older.add(dirId(5))
+  expect(leader.pass(2_000)).toEqual([])
+  leader.older.clear()
+  expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
+})
+
+describe('new nodes that may still report their labels', () => {
+  const awaiting = (): Leader => {
+    const leader = new Leader(
+      mapOf(
+        NODES,
+        [
+          [1, 2, 3],
+          [1, 2, 3],
+        ],
+        [1, 2, 3],
+      ),
+    )
+    for (const at of [4, 5]) leader.placement.awaitLabels(dirId(at))
+    return leader
+  }
+
+  it('get no copy, and do not enlarge the meta group, for ten seconds', () => {
+    const leader = awaiting()
+    expect(leader.pass(10_000 - limits.heartbeatMs)).toEqual([])
+    expect(leader.pass(limits.heartbeatMs)).toMatchObject([{ type: 'assign', group: 0 }])
+  })
+
+  it('get copies as soon as their labels are there', () => {
+    const leader = awaiting()
+    leader.world.plan = { ...leader.world.plan, labels: { [dirId(4)]: { host: 'm1' } } }
+    expect(leader.pass(1_000)).toMatchObject([
+      { type: 'assign', nodes: expect.arrayContaining([dirId(4)]) as unknown },
+    ])
+  })
+})
+
+describe('a node is lost', () => {
+  it.each<[string, string, readonly number[], readonly number[]]>([
+    ['only the one that decides misses it', 'silent', [1], []],
+    ['half of the others miss it', 'silent', [1, 2], []],
+    ['most of the others miss it', 'lost', [1, 2, 4], []],
+    ['it is missed by half of those that can tell', 'silent', [1], [4, 5]],
+    ['it is missed by most of those that can tell', 'lost', [1, 2], [4, 5]],
+  ])('or not where %s: %s', (_, state, missedBy, unheard) => {
+    const leader = new Leader(onThree())
+    for (const at of missedBy) leader.missing.set(at, [3])
+    // Nodes that the one that decides does not hear cannot tell it anything.
+    leader.missing.set(1, [3, ...unheard])
+    leader.pass(REPLACE_AFTER_MS - 1_000)
+    expect(leader.stateOf(3)).toBe('silent')
+    leader.pass(SLACK_MS)
+    expect(leader.stateOf(3)).toBe(state)
+  })
+})
+
+describe('an open change', () => {
+  const opened = (plan: Partial<ClusterPlan> = {}): Leader => {
+    const shards = [
+      [1, 2, 3],
+      [1, 2, 5],
+    ]
+    // With one node drained, or lost, four are left: the meta group stays on three.
+    const leader = new Leader(mapOf(NODES, shards, [1, 2, 3]), { drained: [dirId(5)], ...plan })
+    leader.world.open({ group: 1, nodes: [1, 2, 4].map(dirId), why: 'balance' })
+    return leader
+  }
+
+  it('that leads to a lost node is given up', () => {
+    const leader = opened({ paused: true })
+    for (const at of nodes) if (at !== 4) leader.missing.set(at, [4])
+    const id = leader.world.map.groups[1]?.change?.id
+    expect(leader.pass(REPLACE_AFTER_MS - 1_000)).toEqual([])
+    expect(leader.pass(10_000 + SLACK_MS)).toContainEqual({ type: 'cancel', group: 1, change: id })
+  })
+
+  it('that does not end keeps others waiting no longer than a lost node', () => {
+    const leader = opened({ movesAtOnce: 1 })
+    expect(leader.pass(REPLACE_AFTER_MS - 1_000)).toEqual([])
+    expect(leader.pass(SLACK_MS)).toContainEqual(expect.objectContaining({ group: 2 }))
+  })
+})
+
+describe('an ordered move', () => {
+  const order = { group: 1, nodes: [1, 2, 4].map(dirId) }
+
+  it('stands until its change has ended, and is then forgotten', () => {
+    const leader = new Leader(onThree(), { moves: [order] })
+    expect(leader.pass(2_000)).toContainEqual({ type: 'assign', ...order })
+    leader.world.open({ ...order, why: 'ordered' })
+    expect(leader.pass(2_000)).toEqual([])
+    leader.world.finish(1)
+    expect(leader.pass(2_000)).toContainEqual({
+      type: 'plan',
+      text: serializePlan({ ...emptyPlan, movesAtOnce: 4 }),
+    })
+  })
+})

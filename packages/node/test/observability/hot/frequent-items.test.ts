@@ -1,0 +1,31 @@
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { FrequentItems } from '../../../src/observability/hot/frequent-items.ts'
+
+it('names the heaviest of any number of names; a count lacks a thousandth of all weight at most, and never has too much', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 3000, max: 30_000 }), (weight, others) => {
+      const items = new FrequentItems()
+      const truth = new Map<string, number>()
+      const add = (name: string, by: number): void => {
+        items.add(name, by)
+        truth.set(name, (truth.get(name) ?? 0) + by)
+      }
+      for (let at = 0; at < others; at += 1) {
+        add(`light ${at}`, 1 + (at % 3))
+        // A hundredth of all weight, and a fiftieth.
+        if (at % 100 === 0) add('heavy', 200 + weight)
+        if (at % 50 === 0) add('heavier', 200 + weight)
+      }
+      const total = [...truth.values()].reduce((sum, one) => sum + one)
+      expect(items.total).toBe(total)
+      expect(items.top(2).map(({ name }) => name)).toEqual(['heavier', 'heavy'])
+      for (const { name, weight: counted } of items.top(Infinity)) {
+        expect(counted).toBeLessThanOrEqual(truth.get(name) ?? 0)
+        expect(counted).toBeGreaterThanOrEqual((truth.get(name) ?? 0) - total / 1000)
+      }
+      expect(items.top(Infinity).length).toBeLessThanOrEqual(2000)
+    }),
+    { numRuns: 20 },
+  )
+})

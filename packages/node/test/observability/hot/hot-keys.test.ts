@@ -1,0 +1,62 @@
+// What a node reports of its busiest and largest keys, in a cluster of real nodes.
+import { expect, it, vi } from 'vitest'
+import { prefixesOf } from '../../../src/observability/hot/key-name.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import { written } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
+const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
+
+it('a prefix ends with the first or second separator', () => {
+  expect(['a:b:c:d', 'a/b', 'a', ':'].map(prefixesOf)).toEqual([['a:', 'a:b:'], ['a/'], [], [':']])
+})
+
+it('a leader counts keys only while somebody asks, and finds the largest ones of all that it has', async () => {
+  const cluster = new TestCluster()
+  const leader = await cluster.formed()
+  const { node } = leader
+  if (node === null) throw new Error('it does not run')
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  const set = async (key: string, value: string): Promise<void> =>
+    expect(written(await cluster.wait(client.set(key, value)))).toBe(true)
+  for (let at = 0; at < 250; at += 1) await set(`small:${at}`, 'x')
+  for (const [at, key] of ['big:a', 'big:b', 'big:c'].entries()) await set(key, 'x'.repeat(50_000 - at))
+  const counted = node.hotKeys(3_000)
+  // A second request meanwhile waits for the same report.
+  const same = node.hotKeys(60_000)
+  for (let at = 0; at < 9; at += 1) await cluster.wait(client.get('small:7'))
+  for (let at = 0; at < 4; at += 1) await set('small:8', 'y')
+  const report = await cluster.wait(counted)
+  expect(await same).toBe(report)
+  expect(report).toMatchObject({ shards: [1], operations: 13, entries: 253, entriesSeen: 253 })
+  expect(report.seconds).toBeCloseTo(3, 0)
+  expect(report.busiestKeys.map(({ key, operations }) => [text(key), operations])).toEqual([
+    ['small:7', 9],
+    ['small:8', 4],
+  ])
+  expect(report.busiestPrefixes.map(({ prefix, operations }) => [text(prefix), operations])).toEqual([
+    ['small:', 13],
+  ])
+  expect(report.largestKeys.slice(0, 3).map(({ key }) => text(key))).toEqual(['big:a', 'big:b', 'big:c'])
+  expect(report.largestKeys[0]?.bytes).toBe(50_000 + 5 + 64)
+  expect(report.largestPrefixes.map(({ prefix }) => text(prefix))).toEqual(['big:', 'small:'])
+  expect(report.largestPrefixes[0]?.bytes).toBeCloseTo(150_000, -3)
+  await cluster.wait(client.get('small:7'))
+  expect((await cluster.wait(node.hotKeys(100))).operations).toBe(0)
+})
+
+it('a node that does not lead has nothing to report, and one that stops does not wait for its count', async () => {
+  const cluster = new TestCluster()
+  await cluster.formed()
+  const [follower] = cluster.followers()
+  const node = follower?.node
+  if (node == null) throw new Error('it does not run')
+  expect(await cluster.wait(node.hotKeys(100))).toMatchObject({ shards: [], entries: 0, largestKeys: [] })
+  const counted = node.hotKeys(60_000)
+  await cluster.wait(node.stop())
+  expect((await cluster.wait(counted)).seconds).toBeLessThan(10)
+  await expect(node.hotKeys(100)).rejects.toThrow('is not running')
+})

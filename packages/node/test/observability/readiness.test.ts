@@ -1,0 +1,239 @@
+// What a node reports of its readiness, and its measures.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { TestCluster } from '../support/cluster.ts'
+import type { Machine } from '../support/machine.ts'
+import { type HostedReplica, type ReadinessInfo, readinessOf } from '../../src/observability/readiness.ts'
+
+const failing = (machine: Machine): string[] =>
+  (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
+const isReady = (machine: Machine): boolean => machine.node !== null && failing(machine).length === 0
+
+afterEach(() => vi.restoreAllMocks())
+
+describe('readiness', () => {
+  it('comes with the leaders of all hosted groups, goes with a lost quorum, and comes back', async () => {
+    const cluster = new TestCluster()
+    cluster.start()
+    const [first] = cluster.machines
+    if (first === undefined) throw new Error('no machines')
+    await cluster.until('the first one runs', () => first.started)
+    expect(failing(first)).toContain('cluster: has not joined a cluster yet')
+    await cluster.until('all are ready', () => cluster.machines.every(isReady))
+    expect(first.node?.readiness().map(({ name }) => name)).toEqual(
+      expect.arrayContaining(['running', 'storage', 'cluster', 'map', 'meta group', 'shard 1']),
+    )
+    cluster.isolate(first.name)
+    await cluster.until('alone it hears no leader', () =>
+      failing(first).includes('shard 1: no contact with a leader'),
+    )
+    cluster.heal()
+    await cluster.until('it is ready again', () => isReady(first))
+  })
+
+  it('ends before leaders are handed over, as soon as a stop is asked for', async () => {
+    const cluster = new TestCluster()
+    const leader = await cluster.formed()
+    await cluster.until('it is ready', () => isReady(leader))
+    const stopping = leader.node?.stop()
+    expect(failing(leader)).toEqual(['running: stopping'])
+    expect(leader.shard(1)?.role).toBe('leader')
+    await cluster.wait(Promise.resolve(stopping))
+    expect(failing(leader)).toEqual(['running: stopping'])
+  })
+
+  it('goes where a node that hosts nothing hears nobody', async () => {
+    const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'] })
+    await cluster.formed()
+    const idle = cluster.machines.find((one) => one.shard(0) === null && one.shard(1) === null)
+    const joined = idle ?? cluster.join('n5')
+    await cluster.until('it is ready', () => isReady(joined))
+    cluster.isolate(joined.name)
+    await cluster.until('it is not', () => !isReady(joined))
+    expect(failing(joined)).toEqual(['peers: cannot reach any other node'])
+    cluster.heal()
+    await cluster.until('it is ready again', () => isReady(joined))
+  })
+
+  const replica: HostedReplica = {
+    group: 1,
+    condition: 'live',
+    reason: null,
+    raft: { role: 'follower', leader: 2, servesReads: false },
+  }
+  const facts: ReadinessInfo = {
+    lowOnSpace: false,
+    mayLead: true,
+    clusterId: 'c',
+    dirId: 'd',
+    map: null,
+    isReachable: () => true,
+    replicaOf: () => replica,
+    hasCaughtUp: () => true,
+    quarantined: [],
+    isFilling: false,
+    isArriving: () => false,
+    missing: () => [],
+  }
+  const map = {
+    clusterId: 'c',
+    epoch: 7,
+    nodes: [],
+    nextIncarnation: 9,
+    leaving: [],
+    removed: [],
+    groups: [{ group: 1, replicas: [{ node: 'd', incarnation: 3 }], founders: [], foundedAt: 1 }],
+    slots: new Uint32Array(0),
+  } as unknown as NonNullable<ReadinessInfo['map']>
+  const wrong = (change: Partial<ReadinessInfo>): string[] =>
+    readinessOf({ ...facts, map, ...change })
+      .filter(({ ok }) => !ok)
+      .map(({ name, detail }) => `${name}: ${detail}`)
+
+  it('reports every way in which a node is not ready by its own line', () => {
+    expect(wrong({})).toEqual([])
+    expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
+    expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
+    expect(wrong({ mayLead: false })).toEqual(['storage: a disk write or sync is stalled'])
+    expect(wrong({ map: null, clusterId: null })).toHaveLength(3)
+    expect(wrong({ replicaOf: () => undefined })).toEqual(['shard 1: not up yet'])
+    expect(wrong({ replicaOf: () => undefined, quarantined: [{ group: 1, reason: 'rotten' }] })).toEqual([
+      'shard 1: condemned: rotten',
+    ])
+    expect(wrong({ replicaOf: () => ({ ...replica, condition: 'stopped', reason: 'E' }) })).toEqual([
+      'shard 1: stopped: E',
+    ])
+    const elected = { role: 'leader', leader: 3, servesReads: false } as const
+    expect(wrong({ replicaOf: () => ({ ...replica, raft: elected }) })).toEqual([
+      'shard 1: elected, not serving yet',
+    ])
+  })
+})
+
+describe('while a node is away for good', () => {
+  const settings = { replaceAfterMs: 5_000 }
+  const copies = (machine: Machine): string | undefined =>
+    machine.node?.readiness().find(({ name }) => name === 'copies')?.detail
+
+  it('nodes that have their copies stay ready, also while they get more', async () => {
+    const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4, settings })
+    await cluster.formed()
+    await cluster.until('all are ready', () => cluster.machines.every(isReady))
+    const [dead, ...others] = cluster.followers(0)
+    if (dead === undefined) throw new Error('nobody follows')
+    dead.crash({ powerLoss: false })
+    for (const group of [1, 2, 3, 4]) await cluster.served(group)
+    await cluster.until('its leaders have successors', () => others.every(isReady), 5_000)
+    const unready = new Set<string>()
+    await cluster.until('all shards have three copies', () => {
+      for (const other of others) for (const why of failing(other)) unready.add(why)
+      return others.every((other) => [1, 2, 3, 4].every((group) => other.shard(group)?.role !== undefined))
+    })
+    expect([...unready]).toEqual([])
+  })
+
+  it('a new one waits for the copies that will come, and says for whom', async () => {
+    const cluster = new TestCluster({ settings })
+    await cluster.formed()
+    const dead = cluster.followers(1).find((one) => one !== cluster.leader(0))
+    dead?.crash({ powerLoss: false })
+    const added = cluster.join('n4')
+    await cluster.until('it is in the map', () => copies(added) !== undefined)
+    await cluster.run(1_000)
+    expect(copies(added)).toBe(
+      `the meta group, shard 1 have too few copies while ${dead?.name} is unreachable: a new copy is pending or in progress`,
+    )
+    await cluster.until('it is ready', () => isReady(added), 30_000)
+    expect(added.shard(1)?.voters).toContain('n4')
+  })
+
+  it('a new one is ready at once where nothing will ever come, and says why', async () => {
+    const cluster = new TestCluster()
+    await cluster.formed()
+    cluster.followers(1)[0]?.crash({ powerLoss: false })
+    const added = cluster.join('n4')
+    await cluster.until('it is ready', () => isReady(added), 3_000)
+    expect(copies(added)).toMatch(
+      /too few copies while n\d is unreachable: copies are not replaced automatically because --replace-after is 0$/,
+    )
+  })
+})
+
+describe('a node that is only added', () => {
+  it('is ready at once, and gets its share', async () => {
+    const cluster = new TestCluster({ shards: 4, settings: { replaceAfterMs: 5_000 } })
+    await cluster.formed()
+    const added = cluster.join('n4')
+    await cluster.until('it is ready', () => isReady(added), 3_000)
+    await cluster.until('it has its share', () => (added.status()?.shards.length ?? 0) >= 3)
+    expect(failing(added)).toEqual([])
+  })
+
+  it('is ready beside a single one, so that a third can be added', async () => {
+    const cluster = new TestCluster({ names: ['n1'], settings: { replaceAfterMs: 5_000 } })
+    await cluster.formed()
+    const second = cluster.join('n2')
+    await cluster.until('it is ready', () => isReady(second), 3_000)
+    expect(second.shard(1)).toBe(null)
+    const third = cluster.join('n3')
+    await cluster.until('both have copies', () =>
+      [second, third].every((one) => isReady(one) && one.shard(1) !== null),
+    )
+  })
+})
+
+describe('the measures of a node', () => {
+  it('are null before the start and count requests, operations, connections and syncs afterwards', async () => {
+    const cluster = new TestCluster()
+    const leader = await cluster.formed()
+    const client = await cluster.client(leader.name)
+    await cluster.wait(client.open())
+    await cluster.wait(client.set('k', 'value'))
+    await cluster.wait(client.get('k'))
+    await cluster.wait(client.get('none'))
+    const [follower] = cluster.followers()
+    const elsewhere = await cluster.client(follower?.name ?? '')
+    await cluster.wait(elsewhere.get('k'))
+
+    const measures = leader.node?.measures()
+    expect(measures?.clients.connections).toBe(1)
+    // Opening a session counts as a write.
+    expect(measures?.clients.operations).toEqual({ read: 2, write: 2 })
+    expect(measures?.clients.requests).toEqual([
+      { kind: 'read', outcome: 'answered', count: 2 },
+      { kind: 'write', outcome: 'answered', count: 2 },
+      // A client that does not know the log clock yet asks with 0, is refused and learns the time.
+      { kind: 'write', outcome: 'LATE', count: 1 },
+    ])
+    expect(follower?.node?.measures()?.clients.requests).toContainEqual({
+      kind: 'read',
+      outcome: 'NOT_LEADER',
+      count: 1,
+    })
+    const { counts = [], sumMs = -1 } = measures?.log.durations ?? {}
+    // A sync that is under way is not counted yet.
+    const syncs = measures?.log.syncs ?? 0
+    expect(syncs - counts.reduce((sum, count) => sum + count, 0)).toBeOneOf([0, 1])
+    expect(syncs).toBeGreaterThan(0)
+    expect(sumMs).toBeGreaterThanOrEqual(0)
+    expect(measures?.shards.find(({ group }) => group === 1)).toMatchObject({
+      role: 'leader',
+      state: 'live',
+      leaderKnown: true,
+      keys: 1,
+      bytes: expect.toSatisfy((bytes: number) => bytes > 6) as number,
+    })
+    expect(measures?.peers.map(({ name }) => name)).toHaveLength(cluster.machines.length - 1)
+  })
+
+  it('report copies that are missing, of shards that others host, too', async () => {
+    const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4 })
+    await cluster.formed()
+    const counts = (name: string): number[] =>
+      (cluster.machine(name).node?.measures()?.copiesMissing ?? []).map(({ count }) => count)
+    await cluster.until('all are heard', () => counts('n1').join() === '0,0,0,0,0')
+    const hosted = (cluster.machine('n2').status()?.shards ?? []).map(({ group }) => group)
+    cluster.machine('n2').crash({ powerLoss: false })
+    await cluster.until('it is missed', () => counts('n1').some((count) => count > 0))
+    expect(counts('n1')).toEqual([0, 1, 2, 3, 4].map((group) => (hosted.includes(group) ? 1 : 0)))
+  })
+})

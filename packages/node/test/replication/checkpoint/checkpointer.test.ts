@@ -1,0 +1,194 @@
+// The checkpointer alone: what it leaves out, and what waits for it.
+import { VirtualTime } from '@quorate/runtime'
+import { describe, expect, it } from 'vitest'
+import { Checkpointer, type CheckpointerDeps } from '../../../src/replication/checkpoint/checkpointer.ts'
+import { Journal } from '../../../src/base/journal.ts'
+import type { Turn } from '../../../src/base/turn.ts'
+import type { WriteAheadLog } from '@quorate/storage'
+import { VirtualProcess } from '../../support/virtual-process.ts'
+
+const configuration = { voters: [1], outgoing: [], learners: [], learnersNext: [] }
+
+interface Fake {
+  readonly time: VirtualTime
+  readonly checkpointer: Checkpointer
+  readonly written: number[][]
+  readonly replica: { appliedIndex: number }
+  /** Tells which entries the log has synced. */
+  readonly log: Journal
+  /** What the log asks to delete, and what it is told. */
+  readonly wanted: { group: number; index: number }[]
+  readonly compacted: unknown[]
+  /** No replica needs the log up to this index. */
+  readonly sender: { compactionIndexMax: number }
+}
+
+function fake(): Fake {
+  const time = new VirtualTime()
+  const { timers, clock } = new VirtualProcess(time)
+  const written: number[][] = []
+  const synced = new Journal({} as WriteAheadLog, {} as Turn)
+  synced.synced(5)
+  const replica = {
+    appliedIndex: 5,
+    firstIndex: 1,
+    termAt: (index: number) => (index < 4 ? 1 : 2),
+    configurationAt: (index: number) => ({ index: index < 3 ? 0 : 3, configuration }),
+  }
+  const wanted: Fake['wanted'] = []
+  const compacted: unknown[] = []
+  const sender = { compactionIndexMax: Infinity }
+  const state = {
+    get appliedIndex() {
+      return replica.appliedIndex
+    },
+    freeze: () => ({
+      appliedIndex: replica.appliedIndex,
+      appliedTerm: 1,
+      machine: new Uint8Array(0),
+      changes: [],
+      changeCount: 0,
+    }),
+  }
+  const store = {
+    checkpointNumber: 0,
+    checkpoint: async (replicas: readonly { head: { appliedIndex: number } }[]) => {
+      written.push(replicas.map((one) => one.head.appliedIndex))
+      store.checkpointNumber += 1
+      return store.checkpointNumber
+    },
+  }
+  const hosted = {
+    sender,
+    replica: {
+      group: 1,
+      incarnation: 1,
+      condition: 'live',
+      installing: false,
+      generation: 1,
+      state,
+      released: () => {},
+      raft: replica,
+      get firstIndex() {
+        return replica.firstIndex
+      },
+      step: (input: { readonly index: number }) => {
+        compacted.push(input)
+        replica.firstIndex = input.index + 1
+      },
+      appliedConfiguration: configuration,
+      appliedConfigurationIndex: 0,
+    },
+  }
+  const log = { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted }
+  const deps: unknown = {
+    storage: { store, log, sizes: { checkpointLogBytesMax: Infinity } },
+    timers,
+    settings: { checkpointMsMin: 100, checkpointMsMax: 10_000, checkpointLogBytes: 1_000 },
+    now: () => clock.monotonicMs(),
+    replicas: { get: (group: number) => (group === 1 ? hosted : undefined), all: () => [hosted] },
+    journal: {
+      append: (record: unknown) => compacted.push(record),
+      whenSynced: () => synced.whenSynced(replica.appliedIndex),
+    },
+    memorySizes: { changedBytesMax: Infinity },
+    reclaimer: { maybeReclaim: () => {}, close: () => {} },
+    halt: (error: Error) => {
+      throw error
+    },
+  }
+  return {
+    time,
+    checkpointer: new Checkpointer(deps as CheckpointerDeps),
+    written,
+    replica,
+    log: synced,
+    wanted,
+    compacted,
+    sender,
+  }
+}
+
+describe('a checkpoint that somebody waits for', () => {
+  it('never runs ahead of the own log (rule 13), and waits without stopping the event loop', async () => {
+    const { time, checkpointer, written, replica, log } = fake()
+    replica.appliedIndex = 9
+    let done = false
+    void checkpointer.now(1).then(() => {
+      done = true
+    })
+    await time.run(50)
+    expect([done, written]).toEqual([false, []])
+    // Apply goes on meanwhile.
+    replica.appliedIndex = 12
+    log.synced(9)
+    expect(await time.run(50, () => done)).toBe(true)
+    expect(written).toEqual([[9]])
+  })
+
+  it('is tried again soon for apply that waits for memory, also where the last one freed none', async () => {
+    const { time, checkpointer, replica, log } = fake()
+    let requested = 0
+    const again = (): void => {
+      requested += 1
+      replica.appliedIndex += 1
+      log.synced(replica.appliedIndex)
+      if (requested < 3) checkpointer.onRelease(again)
+    }
+    checkpointer.onRelease(again)
+    expect(await time.run(100, () => requested === 3)).toBe(true)
+  })
+
+  it('is refused once the node ends', async () => {
+    const { checkpointer } = fake()
+    await checkpointer.stop()
+    await expect(checkpointer.now(1)).rejects.toThrow('the node is shutting down')
+  })
+})
+
+describe('the log', () => {
+  it('is let go behind a durable checkpoint as far as it asks, and no further: followers may still need the rest', async () => {
+    const { time, checkpointer, replica, log, wanted, compacted, sender } = fake()
+    wanted.push({ group: 1, index: 4 })
+    checkpointer.compact()
+    expect(compacted).toEqual([])
+    replica.appliedIndex = 9
+    log.synced(9)
+    let done = false
+    void checkpointer.now(1).then(() => {
+      done = true
+    })
+    expect(await time.run(50, () => done && compacted.length > 0)).toBe(true)
+    expect(compacted).toMatchObject([
+      { type: 'compacted', index: 4 },
+      { kind: 'compacted', index: 4, term: 2, checkpoint: 1, configurationIndex: 3 },
+    ])
+    // Nothing that a replica needs is deleted.
+    sender.compactionIndexMax = 6
+    wanted.splice(0, 1, { group: 1, index: 8 })
+    checkpointer.compact()
+    checkpointer.compact()
+    expect(compacted.slice(2)).toMatchObject([{ index: 6 }, { index: 6, term: 2 }])
+    // Nothing behind the checkpoint is deleted. Everything up to it is, also if the log asks for more: it may grow faster than
+    // checkpoints are made.
+    sender.compactionIndexMax = Infinity
+    wanted.splice(0, 1, { group: 1, index: 12 })
+    checkpointer.compact()
+    checkpointer.compact()
+    expect(compacted.slice(4)).toMatchObject([{ index: 9 }, { index: 9, checkpoint: 1 }])
+  })
+})
+
+describe('who waits for a sync', () => {
+  it('hears of it, or of the end of the node', async () => {
+    const waits = new Journal({} as WriteAheadLog, {} as Turn)
+    const first = waits.whenSynced(1)
+    const second = waits.whenSynced(2)
+    waits.synced(1)
+    await first
+    waits.end(new Error('halted'))
+    await expect(second).rejects.toThrow('halted')
+    await expect(waits.whenSynced(3)).rejects.toThrow('halted')
+    await waits.whenSynced(1)
+  })
+})

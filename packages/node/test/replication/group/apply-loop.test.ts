@@ -1,0 +1,134 @@
+// The apply loop alone: how much of the log it takes in one turn.
+import { setImmediate as immediate } from 'node:timers/promises'
+import type { LogEntry } from '@quorate/storage'
+import type { ReplicatedState } from '@quorate/state-machine'
+import { expect, test } from 'vitest'
+import {
+  APPLY_BYTES_PER_TURN,
+  ApplyLoop,
+  type ApplyTarget,
+} from '../../../src/replication/group/apply-loop.ts'
+import type { ReplicaHost } from '../../../src/replication/group/host.ts'
+import { fixed } from '../../../src/base/settings.ts'
+
+interface Course {
+  /** Entries applied in each turn of the event loop. */
+  readonly turns: number[]
+  /** How many entries were read from the log. */
+  readonly read: number
+}
+
+interface Rig {
+  readonly loop: ApplyLoop
+  readonly state: { readonly appliedIndex: number }
+  /** Work that was put off to the end of a turn. */
+  readonly next: (() => void)[]
+  /** Returns how many entries were read from the log. */
+  readonly read: () => number
+  /** The newest entry of the log, which is at hand. */
+  latest: LogEntry | null
+  readonly log: readonly LogEntry[]
+}
+
+/** Makes a loop over `count` entries of `bytes` each. If `fetches`, each entry has to wait for a row of the store. */
+function rig(count: number, bytes: number, fetches: boolean): Rig {
+  const log = Array.from({ length: count }, (_, at): LogEntry => ({
+    index: at + 1,
+    term: 1,
+    type: 'commands',
+    stamp: 1,
+    payload: new Uint8Array(bytes),
+  }))
+  const state = {
+    appliedIndex: 0,
+    scan: null,
+    prefetch: () => (fetches ? [new Uint8Array(1)] : []),
+    apply: ({ index }: LogEntry) => {
+      state.appliedIndex = index
+      return []
+    },
+  }
+  const next: (() => void)[] = []
+  let read = 0
+  const entries: ReplicaHost['journal']['entries'] = (_group, from, to, maxBytes) => {
+    const found = log.slice(from - 1, Math.min(to, from - 1 + Math.max(1, Math.floor(maxBytes / bytes))))
+    read += found.length
+    return found
+  }
+  const host = {
+    memory: { isFull: false },
+    turn: { at: (_phase: string, work: () => void) => next.push(work) },
+    store: { getMany: async () => [null] },
+    journal: { entries },
+  }
+  const rigged: { latest: LogEntry | null } = { latest: null }
+  const target: Partial<ApplyTarget> = {
+    state: () => state as unknown as ReplicatedState,
+    generation: () => 1,
+    latest: () => rigged.latest,
+    isAwaited: () => false,
+    wantsChanges: () => false,
+    applied: () => {},
+    caughtUp: () => {},
+    failed: (error) => {
+      throw error
+    },
+  }
+  return Object.assign(rigged, {
+    loop: new ApplyLoop(host as unknown as ReplicaHost, target as ApplyTarget),
+    state,
+    next,
+    read: () => read,
+    log,
+  })
+}
+
+async function apply(count: number, bytes: number, fetches: boolean = false): Promise<Course> {
+  const { loop, state, next, read } = rig(count, bytes, fetches)
+  const turns: number[] = []
+  let before = 0
+  const note = (): void => {
+    turns.push(state.appliedIndex - before)
+    before = state.appliedIndex
+  }
+  loop.advance(count)
+  while (state.appliedIndex < count) {
+    next.shift()?.()
+    await immediate()
+    note()
+  }
+  return { turns, read: read() }
+}
+
+test('a replica that has much to catch up with takes a bounded part of it per turn, so that heartbeats get theirs (rule 20)', async () => {
+  expect((await apply(150, 100)).turns).toEqual([64, 64, 22])
+  expect((await apply(3, 4 * APPLY_BYTES_PER_TURN)).turns).toEqual([1, 1, 1])
+  expect((await apply(9, APPLY_BYTES_PER_TURN / 4)).turns).toEqual([4, 4, 1])
+})
+
+test('entries that have to wait for rows are read from the log once, as all others', async () => {
+  expect((await apply(150, 100)).read).toBe(150)
+  expect((await apply(150, 100, true)).read).toBe(150)
+})
+
+test('whoever needs the state at once has it applied once for the news of a turn, not a backlog', () => {
+  const { loop, state } = rig(150, 100, false)
+  loop.advance(3)
+  loop.flush()
+  expect(state.appliedIndex).toBe(3)
+  loop.advance(150)
+  for (let reads = 0; reads < 100; reads += 1) loop.flush()
+  expect(state.appliedIndex).toBe(3 + fixed.applyEntriesPerTurn)
+})
+
+test('the newest entry is applied without a look into the log, if it is the one that comes next', () => {
+  const course = rig(3, 100, false)
+  const [, , newest] = course.log
+  course.latest = newest ?? null
+  course.loop.advance(2)
+  course.loop.flush()
+  expect([course.state.appliedIndex, course.read()]).toEqual([2, 2])
+  course.loop.advance(3)
+  course.loop.flush()
+  expect([course.state.appliedIndex, course.read()]).toEqual([3, 2])
+})

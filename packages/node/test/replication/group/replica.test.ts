@@ -1,0 +1,208 @@
+// Which messages a replica passes on to its core.
+import { encodeConfiguration, type GroupMessage } from '@quorate/protocol'
+import type { Effects, Input, Message, Raft } from '@quorate/raft'
+import type { ReplicatedState } from '@quorate/state-machine'
+import type { LogEntry } from '@quorate/storage'
+import { expect, it } from 'vitest'
+import type { ReplicaHost } from '../../../src/replication/group/host.ts'
+import { Replica } from '../../../src/replication/group/replica.ts'
+
+const nothing: Effects = {
+  send: [],
+  persist: null,
+  sendAfterPersist: [],
+  appended: [],
+  dropped: null,
+  commitIndex: null,
+  reads: [],
+  readsDropped: [],
+  snapshotWanted: [],
+  status: null,
+}
+
+const messages: readonly Message[] = [
+  { type: 'voteRequest', term: 3, preVote: false, lastIndex: 9, lastTerm: 2, transfer: false },
+  { type: 'voteReply', term: 3, preVote: false, granted: true },
+  { type: 'appendRequest', term: 3, previousIndex: 9, previousTerm: 2, entries: [], commitIndex: 9 },
+  { type: 'appendAccepted', term: 3, matchIndex: 9 },
+  { type: 'appendRejected', term: 3, rejectedIndex: 9, hintIndex: 8, hintTerm: 2 },
+  { type: 'timeoutNow', term: 3 },
+  { type: 'termNotice', term: 3 },
+]
+
+const configuration = { voters: [1, 2], outgoing: [], learners: [], learnersNext: [] }
+
+interface World {
+  readonly replica: Replica
+  /** The inputs with which the core was stepped. */
+  readonly steps: Input[]
+  readonly sent: string[]
+  /** Returns how often the node was told to look at the replica in the next tick. */
+  readonly ticking: () => number
+}
+
+interface Holding {
+  readonly state?: Partial<ReplicatedState>
+  readonly log?: readonly LogEntry[]
+}
+
+/** `step` gives the core's effects. */
+function start(
+  step: (input: Input) => Effects = () => nothing,
+  { state = {}, log = [] }: Holding = {},
+): World {
+  const steps: Input[] = []
+  const sent: string[] = []
+  let ticking = 0
+  const host: Partial<ReplicaHost> = {
+    flight: { ring: () => ({ record: () => {} }) } as unknown as ReplicaHost['flight'],
+    eligibility: { mayLead: true } as ReplicaHost['eligibility'],
+    quiet: {
+      missed: () => [],
+      stepped: () => void (ticking += 1),
+    } as unknown as ReplicaHost['quiet'],
+    now: () => 0,
+    draw: () => 0,
+    event: () => {},
+    leadershipChanged: () => {},
+    memory: {
+      setDirtyBytes: () => {},
+      mayStage: true,
+      isFull: false,
+      admission: 'open',
+      shardEntryBytes: () => 0,
+      divideAmong: () => false,
+    },
+    map: { nodeOf: () => 'peer', map: null, shardBytesMax: 0, bytesMax: 0 },
+    peers: { send: (_node, { type }) => sent.push(type) },
+    // These tests never get to the end of a turn.
+    turn: { at: () => {} } as unknown as ReplicaHost['turn'],
+    journal: {
+      append: () => 1,
+      entries: (_group: number, from: number, to: number) => log.slice(from - 1, to),
+    } as unknown as ReplicaHost['journal'],
+    store: { getMany: async () => [undefined] } as unknown as ReplicaHost['store'],
+  }
+  const raft: Partial<Raft> = {
+    step: (input) => {
+      steps.push(input)
+      return step(input)
+    },
+  }
+  const replica = new Replica(host as ReplicaHost, {
+    group: 7,
+    incarnation: 1,
+    raft: raft as Raft,
+    state: state as ReplicatedState,
+    generation: 1,
+    lastStamp: 0,
+    firstIndex: 1,
+    configuration,
+    configurationIndex: 0,
+  })
+  return { replica, steps, sent, ticking: () => ticking }
+}
+
+const receive = (replica: Replica, message: Message): void =>
+  replica.receive({ group: 7, from: 2, to: 1, message, payloads: [] } satisfies GroupMessage)
+
+/** Returns which of all messages reach the core. */
+function heard(change: (replica: Replica) => void): string[] {
+  const { replica, steps } = start()
+  change(replica)
+  for (const message of messages) receive(replica, message)
+  return steps.map((input) => (input.type === 'message' ? input.message.type : input.type))
+}
+
+it('rule 3: while a snapshot takes the place of its log, a replica follows and leads nobody, and votes', () => {
+  expect(heard(() => {})).toEqual(messages.map(({ type }) => type))
+  expect(heard((replica) => (replica.installing = true))).toEqual(['voteRequest', 'termNotice'])
+})
+
+it('a replica that cannot apply any more takes over no leadership', () => {
+  const stopped = heard((replica) => (replica.condition = 'stopped'))
+  expect(stopped).toEqual(messages.map(({ type }) => type).filter((type) => type !== 'timeoutNow'))
+})
+
+it('3.10: who is asked to take over has applied the members that it knows to be committed', () => {
+  const payload = encodeConfiguration(configuration)
+  const entry: LogEntry = { index: 1, term: 3, type: 'configuration', stamp: 1, payload }
+  const state = {
+    appliedIndex: 0,
+    scan: null,
+    prefetch: () => [],
+    apply: () => ((state.appliedIndex = 1), []),
+  }
+  const commits = (input: Input): Effects =>
+    input.type === 'message' && input.message.type === 'appendRequest'
+      ? { ...nothing, commitIndex: 1 }
+      : nothing
+  const { replica, steps } = start(commits, { state, log: [entry] })
+  for (const message of messages)
+    if (message.type === 'appendRequest' || message.type === 'timeoutNow') receive(replica, message)
+  expect(steps.map((input) => (input.type === 'message' ? input.message.type : input.type))).toEqual([
+    'appendRequest',
+    'applied',
+    'timeoutNow',
+  ])
+})
+
+it('is looked at again once it has applied what it had to wait for: something may wait for that at a tick', async () => {
+  const entry: LogEntry = { index: 1, term: 3, type: 'commands', stamp: 1, payload: new Uint8Array(1) }
+  const state = {
+    appliedIndex: 0,
+    scan: null,
+    prefetch: () => [{ kind: 1, slot: 1, key: new Uint8Array(1) }],
+    apply: () => ((state.appliedIndex = 1), []),
+  }
+  const { replica, ticking } = start(() => nothing, { state, log: [entry] })
+  replica.apply.advance(1)
+  replica.apply.flush()
+  const before = ticking()
+  expect(state.appliedIndex).toBe(0)
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(state.appliedIndex).toBe(1)
+  expect(ticking()).toBeGreaterThan(before)
+})
+
+it.each([false, true])(
+  'rule 10: a vote leaves when it is on disk, unless that quarantines: %s',
+  (quarantines) => {
+    const hardState = { currentTerm: 3, votedFor: 2 }
+    const reply = { to: 2, message: { type: 'voteReply', term: 3, preVote: false, granted: true } } as const
+    const { replica, sent } = start((input) => {
+      if (input.type === 'message')
+        return { ...nothing, persist: { number: 1, hardState, entries: [] }, sendAfterPersist: [reply] }
+      if (quarantines) replica.quarantine('its state is another one')
+      return nothing
+    })
+    const [request] = messages
+    if (request !== undefined) receive(replica, request)
+    expect(sent).toEqual([])
+    replica.synced(1)
+    expect(sent).toEqual(quarantines ? [] : ['messages'])
+  },
+)
+
+it('what moves slots does not wait for the log entry before it, as clients wait for those slots', () => {
+  const { replica, steps } = start(({ type }) =>
+    type === 'propose' ? { ...nothing, dropped: 'transferring' } : nothing,
+  )
+  Object.assign(replica.raft, {
+    role: 'leader',
+    lastIndex: 5,
+    commitIndex: 4,
+    hasCapacityFor: () => true,
+  })
+  const requester = { answers: () => {}, refused: () => {}, open: () => {} }
+  const proposed = (): number => steps.filter(({ type }) => type === 'propose').length
+  replica.proposals.enqueue({ bytes: new Uint8Array(1), requester })
+  replica.proposeQueued()
+  expect(proposed()).toBe(0)
+  replica.proposals.enqueue({ bytes: new Uint8Array(1), requester, needsOwnEntry: true })
+  replica.proposals.enqueue({ bytes: new Uint8Array(1), requester })
+  replica.proposeQueued()
+  // The section in front of it goes too, and the one behind it waits again.
+  expect(proposed()).toBe(2)
+  expect(replica.proposals.queued).toBe(true)
+})

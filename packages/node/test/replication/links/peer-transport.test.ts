@@ -1,0 +1,264 @@
+// What the two nodes of a pair say to each other, tick by tick.
+import {
+  type DirId,
+  LEVEL,
+  LEVEL_MIN,
+  limits,
+  type MapNode,
+  type LeaderEligibility,
+  peerFeatures,
+  type PeerFrame,
+  peerFrameTypes,
+} from '@quorate/protocol'
+import { createSeededRandom, VirtualTime } from '@quorate/runtime'
+import { createMemoryNetwork } from '@quorate/transport'
+import { describe, expect, it } from 'vitest'
+import { PeerHealth } from '../../../src/replication/heartbeat/peer-health.ts'
+import { HeartbeatReceiver } from '../../../src/replication/heartbeat/heartbeat-receiver.ts'
+import { HeartbeatSender } from '../../../src/replication/heartbeat/heartbeat-sender.ts'
+import { PeerTransport, type PeerTransportDeps } from '../../../src/replication/links/peer-transport.ts'
+import { ReadRounds } from '../../../src/replication/heartbeat/read-rounds.ts'
+import { Turn } from '../../../src/base/turn.ts'
+import { VirtualProcess } from '../../support/virtual-process.ts'
+import { A, B, helloOf } from '../../support/link-world.ts'
+
+/** One node's side of the pair: no groups, only heartbeats. */
+class Side {
+  rests = true
+  neededLevel: number = LEVEL_MIN
+  readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
+  readonly process: VirtualProcess
+  readonly heartbeats: HeartbeatSender
+  readonly pairs: PeerTransport
+  readonly heard: PeerHealth
+  readonly rounds = new ReadRounds(() => {})
+  #links = 0
+
+  constructor(world: PairWorld, dirId: DirId, level: number) {
+    this.process = new VirtualProcess(world.time)
+    const { timers } = this.process
+    const now = (): number => this.process.clock.monotonicMs()
+    const nothing = (): void => {}
+    this.heartbeats = new HeartbeatSender({ now, catchUp: nothing, startTicking: nothing })
+    const receiver = new HeartbeatReceiver({
+      replicaOf: () => undefined,
+      now,
+      sentAt: (peer, _boot, sequence) => this.heartbeats.sentAt(peer, sequence),
+      hosts: () => true,
+      startTicking: nothing,
+    })
+    this.heard = new PeerHealth(dirId, this.process.clock)
+    this.pairs = new PeerTransport({
+      self: dirId,
+      boot: 1,
+      peerNetwork: world.hub.networkFor(dirId),
+      clock: this.process.clock,
+      now: () => this.process.clock.monotonicMs(),
+      timers,
+      random: createSeededRandom(1),
+      turn: new Turn(timers, (error) => {
+        throw error
+      }),
+      plan: this,
+      rounds: this.rounds,
+      quiet: this.#quiet(receiver),
+      peerHealth: this.heard,
+      identity: () => ({ dirId, boot: 1, clusterId: null, mapEpoch: 0 }),
+      map: { node: nodeOf, isRemoved: () => false },
+      options: { bootstrap: [], join: [] },
+      addresses: { peers: { listens: nodeOf(dirId).peerAddress } },
+      ownNode: () => nodeOf(dirId),
+      storage: { readFile: () => null, writeFile: () => Promise.resolve() },
+      handshake: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
+      journal: { whenSynced: () => Promise.resolve(), syncedPosition: 0 },
+      eligibility: this.disk,
+      listener: { arrived: nothing, received: nothing, linked: nothing, refused: nothing },
+      event: nothing,
+      halt: nothing,
+    })
+  }
+
+  #quiet(receiver: HeartbeatReceiver): PeerTransportDeps['quiet'] {
+    const isIdle = (): boolean => this.rests
+    return {
+      receiver,
+      heartbeats: this.heartbeats,
+      prepareHeartbeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
+      confirmed: () => {},
+      voterConfigs: [],
+      get isIdle() {
+        return isIdle()
+      },
+    }
+  }
+
+  /** Returns the age in ms of the newest heartbeat that `peer` has answered. */
+  confirmedAge(peer: DirId): number {
+    return this.process.clock.monotonicMs() - this.heartbeats.answeredSentAt(peer)
+  }
+}
+
+const nodeOf = (dirId: DirId): MapNode => ({
+  dirId,
+  name: dirId,
+  peerAddress: `${dirId}:1`,
+  clientAddress: `${dirId}:2`,
+})
+
+const nobody = { voters: [], outgoing: [], learners: [], learnersNext: [] }
+const at = { index: 1, term: 1, configuration: nobody, configurationIndex: 1, rowCount: 0 }
+const snapshot = { id: 's', ...at, machine: new Uint8Array() }
+const ids = { group: 1, from: 1, to: 2, term: 1, snapshot, chunk: 0 }
+const chunk: PeerFrame = { type: 'snapshotChunk', ...ids, last: false, rows: [] }
+
+class PairWorld {
+  readonly time = new VirtualTime()
+  readonly hub = createMemoryNetwork({
+    timers: new VirtualProcess(this.time).timers,
+    random: createSeededRandom(1),
+    latencyMs: 1,
+  })
+  readonly a: Side
+  readonly b: Side
+  /** Latency between the two, in ms each way. */
+  latencyMs = 1
+  /** How many frames were sent, by sender and type. */
+  readonly sent = new Map<string, number>()
+
+  /** `level`: what `b` knows. */
+  constructor(level: number) {
+    this.a = new Side(this, A, LEVEL)
+    this.b = new Side(this, B, level)
+    this.hub.setFault((from, _to, bytes) => {
+      const name = `${from === A ? 'a' : 'b'} ${bytes[0]}`
+      this.sent.set(name, (this.sent.get(name) ?? 0) + 1)
+      return [this.latencyMs]
+    })
+  }
+
+  async begin(): Promise<void> {
+    for (const [side, own, other] of [
+      [this.a, A, B],
+      [this.b, B, A],
+    ] as const) {
+      await this.hub.networkFor(own).listen(nodeOf(own).peerAddress, side.pairs.acceptor.accept)
+      side.pairs.setNodes([nodeOf(other)])
+      const tick = (): void => {
+        side.pairs.tick()
+        side.process.timers.after(limits.heartbeatMs, tick)
+      }
+      tick()
+    }
+    await this.time.run(1_000, () => false)
+  }
+
+  /** Returns how many answers `a` and `b` send in a second. */
+  async answers(): Promise<[number, number]> {
+    this.sent.clear()
+    await this.time.run(1_000, () => false)
+    return this.#counts(peerFrameTypes.heartbeatAnswer)
+  }
+
+  /** Returns how many heartbeats `a` and `b` send in a second. */
+  async heartbeats(): Promise<[number, number]> {
+    this.sent.clear()
+    await this.time.run(1_000, () => false)
+    return this.#counts(peerFrameTypes.heartbeat)
+  }
+
+  #counts(type: number): [number, number] {
+    const count = (side: string): number => this.sent.get(`${side} ${type}`) ?? 0
+    return [count('a'), count('b')]
+  }
+}
+
+async function pairOf(level: number = LEVEL): Promise<PairWorld> {
+  const world = new PairWorld(level)
+  await world.begin()
+  return world
+}
+
+describe('a pair of nodes', () => {
+  it('at rest sends heartbeats seldom, and answers each at once with its own', async () => {
+    const world = await pairOf()
+    expect(await world.heartbeats()).toEqual([5, 5])
+    expect(await world.answers()).toEqual([0, 0])
+    // One leads the rhythm, and is answered at once. The other hears of its last heartbeat with the next one.
+    expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.idleHeartbeatMs)
+    expect(world.b.confirmedAge(A)).toBeLessThanOrEqual(2 * limits.idleHeartbeatMs)
+    expect(world.a.heard.isEligible(B)).toBe(true)
+  })
+
+  it('sends heartbeats as often as ever where one of them has something to do', async () => {
+    const world = await pairOf()
+    world.b.rests = false
+    await world.time.run(2 * limits.heartbeatMs, () => false)
+    expect(Math.min(...(await world.heartbeats()))).toBeGreaterThan(18)
+  })
+
+  it('answers at once where somebody may wait for it', async () => {
+    const world = await pairOf()
+    world.a.rests = false
+    const [fromA, fromB] = await world.answers()
+    expect(fromA).toBe(0)
+    expect(fromB).toBeGreaterThan(15)
+    expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.heartbeatMs + 5)
+  })
+
+  it('answers at once where there is more to say than that all is well', async () => {
+    const world = await pairOf()
+    world.b.disk.reported = 'full'
+    expect(await world.answers()).toEqual([0, 5])
+    expect(world.a.heard.eligibilityOf(B)).toBe('full')
+  })
+
+  it('sends what belongs into logs only to a peer that has said that it can read it', async () => {
+    const world = await pairOf(LEVEL_MIN)
+    const sent = async (neededLevel: number): Promise<unknown> => {
+      world.a.neededLevel = neededLevel
+      world.sent.clear()
+      world.a.pairs.send(B, chunk)
+      await world.time.run(100, () => false)
+      return world.sent.get(`a ${peerFrameTypes.snapshotChunk}`)
+    }
+    expect([await sent(LEVEL_MIN), await sent(LEVEL), await sent(LEVEL_MIN)]).toEqual([1, undefined, 1])
+    // The older node is refused when it calls, and still called itself.
+    world.a.neededLevel = LEVEL
+    world.a.pairs.acceptor.levelChanged()
+    await world.time.run(1_000, () => false)
+    expect(await sent(LEVEL)).toBe(undefined)
+  })
+
+  it('far from each other confirms heartbeats however often reads ask for some', async () => {
+    const world = await pairOf()
+    const { a, time } = world
+    world.latencyMs = 150
+    a.heartbeats.lead(1, [
+      { peer: B, group: 1, term: 1, leader: 1, receiver: 2, commitIndex: 0, capped: false },
+    ])
+    for (let reads = 0; reads < 6_000; reads += 1) {
+      a.pairs.sendHeartbeats(true)
+      await time.run(0.5, () => false)
+    }
+    expect(a.confirmedAge(B)).toBeLessThan(500)
+  })
+
+  it('begins the next round for reads where those of the last one wait for something else than an answer', async () => {
+    const { a, time } = await pairOf()
+    const { rounds, pairs } = a
+    a.rests = false
+    const read = (): number => {
+      const round = rounds.next
+      rounds.wait(round, 1)
+      pairs.sendHeartbeatsIfDue()
+      return round
+    }
+    const first = read()
+    const second = read()
+    expect(rounds.next).toBe(second)
+    // Nobody confirms the first round, as its leader has committed nothing in its term.
+    await time.run(5, () => false)
+    expect(rounds.next).toBeGreaterThan(second)
+    expect(first).toBeLessThan(second)
+  })
+})

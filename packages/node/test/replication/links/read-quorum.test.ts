@@ -1,0 +1,155 @@
+// A read asks no more followers than it needs, and does not wait for one that is slow.
+import { decodePeerFrame, type PeerFrame } from '@quorate/protocol'
+import { DamagedRowError } from '@quorate/storage'
+import fc from 'fast-check'
+import { expect, it, vi } from 'vitest'
+import { minimalQuorum, type VoterConfig } from '../../../src/replication/heartbeat/minimal-quorum.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import type { Machine } from '../../support/machine.ts'
+import { type TestClient, valueIn, written } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
+it('chooses a quorum for each configuration that has one, prefers the best, and leaves out all that it can', () => {
+  const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', null)
+  const members = fc.uniqueArray(node, { maxLength: 5 })
+  const voterConfigs = fc.array(fc.record({ voters: members, outgoing: members }), { maxLength: 6 })
+  const peers = fc.shuffledSubarray(['b', 'c', 'd', 'e', 'f'])
+  const holds = (of: readonly (string | null)[], nodes: readonly string[]): boolean =>
+    of.length === 0 || 2 * of.filter((one) => one !== null && nodes.includes(one)).length > of.length
+  const isServed = ({ voters, outgoing }: VoterConfig, nodes: readonly string[]): boolean =>
+    holds(voters, nodes) && holds(outgoing, nodes)
+  fc.assert(
+    fc.property(peers, voterConfigs, (ranked, all) => {
+      const chosen = [...minimalQuorum(ranked, all, 'a')]
+      const served = all.filter((voterConfig) => isServed(voterConfig, ['a', ...ranked]))
+      expect(served.every((voterConfig) => isServed(voterConfig, ['a', ...chosen]))).toBe(true)
+      for (const one of chosen) {
+        const others = ['a', ...chosen.filter((other) => other !== one)]
+        expect(served.some((voterConfig) => !isServed(voterConfig, others))).toBe(true)
+      }
+    }),
+    { numRuns: 500 },
+  )
+  const three: VoterConfig = { voters: ['a', 'b', 'c'], outgoing: [] }
+  expect([...minimalQuorum(['c', 'b'], [three], 'a')]).toEqual(['c'])
+})
+
+interface Started {
+  readonly cluster: TestCluster
+  readonly leader: Machine
+  readonly client: TestClient
+}
+
+/** `offsetMs`: how much later than the one before it each node starts. */
+async function started(offsetMs = 0): Promise<Started> {
+  const cluster = new TestCluster({ settings: { balanceLeadersMs: 0 } })
+  for (const machine of cluster.machines) {
+    machine.start()
+    await cluster.run(offsetMs)
+  }
+  const leader = await cluster.served()
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  expect(written(await cluster.wait(client.set('k', 'v')))).toBe(true)
+  await cluster.run(200)
+  return { cluster, leader, client }
+}
+
+/** Reads so many times, one after the other. Returns how long each took in virtual time, ms. */
+async function read({ cluster, client }: Started, times: number): Promise<number[]> {
+  const took: number[] = []
+  for (let count = 0; count < times; count += 1) {
+    const begunMs = cluster.time.nowMs
+    const reply = client.get('k').then((given) => {
+      took.push(cluster.time.nowMs - begunMs)
+      return given
+    })
+    expect(valueIn(await cluster.wait(reply))).toBe('v')
+  }
+  return took
+}
+
+it('asks one of two followers', async () => {
+  const world = await started()
+  const requested = new Map<string, number>()
+  const types = new Set<PeerFrame['type']>(['heartbeat'])
+  world.cluster.hub.setFault((from, to, bytes) => {
+    const isPeer = [from, to].every((one) => world.cluster.options.names.includes(one))
+    if (isPeer && from === world.leader.name && types.has(decodePeerFrame(bytes).type))
+      requested.set(to, (requested.get(to) ?? 0) + 1)
+    return [1]
+  })
+  const begunMs = world.cluster.time.nowMs
+  await read(world, 100)
+  const ticks = Math.ceil((world.cluster.time.nowMs - begunMs) / 50) + 1
+  const total = [...requested.values()].reduce((sum, count) => sum + count, 0)
+  expect(total).toBeGreaterThanOrEqual(100)
+  // Twice as many if each read asked both.
+  expect(total).toBeLessThanOrEqual(100 + 2 * ticks)
+})
+
+it('asks the others at once when the one that it asked is slow, and prefers them from then on', async () => {
+  const world = await started()
+  const { cluster, leader } = world
+  for (const slow of cluster.followers()) {
+    cluster.hub.setFault((from, to) => [from === slow.name && to === leader.name ? 45 : 1])
+    const took = await read(world, 60)
+    expect(Math.max(...took), slow.name).toBeLessThan(10)
+    expect(took.filter((ms) => ms > 5).length, slow.name).toBeLessThan(5)
+    cluster.hub.setFault(() => [1])
+    await cluster.run(200)
+  }
+})
+
+it('asks the nearer one after a while without reads, in which answers took their time', async () => {
+  // An idle node gets its answers with the next heartbeat, so they reveal when the others tick.
+  for (const offsetMs of [7, 19, 31, 43]) {
+    const world = await started(offsetMs)
+    const { cluster, leader } = world
+    for (const far of cluster.followers()) {
+      cluster.hub.setFault((from, to) => [
+        [from, to].includes(far.name) && [from, to].includes(leader.name) ? 12 : 0.3,
+      ])
+      for (const quietMs of [1_060, 1_110, 1_170, 2_500]) {
+        await cluster.run(quietMs)
+        const took = await read(world, 20)
+        expect(Math.max(...took), `${far.name}, ${offsetMs} ms, ${quietMs} ms`).toBeLessThan(3)
+      }
+    }
+  }
+})
+
+it('asks the others as soon as the one that it asked has answered that it does not follow', async () => {
+  const cluster = new TestCluster({ settings: { balanceLeadersMs: 0 } })
+  const leader = await cluster.formedBefore()
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  const [near, far] = cluster.followers()
+  const between = (from: string, to: string): boolean =>
+    [far?.name, leader.name].every((one) => [from, to].includes(one ?? ''))
+  cluster.hub.setFault((from, to) => [between(from, to) ? 20 : 1])
+  expect(written(await cluster.wait(client.set('k', 'v')))).toBe(true)
+  const world = { cluster, leader, client }
+  await read(world, 30)
+  if (near !== undefined)
+    near.storeFault = (call, group) =>
+      call === 'getMany' && group === 1 ? new DamagedRowError(1, 'rot') : null
+  void client.set('other', '1')
+  await cluster.until('it is condemned', () => near?.shard(1)?.state === 'condemned')
+  // A round trip to the far one takes 40 ms. A read that waited for the next heartbeat would take twice as long.
+  expect(Math.max(...(await read(world, 10)))).toBeLessThan(50)
+})
+
+it('answers while one follower is gone, and once both are back', async () => {
+  const world = await started()
+  const { cluster } = world
+  for (const gone of cluster.followers()) {
+    cluster.isolate(gone.name)
+    expect(Math.max(...(await read(world, 30))), gone.name).toBeLessThan(5)
+    cluster.heal()
+    await cluster.run(2_000)
+    expect(Math.max(...(await read(world, 30))), gone.name).toBeLessThan(5)
+  }
+})

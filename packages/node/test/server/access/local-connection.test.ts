@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { isLocalConnection } from '../../../src/server/access/local-connection.ts'
+
+test.each([
+  ['127.0.0.1:9'],
+  ['127.8.8.8:1'],
+  ['[::1]:9'],
+  ['[::ffff:127.0.0.1]:9'],
+  ['[::FFFF:127.0.0.1]:9'],
+  ['127.0.0.1:9', '10.0.0.1'],
+  ['10.0.0.1:9', '10.0.0.1'],
+  ['[fd00::1]:9', 'fd00::1'],
+])('%s is this machine where the port is open at %s', (remote, listensAt?: string) =>
+  expect(isLocalConnection({ remote, listensAt })).toBe(true),
+)
+
+test.each([
+  ['10.0.0.1:9'],
+  ['[::ffff:10.0.0.1]:9'],
+  ['[fe80::1]:9'],
+  ['128.0.0.1:9'],
+  ['10.0.0.2:9', '10.0.0.1'],
+  ['10.0.0.11:9', '10.0.0.1'],
+  ['unknown:0'],
+  ['unknown:0', 'unknown'],
+  ['localhost:9'],
+  ['127.0.0.1'],
+  [''],
+  [':'],
+  [':', ''],
+])('%s is not known to be this machine where the port is open at %s', (remote, listensAt?: string) =>
+  expect(isLocalConnection({ remote, listensAt })).toBe(false),
+)

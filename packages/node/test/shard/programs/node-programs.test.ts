@@ -1,0 +1,276 @@
+// Programs in clusters of real nodes. Most tests are a schedule from docs/internals/programs.md, "Rules".
+import { limits, programLimits } from '@quorate/protocol'
+import { expect, it, vi } from 'vitest'
+import { bytes, increment, ProgramWorld, put, read } from '../../support/program-world.ts'
+import { codeOf, valueIn } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
+const times = <T>(count: number, make: (at: number) => T): T[] =>
+  Array.from({ length: count }, (_, at) => make(at))
+
+it('programs on one key see each other, and share log entries', async () => {
+  const world = await ProgramWorld.start()
+  const before = world.shard.appliedIndex
+  const replies = await world.wait(Promise.all(times(50, () => world.write('n', increment('n')))))
+  expect(replies).toEqual(times(50, (at) => String(at + 1)))
+  expect(world.shard.appliedIndex - before).toBeLessThanOrEqual(2)
+  await world.cluster.converged()
+})
+
+it('a retry gets the first reply, also from the next leader, and also if the program changed nothing', async () => {
+  const world = await ProgramWorld.start()
+  const pop = (host) => ({
+    reply: read(host, 'q') || 'empty',
+    effects: read(host, 'q') ? [{ op: 'delete', key: bytes('q') }] : [],
+  })
+  expect(await world.wait(world.write('q', pop, { sequence: 1 }))).toBe('empty')
+  await world.wait(world.native.set('q', 'job'))
+  expect(await world.wait(world.write('q', pop, { sequence: 1 }))).toBe('empty')
+  expect(await world.wait(world.write('q', pop, { sequence: 2 }))).toBe('job')
+  await world.restart()
+  expect(await world.wait(world.write('q', pop, { sequence: 2 }))).toBe('job')
+  expect(world.runs).toBe(2)
+})
+
+it('no reply leaves before the commit', async () => {
+  const world = await ProgramWorld.start()
+  for (const follower of world.cluster.followers()) follower.crash({ powerLoss: false })
+  const ran = world.write('n', increment('n'))
+  await world.cluster.until('the program has run', () => world.runs === 1)
+  const waiting = world.write('n', increment('n'))
+  expect(await world.wait(Promise.all([ran, waiting]))).toEqual([
+    'open LEADERSHIP_LOST',
+    'refused NOT_LEADER',
+  ])
+})
+
+it('a write that arrives during a long script follows it, and keeps its whole time to live', async () => {
+  const world = await ProgramWorld.start()
+  const script = world.write('n', increment('n', 900))
+  await world.cluster.run(800)
+  await world.wait(Promise.all([script, world.native.set('n', 'lock', 'always', 1_000)]))
+  await world.cluster.run(850)
+  expect(valueIn(await world.wait(world.native.get('n')))).toBe('lock')
+  expect(world.runs).toBe(1)
+})
+
+it('a script that outlasts its deadline is applied at the time at which it began', async () => {
+  const world = await ProgramWorld.start()
+  const notAfter = world.client.notAfter() - 30_000 + 100
+  expect(await world.wait(world.write('n', increment('n', 500), { notAfter }))).toBe('1')
+  expect(await world.wait(world.write('n', increment('n'), { notAfter }))).toBe('LATE')
+})
+
+it('a stream of long scripts does not starve other writes', async () => {
+  const world = await ProgramWorld.start()
+  const scripts = times(20, () => world.write('n', increment('n', 20)))
+  await world.cluster.until('a script runs', () => world.running === 1)
+  await world.wait(world.native.set('other', 'v'))
+  expect(world.runs).toBeLessThanOrEqual(2)
+  expect((await world.wait(Promise.all(scripts))).at(-1)).toBe('20')
+})
+
+it('a batch starts over if a configuration enters the log while it is suspended', async () => {
+  const world = await ProgramWorld.start()
+  const spare = world.cluster.join('n4')
+  await world.cluster.until(
+    'n4 has joined',
+    () => world.client.maps.at(-1).map.nodes.length === 4 || spare.started,
+  )
+  await world.cluster.run(1_000)
+  const script = world.write('n', increment('n', 2_000))
+  await world.cluster.until('the script runs', () => world.running === 1)
+  const drain = [world.cluster.followers()[0].name]
+  expect(await world.wait(world.leader.node.operate({ do: 'change', change: { drain } }))).toMatchObject({
+    ok: true,
+  })
+  expect(await world.wait(script)).toBe('1')
+  expect(world.runs).toBeGreaterThan(1)
+  expect(world.running).toBe(0)
+})
+
+it('a leadership transfer abandons the batch', async () => {
+  const world = await ProgramWorld.start()
+  const script = world.write('n', increment('n', 5_000))
+  await world.cluster.until('the script runs', () => world.running === 1)
+  const stopped = world.leader.stop()
+  expect(await world.wait(script)).toBe('refused OVERLOADED')
+  expect(world.running).toBe(0)
+  await world.wait(stopped)
+})
+
+it('programs find rows that are only on disk, and run again only after a wrong guess', async () => {
+  const world = await ProgramWorld.start()
+  for (const [key, value] of [
+    ['{t}a', '{t}b'],
+    ['{t}b', '41'],
+    ['c', 'cold'],
+  ])
+    await world.wait(world.native.set(key, value))
+  await world.restart()
+  expect(await world.wait(world.write('new', increment('new')))).toBe('1')
+  expect(world.runs).toBe(1)
+  const follow = (host) => increment(read(host, '{t}a') || '{t}wrong')(host)
+  expect(await world.wait(Promise.all(times(2, () => world.write('{t}', follow))))).toEqual(['42', '43'])
+  expect(valueIn(await world.wait(world.native.get('{t}wrong')))).toBeNull()
+  expect(await world.wait(world.readOnly('c', (host) => ({ reply: read(host, 'c') })))).toBe('cold')
+})
+
+it('a program draws the same random numbers when it runs again after a fetch', async () => {
+  const world = await ProgramWorld.start()
+  for (const key of ['write', 'readOnly']) await world.wait(world.native.set(key, 'cold'))
+  await world.restart()
+  const draws: number[] = []
+  for (const how of ['write', 'readOnly'] as const)
+    await world.wait(
+      world[how](how, (host) => {
+        draws.push(host.random(), host.random())
+        return { reply: read(host, how) }
+      }),
+    )
+  expect(draws.map((draw) => draws.indexOf(draw))).toEqual([0, 1, 0, 1, 4, 5, 4, 5])
+})
+
+it('a read-only program takes no log entry, and is given up if it yields', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('k', 'v'))
+  const { appliedIndex } = world.shard
+  const get = (host) => ({ reply: `${read(host, 'k')} ${host.may('write', bytes('k'))}` })
+  expect(await world.wait(world.readOnly('k', get))).toBe('v false')
+  expect(await world.wait(world.readOnly('k', () => ({ yields: 1 })))).toBe('tooLarge')
+  expect([world.shard.appliedIndex, world.running]).toEqual([appliedIndex, 0])
+})
+
+it('a read-only program shows an expiry only after the log has passed it', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('k', 'v', 'always', 100))
+  // The script holds back the sweep, and then extends the entry that it saw alive.
+  const script = world.write('k', () => ({
+    effects: [{ op: 'expire', key: bytes('k'), expiresAt: 0 }],
+    yields: 300,
+  }))
+  await world.cluster.run(200)
+  const get = world.readOnly('k', (host) => ({ reply: read(host, 'k') }))
+  expect(await world.wait(Promise.all([get, script]))).toEqual(['v', 'OK'])
+})
+
+it('a blocked program is answered when its key changes, or after a second, and writes nothing', async () => {
+  const world = await ProgramWorld.start()
+  const { time } = world.cluster
+  const block = (host) => (read(host, 'q') === '' ? { reply: 'empty', blocks: true } : { reply: 'ready' })
+  const [{ appliedIndex }, start] = [world.shard, time.nowMs]
+  expect(await world.wait(world.readOnly('q', block))).toBe('empty')
+  expect(time.nowMs - start).toBeGreaterThan(990)
+  expect(world.shard.appliedIndex).toBe(appliedIndex)
+  const blocked = world.readOnly('q', block)
+  await world.cluster.run(100)
+  await world.wait(world.write('q', increment('q')))
+  expect(await world.cluster.wait(blocked, 20)).toBe('ready')
+})
+
+it('the reply of a program, of its retry and of a later reader all wait for a silent near cache', async () => {
+  const world = await ProgramWorld.start()
+  await world.cacheSilently('{t}k')
+  const answered: string[] = []
+  const send = async (name: string, reply: Promise<string>): Promise<void> => {
+    void reply.then((text) => answered.push(`${name} ${text}`))
+    await world.cluster.run(30)
+  }
+  const get = (host) => ({ reply: read(host, '{t}k') })
+  await send(
+    'first',
+    world.write('{t}', () => ({ reply: '1', effects: [put('{t}k', '1')] }), { sequence: 1 }),
+  )
+  await send('retry', world.write('{t}', increment('{t}k'), { sequence: 1 }))
+  await send('writer', world.write('{t}', get, { sequence: 2 }))
+  await send('reader', world.readOnly('{t}', get))
+  expect(answered).toEqual([])
+  await world.cluster.run(limits.nearWaitMs)
+  expect(answered.toSorted()).toEqual(['first 1', 'reader 1', 'retry 1', 'writer 1'])
+})
+
+it('a large reply is never cut: its program waits until the session has space', async () => {
+  const world = await ProgramWorld.start()
+  const large = (length) => (host) => ({ ...increment('n')(host), reply: 'x'.repeat(length) })
+  expect(await world.wait(world.write('n', large(1_500_000)))).toHaveLength(1_500_000)
+  expect(await world.wait(world.write('n', large(1_500_000)))).toBe('SESSION_WINDOW')
+  expect(await world.wait(world.write('n', large(1_500_000), { ackedUpTo: 2 }))).toHaveLength(1_500_000)
+  expect(await world.wait(world.write('n', large(programLimits.storedReplyBytes + 1)))).toBe('tooLarge')
+  expect(valueIn(await world.wait(world.native.get('n')))).toBe('2')
+})
+
+it('a program is admitted by its growth, against the size limit and the quota for pinned entries', async () => {
+  const world = await ProgramWorld.start({ maxBytes: 100_000 })
+  const store = (key, length, pinned) =>
+    world.wait(world.write(key, () => ({ effects: [put(key, 'x'.repeat(length), { pinned })] })))
+  expect(await store('huge', 200_000, false)).toBe('refused OVERLOADED')
+  expect(await store('lock', 9_000, true)).toBe('OK')
+  expect(await store('second', 2_000, true)).toBe('pinnedFull')
+  expect(await store('lock', 9_000, true)).toBe('OK')
+})
+
+it('a pinned database has a quota of its own, and can be drained when it is full', async () => {
+  const world = await ProgramWorld.start({ maxBytes: 100_000 })
+  const store = (key, length, removesFirst = false) =>
+    world.wait(
+      world.write(key, () => ({ effects: [put(key, 'x'.repeat(length), { pinned: true })], removesFirst })),
+    )
+  const pin = async (key, length) => {
+    const set = {
+      ...put(key, 'x'.repeat(length)),
+      op: 'set',
+      condition: { type: 'always' },
+      ttl: 0,
+      evict: false,
+    }
+    return codeOf(
+      await world.wait(world.native.commands((sequence) => [{ ...set, sequence, notAfter: Infinity }])),
+    )
+  }
+  await world.wait(world.native.set('cached', 'x'.repeat(80_000)))
+  expect(await pin('\0db16\0{16}a', 20_000)).toBe('answers')
+  expect(await store('\0db16\0{16}b', 29_000)).toBe('OK')
+  expect(await store('\0db16\0{16}c', 2_000)).toBe('databaseFull')
+  expect(await pin('\0db16\0{16}c', 2_000)).toBe('refused OVERLOADED')
+  expect(await store('\0db16\0{16}c', 2_000, true)).toBe('OK')
+  expect(await store('\0db17\0{17}a', 49_000)).toBe('OK')
+  expect(await store('lock', 9_000)).toBe('OK')
+  await world.cluster.run(500)
+  expect(world.shard.evictions).toBe(0)
+})
+
+it('full disks refuse a program that stores a value, but not one that shrinks or deletes one', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('k', 'v'))
+  await world.cluster.fill(...world.cluster.machines.map(({ disk }) => disk))
+  await world.cluster.run(2_000)
+  await world.connect()
+  expect(await world.wait(world.write('n', increment('n')))).toBe('refused DISK_FULL')
+  expect(await world.wait(world.write('k', () => ({ effects: [put('k', '')] })))).toBe('OK')
+  expect(await world.wait(world.write('k', () => ({ effects: [{ op: 'delete', key: bytes('k') }] })))).toBe(
+    'OK',
+  )
+})
+
+it('the oldest program of a session does not wait for the large replies after it', async () => {
+  const world = await ProgramWorld.start()
+  const send = (sequence, length) =>
+    world.wait(world.write('n', () => ({ reply: 'x'.repeat(length) }), { sequence }))
+  expect(await send(2, 2_000_000)).toHaveLength(2_000_000)
+  expect(await send(3, 200_000)).toBe('SESSION_WINDOW')
+  expect(await send(1, 200_000)).toHaveLength(200_000)
+})
+
+it('a program is not given up for the work of others in its batch', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(world.native.set('cold', '1'))
+  await world.restart()
+  const replies = [
+    world.write('n', increment('n', 5)),
+    world.write('cold', increment('cold')),
+    world.write('other', () => ({ work: 2_000_000 })),
+  ]
+  expect(await world.wait(Promise.all(replies))).toEqual(['1', '2', 'OK'])
+})

@@ -1,0 +1,316 @@
+// Every reason for which a leader does not answer by its lease, and a replica does not answer from its own data.
+import type { Answer, ErrorCode } from '@quorate/protocol'
+import type { ReadStep, ShardState } from '@quorate/state-machine'
+import { describe, expect, it } from 'vitest'
+import type { ReplicaHost } from '../../src/replication/group/host.ts'
+import type { ReadRequest } from '../../src/base/requests.ts'
+import type { Replica } from '../../src/replication/group/replica.ts'
+import { Shard } from '../../src/shard/shard.ts'
+import type { StateHashes } from '../../src/replication/group/state-hashes.ts'
+import { bareNearClients } from '../support/near-clients.ts'
+import { noWatches } from '../support/no-watches.ts'
+
+const NOW = 10_000
+const LEADER_TIME = 900
+
+/** One shard; the test sets its replica, state and host. */
+class World {
+  now = NOW
+  isLeader = true
+  condition = 'live'
+  commitIndex = 7
+  appliedIndex = 7
+  clock = 500
+  leaderTime = LEADER_TIME
+  /** When the newest heartbeat left that a quorum has confirmed. */
+  confirmedSentAt: number | null = NOW - 10
+  leaseUntil = NOW + 65
+  voidedAt = NOW - 1_000
+  age: number | null = 30
+  hasCaughtUp = true
+  /** Called when the leader catches up with missed confirmations. */
+  missed: () => void = () => {}
+  /** Called when the replica applies what was committed in this turn. */
+  applying: () => void = () => {}
+  /** If set, rows have to be fetched, and this is called meanwhile. */
+  fetching: (() => void) | null = null
+  readonly evaluated: { readonly t: number; readonly appliedIndex: number }[] = []
+  /** How many rounds were asked for. */
+  rounds = 0
+  readonly shard: Shard = shardOf(this)
+
+  evaluate(t: number): ReadStep {
+    this.evaluated.push({ t, appliedIndex: this.appliedIndex })
+    return { type: 'answers', answers: [] }
+  }
+}
+
+function shardOf(world: World): Shard {
+  const state = {
+    get appliedIndex() {
+      return world.appliedIndex
+    },
+    get clock() {
+      return world.clock
+    },
+    earliestDeadline: null,
+    beginRead: (_: unknown, t: number): ReadStep =>
+      world.fetching === null ? world.evaluate(t) : { type: 'fetch', ticket: {} as never, rows: [] },
+    completeRead: (): ReadStep => world.evaluate(world.clock),
+  }
+  const replica = {
+    group: 1,
+    generation: 1,
+    state,
+    get condition() {
+      return world.condition
+    },
+    get isLeader() {
+      return world.isLeader
+    },
+    leaderTime: () => world.leaderTime,
+    catchUp: () => world.missed(),
+    apply: { flush: () => world.applying() },
+    raft: {
+      get commitIndex() {
+        return world.commitIndex
+      },
+      confirmedSentAt: () => world.confirmedSentAt,
+      leaseUntil: () => world.leaseUntil,
+    },
+    step: () => {},
+  }
+  const host = {
+    now: () => world.now,
+    quiet: {
+      leaseVoidedAt: () => world.voidedAt,
+      staleAge: () => world.age,
+      hasCaughtUp: () => world.hasCaughtUp,
+    },
+    rounds: { next: 1, wait: () => {} },
+    turn: {
+      at: () => {
+        world.rounds += 1
+      },
+    },
+    map: { shardBytesMax: 0, bytesMax: 0 },
+    store: {
+      getMany: () => {
+        world.fetching?.()
+        return Promise.resolve([])
+      },
+    },
+  }
+  return new Shard(
+    host as unknown as ReplicaHost,
+    replica as unknown as Replica<ShardState>,
+    {} as unknown as StateHashes,
+    bareNearClients(),
+    noWatches,
+  )
+}
+
+interface Heard extends ReadRequest {
+  readonly heard: (ErrorCode | { readonly age: number | null | undefined })[]
+}
+
+function read(): Heard {
+  const heard: Heard['heard'] = []
+  return {
+    keys: [new Uint8Array([1])],
+    heard,
+    answers: (_: readonly Answer[], age) => void heard.push({ age }),
+    refused: (code) => void heard.push(code),
+  }
+}
+
+describe('a lease read', () => {
+  const lease = (world: World): Heard => {
+    const one = read()
+    world.shard.relaxedRead(one, { consistency: 'lease' })
+    return one
+  }
+
+  it('is answered at once while the lease holds, at L, and asks nobody', () => {
+    const world = new World()
+    expect(lease(world).heard).toEqual([{ age: undefined }])
+    expect(world.evaluated).toEqual([{ t: LEADER_TIME, appliedIndex: 7 }])
+    expect(world.rounds).toBe(0)
+  })
+
+  it.each<[string, (world: World) => void]>([
+    ['is over', (world) => (world.leaseUntil = world.now)],
+    ['never was (D1: nothing of the term is committed)', (world) => (world.confirmedSentAt = null)],
+    ['ended with a transfer (D5)', (world) => (world.leaseUntil = 0)],
+    [
+      'rests on a heartbeat from before a stall (D6)',
+      (world) => (world.voidedAt = world.confirmedSentAt ?? 0),
+    ],
+    ['ran out while the process stood still (D6)', (world) => (world.now = world.leaseUntil + 10_000)],
+  ])('waits for a round of confirmations where the lease %s', (_, change) => {
+    const world = new World()
+    change(world)
+    expect(lease(world).heard).toEqual([])
+    expect(world.evaluated).toEqual([])
+    expect(world.rounds).toBe(1)
+  })
+
+  it('counts the confirmations that a quiet leader was not stepped with, also when they depose it', () => {
+    const quiet = new World()
+    quiet.confirmedSentAt = null
+    quiet.missed = () => (quiet.confirmedSentAt = NOW - 5)
+    expect(lease(quiet).heard).toEqual([{ age: undefined }])
+    const deposed = new World()
+    deposed.missed = () => (deposed.isLeader = false)
+    expect(lease(deposed).heard).toEqual(['NOT_LEADER'])
+    expect(deposed.evaluated).toEqual([])
+  })
+
+  it('waits until what was committed at its arrival is applied, and shows that at the time of its arrival', () => {
+    const world = new World()
+    world.commitIndex = 9
+    const one = lease(world)
+    // By now the lease is over, and another node may lead, whose time is behind. The time of the read was settled when it came.
+    world.leaseUntil = 0
+    world.leaderTime += 1_000
+    world.appliedIndex = 8
+    world.shard.appliedUpTo()
+    expect(one.heard).toEqual([])
+    world.appliedIndex = 9
+    world.shard.appliedUpTo()
+    world.shard.appliedUpTo()
+    expect(one.heard).toEqual([{ age: undefined }])
+    expect(world.evaluated).toEqual([{ t: LEADER_TIME, appliedIndex: 9 }])
+  })
+
+  it('that waits is refused when leadership ends, and one that finds none at once', () => {
+    const world = new World()
+    world.commitIndex = 9
+    const one = lease(world)
+    world.isLeader = false
+    world.shard.roleChanged()
+    world.appliedIndex = 9
+    world.shard.appliedUpTo()
+    expect(one.heard).toEqual(['NOT_LEADER'])
+    expect(lease(world).heard).toEqual(['NOT_LEADER'])
+    world.condition = 'stopped'
+    expect(lease(world).heard).toEqual(['REPLICA_STOPPED'])
+    expect(world.evaluated).toEqual([])
+  })
+
+  it('is refused where too many wait', () => {
+    const world = new World()
+    world.commitIndex = 9
+    for (let count = 0; count < 4_096; count += 1) expect(lease(world).heard).toEqual([])
+    expect(lease(world).heard).toEqual(['node_requests'])
+  })
+})
+
+describe('a stale read', () => {
+  const stale = (world: World, maxAge: number | null): Heard => {
+    const one = read()
+    world.shard.relaxedRead(one, { consistency: 'stale', maxAge })
+    return one
+  }
+  const follower = (): World => {
+    const world = new World()
+    world.isLeader = false
+    return world
+  }
+
+  it('is answered by any replica with the age of what it shows, evaluated at the log clock', () => {
+    const world = follower()
+    expect(stale(world, null).heard).toEqual([{ age: 30 }])
+    expect(stale(world, 30).heard).toEqual([{ age: 30 }])
+    expect(world.evaluated).toEqual([
+      { t: 500, appliedIndex: 7 },
+      { t: 500, appliedIndex: 7 },
+    ])
+  })
+
+  it.each<[string, number | null, (world: World) => void]>([
+    ['is too old', 29.9, () => {}],
+    ['cannot be dated', 1e9, (world) => (world.age = null)],
+    [
+      'has not caught up since the start, in spite of its age (D8, D9)',
+      1_000,
+      (world) => (world.hasCaughtUp = false),
+    ],
+    [
+      'has not caught up since the start, whatever may be shown (D8, D9)',
+      null,
+      (world) => (world.hasCaughtUp = false),
+    ],
+  ])('is refused where the data %s', (_, maxAge, change) => {
+    const world = follower()
+    change(world)
+    expect(stale(world, maxAge).heard).toEqual(['TOO_OLD'])
+    expect(world.evaluated).toEqual([])
+  })
+
+  it('without a limit shows also what cannot be dated, and says so', () => {
+    const world = follower()
+    world.age = null
+    expect(stale(world, null).heard).toEqual([{ age: null }])
+  })
+
+  it('is judged as of the moment that it shows: rows take their time', async () => {
+    const world = follower()
+    world.fetching = () => (world.age = 5_000)
+    const [limited, unlimited] = [stale(world, 30), stale(world, null)]
+    await new Promise((resolve) => setImmediate(resolve))
+    // The first read was within its limit when it began.
+    expect(limited.heard).toEqual(['TOO_OLD'])
+    expect(unlimited.heard).toEqual([{ age: 5_000 }])
+  })
+
+  it('shows also what was committed in the same turn, and has its age from that', () => {
+    const world = follower()
+    world.age = null
+    world.applying = () => {
+      world.appliedIndex = 8
+      world.age = 20
+    }
+    expect(stale(world, 30).heard).toEqual([{ age: 20 }])
+    expect(world.evaluated).toEqual([{ t: 500, appliedIndex: 8 }])
+  })
+
+  it('has its age also from what was committed while rows were read', async () => {
+    const world = follower()
+    world.fetching = () => {
+      world.age = null
+      world.applying = () => (world.age = 20)
+    }
+    const one = stale(world, 30)
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(one.heard).toEqual([{ age: 20 }])
+  })
+
+  it('is refused where what was committed in the same turn ends the replica', () => {
+    const world = follower()
+    world.applying = () => (world.condition = 'condemned')
+    expect(stale(world, null).heard).toEqual(['REPLICA_STOPPED'])
+    expect(world.evaluated).toEqual([])
+  })
+
+  it('that its leader would have to refuse becomes a linearizable one there', () => {
+    const world = new World()
+    expect(stale(world, 1).heard).toEqual([])
+    expect(world.rounds).toBe(1)
+    world.hasCaughtUp = false
+    expect(stale(world, null).heard).toEqual([])
+    expect(world.rounds).toBe(2)
+  })
+
+  it('is refused by a replica that is no longer fit to answer, before and while it looks', async () => {
+    const stopped = follower()
+    stopped.condition = 'stopped'
+    expect(stale(stopped, null).heard).toEqual(['REPLICA_STOPPED'])
+    const dying = follower()
+    dying.fetching = () => (dying.condition = 'condemned')
+    const one = stale(dying, null)
+    await new Promise((resolve) => setImmediate(resolve))
+    expect(one.heard).toEqual(['REPLICA_STOPPED'])
+    expect(dying.evaluated).toEqual([])
+  })
+})

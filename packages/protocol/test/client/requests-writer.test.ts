@@ -1,0 +1,197 @@
+// The hot path of a client writes the same bytes from drafts as the codec does from objects.
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../../scripts/property-runs.ts'
+import {
+  type ClientRequest,
+  type Command,
+  type Draft,
+  DraftChunk,
+  type SequencedDraft,
+  RequestsWriter,
+  commandDraftBytes,
+  encodeClientFrame,
+  encodeSection,
+  keyDraftBytes,
+  keyOfDraft,
+  limits,
+  type RelaxedRead,
+} from '../../src/index.ts'
+import { clientSection, group, key, natural } from '../support/arbitraries.ts'
+
+const CHUNKS = 3
+
+interface CommandDraft extends SequencedDraft {
+  readonly notAfter: number
+}
+
+/** A draft has no mark. */
+const unmarkedSection = clientSection.map((section) =>
+  section.kind === 'commands'
+    ? { ...section, commands: section.commands.map((command) => ({ ...command, settles: undefined })) }
+    : section,
+)
+
+/** One request; each of its commands or keys is drafted in one of several chunks, in an order of their own. */
+const request = fc.oneof(
+  fc.record({
+    type: fc.constant('write' as const),
+    section: unmarkedSection,
+    how: fc.constant(null),
+    places: fc.infiniteStream(fc.nat(CHUNKS - 1)),
+  }),
+  fc.record({
+    type: fc.constant('read' as const),
+    section: fc.record({ group, keys: fc.array(key, { minLength: 1, maxLength: 6 }) }),
+    how: fc.constantFrom<(RelaxedRead | null)[]>(
+      null,
+      { consistency: 'lease' },
+      { consistency: 'stale', maxAge: null },
+      { consistency: 'stale', maxAge: 250 },
+    ),
+    places: fc.infiniteStream(fc.nat(CHUNKS - 1)),
+  }),
+)
+
+describe('a frame of drafts', () => {
+  test('has the bytes that the codec makes of the same requests', () => {
+    const property = fc.property(
+      natural,
+      fc.array(request, { maxLength: 4 }),
+      fc.boolean(),
+      (mapEpoch, list, small) => {
+        const chunks = Array.from({ length: CHUNKS }, () => new DraftChunk(small ? 1 : 4096))
+        // Other drafts lie before.
+        chunks[1]?.key(Uint8Array.of(1, 2, 3))
+        const chunkAt = (places: Iterator<number>): DraftChunk =>
+          chunks[Number(places.next().value)] ?? new DraftChunk(1)
+        const writer = new RequestsWriter(mapEpoch, list.length, 0)
+        const plain = list.map(({ type, section, how, places }, index): ClientRequest => {
+          const requestId = index + 1
+          if (type === 'read') {
+            const drafts = section.keys.map((one) => keyDraft(chunkAt(places), one))
+            writer.keys(requestId, section.group, drafts, how)
+            return { type, requestId, section, ...(how === null ? {} : { how }) }
+          }
+          if (section.kind !== 'commands') writer.section(requestId, section.group, encodeSection(section))
+          else {
+            const drafts = section.commands.map((command) => commandDraft(chunkAt(places), command))
+            const draftBytes = drafts.reduce((sum, { length }) => sum + length, 0)
+            writer.commands({ requestId, ...section, draftBytes }, drafts, ({ notAfter }) => notAfter)
+          }
+          return { type, requestId, group: section.group, section: encodeSection(section) }
+        })
+        expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch, requests: plain }))
+      },
+    )
+    fc.assert(property, { numRuns: runsOf(500) })
+  })
+
+  test('may hold a draft many times, each time under its own name', () => {
+    const draft = commandDraft(new DraftChunk(4096), set(7))
+    const again = { ...draft, sequence: 9, notAfter: 11 }
+    const writer = new RequestsWriter(1, 1, 0)
+    const header = { group: 1, session: { group: 1, version: 2 }, ackedUpTo: 0 }
+    writer.commands(
+      { requestId: 1, ...header, draftBytes: 2 * draft.length },
+      [again, draft],
+      ({ notAfter }) => notAfter,
+    )
+    const commands = [{ ...set(9), notAfter: 11 }, set(7)]
+    const section = encodeSection({ kind: 'commands', ...header, commands })
+    const requests = [{ type: 'write', requestId: 1, group: 1, section }] as const
+    expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
+  })
+
+  test('may hold two commands in one draft, which travel under neighbouring names and one notAfter', () => {
+    const chunk = new DraftChunk(4096)
+    const first = commandDraft(chunk, set(5))
+    const { length } = commandDraft(chunk, set(6))
+    const both = { ...first, extraOffsets: [first.length], length: first.length + length }
+    const writer = new RequestsWriter(1, 1, 0)
+    const header = { group: 1, session: { group: 1, version: 2 }, ackedUpTo: 0 }
+    const draftBytes = first.length + both.length
+    const drafts = [{ ...first, sequence: 4 }, both]
+    writer.commands({ requestId: 1, ...header, draftBytes }, drafts, () => 7)
+    const commands = [set(4), set(5), set(6)]
+    const section = encodeSection({ kind: 'commands', ...header, commands })
+    const requests = [{ type: 'write', requestId: 1, group: 1, section }] as const
+    expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
+    // The mark is that of the attempt: the drafts stay as they were.
+    for (const settles of [true, false]) {
+      const again = new RequestsWriter(1, 1, 0)
+      again.commands({ requestId: 1, ...header, draftBytes, settles }, drafts, () => 7)
+      const marked = encodeSection({
+        kind: 'commands',
+        ...header,
+        commands: settles ? commands.map((command) => ({ ...command, settles })) : commands,
+      })
+      expect(again.finish()).toEqual(
+        encodeClientFrame({ type: 'requests', mapEpoch: 1, requests: [{ ...requests[0], section: marked }] }),
+      )
+    }
+  })
+
+  test('is refused with nothing in a section, too much, or bytes that nobody wrote', () => {
+    const writer = (): RequestsWriter => new RequestsWriter(1, 1, 0)
+    const header = { requestId: 1, group: 1, session: { group: 1, version: 2 }, ackedUpTo: 0, draftBytes: 0 }
+    expect(() => writer().keys(1, 1, [], null)).toThrow('count of a section out of range: 0')
+    expect(() => writer().commands(header, [], () => 0)).toThrow('count of a section out of range: 0')
+    const draft = commandDraft(new DraftChunk(4096), set(1))
+    const many = Array.from({ length: limits.sectionCommands + 1 }, () => draft)
+    expect(() => writer().keys(1, 1, many, null)).toThrow('count of a section out of range: 1001')
+    expect(() => writer().commands({ ...header, draftBytes: limits.sectionBytes }, [draft], () => 0)).toThrow(
+      'section too large',
+    )
+    // The header and the written bytes must agree.
+    const wrong = { ...header, draftBytes: draft.length - 1 }
+    expect(() => writer().commands(wrong, [draft], () => 0)).toThrow('length does not match its header')
+    draft.chunk.clear()
+    expect(() => writer().keys(1, 1, [draft], null)).toThrow('outside the written bytes')
+  })
+})
+
+test('a draft is as long as it says, and its key comes back as a copy', () => {
+  const property = fc.property(clientSection, key, (section, readKey) => {
+    const chunk = new DraftChunk(4096)
+    const drafts =
+      section.kind === 'commands' ? section.commands.map((command) => commandDraft(chunk, command)) : []
+    const read = keyDraft(chunk, readKey)
+    const keys = drafts.map((draft) => keyOfDraft(draft, 'write'))
+    const last = keyOfDraft(read, 'read')
+    expect(chunk.length).toBe(read.offset + read.length)
+    chunk.clear()
+    chunk.key(new Uint8Array(limits.keyBytes))
+    expect(keys).toEqual(
+      section.kind === 'commands' ? section.commands.map((command) => new Uint8Array(command.key)) : [],
+    )
+    expect(last).toEqual(new Uint8Array(readKey))
+  })
+  fc.assert(property)
+})
+
+function commandDraft(chunk: DraftChunk, command: Command): CommandDraft {
+  const offset = chunk.length
+  chunk.command(command.key, command)
+  const length = commandDraftBytes(command.key, command)
+  return { chunk, offset, length, sequence: command.sequence, notAfter: command.notAfter }
+}
+
+function keyDraft(chunk: DraftChunk, bytes: Uint8Array): Draft {
+  const offset = chunk.length
+  chunk.key(bytes)
+  return { chunk, offset, length: keyDraftBytes(bytes) }
+}
+
+function set(sequence: number): Command {
+  const value = { type: 'integer', integer: 5 } as const
+  return {
+    op: 'set',
+    sequence,
+    notAfter: 7,
+    key: Uint8Array.of(1),
+    value,
+    condition: { type: 'always' },
+    ttl: 0,
+  }
+}

@@ -1,0 +1,84 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import {
+  BadFrameError,
+  type ClusterPlan,
+  emptyPlan,
+  leaderPolicies,
+  noSlotPlan,
+  parsePlan,
+  serializePlan,
+  rights,
+} from '../../src/index.ts'
+
+const plan: fc.Arbitrary<ClusterPlan> = fc.record({
+  level: fc.nat(),
+  copies: fc.constantFrom(1, 3, 5),
+  paused: fc.boolean(),
+  movesAtOnce: fc.integer({ min: 1, max: 64 }),
+  leaders: fc.constantFrom(...leaderPolicies),
+  bytesPerSecond: fc.nat(),
+  drained: fc.array(fc.string()),
+  labels: fc.dictionary(fc.string(), fc.dictionary(fc.string(), fc.string())),
+  moves: fc.array(fc.record({ group: fc.nat(), nodes: fc.array(fc.string(), { maxLength: 5 }) })),
+  maxBytes: fc.option(fc.nat()),
+  sessionSecret: fc.string(),
+  tokens: fc.array(
+    fc.record({
+      name: fc.string(),
+      hash: fc.string(),
+      rights: fc.subarray([...rights]),
+      prefixes: fc.array(fc.string()),
+    }),
+  ),
+  slots: fc.option(
+    fc.record({
+      weights: fc.dictionary(fc.nat().map(String), fc.constantFrom(0.5, 2)),
+      formerWeights: fc.dictionary(fc.nat().map(String), fc.constantFrom(0.5, 2)),
+      lastShard: fc.nat(),
+      leaving: fc.array(fc.nat()),
+      orders: fc.array(fc.record({ to: fc.nat(), slots: fc.constantFrom([], [0], [1, 2, 16_383]) })),
+      maxPauseMs: fc.nat(),
+    }),
+    { nil: noSlotPlan },
+  ),
+})
+
+test('a plan is read as it was written, with fields that this version does not know', () => {
+  fc.assert(
+    fc.property(plan, (one) => {
+      expect(parsePlan(serializePlan(one))).toEqual(one)
+      const later = { ...one, weights: [1, 2] }
+      expect(parsePlan(serializePlan(later))).toEqual(later)
+    }),
+  )
+})
+
+test('a plan that says nothing about slots is the text of versions that know none', () => {
+  const text =
+    '{"level":1,"copies":3,"paused":false,"movesAtOnce":1,"bytesPerSecond":0,"drained":[],"labels":{},"moves":[]}'
+  expect(serializePlan(emptyPlan)).toBe(text)
+  expect(serializePlan(parsePlan(text))).toBe(text)
+})
+
+test('fields that are missing have their first value', () => {
+  expect(parsePlan('{}')).toEqual(emptyPlan)
+  expect(parsePlan('{"paused":true}')).toEqual({ ...emptyPlan, paused: true })
+})
+
+test.each([
+  '',
+  'null',
+  '[]',
+  '{"copies":2}',
+  '{"movesAtOnce":0}',
+  '{"drained":[1]}',
+  '{"labels":{"a":1}}',
+  '{"moves":[{}]}',
+  '{"slots":1}',
+  '{"slots":{"weights":{"1":0}}}',
+  '{"slots":{"orders":[{"to":1,"slots":[2,1]}]}}',
+  '{"slots":{"orders":[{"to":1,"slots":[16384]}]}}',
+])('no plan: %s', (text) => {
+  expect(() => parsePlan(text)).toThrow(BadFrameError)
+})

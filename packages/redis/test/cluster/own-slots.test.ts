@@ -1,0 +1,49 @@
+// Programs in cluster mode ask each node, and add up what they hear.
+import { expect, it } from 'vitest'
+import { ClusterClient } from '../../src/cluster/cluster-client.ts'
+import { type Topology, assignSlots } from '../../src/cluster/topology.ts'
+import { modelClient } from '../support/model-client.ts'
+import { ModelStore } from '../support/model-store.ts'
+
+const keys = Array.from({ length: 500 }, (_, at) => `key:${at}`)
+
+function nodesOf(present: readonly boolean[]) {
+  const store = new ModelStore()
+  store.write(keys.map((key) => [key, 1]))
+  return {
+    store,
+    nodes: assignSlots(present).map((ranges) =>
+      modelClient(store, {
+        clusterClient: new ClusterClient(),
+        topology: () => ({ own: { ranges }, endpoints: [] }) as unknown as Topology,
+      }),
+    ),
+  }
+}
+
+async function scanned({ send }: ReturnType<typeof modelClient>): Promise<string[]> {
+  const all: string[] = []
+  let cursor = '0'
+  do {
+    const [next, names] = (await send('scan', cursor)) as [string, string[]]
+    all.push(...names)
+    cursor = next
+  } while (cursor !== '0')
+  return all
+}
+
+it.each([[[true, true, true]], [[true, false, true, true]]])(
+  'all nodes together show each key once, also while one is away: %j',
+  async (present) => {
+    const { nodes } = nodesOf(present)
+    const listed = await Promise.all(nodes.map(({ send }) => send('keys', '*')))
+    expect((listed.flat() as string[]).toSorted()).toEqual(keys.toSorted())
+    expect((await Promise.all(nodes.map(scanned))).flat().toSorted()).toEqual(keys.toSorted())
+  },
+)
+
+it('FLUSHALL at one node deletes the keys of all nodes, because its client may not know them all', async () => {
+  const { store, nodes } = nodesOf([true, true, true])
+  expect(await nodes[0]?.send('flushall')).toBe('OK')
+  expect(store.state.size).toBe(0)
+})

@@ -1,0 +1,132 @@
+// Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
+import type { ShardMap } from '@quorate/protocol'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { clusterCommands } from '../../src/commands/cluster.ts'
+import type { Context } from '../../src/context.ts'
+import { type Topology, TopologyCache, type SlotRange, assignSlots } from '../../src/cluster/topology.ts'
+import { encodeReply } from '../../src/protocol/reply.ts'
+
+const SLOTS = 16_384
+const address = (at: number): string => `10.0.0.${at}:7400`
+
+/** A cluster of so many nodes with eight shards, whose slots are strewn as those of old clusters are. */
+function mapOf(count: number, change: Partial<ShardMap> = {}): ShardMap {
+  const nodes = Array.from({ length: count }, (_, at) => ({
+    dirId: String(at + 1)
+      .repeat(32)
+      .slice(0, 32),
+    name: `n${at + 1}`,
+    clientAddress: address(at + 1),
+    peerAddress: `10.0.0.${at + 1}:7500`,
+  }))
+  const groups = Array.from({ length: 9 }, (_, group) => ({
+    group,
+    replicas: nodes.map(({ dirId }, at) => ({ incarnation: group * count + at + 1, node: dirId })),
+    founders: [],
+    change: null,
+    foundedAt: 0,
+  }))
+  const slots = Uint32Array.from({ length: SLOTS }, (_, slot) => 1 + ((slot * 7) % 8))
+  return { nodes, groups, slots, leaving: [], epoch: 1, ...change } as unknown as ShardMap
+}
+
+function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): TopologyCache {
+  return new TopologyCache({
+    ownAddress: address(own),
+    endpointOf: ({ clientAddress }) => ({ host: clientAddress.split(':')[0] ?? '', port: 7450 }),
+    isAway: (name) => away.has(name),
+  })
+}
+
+function reported(part: string, layout: Topology): string {
+  const context = {
+    topology: () => layout,
+    client: { library: '', name: '' },
+    server: {},
+  } as unknown as Context
+  const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)
+  return encodeReply(reply as never, 2).toString()
+}
+
+const sum = (runs: readonly SlotRange[]): number =>
+  runs.reduce((all, { first, last }) => all + last - first + 1, 0)
+
+describe('a client in cluster mode', () => {
+  it.each([
+    ['SLOTS', 300],
+    ['SHARDS', 800],
+    ['NODES', 400],
+  ])('is told CLUSTER %s of three nodes in %i bytes', (part, bytesMax) => {
+    expect(reported(part, layoutsOf(1).of(mapOf(3))).length).toBeLessThan(bytesMax)
+  })
+
+  it('is told the same by all nodes, and again, whoever leads the shards and wherever their slots are', () => {
+    const map = mapOf(3)
+    const moved = mapOf(3, { epoch: 2, slots: new Uint32Array(SLOTS).fill(1) })
+    const answers = [1, 2, 3].flatMap((own) =>
+      [map, map, moved].map((one) => reported('SLOTS', layoutsOf(own).of(one))),
+    )
+    expect(new Set(answers).size).toBe(1)
+    const layouts = layoutsOf(1)
+    expect(layouts.of(map)).toBe(layouts.of(map))
+  })
+
+  it('sees only the slots of a node that is away at others, until that is back', () => {
+    const away = new Set<string>()
+    const layouts = layoutsOf(1, away)
+    const map = mapOf(3)
+    const before = layouts.of(map)
+    away.add('n2')
+    const meanwhile = layouts.of(map)
+    expect(meanwhile.endpoints.map(({ ranges }) => ranges)).toEqual([
+      [{ first: 0, last: 8_190 }],
+      [],
+      [{ first: 8_191, last: SLOTS - 1 }],
+    ])
+    expect(reported('NODES', meanwhile)).toContain('master,fail - 0 0 0 disconnected\n')
+    away.clear()
+    expect(layouts.of(map)).toEqual(before)
+  })
+
+  it('is not sent to nodes that leave or host no shard', () => {
+    const map = mapOf(3)
+    const groups = map.groups.map((group) => ({ ...group, replicas: group.replicas.slice(0, 2) }))
+    const { endpoints } = layoutsOf(3).of({ ...map, groups, leaving: [map.nodes[0]?.dirId ?? ''] })
+    expect(endpoints.map(({ ranges }) => sum(ranges))).toEqual([0, SLOTS, 0])
+  })
+
+  it('is told one place for a node that came back with an empty directory', () => {
+    const map = mapOf(3)
+    const fresh = { ...map.nodes[1], dirId: 'f'.repeat(32) } as ShardMap['nodes'][number]
+    const groups = map.groups.map((group) => ({
+      ...group,
+      replicas: [...group.replicas, { incarnation: 99, node: fresh.dirId }],
+    }))
+    const { endpoints } = layoutsOf(1).of({ ...map, groups, nodes: [...map.nodes, fresh] })
+    expect(endpoints.map(({ id, ranges }) => [id.slice(0, 2), ranges.length])).toEqual([
+      ['11', 1],
+      ['ff', 1],
+      ['33', 1],
+    ])
+  })
+})
+
+it('each slot is at one node that is there, and stays at its own as long as that is there', () => {
+  fc.assert(
+    fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 40 }), (present) => {
+      const assignments = assignSlots(present)
+      const all = assignments.flat().toSorted((one, other) => one.first - other.first)
+      expect(all.map(({ first }) => first)).toEqual([0, ...all.slice(0, -1).map(({ last }) => last + 1)])
+      expect(all.at(-1)?.last).toBe(SLOTS - 1)
+      const there = assignments.filter((_, at) => present[at] || !present.includes(true))
+      const sizes = there.map(sum)
+      expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(present.length)
+      const homes = assignSlots(present.map(() => true)).flat()
+      const isKept = homes.map(({ first, last }, at) =>
+        assignments[at]?.some((run) => run.first <= first && run.last >= last),
+      )
+      expect(isKept.filter((_, at) => present[at])).not.toContain(false)
+    }),
+  )
+})

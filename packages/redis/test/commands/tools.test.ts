@@ -1,0 +1,147 @@
+// Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
+import type { PubSubClient, ShardMap } from '@quorate/protocol'
+import { describe, expect, it } from 'vitest'
+import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
+import { type Context, newClient } from '../../src/context.ts'
+import { TopologyCache } from '../../src/cluster/topology.ts'
+import { emptyStats } from '../../src/server/server-info.ts'
+import { encodeReply } from '../../src/protocol/reply.ts'
+
+const names = ['n1', 'n2']
+const map = {
+  nodes: names.map((name, at) => ({ name, dirId: name.repeat(16), clientAddress: `${name}:74${at}0` })),
+  groups: [{ group: 1, replicas: names.map((name, at) => ({ incarnation: at + 1, node: name.repeat(16) })) }],
+  leaving: [],
+  bytesMax: 0,
+} as unknown as ShardMap
+const layout = new TopologyCache({
+  ownAddress: 'n1:7400',
+  endpointOf: ({ name }) => ({ host: name, port: 7450 }),
+  isAway: () => false,
+}).of(map)
+
+/** Every channel has one subscriber on this node, and three in the cluster. */
+const messages: Pick<PubSubClient, 'subscribers'> = {
+  subscribers: async (_, channels, scope) => channels.map(() => (scope === 'node' ? 1 : 3)),
+}
+
+function contextOf(server: Partial<Context['server']> = {}): Context {
+  const client = newClient(7, '10.0.0.9:1234', 0)
+  const facts: Context['server'] = {
+    isCluster: false,
+    port: 7450,
+    numbers: () => ({ ...emptyStats, keys: 100 }),
+    connections: () => 3,
+    clients: () => [{ ...client, count: () => 0 }],
+    masters: [],
+    ...server,
+  }
+  const layouts = { topology: () => layout, plainTopology: () => layout }
+  const subscriber = { count: () => 0, client: messages }
+  return { client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
+}
+
+async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {
+  return encodeReply(
+    await executeCommand(requestOf(words.map((word) => Buffer.from(word))), context),
+    2,
+  ).toString()
+}
+
+describe('INFO', () => {
+  it('has the lines that clients and exporters look for', async () => {
+    const text = await sendRequest(contextOf(), 'INFO')
+    for (const line of ['role:master', 'cluster_enabled:1', 'redis_mode:standalone', 'connected_clients:3'])
+      expect(text).toContain(`${line}\r\n`)
+    expect(text).toContain('# Keyspace\r\ndb0:keys=100,expires=0,avg_ttl=0\r\n')
+    expect(text).toContain('maxmemory_policy:noeviction\r\n')
+  })
+
+  it('reports one section, and in cluster mode the keys of the own slots', async () => {
+    expect(await sendRequest(contextOf({ isCluster: true }), 'info', 'keyspace')).toBe(
+      '$45\r\n# Keyspace\r\ndb0:keys=50,expires=0,avg_ttl=0\r\n\r\n',
+    )
+  })
+})
+
+it('COMMAND reports where the keys of each command are', async () => {
+  const context = contextOf()
+  const all = await executeCommand(requestOf([Buffer.from('COMMAND')]), context)
+  const places = new Map(
+    (all as unknown[][]).map(([name, arity, , ...rest]) => [name, [arity, ...rest.slice(0, 3)]]),
+  )
+  expect(['get', 'mset', 'del', 'rename', 'ping'].map((name) => places.get(name))).toEqual([
+    [2, 1, 1, 1],
+    [-3, 1, -1, 2],
+    [-2, 1, -1, 1],
+    [3, 1, 2, 1],
+    [-1, 0, 0, 0],
+  ])
+  expect(await sendRequest(context, 'COMMAND', 'COUNT')).toBe(`:${places.size}\r\n`)
+  expect(await sendRequest(context, 'COMMAND', 'INFO', 'GET', 'nosuch')).toMatch(
+    /^\*2\r\n\*10\r\n\$3\r\nget\r\n.*\$-1\r\n$/s,
+  )
+})
+
+it('CLIENT names connections in the form that libraries read', async () => {
+  const context = contextOf()
+  expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'a b')).toMatch(
+    /^-ERR Client names cannot contain spaces/,
+  )
+  expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'web')).toBe('+OK\r\n')
+  const line = await sendRequest(context, 'CLIENT', 'INFO')
+  expect(line).toContain('id=7 addr=10.0.0.9:1234 name=web age=5 db=0 ')
+  // redis-py fails without any of these.
+  for (const field of 'idle sub psub multi qbuf qbuf-free obl argv-mem oll omem tot-mem'.split(' '))
+    expect(line).toMatch(new RegExp(` ${field}=-?\\d+ `))
+  expect(await sendRequest(context, 'CLIENT', 'LIST')).toBe(line)
+})
+
+it('in cluster mode the numbers of subscribers add up over the nodes', async () => {
+  const counts = async (isCluster: boolean, part: string): Promise<unknown> =>
+    (await sendRequest(contextOf({ isCluster }), 'PUBSUB', part, 'bar', 'foo')).match(/:\d/g)
+  expect(await counts(false, 'NUMSUB')).toEqual([':3', ':3'])
+  expect(await counts(false, 'SHARDNUMSUB')).toEqual([':3', ':3'])
+  expect(await counts(true, 'NUMSUB')).toEqual([':1', ':1'])
+  // This node has the slot of `bar`, and the other node has the slot of `foo`.
+  expect(await counts(true, 'SHARDNUMSUB')).toEqual([':3', ':0'])
+})
+
+it('StackExchange.Redis takes a server for a cluster only at the port for those', async () => {
+  for (const isCluster of [false, true]) {
+    const context = contextOf({ isCluster })
+    await sendRequest(context, 'CLIENT', 'SETINFO', 'lib-name', 'SE.Redis')
+    expect(await sendRequest(context, 'CLUSTER', 'NODES')).toMatch(
+      isCluster ? /myself,master/ : /^-ERR .*disabled/,
+    )
+  }
+})
+
+it('a client that wants client-side caching learns that there is none, and what to do', async () => {
+  expect(await sendRequest(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
+    /^-ERR .*does not support client-side caching.*clientSideCache.*near cache/,
+  )
+})
+
+describe('a client that looks for a sentinel', () => {
+  it('hears how many others there are', async () => {
+    const reply = await sendRequest(contextOf({ masters: ['cache'] }), 'SENTINEL', 'master', 'cache')
+    expect(reply).toContain('num-other-sentinels\r\n$1\r\n1\r\n')
+  })
+
+  it('finds none where no name was given', async () => {
+    expect(await sendRequest(contextOf(), 'SENTINEL', 'masters')).toMatch(/^-ERR unknown command/)
+  })
+
+  it('is sent to the node that answers, for the names that were given', async () => {
+    const context = contextOf({ masters: ['cache'] })
+    const where = ['SENTINEL', 'get-master-addr-by-name'] as const
+    expect(await sendRequest(context, ...where, 'cache')).toBe('*2\r\n$2\r\nn1\r\n$4\r\n7450\r\n')
+    expect(await sendRequest(context, ...where, 'other')).toBe('$-1\r\n')
+    expect(await sendRequest(context, 'SENTINEL', 'sentinels', 'cache')).toMatch(
+      /^\*1\r\n.*\$2\r\nip\r\n\$2\r\nn2\r\n/s,
+    )
+    expect(await sendRequest(context, 'SENTINEL', 'sentinels', 'other')).toMatch(/^-ERR No such master/)
+    expect(await sendRequest(context, 'ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n')
+  })
+})

@@ -1,0 +1,260 @@
+// The commands of one connection on one key take effect in their order, whatever happens to their attempts (docs/correctness.md, rule 33).
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { type Command, FEATURE_SLOT_MOVES, limits, slotOf } from '@quorate/protocol'
+import { createSeededRandom } from '@quorate/runtime'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { createFakeCluster, type FakeCluster } from '../../../client/test/support/fake-cluster.ts'
+import { fateful, MovingSlots } from '../../../client/test/support/moving-slots.ts'
+import { refused } from '../../../client/test/support/scripted.ts'
+import { connectFake, TIMEOUT_MS } from '../support/fake-port.ts'
+import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+
+const RUNS = Number(process.env['REDIS_STREAMS'] ?? 30)
+const KEYS = ['a', 'b']
+
+/**
+ * Every write gives its key a value that no other order of writes would: SET and GETSET write a multiple of 2 ** 30, and INCRBY adds a bit
+ * of its own. GETSET stands for the commands that read before they write.
+ */
+const step = fc.record({
+  name: fc.constantFrom('SET', 'SET', 'INCRBY', 'INCRBY', 'GET', 'GET', 'DEL', 'EXPIRE', 'GETSET', 'GETSET'),
+  key: fc.constantFrom(...KEYS),
+  pauseMs: fc.constantFrom(0, 0, 0, 0, 1, 3, 200),
+})
+type Step = { name: string; key: string; argument: number }
+
+const textOf = ({ name, key, argument }: Step): string =>
+  name === 'GET' || name === 'DEL' ? `${name} ${key}` : `${name} ${key} ${argument}`
+
+/** Returns the value after a command, and its reply. */
+function modelled({ name, argument }: Step, value: number | null): readonly [number | null, string] {
+  const shown = value === null ? '$-1' : String(value)
+  const existed = `:${Number(value !== null)}`
+  if (name === 'SET') return [argument, '+OK']
+  if (name === 'GETSET') return [argument, shown]
+  if (name === 'INCRBY') return [(value ?? 0) + argument, `:${(value ?? 0) + argument}`]
+  if (name === 'DEL') return [null, existed]
+  return [value, name === 'GET' ? shown : existed]
+}
+
+/** Returns the values that a key may have after these commands, one after the other. None if the replies contradict that order. */
+function possibleValues(steps: readonly (Step & { reply: string })[]): (number | null)[] {
+  let values: (number | null)[] = [null]
+  for (const { reply, ...one } of steps) {
+    const ends = values.map((value) => modelled(one, value))
+    if (!reply.startsWith('-')) values = ends.filter(([, due]) => due === reply).map(([value]) => value)
+    else if (reply.endsWith('may have been done'))
+      values = [...new Set([...values, ...ends.map(([value]) => value)])]
+    else if (!reply.endsWith('nothing was done')) return []
+  }
+  return values
+}
+
+function storedValue({ groups }: FakeCluster, key: string): number | null {
+  const value = [...groups.values()].find(({ entries }) => entries.has(key))?.entries.get(key)?.value
+  return value?.type === 'integer' ? value.integer : null
+}
+
+/** The commands of each section that has reached a node. */
+const sectionsIn = ({ received: requested }: FakeCluster): (readonly Command[])[] =>
+  requested.flatMap(({ request }) =>
+    request.type === 'write' && request.section.kind === 'commands' ? [request.section.commands] : [],
+  )
+
+const fraction = (most: number) => fc.double({ min: 0, max: most, noNaN: true })
+const troubles = fc.record({
+  overloaded: fc.constantFrom(0, 0.2, 0.5),
+  stepMs: fc.constantFrom(20, 400, 100_000),
+  moves: fc.record({ refusedEarly: fraction(1), hinted: fraction(1), misled: fraction(0.5) }),
+  fates: fc.record({
+    lost: fc.constantFrom(0, 0.1, 0.4),
+    cut: fraction(0.1),
+    late: fc.constantFrom(0, 0.1, 0.3),
+    slow: fraction(0.15),
+    twice: fraction(0.15),
+    leaderLost: fc.constantFrom(0, 0.1),
+    sessionsLost: fc.constantFrom(0, 0, 0, 0.03),
+  }),
+})
+
+test('through lost messages, new leaders, refusals and slot moves, the commands of a key keep their order', async () => {
+  const seen = { failures: 0, series: 0, moves: 0 }
+  const plans = fc.array(step, { minLength: 8, maxLength: 28 })
+  const property = fc.asyncProperty(fc.integer(), plans, troubles, async (seed, plan, trouble) => {
+    const random = createSeededRandom(seed)
+    const cluster = await createFakeCluster({ shards: 3 })
+    const { time } = cluster
+    cluster.features |= FEATURE_SLOT_MOVES
+    const port = await connectFake(cluster)
+    const slots = KEYS.map((key) => slotOf(Buffer.from(key)))
+    const moving = new MovingSlots(cluster, slots, random, trouble.moves)
+    let isMoving = true
+    const repeat = (meanMs: number, run: () => void): void =>
+      void time.timers.after(2 * meanMs * random.next(), () => {
+        if (!isMoving) return
+        run()
+        repeat(meanMs, run)
+      })
+    for (const slot of slots) repeat(trouble.stepMs, () => moving.step(slot))
+    repeat(500, () => moving.publish())
+    const meetFate = fateful(cluster, moving, random, trouble.fates)
+    cluster.script = (requested, node, link) =>
+      random.next() < trouble.overloaded
+        ? refused('OVERLOADED', node.address)
+        : meetFate(requested, node, link)
+
+    const steps = plan.map((one, at) => ({
+      ...one,
+      argument: one.name === 'INCRBY' ? 2 ** at : (at + 1) * 2 ** (one.name === 'EXPIRE' ? 20 : 30),
+    }))
+    for (const one of steps) {
+      if (one.pauseMs > 0) await time.run(one.pauseMs)
+      port.send([textOf(one)])
+    }
+    const replies = await port.answers()
+    isMoving = false
+    // An attempt that is late takes effect now, if it ever does.
+    await time.run(3_000)
+    port.socket.destroy()
+
+    expect(replies).toHaveLength(steps.length)
+    const answered = steps.map((one, at) => ({ ...one, reply: replies[at] ?? '' }))
+    for (const key of KEYS)
+      expect(possibleValues(answered.filter((one) => one.key === key))).toContain(storedValue(cluster, key))
+    seen.failures += replies.filter((reply) => reply.endsWith('may have been done')).length
+    seen.series += sectionsIn(cluster).filter((commands) => commands.length > KEYS.length).length
+    seen.moves += moving.moved
+  })
+  await fc.assert(property, { numRuns: RUNS })
+  expect(Math.min(...Object.values(seen))).toBeGreaterThan(0)
+})
+
+async function quietPort() {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const port = await connectFake(cluster)
+  port.send(['DEL warm-up'])
+  await port.answers()
+  cluster.received.length = port.writes.length = 0
+  const sendRequest = (...commands: string[]): Promise<string[]> => {
+    port.send(commands)
+    return port.answers()
+  }
+  const sections = (): string[] =>
+    sectionsIn(cluster).map((commands) => commands.map(({ op }) => op).join(' '))
+  return { ...port, cluster, sendRequest, sections }
+}
+
+test('writes of one key share a commit, its reads share a read, and replies share a write to the socket', async () => {
+  const { sendRequest, sections, cluster, writes } = await quietPort()
+  const replies = await sendRequest(
+    'SET a 5 EX 9',
+    'EXPIRE a 7',
+    'INCR a',
+    'DECRBY a 0',
+    'GET a',
+    'GET a',
+    'DEL a',
+    'DEL a',
+  )
+  expect(replies).toEqual(['+OK', ':1', ':6', ':6', '6', '6', ':1', ':0'])
+  expect(sections()).toEqual(['set touch incr incr', 'del del'])
+  expect(
+    cluster.received.flatMap(({ request }) => (request.type === 'read' ? request.keys : [])),
+  ).toHaveLength(1)
+  expect(writes[0]).toMatch(/^\+OK\r\n:1\r\n:6\r\n:6/)
+})
+
+test('INCR counts digits that another client has written as a string, before the commands behind it', async () => {
+  const { sendRequest, cache, cluster } = await quietPort()
+  await cluster.time.until(cache.set('a', '41'))
+  expect(await sendRequest('INCR a', 'INCR a', 'SET a 7', 'INCR a')).toEqual([':42', ':43', '+OK', ':8'])
+  const notInteger = '-ERR value is not an integer or out of range'
+  expect(await sendRequest('SET a x', 'INCR a', 'INCR a', 'GET a')).toEqual([
+    '+OK',
+    notInteger,
+    notInteger,
+    'x',
+  ])
+})
+
+test('a full disk refuses the SET of a pipeline, and not the DEL beside it', async () => {
+  const { sendRequest, cluster } = await quietPort()
+  cluster.script = (requested) =>
+    requested.type === 'write' &&
+    requested.section.kind === 'commands' &&
+    requested.section.commands.some(({ op }) => op !== 'del')
+      ? refused('DISK_FULL')
+      : 'serve'
+  expect(await sendRequest('DEL a', 'SET a 1', 'DEL a')).toEqual([
+    ':0',
+    expect.stringContaining('DISK_FULL'),
+    ':0',
+  ])
+})
+
+test.each([
+  ['SET a 1', 'SET a 2'],
+  ['MSET a 1 {a}b 1', 'MSET a 2 {a}b 2'],
+])(
+  '%s with an unknown outcome is not applied after %s, also by a leader whose clock is behind',
+  async (first, second) => {
+    const { cluster, cache, send, answers } = await quietPort()
+    const { time, logTime } = cluster
+    const endsAt = time.nowMs + TIMEOUT_MS
+    let isFirstAttempt = true
+    cluster.script = (requested) => {
+      if (requested.type !== 'write' || requested.section.kind !== 'commands' || time.nowMs >= endsAt)
+        return 'serve'
+      if (!requested.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
+        return isFirstAttempt ? 'silent' : 'serve'
+      cluster.logTime = () => logTime() - 400
+      if (isFirstAttempt)
+        time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), requested.section))
+      isFirstAttempt = false
+      return 'silent'
+    }
+    // Other writes fill the first session, so that the two commands get different ones. In one session, the second would acknowledge the
+    // first, and the shard would refuse the late attempt for that reason.
+    for (let at = 0; at < limits.sessionWindow; at += 1) void cache.set(`other${at}`, 0)
+    send([first])
+    await time.run(TIMEOUT_MS - 10)
+    send([second])
+    expect(await answers()).toEqual([expect.stringMatching(/may have been done$/), '+OK'])
+    await time.run(3_000)
+    expect(storedValue(cluster, 'a')).toBe(2)
+  },
+)
+
+test('a long pipeline on one key leaves in series that fit a section', async () => {
+  const { sendRequest, cluster } = await quietPort()
+  const counts = Array.from({ length: 2_000 }, (_, at) => `:${at + 1}`)
+  expect(await sendRequest(...counts.map(() => 'INCR a'))).toEqual(counts)
+  expect(Math.max(...sectionsIn(cluster).map(({ length }) => length))).toBe(128)
+  cluster.received.length = 0
+  await sendRequest(...Array.from({ length: 100 }, () => `SET a ${'x'.repeat(60_000)}`))
+  expect(Math.max(...sectionsIn(cluster).map(({ length }) => length))).toBe(4)
+})
+
+test('a connection that is held back stops reading only beyond a bound, and loses nothing', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const held = { isHeld: true, resume: (): void => undefined }
+  const { socket, send, answers } = await connectFake(cluster, {
+    openShare: (_, resume) => {
+      held.resume = resume
+      return { ...unthrottledFlow(), mayBegin: () => !held.isHeld }
+    },
+  })
+  const sets = Array.from({ length: 40 }, (_, at) => `SET key${at} ${'x'.repeat(1_000)}`)
+  send(sets)
+  await nextTurn()
+  expect(socket.isPaused()).toBe(false)
+  send(sets)
+  await nextTurn()
+  expect([socket.isPaused(), sectionsIn(cluster)]).toEqual([true, []])
+  send(sets)
+  held.isHeld = false
+  held.resume()
+  expect(await answers()).toEqual([...sets, ...sets, ...sets].map(() => '+OK'))
+  expect(socket.isPaused()).toBe(false)
+})

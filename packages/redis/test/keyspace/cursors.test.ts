@@ -1,0 +1,13 @@
+// Scans that wait for their clients.
+import { expect, it } from 'vitest'
+import { OpenScans } from '../../src/keyspace/cursors.ts'
+
+it('goes on only for who began it, in the database in which it began', () => {
+  const scans = new OpenScans()
+  const [owner, first, second] = [{}, Buffer.from(''), Buffer.from('1')]
+  const scan = { next: async () => ({ done: true as const, value: undefined }) }
+  const cursor = scans.keep(scan, owner, first)
+  expect([scans.take(cursor, {}, first), scans.take(cursor, owner, second)]).toEqual([null, null])
+  expect(scans.take(cursor, owner, first)).toBe(scan)
+  expect(scans.take(cursor, owner, first)).toBe(null)
+})

@@ -1,0 +1,121 @@
+// Values that texts are kept as, and the keys that a pattern means.
+import fc from 'fast-check'
+import { decodeStored, storedValueOf, toRedisString } from '@quorate/commands'
+import { expect, it } from 'vitest'
+import { redisCodec } from '../../src/keyspace/codec.ts'
+import { matcherOf } from '../../src/keyspace/glob.ts'
+import { replyOfStored } from '../../src/keyspace/values.ts'
+import { encodeReply } from '../../src/protocol/reply.ts'
+
+const valueOf = (text: Buffer): unknown => decodeStored(storedValueOf(text))
+
+it('any text comes back with the same bytes', () => {
+  const text = fc.oneof(
+    fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes)),
+    fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
+    fc.stringMatching(/^[-+0]?[0-9]{0,18}(\.0)?$/).map((one) => Buffer.from(one)),
+  )
+  fc.assert(fc.property(text, (one) => toRedisString(valueOf(one)).equals(one)))
+})
+
+it('a direct write stores the bytes that the codec makes of the same text', () => {
+  for (const length of [0, 1, 31, 32, 255, 256, 65_535, 65_536])
+    for (const fill of ['x', 'é', '\uFEFF', 0xff]) {
+      const text = Buffer.alloc(length, fill)
+      const stored = storedValueOf(text)
+      const encoded = Buffer.from(redisCodec.encode(valueOf(text)))
+      expect(stored.type === 'bytes' && encoded.equals(stored.bytes), `${length} of ${fill}`).toBe(true)
+    }
+  expect(storedValueOf(Buffer.from('-5'))).toEqual({ type: 'integer', integer: -5 })
+})
+
+it('a direct read shows any stored bytes as the codec does', () => {
+  const text = fc.oneof(
+    fc.uint8Array({ maxLength: 40 }),
+    fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
+    fc
+      .tuple(
+        fc.constantFrom(9, 10, 31, 32, 99, 100, 255, 256, 65_535, 65_536),
+        fc.constantFrom('x', '\uFEFF', 0xff),
+      )
+      .map(([length, fill]) => Buffer.alloc(length, fill)),
+  )
+  const headers = (length: number) => [
+    [],
+    [0xa0 + length],
+    ...[0xd9, 0xc4].flatMap((type) => [
+      [type, length],
+      [type + 1, length >> 8, length],
+      [type + 2, 0, length >> 16, length >> 8, length],
+    ]),
+  ]
+  const property = fc.property(text, fc.constantFrom(0, 0, 1, -1), (body, wrongBy) => {
+    for (const header of headers(body.length + wrongBy)) {
+      const bytes = new Uint8Array(Buffer.concat([Buffer.from(header), body]))
+      const shown = toRedisString(redisCodec.decode(bytes)).toString('latin1')
+      const reply = encodeReply(replyOfStored({ type: 'bytes', bytes }), 2)
+      expect(reply.toString('latin1')).toBe(`$${shown.length}\r\n${shown}\r\n`)
+    }
+  })
+  fc.assert(property, { numRuns: 300 })
+})
+
+it.each([
+  ['5', 5],
+  ['-0', '-0'],
+  ['05', '05'],
+  ['9007199254740991', Number.MAX_SAFE_INTEGER],
+  ['9007199254740993', '9007199254740993'],
+  ['é', 'é'],
+  ['\uFEFFx', '\uFEFFx'],
+])('%j is a value for clients of Quorate, too', (text, value) => {
+  expect(valueOf(Buffer.from(text))).toBe(value)
+})
+
+it('bytes that are no text stay bytes, and other values are JSON', () => {
+  expect(valueOf(Buffer.from([0xff]))).toEqual(Buffer.of(0xff))
+  expect([0.5, true, null, { a: [1] }].map((value) => toRedisString(value).toString())).toEqual([
+    '0.5',
+    'true',
+    'null',
+    '{"a":[1]}',
+  ])
+})
+
+it.each([
+  ['*', ['', 'a', 'a\nb'], []],
+  ['h?llo', ['hello', 'h\nllo'], ['hllo', 'heello']],
+  ['h[ae]llo*', ['hallo', 'hello you'], ['hillo']],
+  ['h[^e]llo', ['hallo', 'h^llo'], ['hello']],
+  ['h[b-a]llo', ['hallo', 'hbllo'], ['hcllo']],
+  ['a\\*\\[.$', ['a*[.$'], ['ab[.$', 'a*[x$']],
+  ['[a\\]]', ['a', ']'], ['\\']],
+  ['x[', [], ['x', 'x[']],
+])('the pattern %j', (pattern, matched, others) => {
+  const matches = matcherOf(Buffer.from(pattern))
+  expect([...matched, ...others].filter((key) => matches(Buffer.from(key)))).toEqual(matched)
+})
+
+it('a pattern with many stars is answered at once, and one that is too long is refused', () => {
+  const matches = matcherOf(Buffer.from(`${'a*'.repeat(200)}b`))
+  const key = Buffer.alloc(1_024, 'a')
+  expect(matches(key)).toBe(false)
+  expect(matches(Buffer.concat([key, Buffer.from('b')]))).toBe(true)
+  expect(() => matcherOf(Buffer.alloc(20_000, 'a'))).toThrow('16384 bytes')
+})
+
+it('dates, maps and sets are shown with their contents, and keep their bytes when they are written again', () => {
+  const stored = Buffer.from(
+    redisCodec.encode({
+      at: new Date(0),
+      by: new Map([[1n, new Set(['a'])]]),
+      gone: undefined,
+      list: [undefined, -0],
+    }),
+  )
+  const value = redisCodec.decode(stored)
+  expect(toRedisString(value).toString()).toBe(
+    '{"at":"1970-01-01T00:00:00.000Z","by":[["1",["a"]]],"list":[null,0]}',
+  )
+  expect([...redisCodec.encode(value)]).toEqual([...stored])
+})

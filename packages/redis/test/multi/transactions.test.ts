@@ -1,0 +1,130 @@
+// Cases of MULTI and scripts that the model of atomicity.test.ts does not have.
+import { QuorateError } from '@quorate/client'
+import { describe, expect, it } from 'vitest'
+import { modelClient } from '../support/model-client.ts'
+import { ModelStore, places } from '../support/model-store.ts'
+
+describe.each(places)('%s', (place) => {
+  function open() {
+    const store = new ModelStore(place)
+    return { store, ...modelClient(store) }
+  }
+
+  it('WAIT in MULTI answers as it does outside', async () => {
+    const { store, multi } = open()
+    Object.assign(store, { shardMap: () => ({ groups: [{ replicas: [1, 2, 3] }] }) })
+    expect(await multi(['set', 'a', '1'], ['wait', '1', '0'])).toEqual(['OK', 1])
+  })
+
+  it('a MULTI whose watched key has changed leaves the connection as it was', async () => {
+    const { store, send, multi } = open()
+    store.write([['{w}a', 1]])
+    await send('watch', '{w}a')
+    store.write([['{w}a', 2]])
+    expect(await multi(['client', 'setname', 'late'], ['select', '1'], ['incr', '{w}a'])).toBe(null)
+    expect([await send('client', 'getname'), await send('get', '{w}a')]).toEqual([null, '2'])
+  })
+
+  it('a command in MULTI that needs two slots fails alone', async () => {
+    const { store, multi } = open()
+    const both = `redis.call('set', KEYS[1], 5) redis.call('set', '{y}b', 5)`
+    const crossSlot = expect.stringMatching(/^-CROSSSLOT/)
+    const replies = await multi(
+      ['incr', '{x}a'],
+      ['eval', both, '1', '{x}a'],
+      ['rename', '{x}a', '{y}a'],
+      ['incr', '{x}a'],
+    )
+    expect(replies).toEqual([1, crossSlot, crossSlot, 2])
+    expect([store.state, store.commits.length]).toEqual([new Map([['{x}a', 2]]), 1])
+  })
+
+  it('KEYS and SCAN in MULTI show the keys at their position', async () => {
+    const { store, multi } = open()
+    store.write([['{x}old', 1]])
+    const listing = [
+      ['keys', '*'],
+      ['keys', 'other*'],
+      ['scan', '0'],
+    ]
+    const replies = await multi(['rename', '{x}old', '{x}now'], ...listing, ['rename', '{x}now', '{x}new'])
+    expect(replies).toEqual(['OK', ['{x}now'], [], ['0', ['{x}now']], 'OK'])
+    expect(store.commits).toHaveLength(1)
+  })
+
+  it('a MULTI with too many commands about all keys between the commands on one slot is refused whole', async () => {
+    const { store, multi } = open()
+    const reply = await multi(['incr', 'a'], ...Array.from({ length: 17 }, () => ['dbsize']), ['incr', 'a'])
+    expect([reply, store.commits]).toEqual([expect.stringMatching(/at most 16 .* nothing was done/), []])
+  })
+
+  it('FLUSHDB that fails halfway does not say that nothing was done', async () => {
+    const { store, send } = open()
+    store.write([
+      ['a', 1],
+      ['b', 1],
+    ])
+    store.interfere = () => (store.commits.length === 1 ? 'refused' : null)
+    expect(await send('flushdb')).toMatch(/a part may have been done$/)
+  })
+
+  it('DEL of keys of one slot ends while others keep creating and deleting them', async () => {
+    const { store, send } = open()
+    let operations = 0
+    // The key appears or vanishes after each read of it.
+    const transact = store.transact.bind(store)
+    store.transact = (changes) => {
+      store.write([['{x}a', store.state.has('{x}a') ? undefined : (operations += 1)]])
+      return transact(changes)
+    }
+    store.write([['{x}b', 1]])
+    expect(await send('del', '{x}a', '{x}b')).toEqual(expect.any(Number))
+    expect([store.state.size, store.commits.length]).toEqual([0, 1])
+  })
+
+  it.each([
+    ['the token may not read', 'getEntry', 'NOT_ALLOWED'],
+    ['the disks are full', 'transact', 'DISK_FULL'],
+  ] as const)('DEL of keys of one slot works if %s', async (_, method, code) => {
+    const { store, send } = open()
+    store.write([['{x}a', 1]])
+    store[method] = () => Promise.reject(new QuorateError(code, 'not-done', 'refused'))
+    expect([await send('del', '{x}a', '{x}b'), store.state.size]).toEqual([1, 0])
+  })
+
+  it('EVALSHA finds a script that an earlier command of the same MULTI brings, also for another slot', async () => {
+    const { send, multi } = open()
+    const script = `return redis.call('incr', KEYS[1])`
+    const hash = String(await send('script', 'load', script))
+    for (const brings of [
+      ['eval', script, '1', '{x}b'],
+      ['script', 'load', script],
+    ]) {
+      await send('script', 'flush')
+      const replies = await multi(['get', '{x}a'], brings, ['evalsha', hash, '1', '{y}a'])
+      expect(replies).toEqual([null, expect.anything(), expect.any(Number)])
+    }
+  })
+
+  it('scripts from EVAL push out each other, but no script from SCRIPT LOAD', async () => {
+    const { send, multi } = open()
+    const loaded = String(await send('script', 'load', 'return "loaded"'))
+    await send('eval', 'return 1', '0')
+    for (let number = 2; number <= 1_001; number += 1) await send('eval', `return ${number}`, '0')
+    expect(await send('script', 'exists', loaded, 'e0e1f9fabfc9d4800c877a703b823ac0578ff8db')).toEqual([1, 0])
+    expect(await multi(['evalsha', loaded, '0'])).toEqual(['loaded'])
+  })
+
+  it('DEL of more keys than a transaction holds deletes and counts them all', async () => {
+    const { store, send } = open()
+    const keys = Array.from({ length: 1_002 }, (_, at) => `{x}${at}`)
+    store.write(keys.slice(1).map((key) => [key, 1]))
+    expect([await send('del', ...keys), store.state.size, store.commits.length]).toEqual([1_001, 0, 2])
+  })
+})
+
+it('below the level of programs, a write of strings goes straight to the fallback', async () => {
+  const store = new ModelStore()
+  store.runProgram = () => Promise.reject(new QuorateError('TIMEOUT', 'unknown', 'the leader has died'))
+  expect(await modelClient(store, { hasLevel: () => false }).send('append', 'a', 'x')).toBe(1)
+})

@@ -1,0 +1,116 @@
+// No script stops a node: a script ends at its limits, and lets the event loop run meanwhile.
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import type { Cache } from '@quorate/client'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { openRedisServer } from '../../src/server/server.ts'
+import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+
+/** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */
+async function send(commands: readonly (readonly string[])[], cache: Partial<Cache> = {}): Promise<string> {
+  const server = await openRedisServer({
+    host: '127.0.0.1',
+    port: 0,
+    connect: () =>
+      Promise.resolve({ close: () => Promise.resolve(), runProgram: async () => null, ...cache } as Cache),
+    openMessages: () => expect.unreachable(),
+    openShare: unthrottledFlow,
+    ownAddress: '',
+    endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
+    failed: () => undefined,
+  })
+  onTestFinished(() => server.close())
+  const encoded = commands.map(
+    (words) => `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
+  )
+  return text(connect(Number(server.address.split(':').at(-1)), '127.0.0.1').end(encoded.join('')))
+}
+
+const run = (script: string, given: readonly string[] = []): Promise<string> =>
+  send([['EVAL', script, '0', ...given]])
+
+const many = <Item>(length: number, item: Item): Item[] => Array.from({ length }, () => item)
+const doubled = (times: number): string => `local s = 'x' for i = 1, ${times} do s = s .. s end`
+const MEGABYTE = '1'.repeat(1_000_000)
+
+it('a script without an end is refused, and the error names the limit', async () => {
+  expect(await run('while true do end')).toMatch(/^-ERR .* ms of work/)
+})
+
+it.each([
+  ['the longest sum', `return 0${'+1'.repeat(8_000)}`, [], ':8000\r\n'],
+  ['a million digits and a letter', 'return tonumber(ARGV[1])', [`${MEGABYTE}x`], '$-1\r\n'],
+  ['the deepest reply', 'local t={1} for i=1,127 do t={t} end return t', [], `${'*1\r\n'.repeat(128)}:1\r\n`],
+  [
+    'a step for each turn',
+    'local n=0 for a,b in ipairs(ARGV) do n=n+1 end return n',
+    many(9_997, 'x'),
+    ':9997\r\n',
+  ],
+  [
+    'a string that grows',
+    "local s='' for i=1,400 do s=s..ARGV[1] end return #s",
+    ['x'.repeat(1_000)],
+    ':400000\r\n',
+  ],
+])('%s is within the limits', async (_, script, given, reply) => {
+  expect(await run(script, given)).toBe(reply)
+})
+
+const SHORT = ['EVAL', 'return 1', '0']
+
+it.each([
+  ['one script', [['TIME'], ['EVAL', 'for i=1,3e6 do local n=i+i+i end', '0'], ['TIME']]],
+  ['a transaction', [['TIME'], ['MULTI'], ...many(50, ['PING']), ['EXEC'], ['TIME']]],
+  ['a pipeline of scripts', [['TIME'], ...many(50, SHORT), ['TIME']]],
+  ['a pipeline of commands without keys', [['TIME'], ...many(50, ['PING']), ['TIME']]],
+])('the event loop runs during %s', async (_, commands) => {
+  // Each look at the clock takes a millisecond, and TIME answers with the turns of the event loop.
+  let [ms, turns] = [0, 0]
+  const countTurn = (): void => {
+    turns += 1
+    next = setImmediate(countTurn)
+  }
+  let next = setImmediate(countTurn)
+  const spies = [
+    vi.spyOn(performance, 'now').mockImplementation(() => (ms += 1)),
+    vi.spyOn(Date, 'now').mockImplementation(() => turns * 1_000),
+  ]
+  const replies = await send(commands).finally(() => {
+    clearImmediate(next)
+    for (const spy of spies) spy.mockRestore()
+  })
+  const [first = 0, last = 0] = [...replies.matchAll(/\*2\r\n\$\d+\r\n(\d+)/g)].map(([, turn]) =>
+    Number(turn),
+  )
+  expect(last - first).toBeGreaterThan(2)
+})
+
+it('a large script in a pipeline builds its reply only after the earlier commands are answered', async () => {
+  const order: string[] = []
+  const write = (key: string): string => `redis.call('set', KEYS[1], '${key}')`
+  let answerGet: ((value: unknown) => void) | undefined
+  const transact = ([change]: [{ value: Uint8Array }]): Promise<unknown> => {
+    const value = Buffer.from(change.value).toString('latin1', 1)
+    order.push(value)
+    if (value === 'small')
+      setImmediate(() => {
+        order.push('get')
+        answerGet?.({ type: 'bytes', bytes: Buffer.from('\xa1v', 'latin1') })
+      })
+    return Promise.resolve({ applied: true })
+  }
+  const getRaw = (): Promise<unknown> => new Promise((resolve) => (answerGet = resolve))
+  const replies = await send(
+    [
+      ['GET', 'a'],
+      ['EVAL', `${write('large')} ${doubled(21)} return s`, '1', 'b'],
+      ['EVAL', `${write('small')} ${doubled(10)} return s`, '1', 'c'],
+    ],
+    { getRaw, transact } as Partial<Cache>,
+  )
+  expect(order).toEqual(['small', 'get', 'large'])
+  expect(replies.replaceAll(/x+/g, ({ length }) => `${length} x`)).toBe(
+    '$1\r\nv\r\n$2097152\r\n2097152 x\r\n$1024\r\n1024 x\r\n',
+  )
+})

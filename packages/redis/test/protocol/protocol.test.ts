@@ -1,0 +1,179 @@
+// Commands are read as Redis clients meant them, however they are cut on their way, and the decoders of these clients read the answers.
+import fc from 'fast-check'
+import { DoubleReply, ErrorReply, MapReply, OK, type Reply } from '@quorate/commands'
+import { Command } from 'ioredis'
+import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
+import { describe, expect, it } from 'vitest'
+import {
+  ARGUMENTS_MAX,
+  COMMAND_BYTES_MAX,
+  type CommandLimits,
+  CommandReader,
+  unauthenticatedLimits,
+} from '../../src/protocol/command-reader.ts'
+import { encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
+
+/** Pushes the bytes in pieces, and returns the commands and, behind them, the words with which the connection ends. */
+function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimits): (Buffer[] | string)[] {
+  const reader = new CommandReader()
+  const found: (Buffer[] | string)[] = []
+  const places = [
+    0,
+    ...cuts.map((cut) => cut % (bytes.length + 1)).toSorted((one, other) => one - other),
+    bytes.length,
+  ]
+  try {
+    for (const [at, from] of places.entries()) {
+      reader.push(Buffer.from(bytes.subarray(from, places[at + 1] ?? from)))
+      for (let command = reader.next(limits); command !== null; command = reader.next(limits))
+        found.push(command)
+    }
+  } catch (error) {
+    found.push((error as Error).message)
+  }
+  return found
+}
+
+const stringsOf = (bytes: Buffer, at: readonly number[] = []): (string[] | string)[] =>
+  read(bytes, at).map((one) =>
+    typeof one === 'string' ? one : one.map((argument) => argument.toString('latin1')),
+  )
+
+const argument = fc.oneof(
+  fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes)),
+  fc.constantFrom(Buffer.from('\r\n*1\r\n$'), Buffer.alloc(70_000, '\n')),
+)
+const cuts = fc.array(fc.nat(), { maxLength: 6 })
+
+describe('commands', () => {
+  it('come as a client wrote them, wherever they were cut', () => {
+    const commands = fc.array(fc.array(argument, { maxLength: 5 }), { maxLength: 5 })
+    fc.assert(
+      fc.property(commands, cuts, (given, at) => {
+        const written = given.map((one) => Buffer.from(new Command('set', one).toWritable({}) as Buffer))
+        const expected = given.map((one) => ['set', ...one.map((each) => each.toString('latin1'))])
+        expect(stringsOf(Buffer.concat(written), at)).toEqual(expected)
+      }),
+    )
+  })
+
+  it('any bytes are read in the same way in one piece and in many', () => {
+    const piece = fc.constantFrom(
+      '*',
+      '$',
+      '1',
+      '3',
+      '-1',
+      '\r\n',
+      '\n',
+      'get',
+      ' ',
+      '"',
+      "'",
+      '\\',
+      '\0',
+      'é',
+      '0',
+    )
+    fc.assert(
+      fc.property(fc.array(piece, { maxLength: 20 }), cuts, (pieces, at) => {
+        const bytes = Buffer.from(pieces.join(''), 'latin1')
+        expect(stringsOf(bytes, at)).toEqual(stringsOf(bytes))
+      }),
+      { numRuns: 1_000 },
+    )
+  })
+
+  it.each([
+    ['PING\r\n\r\n  \nECHO  hi \n', [['PING'], ['ECHO', 'hi']]],
+    ['set k "a \\"b\\" \\x41\\n\\q"\n', [['set', 'k', 'a "b" A\nq']]],
+    ["set k 'it\\'s \\n' ''\n", [['set', 'k', "it's \\n", '']]],
+    ['a"b c" d\n', [['ab c', 'd']]],
+    ['é\xa0 x\n', [['é\xa0', 'x']]],
+    ['get "k\n', ['Protocol error: unbalanced quotes in request']],
+    ['get "k"x\n', ['Protocol error: unbalanced quotes in request']],
+    ["get 'a\\'\n", ['Protocol error: unbalanced quotes in request']],
+    ['*0\r\n*-1\r\n*1\r\n$4\r\nPING\r\n', [['PING']]],
+    ['*1\r\n$0\r\n\r\n', [['']]],
+    ['*a\r\n', ['Protocol error: invalid multibulk length']],
+    ['*+1\r\n', ['Protocol error: invalid multibulk length']],
+    [`*${ARGUMENTS_MAX + 1}\r\n`, ['Protocol error: invalid multibulk length']],
+    ['*1\r\nPING\r\n', ["Protocol error: expected '$', got 'P'"]],
+    ['*1\r\n\r\n', ["Protocol error: expected '$', got '?'"]],
+    ['*1\r\n$-1\r\n', ['Protocol error: invalid bulk length']],
+    [`*2\r\n$3\r\nget\r\n$${COMMAND_BYTES_MAX}\r\n`, ['Protocol error: invalid bulk length']],
+    ['x'.repeat(70_000), ['Protocol error: too big inline request']],
+    [`*${'1'.repeat(70_000)}`, ['Protocol error: too big mbulk count string']],
+  ])('typed or broken: %j', (bytes, expected) => {
+    expect(stringsOf(Buffer.from(bytes, 'latin1'))).toEqual(expected)
+  })
+
+  it.each([
+    ['*10\r\n$16384\r\n', []],
+    ['*11\r\n', ['Protocol error: unauthenticated multibulk length']],
+    ['*1\r\n$16385\r\n', ['Protocol error: unauthenticated bulk length']],
+  ])('of a client that has not said who it is: %j', (bytes, expected) => {
+    expect(read(Buffer.from(bytes), [], unauthenticatedLimits)).toEqual(expected)
+  })
+})
+
+describe('replies', () => {
+  const decoded = (bytes: Buffer): unknown[] => {
+    const found: unknown[] = []
+    const decoder = new Decoder({
+      onReply: (reply) => found.push(reply),
+      onErrorReply: (error) => found.push(error.message),
+      onPush: () => undefined,
+      getTypeMapping: () => ({ [RESP_TYPES.BLOB_STRING]: Buffer }),
+    })
+    decoder.write(bytes)
+    return found
+  }
+  const text = fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes))
+  const plain = fc.oneof(text, fc.maxSafeInteger(), fc.constant(null))
+
+  it('lists, texts, numbers and nothing', () => {
+    const reply = fc.oneof(
+      plain,
+      fc.array(fc.oneof(plain, fc.array(plain, { maxLength: 3 })), { maxLength: 4 }),
+    )
+    fc.assert(
+      fc.property(
+        fc.array(reply, { maxLength: 4 }),
+        fc.constantFrom<RespVersion>(2, 3),
+        (replies, version) => {
+          expect(decoded(Buffer.concat(replies.map((one) => encodeReply(one, version))))).toEqual(replies)
+        },
+      ),
+    )
+  })
+
+  it.each<[string, Reply, unknown, unknown]>([
+    ['a word', OK, 'OK', 'OK'],
+    ['an error of one line', new ErrorReply('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
+    ['yes or no', [true, false], [1, 0], [true, false]],
+    ['a fraction', new DoubleReply('0.5'), Buffer.from('0.5'), 0.5],
+    ['no end', new DoubleReply('-inf'), Buffer.from('-inf'), -Infinity],
+    ['pairs', new MapReply([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
+  ])('%s', (_, reply, two, three) => {
+    expect(decoded(encodeReply(reply, 2))).toEqual([two])
+    expect(decoded(encodeReply(reply, 3))).toEqual([three])
+  })
+})
+
+it('a command may have very many arguments', () => {
+  const names = Array.from({ length: 70_000 }, (_, at) => `page:${at}`)
+  const sent = ['DEL', ...names].map((text) => `$${text.length}\r\n${text}\r\n`)
+  const [command] = stringsOf(Buffer.from(`*${sent.length}\r\n${sent.join('')}`))
+  expect(command).toEqual(['DEL', ...names])
+})
+
+it('a number that is no 64-bit integer becomes an error, and a large integer keeps all its digits', () => {
+  for (const number of [Infinity, Number.NaN, 1e21, 0.5, 2 ** 63, 2n ** 63n])
+    expect(String(encodeReply([number, 1], 2))).toMatch(
+      /^\*2\r\n-ERR [^\r]* is not a 64-bit integer\r\n:1\r\n$/,
+    )
+  expect(String(encodeReply([2 ** 62, -(2 ** 63), 2n ** 63n - 1n], 2))).toBe(
+    '*3\r\n:4611686018427387904\r\n:-9223372036854775808\r\n:9223372036854775807\r\n',
+  )
+})

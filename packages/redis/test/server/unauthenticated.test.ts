@@ -1,0 +1,51 @@
+// A client that has not said who it is.
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { expect, test } from 'vitest'
+import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { PushWriter } from '../../src/pubsub/pushes.ts'
+import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+
+/** Makes a socket on which a client has sent `bytes`. */
+function socketWith(bytes: string): { readonly socket: Socket; readonly answered: Promise<string> } {
+  let answer: (text: string) => void = () => {}
+  const answered = new Promise<string>((resolve) => {
+    answer = resolve
+  })
+  const stream = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _encoding, done) => {
+      answer(chunk.toString())
+      done()
+    },
+  })
+  stream.push(bytes)
+  const [setNoDelay, setTimeout] = [() => stream, () => stream]
+  return { socket: Object.assign(stream, { setNoDelay, setTimeout }) as unknown as Socket, answered }
+}
+
+test('is refused without a request to the node, as its library waits for an answer to each of its first commands', async () => {
+  const { socket, answered } = socketWith('*1\r\n$4\r\nPING\r\n')
+  let requests = 0
+  const clientPool = {
+    acquire: () => {
+      requests += 1
+      throw new Error('a node that does not answer')
+    },
+    release: () => {},
+  }
+  const pushWriter = new PushWriter()
+  const deps = {
+    clientPool,
+    pushWriter,
+    openShare: unthrottledFlow,
+    allowsAnonymous: () => false,
+    now: () => 0,
+    failed: () => {},
+  }
+  const connection = new Connection(socket, 1, deps as unknown as ConnectionDeps)
+  expect(await answered).toBe('-NOAUTH Authentication required.\r\n')
+  expect(requests).toBe(0)
+  socket.destroy()
+  await connection.stop()
+})

@@ -1,0 +1,61 @@
+// One connection of the port, without a network. Its client of Quorate is real, and talks to a fake cluster in virtual time.
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { connect } from '@quorate/client'
+import { expect } from 'vitest'
+import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
+import { ClientPool } from '../../src/server/client-pool.ts'
+import { redisCodec } from '../../src/keyspace/codec.ts'
+import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { PushWriter } from '../../src/pubsub/pushes.ts'
+import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
+
+export const TIMEOUT_MS = 900
+
+export async function connectFake(cluster: FakeCluster, deps: Partial<ConnectionDeps> = {}) {
+  const { time, runtime, addresses } = cluster
+  const cache = await time.until(connect(addresses, { runtime, codec: redisCodec, timeout: TIMEOUT_MS }))
+  /** The first line of each reply, or its text if it has one. */
+  const replies: string[] = []
+  const writes: string[] = []
+  const socket = new Duplex({
+    read: () => undefined,
+    write: (chunk: Buffer, _, written) => {
+      writes.push(String(chunk))
+      for (const line of String(chunk).split('\r\n')) if (!/^(?:\$\d+)?$/.test(line)) replies.push(line)
+      written()
+    },
+  })
+  const connection = new Connection(
+    Object.assign(socket, { setNoDelay: () => socket }) as unknown as Socket,
+    1,
+    {
+      clientPool: new ClientPool(async () => cache),
+      allowsAnonymous: () => true,
+      serverInfoFor: () => ({ isCluster: false }),
+      keyMutex: new KeyMutex(),
+      hasLevel: () => true,
+      now: () => time.nowMs,
+      after: (ms: number, run: () => void) => void time.timers.after(ms, run),
+      pushWriter: new PushWriter(),
+      openShare: unthrottledFlow,
+      failed: (error: unknown) => expect.unreachable(String(error)),
+      ...deps,
+    } as unknown as ConnectionDeps,
+  )
+  let sent = 0
+  const send = (commands: readonly string[]): void => {
+    sent += commands.length
+    socket.push(commands.map((command) => `${command}\r\n`).join(''))
+  }
+  /** Resolves with the replies to all commands since the last call. */
+  const answers = async (): Promise<string[]> => {
+    // In steps, because virtual time would leap to its end while the connection waits for the next turn of the event loop.
+    const isDone = (): boolean => connection.report.done === sent
+    for (let step = 0; step < 1_000 && !isDone(); step += 1) await time.run(100, isDone)
+    await new Promise((resolve) => void setImmediate(resolve))
+    return replies.splice(0)
+  }
+  return { cache, socket, writes, send, answers }
+}

@@ -1,0 +1,55 @@
+// Steps of moves in any order, with everything else that may happen to a shard, compared with the naive model. For a long run:
+// SLOT_RUNS=20000.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { deadlineSteps, manyKeys } from '../support/deadline-steps.ts'
+import { ShardScenarioRun } from '../support/run-scenario.ts'
+import { allKeys, allSteps, unservedKey, withMoves } from '../support/scenario.ts'
+
+const RUNS = Number(process.env['SLOT_RUNS'] ?? 30)
+const TIMEOUT_MS = 60_000 + RUNS * 2_000
+const windows = fc.constantFrom(1, 2, 5, 1_000)
+const hotSizes = fc.constantFrom(0, 100, 400, 1_000_000)
+
+/** Returns how often each state of a slot was seen, for the test to know that it went everywhere. */
+function count(run: ShardScenarioRun, seen: Map<string, number>): void {
+  for (const { state } of Object.values(run.model.owners)) seen.set(state, (seen.get(state) ?? 0) + 1)
+}
+
+test(
+  'steps of moves, late, again and of other moves, change what the model says, and nothing else',
+  () => {
+    const keys = [...allKeys, unservedKey]
+    const seen = new Map<string, number>()
+    fc.assert(
+      fc.property(withMoves(allSteps, keys), hotSizes, windows, (steps, hotBytesMax, window) => {
+        const run = new ShardScenarioRun(hotBytesMax, window)
+        for (const step of steps) run.step(step)
+        run.finish(keys)
+        count(run, seen)
+      }),
+      { numRuns: 2 * RUNS },
+    )
+    for (const state of ['none', 'owned', 'gone', 'arriving'])
+      expect(seen.get(state), state).toBeGreaterThan(RUNS / 4)
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'rule 22: of slots that come and go every sweep takes what has expired, however few deadlines memory holds',
+  () => {
+    const seen = new Map<string, number>()
+    fc.assert(
+      fc.property(withMoves(deadlineSteps, manyKeys), hotSizes, windows, (steps, hotBytesMax, window) => {
+        const run = new ShardScenarioRun(hotBytesMax, window, manyKeys)
+        for (const step of steps) run.step(step)
+        run.finish(manyKeys)
+        count(run, seen)
+      }),
+      { numRuns: RUNS },
+    )
+    expect(seen.get('gone')).toBeGreaterThan(RUNS)
+  },
+  TIMEOUT_MS,
+)

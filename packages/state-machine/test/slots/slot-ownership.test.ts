@@ -1,0 +1,54 @@
+// Many slots of one shard that move, as the shard keeps them.
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { SlotOwnership } from '../../src/slots/slot-ownership.ts'
+import { type SlotStep, stepSlot } from '../../src/slots/slot-steps.ts'
+
+const SLOTS = 12
+const slot = fc.nat(SLOTS - 1)
+const bitmap = new Uint8Array(2_048)
+bitmap[0] = 0b0011_1111
+
+const command = fc.record({
+  step: fc.constantFrom<SlotStep>('expect', 'freeze', 'accept', 'drop', 'thaw', 'break', 'purge'),
+  move: fc.integer({ min: 2, max: 9 }),
+  slots: fc.uniqueArray(slot, { minLength: 1 }),
+})
+
+describe('the slots of a shard', () => {
+  it('are judged one by one, and are the same after a restart', () => {
+    fc.assert(
+      fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
+        const ownership = new SlotOwnership()
+        ownership.bootstrap(bitmap, 1)
+        const alone = Array.from({ length: SLOTS }, (_, at) => ownership.ownerOf(at))
+        for (const { step, move, slots } of commands) {
+          const holding = slots.filter((at) => {
+            const next = stepSlot(alone[at] ?? ownership.ownerOf(at), step, move)
+            if (next !== null) alone[at] = next
+            return next !== null
+          })
+          expect(ownership.step(step, move, slots)).toEqual(holding)
+        }
+        expect(Array.from({ length: SLOTS }, (_, at) => ownership.ownerOf(at))).toEqual(alone)
+        expect(ownership.owned).toBe(alone.filter(({ state }) => state === 'owned').length)
+        const restored = new SlotOwnership()
+        restored.restore(0, new Uint8Array(0), ownership.encode())
+        expect(restored.hash).toEqual(ownership.hash)
+      }),
+      { seed: 1 },
+    )
+  })
+
+  it('may move more often than there are places for their histories', () => {
+    const ownership = new SlotOwnership()
+    ownership.bootstrap(bitmap, 1)
+    const others = Array.from({ length: 5 }, (_, at) => ownership.ownerOf(at + 1))
+    for (let move = 2; move < 70_000; move += 2) {
+      for (const step of ['freeze', 'purge'] as const) expect(ownership.step(step, move, [0])).toEqual([0])
+      for (const step of ['expect', 'accept'] as const) ownership.step(step, move + 1, [0])
+    }
+    expect(ownership.ownerOf(0)).toEqual({ state: 'owned', move: 0, epoch: 69_999, lastMove: 69_999 })
+    expect(Array.from({ length: 5 }, (_, at) => ownership.ownerOf(at + 1))).toEqual(others)
+  })
+})

@@ -1,4 +1,4 @@
-// Subscribers at the port for Redis clients: order, rights and slow readers. packages/redis/suite/answers.txt has the commands' answers.
+// Subscribers at the port for Redis clients: order, rights and slow readers. packages/redis/suite/answers has the commands' answers.
 import { type Cache, connect } from '@quorate/client'
 import { createNode, type NodeEvent } from '@quorate/node'
 import type { Right } from '@quorate/protocol'

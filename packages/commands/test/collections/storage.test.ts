@@ -1,4 +1,4 @@
-// What the commands of collections store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.txt.
+// What the commands of collections store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.
 import { createHash } from 'node:crypto'
 import {
   collectionIdOf,

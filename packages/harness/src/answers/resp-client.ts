@@ -29,6 +29,8 @@ export const splitArgs = (command: string): Buffer[] =>
     ),
   )
 
+const bulk = (word: Buffer): string => `$${word.length}\r\n${word.toString('latin1')}\r\n`
+
 interface ParsedReply {
   readonly text: string
   /** The offset at which the next reply begins. */
@@ -87,11 +89,16 @@ export class RespClient {
 
   /** Sends one command and resolves with its reply, as rendered by `parseReply`. Only one command may be in flight. */
   async request(args: readonly Buffer[], isApproximate: boolean = false): Promise<string> {
-    const parts = args.map((word) =>
-      Buffer.concat([Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
-    )
-    this.#socket.write(Buffer.concat([Buffer.from(`*${args.length}\r\n`), ...parts]))
+    this.send(args)
     return this.next(isApproximate, args.join(' '))
+  }
+
+  /** Sends commands in one write. `next` reads their replies. */
+  send(...commands: readonly (readonly Buffer[])[]): void {
+    this.#socket.write(
+      commands.map((args) => `*${args.length}\r\n${args.map(bulk).join('')}`).join(''),
+      'latin1',
+    )
   }
 
   /** Resolves with the next reply or pushed message. `what` describes it in the error if the connection closes. */

@@ -1,25 +1,36 @@
-// Sends the commands in packages/redis/suite/answers.txt to redis-server, and records its replies.
-import { readFileSync, writeFileSync } from 'node:fs'
-import { checkRun } from '../command/check-run.ts'
-import type { NamedRun } from '../command/named-run.ts'
+// Sends the commands in packages/redis/suite/answers to redis-server, and records its replies.
+import { writeFileSync } from 'node:fs'
 import { redisPackage, startRedisServer } from '../answers/redis-server.ts'
-import { answersFile, replay } from '../answers/transcript.ts'
+import { replay } from '../answers/replay.ts'
+import { readTranscripts } from '../answers/transcript-files.ts'
+import { withAnswers } from '../answers/transcript.ts'
+import { checkRun } from '../command/check-run.ts'
+import { text as textFlag } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 
 export const redisAnswers: NamedRun = checkRun({
   name: 'redis-answers',
-  about: 'record the replies of redis-server to the commands in packages/redis/suite/answers.txt',
-  flags: {},
+  about: 'record the replies of redis-server to the commands in packages/redis/suite/answers',
+  flags: { file: textFlag('record only the file of this name, even if it needs a newer server') },
   packages: redisPackage,
-  check: async () => {
+  check: async ({ file }) => {
+    const files = readTranscripts().filter(({ name, needsNewerServer }) =>
+      file === '' ? !needsNewerServer : name === file,
+    )
+    if (files.length === 0) throw new HarnessUsageError(`packages/redis/suite/answers has no file ${file}`)
     const server = await startRedisServer()
     try {
-      const before = readFileSync(answersFile, 'utf8')
-      const table = await replay(before, server.port, 'redis')
-      writeFileSync(answersFile, table)
-      printLine(
-        table === before ? 'the replies of redis-server match the recorded ones' : `written: ${answersFile}`,
-      )
+      for (const { name, path, text, sections } of files) {
+        const recorded = withAnswers(text, {
+          alone: await replay(sections, server.port, 'alone'),
+          'in MULTI': await replay(sections, server.port, 'in MULTI'),
+          'in a script': await replay(sections, server.port, 'in a script'),
+        })
+        if (recorded !== text) writeFileSync(path, recorded)
+        printLine(`${name}: ${recorded === text ? 'unchanged' : 'written'}`)
+      }
     } finally {
       await server.stop()
     }

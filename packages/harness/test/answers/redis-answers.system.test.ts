@@ -1,49 +1,37 @@
-// The port for Redis clients answers as redis-server does. A table holds the answers, and CI compares it with a real redis-server.
-import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+// Checks the recorded answers against a real redis-server, and the port's fallback against them. The quick tier checks the port's usual
+// path, in replay.test.ts.
+import { expect, it, onTestFinished } from 'vitest'
 import { redisPackage, startRedisServer } from '../../src/answers/redis-server.ts'
-import { answersFile, replay } from '../../src/answers/transcript.ts'
+import { wrongAnswers } from '../../src/answers/replay.ts'
+import { readTranscripts, type TranscriptFile } from '../../src/answers/transcript-files.ts'
+import { type Side, ways } from '../../src/answers/transcript.ts'
 import { startTestServer, withoutPrograms } from '../support/redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
 
-const table = readFileSync(answersFile, 'utf8')
+const transcripts = readTranscripts()
 
-it.each([
-  ['at the leader', {}],
-  ['in the fallback', { withSnapshot: withoutPrograms }],
-])(
-  '%s, the port answers each command of the table as Redis does, or differs as the table says',
-  async (_, options) => {
-    const testServer = await startTestServer(options)
-    try {
-      expect(await replay(table, testServer.port, 'port')).toBe(table)
-    } finally {
-      await testServer.close()
-    }
-  },
-)
+async function allWrongAnswers(files: readonly TranscriptFile[], port: number, side: Side): Promise<string> {
+  const wrong: string[] = []
+  for (const way of ways)
+    for (const file of files)
+      wrong.push(...(await wrongAnswers(file, port, side, way)).map((text) => `${way}, ${text}`))
+  return wrong.join('\n')
+}
+
+it('the port gives the recorded answers when it runs commands in the fallback', async () => {
+  const server = await startTestServer({ withSnapshot: withoutPrograms })
+  onTestFinished(() => server.close())
+  expect(await allWrongAnswers(transcripts, server.port, 'port')).toBe('')
+})
 
 it(
-  'redis-server answers as the table says (`npm run harness -- run redis-answers` writes it anew)',
+  'redis-server gives the recorded answers (`npm run harness -- run redis-answers` records them again)',
   async (context) => {
     skipWithout(context, redisPackage)
     const server = await startRedisServer()
-    try {
-      expect(await replay(table, server.port, 'redis')).toBe(table)
-    } finally {
-      await server.stop()
-    }
+    onTestFinished(() => server.stop())
+    const files = transcripts.filter(({ needsNewerServer }) => !needsNewerServer)
+    expect(await allWrongAnswers(files, server.port, 'redis')).toBe('')
   },
   INSTALL_MS_MAX,
 )
-
-it('the table has no difference without a reason, and none that is gone', () => {
-  const differences = [...table.matchAll(/^(.*)\nport: (.*)\n(.*)$/gm)].filter(
-    ([line]) => !line.startsWith('#'),
-  )
-  expect(differences.length).toBeGreaterThan(0)
-  for (const [, redis, port, reason] of differences) {
-    expect(port).not.toBe(redis)
-    expect(reason).toMatch(/^because \w/)
-  }
-})

@@ -2,11 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { type Cache, connect } from '@quorate/client'
-import { createNode } from '@quorate/node'
+import { type Cache, connect, type ConnectOptions } from '@quorate/client'
+import { createNode, type QuorateNode } from '@quorate/node'
 import type { Program, RawClient } from '@quorate/protocol'
 import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
+import { startMemoryNode } from '../../../testing/src/memory-node.ts'
+import { TestTime } from '../../../testing/src/test-time.ts'
 
 export interface TestRedisServer {
   /** `host:port` for Redis clients, and for those of Quorate. */
@@ -39,7 +41,7 @@ export function withoutPrograms(cache: Cache): Cache {
 }
 
 export async function startTestServer({
-  withSnapshot: through = (cache) => cache,
+  withSnapshot,
   maxBytes,
 }: TestServerOptions = {}): Promise<TestRedisServer> {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-door-'))
@@ -49,11 +51,35 @@ export async function startTestServer({
     ...(maxBytes !== undefined && { maxBytes }),
   })
   await node.start()
+  const server = await serve(node, { codec: redisCodec }, withSnapshot)
+  return {
+    ...server,
+    close: async () => {
+      await server.close()
+      rmSync(directory, { recursive: true, force: true })
+    },
+  }
+}
+
+/** The node has its disk and network in memory, and skips its election timeouts. Only the Redis port is a real socket. */
+export async function startMemoryServer({
+  withSnapshot,
+}: Pick<TestServerOptions, 'withSnapshot'> = {}): Promise<TestRedisServer> {
+  const { node, clientRuntime } = await startMemoryNode(new TestTime())
+  return serve(node, { codec: redisCodec, runtime: clientRuntime }, withSnapshot)
+}
+
+/** Opens a Redis port for a running node. `close` also stops the node. */
+async function serve(
+  node: QuorateNode,
+  options: ConnectOptions,
+  through = (cache: Cache): Cache => cache,
+): Promise<TestRedisServer> {
   let port = 0
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: async () => through(await connect(node.clientAddress, { codec: redisCodec })),
+    connect: async () => through(await connect(node.clientAddress, options)),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
@@ -70,7 +96,6 @@ export async function startTestServer({
     close: async () => {
       await server.close()
       await node.stop()
-      rmSync(directory, { recursive: true, force: true })
     },
   }
 }

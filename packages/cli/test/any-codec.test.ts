@@ -12,16 +12,19 @@ const values = fc
   .map((text) => JSON.parse(text) as unknown)
   .filter((value) => !Number.isSafeInteger(value))
 
-test.each<CodecName>(['msgpack', 'json'])('what was written with %s is shown as it was', (name) => {
-  const codec = resolveCodec(name)
-  fc.assert(
-    fc.property(values, (value) => {
-      expect(anyCodec.decode(codec.encode(value))).toEqual(value)
-    }),
-  )
-})
+test.each<CodecName>(['msgpack', 'json'])(
+  'the command line decodes any value that the %s codec wrote',
+  (name) => {
+    const codec = resolveCodec(name)
+    fc.assert(
+      fc.property(values, (value) => {
+        expect(anyCodec.decode(codec.encode(value))).toEqual(value)
+      }),
+    )
+  },
+)
 
-test('bytes that are neither are shown as bytes', () => {
+test('bytes that are neither MessagePack nor JSON are shown as bytes', () => {
   for (const bytes of [Buffer.from('plain text'), Uint8Array.of(0xff, 0xfe, 0xc1), new Uint8Array()])
     expect(anyCodec.decode(bytes)).toEqual(bytes)
 })
@@ -30,11 +33,11 @@ test.each([
   ['JSON that is nested too deeply', Buffer.from(`${'['.repeat(20_000)}${']'.repeat(20_000)}`)],
   ["msgpackr's undefined", Buffer.from('d40000', 'hex')],
   ['an array that contains itself', Buffer.from('d6690000000191d67000000001', 'hex')],
-])('%s cannot be printed, and is shown as bytes', (_, bytes) => {
+])('%s cannot be printed, so the command line shows its bytes', (_, bytes) => {
   expect(anyCodec.decode(bytes)).toBe(bytes)
 })
 
-test('dates, maps and sets are shown with their contents', () => {
+test('the command line prints dates, maps and sets with their contents', () => {
   const value = {
     at: new Date(0),
     by: new Map([[1n, new Set(['a'])]]),
@@ -46,7 +49,7 @@ test('dates, maps and sets are shown with their contents', () => {
   )
 })
 
-test('sets that are nested too deeply to print stay bytes', () => {
+test('sets that are nested too deeply to print are shown as bytes', () => {
   const bytes = Buffer.from(`${'d46d009201'.repeat(600)}00`, 'hex')
   expect(anyCodec.decode(bytes)).toBe(bytes)
 })

@@ -18,7 +18,7 @@ import { shellCommand } from '../src/bin-path.ts'
 import { formatTable } from '../src/table.ts'
 import { execFileSync } from 'node:child_process'
 
-test('every value that set takes prints as it was typed', () => {
+test('any value argument of set is printed back as it was typed', () => {
   fc.assert(
     fc.property(fc.oneof(fc.string(), fc.bigInt().map(String), fc.double().map(String)), (text) => {
       expect(String(parseValue(text))).toBe(text)
@@ -26,15 +26,21 @@ test('every value that set takes prints as it was typed', () => {
   )
 })
 
-test.each(['0', '7', '-7', '9007199254740991', '-9007199254740991'])('%s is an integer', (text) => {
-  expect(parseValue(text)).toBe(Number(text))
-})
+test.each(['0', '7', '-7', '9007199254740991', '-9007199254740991'])(
+  'the argument %s is parsed as an integer',
+  (text) => {
+    expect(parseValue(text)).toBe(Number(text))
+  },
+)
 
-test.each(['', '-0', '+7', '007', '1e3', '1.0', ' 1', '9007199254740992'])('"%s" is a string', (text) => {
-  expect(parseValue(text)).toBe(text)
-})
+test.each(['', '-0', '+7', '007', '1e3', '1.0', ' 1', '9007199254740992'])(
+  'the argument "%s" is parsed as a string',
+  (text) => {
+    expect(parseValue(text)).toBe(text)
+  },
+)
 
-test('endpoints are host:port, port 7400 if none is said', () => {
+test('endpoints are parsed as host:port, and the port defaults to 7400', () => {
   expect(parseEndpoints('a')).toEqual(['a:7400'])
   expect(parseEndpoints('quorate://10.0.0.1:1,[::1]:2')).toEqual(['10.0.0.1:1', '[::1]:2'])
   // Programs may take the same variable, and `connect` reads it so.
@@ -43,7 +49,7 @@ test('endpoints are host:port, port 7400 if none is said', () => {
     expect(() => parseEndpoints(bad)).toThrow(InvalidArgumentError)
 })
 
-test('bootstrap is name=host:port, each name and address once', () => {
+test('--bootstrap takes name=host:port pairs, and refuses a repeated name or address', () => {
   expect(parseBootstrap('n1=a:1,n2=b:2')).toEqual([
     { name: 'n1', address: 'a:1' },
     { name: 'n2', address: 'b:2' },
@@ -52,7 +58,7 @@ test('bootstrap is name=host:port, each name and address once', () => {
     expect(() => parseBootstrap(bad)).toThrow(InvalidArgumentError)
 })
 
-test('addresses are read as people write them', () => {
+test('an address is parsed regardless of spaces and letter case, and a malformed address is refused', () => {
   expect(parseAddress(' DB-1.Example:7400 ')).toBe('db-1.example:7400')
   expect(parseAddress(':7400')).toBe('[::]:7400')
   expect(parseAddresses('a:1, [0:0::1]:2\n B:3,')).toEqual(['a:1', '[::1]:2', 'b:3'])
@@ -63,26 +69,26 @@ test('addresses are read as people write them', () => {
     expect(() => parseAddress(bad)).toThrow(/not host:port\.$/)
 })
 
-test('an advertised address has a host and a port', () => {
+test('an advertised address must not have a wildcard host or port 0', () => {
   expect(parseAdvertiseAddress('Cache.example:7400')).toBe('cache.example:7400')
   for (const everywhere of ['0.0.0.0:7400', '[::]:7400', ':7400', '[0:0:0:0:0:0:0:0]:7400'])
     expect(() => parseAdvertiseAddress(everywhere)).toThrow(/wildcard address/)
   expect(() => parseAdvertiseAddress('a:0')).toThrow(/has port 0/)
 })
 
-test('a node may be silent for 10 s at least, or for ever', () => {
+test('--replace-after accepts 0 or a duration of at least 10 s', () => {
   expect(['0', '10s', '5m'].map(parseReplaceAfter)).toEqual([0, 10_000, 300_000])
   for (const text of ['9999ms', '1s', '5'])
     expect(() => parseReplaceAfter(text), text).toThrow(/^(?:Must be at least 10s|Expected)/)
 })
 
-test('durations have a unit', () => {
+test('a duration must be positive and have a supported unit', () => {
   expect(['250ms', '1.5s', '1m'].map(parseDuration)).toEqual([250, 1500, 60_000])
   for (const bad of ['250', '0ms', '-1s', '5 s', '1h', ''])
     expect(() => parseDuration(bad)).toThrow(InvalidArgumentError)
 })
 
-test('units count in any letter case, but for M, which may be months', () => {
+test('units are case-insensitive, except that M is refused because it could mean months', () => {
   expect(['250MS', '10S', '1m'].map(parseDuration)).toEqual([250, 10_000, 60_000])
   expect(['1H', '7D'].map(parseTtl)).toEqual([3_600_000, 604_800_000])
   expect(['256mib', '4GIB', '12'].map(parseBytes)).toEqual([268_435_456, 4_294_967_296, 12])
@@ -90,13 +96,13 @@ test('units count in any letter case, but for M, which may be months', () => {
   for (const bad of ['10MB', '4G', 'MiB', '']) expect(() => parseBytes(bad)).toThrow(InvalidArgumentError)
 })
 
-test('a printed command is read back by a shell word for word', () => {
+test('a shell splits a printed command into the original arguments', () => {
   const words = ['plain', 'two words', "it's", '$HOME', '*', '', 'a;b', '"']
   const echoed = execFileSync('sh', ['-c', `printf '%s\\n' ${shellCommand(words)}`], { encoding: 'utf8' })
   expect(echoed).toBe(`${words.join('\n')}\n`)
 })
 
-test('a table pads to its widest cell and leaves no blanks at the ends', () => {
+test('a table pads each column to its widest cell, and its lines have no trailing spaces', () => {
   expect(
     formatTable([
       ['A', 'B'],
@@ -105,7 +111,7 @@ test('a table pads to its widest cell and leaves no blanks at the ends', () => {
   ).toBe('A     B\nlong\n')
 })
 
-test('labels of a node are read as people write them, and as a mapping of a file becomes a text', () => {
+test('node labels are parsed as key=value pairs separated by commas or spaces, and malformed labels are refused', () => {
   expect(parseNodeLabels('zone=a,host=h7')).toEqual({ zone: 'a', host: 'h7' })
   expect(parseNodeLabels(' Zone = eu-west-1a  host=h7 ')).toEqual({ zone: 'eu-west-1a', host: 'h7' })
   for (const bad of ['', 'zone', 'zone=', '=a', 'zone=a,zone=b', 'a=b=c'])

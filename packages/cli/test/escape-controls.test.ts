@@ -18,18 +18,18 @@ beforeEach(() => {
   for (const { cache } of [screen, pipe]) cache.entries.set(hostile, { value: hostile, version: 1 })
 })
 
-test('get shows what a terminal would obey, and leaves lines, tabs and letters as they are', async () => {
+test('on a terminal, get escapes control characters, but keeps newlines, tabs and letters', async () => {
   expect((await screen.type('get', hostile, '--color', 'never')).out).toBe(`${shown}\n`)
   screen.cache.entries.set('text', { value: 'two\n\tlines, שלום, 👩‍💻', version: 1 })
   expect((await screen.type('get', 'text')).out).toBe('two\n\tlines, שלום, 👩‍💻\n')
 })
 
-test('get writes into a pipe what was stored', async () => {
+test('get and scan write values and keys to a pipe unescaped', async () => {
   expect((await pipe.type('get', hostile)).out).toBe(`${hostile}\n`)
   expect((await pipe.type('scan', '-o', 'name')).out).toBe(`${hostile}\n`)
 })
 
-test('every other form shows it too: tables, names, JSON and YAML that mean the same, and failures', async () => {
+test('on a terminal, tables, names, JSON, YAML and error messages escape control characters', async () => {
   const typed = async (...args: string[]) => {
     const { out, err } = await screen.type(...args, '--color', 'never')
     expect(`${out}${err}`, args.join(' ')).not.toMatch(obeyed)

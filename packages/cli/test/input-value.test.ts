@@ -10,14 +10,14 @@ async function setFrom(input: string | Uint8Array, ...flags: string[]) {
   return { code, err, value: terminal.cache.entries.get('config')?.value }
 }
 
-test('set KEY - stores what standard input has', async () => {
+test('set KEY - reads the value from standard input', async () => {
   expect(await setFrom('{"limit":10}\n')).toEqual({ code: 0, err: '', value: '{"limit":10}' })
   expect((await setFrom('{"limit":10}', '--json')).value).toEqual({ limit: 10 })
   expect((await setFrom('7\n')).value).toBe(7)
   expect((await setFrom('two\r\nlines\r\n\r\n')).value).toBe('two\r\nlines\r\n')
 })
 
-test('text in any form of Unicode is text, and bytes that are none stay as they are', async () => {
+test('set KEY - decodes UTF-8 and UTF-16 input as text, and stores other input as bytes', async () => {
   const text = 'Grüße'
   expect((await setFrom(`\uFEFF${text}`)).value).toBe(text)
   expect((await setFrom(Buffer.from(`\uFEFF${text}\r\n`, 'utf16le'))).value).toBe(text)
@@ -26,14 +26,14 @@ test('text in any form of Unicode is text, and bytes that are none stay as they 
     expect((await setFrom(bytes)).value).toEqual(bytes)
 })
 
-test('an empty input, or one beyond any value, replaces nothing', async () => {
+test('set KEY - refuses empty or oversized input, and keeps the old value', async () => {
   expect(await setFrom('')).toMatchObject({ code: 2, value: 'old' })
   const tooLong = await setFrom(Buffer.alloc(2 * limits.valueBytes + 9, 97))
   expect(tooLong).toMatchObject({ code: 2, value: 'old' })
   expect(tooLong.err).toContain(String(limits.valueBytes))
 })
 
-test('a hyphen is a value if it is written as JSON', async () => {
+test('set --json can store a single hyphen as a value', async () => {
   const terminal = openTerminal()
   await terminal.type('set', 'k', '"-"', '--json')
   expect(terminal.cache.entries.get('k')?.value).toBe('-')

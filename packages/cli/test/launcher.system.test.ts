@@ -14,7 +14,7 @@ const probe = `
 `
 
 test.runIf(process.platform === 'linux')(
-  'an answer that a full disk has lost is reported and exits 6; a reader that has seen enough is no failure',
+  'a command exits 6 if a full disk loses its output, and exits 0 if the reader closes the pipe',
   () => {
     const shell = (command: string) => spawnSync('sh', ['-c', command], { encoding: 'utf8' })
     const print = `"${process.execPath}" "${binPath}" config print`
@@ -28,7 +28,7 @@ test.runIf(process.platform === 'linux')(
 )
 
 test.runIf(process.platform === 'linux')(
-  'the launcher gives the thread pool 12 threads before it starts',
+  'the launcher sizes the libuv thread pool to 12 threads before the pool starts',
   () => {
     const directory = mkdtempSync(path.join(tmpdir(), 'quorate-launcher-'))
     try {

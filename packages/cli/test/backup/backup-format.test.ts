@@ -73,7 +73,7 @@ const plain = (entries: readonly CopiedEntry[]) =>
     rest,
   ])
 
-test('what was written comes back, however the bytes arrive', () => {
+test('the backup reader returns the written entries for any chunk size', () => {
   fc.assert(
     fc.property(backup, fc.integer({ min: 1, max: 300 }), ({ records, kept }, chunk) => {
       const items = read(Buffer.concat(records), chunk)
@@ -92,7 +92,7 @@ test('what was written comes back, however the bytes arrive', () => {
   )
 })
 
-test('a backup that was cut off at any byte is refused, and so is one with a byte behind it', () => {
+test('a backup is refused if it is truncated at any byte or has a trailing byte', () => {
   fc.assert(
     fc.property(backup, ({ records }) => {
       const bytes = Buffer.concat(records)
@@ -104,7 +104,7 @@ test('a backup that was cut off at any byte is refused, and so is one with a byt
   )
 })
 
-test('a backup with one flipped bit is refused, wherever it is', () => {
+test('a backup with a flipped bit at any position is refused', () => {
   fc.assert(
     fc.property(backup, fc.integer({ min: 0, max: 7 }), ({ records }, bit) => {
       const bytes = Buffer.concat(records)
@@ -118,7 +118,7 @@ test('a backup with one flipped bit is refused, wherever it is', () => {
   )
 })
 
-test('a backup of which a record is missing, repeated or in another place is refused', () => {
+test('a backup with a missing, repeated or reordered record is refused', () => {
   fc.assert(
     fc.property(backup, ({ records }) => {
       for (const [at, record] of records.entries()) {
@@ -133,7 +133,7 @@ test('a backup of which a record is missing, repeated or in another place is ref
   )
 })
 
-test('records of a later version are skipped or refused as their numbers say, and so is a later format', () => {
+test('the backup reader skips unknown optional records, and refuses unknown required records and newer formats', () => {
   const made = (type: number): Buffer[] => {
     const writer = new BackupWriter()
     const part = { shard: 1, index: 1, clock: 1, lastVersion: 1, slots: all }
@@ -150,7 +150,7 @@ test('records of a later version are skipped or refused as their numbers say, an
   expect(() => read(new BackupWriter().begin({ ...header, format: 2 }))).toThrow(/newer version/)
 })
 
-test('a backup without some slots, with a slot twice or with an entry of another shard is refused', () => {
+test('a backup is refused if it lacks slots, repeats a slot, or has an entry in the wrong shard', () => {
   const half = fromIntervals([[0, 99]]) ?? all
   const part = { shard: 1, index: 1, clock: 1, lastVersion: 1 }
   const made = (make: (writer: BackupWriter) => Buffer[]): Buffer => {
@@ -179,7 +179,7 @@ test('a backup without some slots, with a slot twice or with an entry of another
   expect(() => read(strange)).toThrow(/out of order/)
 })
 
-test('sets of slots have one form as runs', () => {
+test('a set of slots survives encoding as intervals, and non-canonical intervals are refused', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 2048, maxLength: 2048 }), (bits) => {
       expect(fromIntervals(toIntervals(bits))).toEqual(bits)
@@ -204,7 +204,7 @@ test('sets of slots have one form as runs', () => {
     expect(fromIntervals(runs)).toBeNull()
 })
 
-test('many prefixes and scattered slots are read, but JSON of a million elements is refused', () => {
+test('the backup reader accepts many prefixes and scattered slots, but refuses JSON with a million elements', () => {
   const writer = new BackupWriter()
   const records = [
     writer.begin({ ...header, prefixes: Array.from({ length: 2_000 }, () => 'p'.repeat(1_000)) }),

@@ -128,7 +128,7 @@ function contentOf(name: string): Map<string, { readonly version: number; readon
   return content
 }
 
-test('each shard is in a backup as it was at one moment, though clients write, slots move and a leader dies', async () => {
+test('a backup has a consistent snapshot of each shard while clients write, slots move and a leader is killed', async () => {
   const writer = new Writer()
   const keys = Array.from({ length: KEYS }, (_, at) => `k${at}`)
   for (let from = 0; from < keys.length; from += 400)
@@ -200,7 +200,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
   expect(content.size).toBe(keys.length)
 })
 
-test('a restore leaves what is there, takes back what is gone, and makes no old version valid again', async () => {
+test('a restore keeps existing keys, brings back deleted keys, and never makes an old version valid again', async () => {
   const lock = await cache.set('lock:1', 'mine', { evict: false, ttl: 600_000 })
   const held = await cache.lock('held')
   await cache.set('session:1', 'signed in', { ttl: 600_000 })
@@ -244,7 +244,7 @@ test('a restore leaves what is there, takes back what is gone, and makes no old 
   expect((await cache.getEntry('lock:1'))?.version).toBeGreaterThan(lock.version + 1_000_000)
 })
 
-test('a restore that was interrupted goes on when it is typed again, and a file that was cut off changes nothing', async () => {
+test('an interrupted restore resumes when it is run again, and a truncated file changes nothing', async () => {
   const keys = Array.from({ length: KEYS }, (_, at) => `k${at}`)
   const there = async (): Promise<number> =>
     [...(await cache.getMany(keys)).values()].filter((value) => value !== undefined).length
@@ -273,7 +273,7 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   expect(await there()).toBe(keys.length)
 })
 
-test('an export comes back with its deadlines and evict: false, keeps existing keys and leaves a lock out', async () => {
+test('export and import preserve deadlines and evict: false, keep existing keys and skip locks', async () => {
   await cache.set('files:dated', { id: 5n }, { ttl: 600_000, evict: false })
   await cache.set('files:kept', 1)
   const lock = await cache.lock('files:lock')

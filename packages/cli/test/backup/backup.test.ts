@@ -30,7 +30,7 @@ const entry = (key: string, fields: Partial<CopiedEntry> = {}): CopiedEntry => (
   ...fields,
 })
 
-describe('which entries', () => {
+describe('selection of entries', () => {
   const claim = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: '' })
   const lock = entry('lock', { pinned: true, value: Uint8Array.of(0, ...claim) })
   const entries = [
@@ -45,7 +45,7 @@ describe('which entries', () => {
   const taken = (select: ReturnType<typeof restoredSelectionOf>) =>
     entries.filter((one) => select(one) === null).map(({ key }) => String(key))
 
-  test('a backup takes everything, or what its prefixes say', () => {
+  test('a backup includes all entries, or only the entries that --prefix and --except select', () => {
     expect(taken(selectionOf({}))).toHaveLength(entries.length)
     expect(taken(selectionOf({ prefix: ['a', 'sess:'], except: ['ab'] }))).toEqual([
       'a',
@@ -54,19 +54,19 @@ describe('which entries', () => {
     ])
   })
 
-  test('a restore leaves out sessions and locks, unless a prefix asks for them', () => {
+  test('a restore skips sessions and locks, unless a prefix selects them', () => {
     expect(taken(restoredSelectionOf({}))).toEqual(['a', 'ab'])
     expect(taken(restoredSelectionOf({ except: ['a'] }))).toEqual([])
     expect(taken(restoredSelectionOf({ prefix: ['lock'] }))).toEqual(['lock'])
     expect(taken(restoredSelectionOf({ prefix: [''] }))).toHaveLength(entries.length)
   })
 
-  test('a restore takes counters, receipts and marks of SET NX EX, which are never evicted but are no locks', () => {
+  test('a restore does not mistake other pinned entries, such as counters and receipts, for locks', () => {
     expect(restoredSelectionOf({})(entry('count', { pinned: true }))).toBeNull()
     expect(restoredSelectionOf({})(entry('receipt', { pinned: true, expiresAt: 5 }))).toBeNull()
   })
 
-  test('a restore knows a session of express-session by its value, whatever its prefix', () => {
+  test('a restore recognizes an express-session session by its value, under any prefix', () => {
     const json = JSON.stringify({ cookie: { originalMaxAge: null, path: '/' }, user: 'ada' })
     const why = (bytes: Uint8Array) =>
       restoredSelectionOf({})(entry('web:1', { value: Uint8Array.of(0, ...bytes), expiresAt: 5 }))
@@ -78,7 +78,7 @@ describe('which entries', () => {
   })
 })
 
-test('entries pass at the rate that was asked for, small ones as if they had 1,000 bytes', () => {
+test('the rate limiter keeps to its rate, and counts a small entry as 1,000 bytes', () => {
   let now = 0
   const rateLimiter = new EntryRateLimiter(1_000_000, () => now)
   for (let count = 0; count < 100; count += 1)
@@ -89,10 +89,10 @@ test('entries pass at the rate that was asked for, small ones as if they had 1,0
   expect(new EntryRateLimiter(0, () => 0).consume([entry('k')])).toBe(0)
 })
 
-describe('where the file lies', () => {
+describe('the backup destination', () => {
   const context = { screen: { outIsTerminal: true } } as unknown as Parameters<typeof openDestination>[0]
 
-  test('it appears when it is whole, for its owner alone, and replaces nothing unless it is told to', async () => {
+  test('a backup file appears only when complete, has mode 0600, and replaces another file only if forced', async () => {
     const file = path.join(directory, 'a.bak')
     const destination = await openDestination(context, file, false)
     await destination.write(Buffer.from('one'))
@@ -109,7 +109,7 @@ describe('where the file lies', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
-  test('a backup that fails leaves nothing behind', async () => {
+  test('a failed backup leaves no file behind', async () => {
     const destination = await openDestination(context, path.join(directory, 'b.bak'), false)
     await destination.write(Buffer.from('x'))
     await destination.discard()
@@ -118,7 +118,7 @@ describe('where the file lies', () => {
     await expect(openDestination(context, nowhere, false)).rejects.toThrow(/cannot write/)
   })
 
-  test('a pipe, a device or a directory is never replaced by a file', async () => {
+  test('a backup never replaces a pipe, a device or a directory with a file', async () => {
     const pipe = path.join(directory, 'pipe')
     execFileSync('mkfifo', [pipe])
     for (const name of [pipe, directory])
@@ -126,14 +126,14 @@ describe('where the file lies', () => {
     expect(readdirSync(directory)).toEqual(['pipe'])
   })
 
-  test('a rate at which nodes would end their copies is refused before anything is asked', async () => {
+  test('backup refuses a --rate below 200kB before it connects', async () => {
     const terminal = openTerminal()
     const { code, err } = await terminal.type('backup', path.join(directory, 'a.bak'), '--rate', '10kB')
     expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining('at least 200kB')])
     expect([terminal.connections, readdirSync(directory)]).toEqual([[], []])
   })
 
-  test('bytes are not written to a terminal, nor read from one', async () => {
+  test('backup refuses to write to a terminal, and restore refuses to read from a terminal', async () => {
     const terminal = openTerminal({ outIsTerminal: true, inIsTerminal: true })
     const backup = await terminal.type('backup', '-')
     expect([backup.code, backup.out]).toEqual([exitCodes.usage, ''])
@@ -141,7 +141,7 @@ describe('where the file lies', () => {
   })
 })
 
-describe('a restore that changes nothing', () => {
+describe('checking a backup', () => {
   const whole = (): Buffer => {
     const writer = new BackupWriter()
     const slots = new Uint8Array(limits.slots / 8).fill(0xff)
@@ -154,7 +154,7 @@ describe('a restore that changes nothing', () => {
     ])
   }
 
-  test('--check needs no cluster, and tells a whole file from one that is not', async () => {
+  test('restore --check needs no cluster, and tells a complete file from a truncated file', async () => {
     const terminal = openTerminal()
     const file = path.join(directory, 'a.bak')
     writeFileSync(file, whole())
@@ -175,7 +175,7 @@ describe('a restore that changes nothing', () => {
     expect(terminal.connections).toEqual([])
   })
 
-  test('gzip is read, also in several members, and its damage is named', async () => {
+  test('restore reads gzip files, including multi-member files, and reports gzip damage', async () => {
     const terminal = openTerminal()
     const check = (bytes: Buffer) => {
       terminal.input = bytes
@@ -194,7 +194,7 @@ describe('a restore that changes nothing', () => {
     ['zstd', '28b52ffd0458'],
     ['xz', 'fd377a585a00'],
     ['bzip2', '425a68393141'],
-  ])('a file of %s is refused with the command that unpacks it', async (name, hex) => {
+  ])('restore refuses a %s file, and prints the command that unpacks it', async (name, hex) => {
     const terminal = openTerminal()
     terminal.input = Buffer.from(hex, 'hex')
     const { code, err } = await terminal.type('restore', '--check', '-')
@@ -204,7 +204,7 @@ describe('a restore that changes nothing', () => {
     ])
   })
 
-  test('a pipe with a name is read as standard input is', async () => {
+  test('restore reads a backup from a named pipe', async () => {
     const pipe = path.join(directory, 'pipe')
     execFileSync('mkfifo', [pipe])
     const [{ code, out }] = await Promise.all([
@@ -214,7 +214,7 @@ describe('a restore that changes nothing', () => {
     expect([code, JSON.parse(out)]).toEqual([0, expect.objectContaining({ whole: true, entries: 1 })])
   })
 
-  test('standard input is read to its end and checked, and leaves no file behind', async () => {
+  test('restore checks all of standard input, and leaves no temporary file behind', async () => {
     const terminal = openTerminal()
     // The system's temporary directory may briefly hold the input of a test in another process.
     vi.stubEnv('TMPDIR', directory)

@@ -187,7 +187,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-test('a restore writes whole collections under new ids, and no garbage', async () => {
+test('a restore writes complete collections under new ids, and writes no garbage pages', async () => {
   const sizes = Object.entries({
     '{a}none': 0,
     '{a}many': MANY,
@@ -224,7 +224,7 @@ test('--prefix selects pages by the key of their collection, and only a file wit
 })
 
 test.each([2, MANY])(
-  'a collection of %i pages replaces an existing key only with --replace',
+  'a restored collection of %i pages replaces an existing key only with --replace',
   async (count) => {
     await restore(collection('key', 1, 1))
     expect(await restore(collection('key', 1, count))).toMatchObject({ code: 0, present: 1, written: 0 })
@@ -234,7 +234,7 @@ test.each([2, MANY])(
   },
 )
 
-test('a collection keeps its deadline, and an expired one is skipped', async () => {
+test('a restore keeps the deadline of a collection, and skips an expired collection', async () => {
   const expiring = (name: string, expiresAt: number): CopiedEntry[] => {
     const [head, ...rows] = collection(name, 1, MANY)
     return [{ ...head, expiresAt }, ...rows]
@@ -245,7 +245,7 @@ test('a collection keeps its deadline, and an expired one is skipped', async () 
   expect((await cache.getEntry('future'))?.ttl).toBeGreaterThan(3_000_000)
 })
 
-test('the collector spares an unfinished collection, which clients do not see', async () => {
+test('a collection that is still being restored is hidden from clients, and the garbage collector spares it', async () => {
   await restore(collection('other', 1, 1))
   betweenPages(async () => {
     expect(await cache.get('key')).toBeUndefined()
@@ -270,7 +270,7 @@ test('an interrupted restore frees its pages without waiting for the grace perio
   await untilRows(0)
 })
 
-test('the pages of a stalled restore are collected, and it can then add neither pages nor the head', async () => {
+test('the pages of a stalled restore are collected, and the restore can then add neither pages nor the head', async () => {
   const [head, , ...pages] = collection('key', 1, 2)
   const call = { timeout: 30_000, signal: new AbortController().signal }
   const writer = new CollectionWriter({ cache, call, replaces: false, clock: Date.now }, head)
@@ -282,7 +282,7 @@ test('the pages of a stalled restore are collected, and it can then add neither 
   expect(shard()?.keys).toBe(0)
 })
 
-test('a slow restore renews the grace period', async () => {
+test('a slow restore renews the grace period of its pages', async () => {
   const [head, , ...pages] = collection('key', 1, 2)
   const call = { timeout: 30_000, signal: new AbortController().signal }
   let now = Date.now()
@@ -296,14 +296,14 @@ test('a slow restore renews the grace period', async () => {
   expect(await writer.finish([])).toBe('written')
 })
 
-test("a value that imitates the head of another key's collection gets no pages", async () => {
+test("a restore gives no pages to a value that imitates the head of another key's collection", async () => {
   const [head, ...rows] = collection('{a}secret', 1, 2)
   const entries = [head, ...rows, { ...head, key: Buffer.from('{a}forged') }]
   expect(await restore(entries)).toMatchObject({ code: 1, written: 1, unrestorable: { incomplete: 1 } })
   expect(Object.keys(contentOf(await backUp()))).toEqual(['{a}secret'])
 })
 
-test('a queue is restored only if its database holds none of the selected keys', async () => {
+test('a job queue is restored only if its database holds none of the selected keys', async () => {
   await cache.set(`${DB16}mail:id`, 1, { evict: false })
   const entries = [
     ...collection(`${DB16}mail:wait`, 1, 2),
@@ -318,7 +318,7 @@ test('a queue is restored only if its database holds none of the selected keys',
   expect(await restore(entries, '--prefix', 'sms:')).toMatchObject({ code: 0, written: 1 })
 })
 
-test('a database or a collection that cannot fit is refused at once', async () => {
+test('a restore refuses a database or collection that cannot fit, before it writes anything', async () => {
   expect(await restore(collection(`${DB16}key`, 1, 9, MIB))).toMatchObject({
     code: 1,
     err: expect.stringContaining('database 16 has 9.4 MB') as string,
@@ -330,7 +330,7 @@ test('a database or a collection that cannot fit is refused at once', async () =
   expect(shard()?.keys).toBe(0)
 })
 
-test('a filling database is reported, and the size limit cannot be lowered below it', async () => {
+test('a nearly full database is reported, and the size limit cannot be lowered below the size that it needs', async () => {
   expect(await restore(collection(`${DB16}key`, 1, 7, MIB))).toMatchObject({ code: 0 })
   expect(node.measures().databases).toEqual([{ database: 16, bytes: shard()?.bytes, bytesMax: 8 * MIB }])
   expect((await typed('doctor')).out).toContain('advice: Redis database 16 uses 7.3 MB of its 8.4 MB')
@@ -341,7 +341,7 @@ test('a filling database is reported, and the size limit cannot be lowered below
     .toBeGreaterThan(7 * MIB)
 })
 
-test('a restore into an upgraded cluster writes nothing until the upgrade is finalized', async () => {
+test('a restore of collections into an upgraded cluster writes nothing until the upgrade is finalized', async () => {
   const upgraded = await startNode('upgraded', levels.plan)
   onTestFinished(() => upgraded.stop())
   save(collection('key', 1, 0))
@@ -380,7 +380,7 @@ test('clients can neither read nor change pages and owner records', async () => 
   }
 })
 
-test('get fails, scan and watch describe a collection, and export and import leave it out', async () => {
+test('get fails on a collection, scan and watch describe it, and export and import skip it', async () => {
   await restore(collection('key', 1, 2))
   expect(await typed('get', 'key')).toMatchObject({
     code: 1,

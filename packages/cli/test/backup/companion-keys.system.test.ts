@@ -122,7 +122,7 @@ describe.each([
   const save = (...flags: string[]) => typed(saving, file(name), '--force', '--rate', '0', ...flags)
   const load = (...flags: string[]) => typed(loading, file(name), '--rate', '0', ...flags)
 
-  test('tagged entries come back with their tags, and those that were invalidated meanwhile stay so', async () => {
+  test('tagged entries come back with their tags, and entries that were invalidated meanwhile stay invalid', async () => {
     for (const key of ['a', 'b']) await cache.set(key, key, { tags: [key] })
     expect(await save()).toMatchObject({ entries: 2 })
     await cache.invalidate('a')
@@ -133,7 +133,7 @@ describe.each([
     expect(await cache.get('b')).toBeUndefined()
   })
 
-  test('Keyv finds its entries again, wherever and however they were stored, but not those that it cleared', async () => {
+  test('Keyv entries come back for any namespace, prefix and codec, except entries that were cleared', async () => {
     const json = await connectAs('all', 'json')
     onTestFinished(() => json.close())
     const stores = [
@@ -160,7 +160,7 @@ describe.each([
     expect(await load()).toMatchObject({ written: 0, present: 12 })
   })
 
-  test('entries of Keyv join a namespace that is in use, and replace cleared ones', async () => {
+  test('loaded Keyv entries join a namespace that is in use, and replace cleared entries', async () => {
     const store = keyvOf('users')
     const keys = ['users:1', 'users:2', 'users:3']
     await store.setMany(keys.slice(0, 2).map((key) => ({ key, value: ada })))
@@ -173,7 +173,7 @@ describe.each([
     expect(await store.getMany(keys)).toEqual([ada, ada, grace])
   })
 
-  test('an entry of Keyv whose generation is not in the file is written only while that generation lasts', async () => {
+  test('a Keyv entry whose generation is not in the file is loaded only if the cluster still has that generation', async () => {
     const store = keyvOf('users')
     await store.set('users:1', ada)
     await save('--except', 'keyv/generation/')
@@ -185,31 +185,34 @@ describe.each([
     expect(await allKeys()).toEqual([])
   })
 
-  test.each(['saving', 'loading'])('--prefix and --except reach companion keys when %s', async (step) => {
-    const select = async (...flags: string[]): Promise<string[]> => {
-      await cache.setMany(['\0db3\0a:1', '\0db15\0b:1', 'a:1', 'ended/a:1'].map((key) => [key, 2]))
-      for (const namespace of ['users', 'users2'])
-        await keyvOf(namespace).setMany([`${namespace}:1`, '2'].map((key) => ({ key, value: ada })))
-      await save(...(step === 'saving' ? flags : []))
-      await loseEverything()
-      await load(...(step === 'loading' ? flags : []))
-      return allKeys()
-    }
-    expect(await select('--prefix', 'a:')).toEqual(['\0db3\0a:1', 'a:1', 'ended/a:1'])
-    expect(await select('--except', 'a:', '--except', 'keyv:')).toEqual(['\0db15\0b:1', 'ended/a:1'])
-    expect(await select('--prefix', 'keyv:users:')).toEqual([
-      'keyv/apart/5/users/2',
-      'keyv/generation/users',
-      'keyv:users:1',
-    ])
-    expect(await keyvOf('users').getMany(['users:1', '2'])).toEqual([ada, ada])
-  })
+  test.each(['saving', 'loading'])(
+    '--prefix and --except also select the internal keys that belong to an entry when %s',
+    async (step) => {
+      const select = async (...flags: string[]): Promise<string[]> => {
+        await cache.setMany(['\0db3\0a:1', '\0db15\0b:1', 'a:1', 'ended/a:1'].map((key) => [key, 2]))
+        for (const namespace of ['users', 'users2'])
+          await keyvOf(namespace).setMany([`${namespace}:1`, '2'].map((key) => ({ key, value: ada })))
+        await save(...(step === 'saving' ? flags : []))
+        await loseEverything()
+        await load(...(step === 'loading' ? flags : []))
+        return allKeys()
+      }
+      expect(await select('--prefix', 'a:')).toEqual(['\0db3\0a:1', 'a:1', 'ended/a:1'])
+      expect(await select('--except', 'a:', '--except', 'keyv:')).toEqual(['\0db15\0b:1', 'ended/a:1'])
+      expect(await select('--prefix', 'keyv:users:')).toEqual([
+        'keyv/apart/5/users/2',
+        'keyv/generation/users',
+        'keyv:users:1',
+      ])
+      expect(await keyvOf('users').getMany(['users:1', '2'])).toEqual([ada, ada])
+    },
+  )
 })
 
 test.each([
   ['restore', 'quorate.bak'],
   ['import', 'entries.jsonl'],
-])('%s gives Keyv its entries back from the %s that 66dfe779 wrote', async (command, name) => {
+])('%s brings back the Keyv entries from the %s that release 66dfe779 wrote', async (command, name) => {
   const saved = path.join(import.meta.dirname, '../../../harness/test/released/66dfe779/files', name)
   // The files have a key that is no text, which `loseEverything` cannot name.
   onTestFinished(async () => void (await cache.del(Uint8Array.of(255, 254, 0, 10))))
@@ -218,13 +221,13 @@ test.each([
   expect(found).toEqual(['{"value":{"name":"Ada"}}', undefined])
 })
 
-test('--ttl applies to a line without a version that only looks like a generation', async () => {
+test('import --ttl applies to an unversioned row whose key only looks like a Keyv generation key', async () => {
   writeFileSync(file('flags.csv'), 'key,value\nimage/generation/7,1\n')
   await typed('import', file('flags.csv'), '--ttl', '1h')
   expect((await cache.getEntry('image/generation/7'))?.ttl).toBeGreaterThan(0)
 })
 
-test('the scans of an export do not grow with the number of namespaces', async () => {
+test('the number of scans in an export does not grow with the number of namespaces', async () => {
   const namespaces = Array.from({ length: 40 }, (_, at) => `user${at}`)
   await Promise.all([...namespaces, 'other'].map((namespace) => keyvOf(namespace).set('1', ada)))
   let scans = 0
@@ -249,8 +252,8 @@ test('the scans of an export do not grow with the number of namespaces', async (
   expect(readFileSync(file('many.jsonl'), 'utf8').trim().split('\n')).toHaveLength(80)
 })
 
-describe('a token with a prefix', () => {
-  test('lets express-session save and end sessions, which a restore then leaves out', async () => {
+describe('tokens with a prefix', () => {
+  test('express-session can save and destroy sessions with a prefix token, and a restore skips those sessions', async () => {
     const store = new QuorateSessionStore(await limitedTo('web', 'web:'), { prefix: 'web:' })
     await promisify(store.set.bind(store))('1', { cookie: { originalMaxAge: 600_000 } })
     expect(await promisify(store.length.bind(store))()).toBe(1)
@@ -260,14 +263,14 @@ describe('a token with a prefix', () => {
     expect(await allKeys()).toEqual(['ended/web:1'])
   })
 
-  test('lets getOrSet load a stale value again in the background', async () => {
+  test('getOrSet can reload a stale value in the background with a prefix token', async () => {
     const limited = await limitedTo('loader', 'app:')
     const options = { ttl: 1, staleWhileRevalidate: 600_000 }
     await limited.getOrSet('app:1', () => 'old', options)
     await expect.poll(() => limited.getOrSet('app:1', () => 'new', options), { timeout: 10_000 }).toBe('new')
   })
 
-  test('lets Keyv use, export, import and clear one namespace', async () => {
+  test('Keyv can use, export, import and clear one namespace with a token for that namespace', async () => {
     const limited = await limitedTo('users', 'keyv:users:')
     const [store, keys] = [keyvOf('users', limited), ['users:1', 'users:2']]
     await store.setMany(keys.map((key) => ({ key, value: ada })))
@@ -283,20 +286,20 @@ describe('a token with a prefix', () => {
     await expect(keyvOf('users2', limited).clear()).rejects.toThrow('"keyv/generation/users2"')
   })
 
-  test('lets Keyv use keys that come without their namespace, if it covers all namespaces', async () => {
+  test('Keyv can use keys that lack their namespace if its token covers all namespaces', async () => {
     const store = keyvOf('users', await limitedTo('keyv', 'keyv:'))
     await store.set('1', ada)
     expect([await store.get('1'), await store.delete('1')]).toEqual([ada, true])
   })
 
-  test('exports its keys of all Redis databases', async () => {
+  test('an export with a prefix token includes the matching keys of all Redis databases', async () => {
     await limitedTo('redis', 'a:')
     await cache.setMany(['\0db3\0a:1', '\0db3\0b:1'].map((key) => [key, 2]))
     await typedAs('redis', 'export', file('redis.jsonl'), '--prefix', 'a:')
     expect(JSON.parse(readFileSync(file('redis.jsonl'), 'utf8'))).toMatchObject({ key: '\0db3\0a:1' })
   })
 
-  test('is told which key it may not use', async () => {
+  test('the error for a token without access names the forbidden key or prefix', async () => {
     const limited = await limitedTo('named', '{t}a')
     await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')
     await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "\\u0000db3\\u0000b"')
@@ -320,7 +323,7 @@ describe('tags', () => {
     expect(await cache.get('a')).toBeUndefined()
   })
 
-  test('invalidate ends the entries of its tags and its scope, and get and scan show the others', async () => {
+  test('invalidate hides the entries with its tags in its scope, and get and scan still show the other entries', async () => {
     const shop = cache.keyspace('shop:', { tagScope: 'shop:' })
     for (const key of ['a', 'b']) await shop.set(key, key, { tags: [key], allowStale: true })
     await typed('invalidate', 'a')

@@ -132,7 +132,7 @@ async function backupOf(world: World, timeoutMs = 10_000): Promise<string[]> {
   return kept
 }
 
-test('each key is there once, although slots move, leaders change and connections are cut', async () => {
+test('a backup has each key exactly once, even if slots move, leaders change and connections are cut', async () => {
   const happenings = fc.array(fc.option(happening, { freq: 2 }), { maxLength: 40 })
   let whole = 0
   await fc.assert(
@@ -147,7 +147,7 @@ test('each key is there once, although slots move, leaders change and connection
   expect(whole).toBeGreaterThan(80)
 })
 
-test('slots that no shard has end the backup, after a while and with a reason', async () => {
+test('a backup fails with a reason if some slots have no shard for 10 s', async () => {
   const world = new World([])
   world.owners.fill(0, 500, 600)
   await expect(backupOf(world)).rejects.toThrow(/some slots could not be copied/)
@@ -155,7 +155,7 @@ test('slots that no shard has end the backup, after a while and with a reason', 
   expect(world.nowMs).toBeLessThan(12_000)
 })
 
-test('a shard that takes longer than the timeout is copied anew when its leader is lost near its end', async () => {
+test('a shard whose copy outlasts the timeout is copied again if its leader is lost near the end', async () => {
   const world = new World([...Array.from({ length: 10 }, () => null), { type: 'cut' }])
   world.owners.fill(1)
   world.map.slots.fill(1)
@@ -163,7 +163,7 @@ test('a shard that takes longer than the timeout is copied anew when its leader 
   expect((await backupOf(world)).toSorted()).toEqual(all)
 })
 
-test('the next leader is asked when a node has fallen silent', async () => {
+test('a backup continues at the next leader when a node stops answering', async () => {
   const world = new World([null, null, null, null, { type: 'lead', shard: 1, node: 2 }])
   world.owners.fill(1)
   world.map.slots.fill(1)

@@ -52,7 +52,7 @@ function lines(
 
 const ended: CopyAnswer = { type: 'ended' }
 
-test('an older node is named, and told what to do', async () => {
+test('a copy request to an older node fails with a message that names the node to upgrade', async () => {
   const { lines: requested } = lines(FEATURE_COPIES - 1, () => null)
   const answer = await requested.request('n2:7400', raise)
   expect(answer).toMatchObject({
@@ -61,7 +61,7 @@ test('an older node is named, and told what to do', async () => {
   })
 })
 
-test('a connection that was cut is a refusal, and the next request dials anew', async () => {
+test('a cut connection fails its request, and the next request reconnects', async () => {
   const answers: (ServerFrame | 'cut')[] = ['cut']
   const { lines: requested, dials } = lines(
     FEATURE_COPIES,
@@ -73,7 +73,7 @@ test('a connection that was cut is a refusal, and the next request dials anew', 
   expect(dials()).toBe(2)
 })
 
-test('a silent node is given up, and an interruption ends what is asked', async () => {
+test('a request to a silent node times out, and an interruption aborts a pending request', async () => {
   vi.useFakeTimers()
   const { lines: requested, stop } = lines(FEATURE_COPIES, () => null)
   const silent = requested.request('n2:7400', raise)
@@ -85,7 +85,7 @@ test('a silent node is given up, and an interruption ends what is asked', async 
   expect(await interrupted).toMatchObject({ code: 'ABORTED' })
 })
 
-test('a node of another cluster, which has the address of a former one, is asked nothing', async () => {
+test('no request is sent to a node of another cluster that has taken over a known address', async () => {
   const answer = vi.fn<(requestId: number) => ServerFrame>((requestId) => ({
     type: 'copied',
     requestId,
@@ -96,7 +96,7 @@ test('a node of another cluster, which has the address of a former one, is asked
   expect(answer).not.toHaveBeenCalled()
 })
 
-test('the newest shard map is known, whoever sent it', async () => {
+test('the copy connections adopt the newest shard map that any node sends', async () => {
   const map = { ...emptyShardMap(clusterId), epoch: 4 }
   const { lines: requested } = lines(FEATURE_COPIES, () => ({ type: 'map', map }))
   expect(requested.map().epoch).toBe(3)

@@ -30,14 +30,14 @@ function world(shards: number, raising: (group: GroupId, map: (map: ShardMap) =>
   return { cluster, versions }
 }
 
-test('versions rise above those of the backup although the clock of the new cluster is an hour behind', async () => {
+test("a restore raises versions above the backup's, even if the new cluster's clock is an hour behind", async () => {
   const { cluster, versions } = world(2)
   const clock = CLOCK + 3_600_000
   await raiseVersions(cluster, { ahead: 7, clock }, 30_000)
   for (const group of [1, 2]) expect(versions.get(group)).toBeGreaterThanOrEqual(clock * 1_000 + 7)
 })
 
-test('a shard that is opened meanwhile rises too, and one that has gone is not waited for', async () => {
+test('raising versions covers a shard that is added meanwhile, and skips a shard that is removed', async () => {
   const { cluster, versions } = world(2, (group, change) => {
     const three = shardMap([['n1'], ['n1'], ['n1']])
     if (group === 2) change({ ...three, groups: three.groups.filter((one) => one.group !== 2) })
@@ -47,7 +47,7 @@ test('a shard that is opened meanwhile rises too, and one that has gone is not w
   expect(clockNow()).toBe(CLOCK)
 })
 
-test('a shard without a leader is named after a while, and nothing was restored', async () => {
+test('raising versions times out with an error that names the shard without a leader', async () => {
   const { cluster } = world(2)
   const request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> =>
     query.type === 'raise' && query.group === 2
@@ -59,7 +59,7 @@ test('a shard without a leader is named after a while, and nothing was restored'
   expect(cluster.now()).toBeLessThan(31_000)
 })
 
-test('a node that takes changes only from its own machine is asked at the address that was typed', async () => {
+test('a request that is refused with NOT_ALLOWED is retried at the endpoints that the user gave', async () => {
   const requested: string[] = []
   const refused = (code: ErrorCode): CopyAnswer => ({ type: 'refused', code, leader: null, message: '' })
   const request = withEndpointFallback(

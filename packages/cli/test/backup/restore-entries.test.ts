@@ -5,7 +5,7 @@ import { emptyRestoreCounts, restoreEntries, type RestoreDeps } from '../../src/
 import { SavedGenerations } from '../../src/backup/saved-generations.ts'
 import { restoredSelectionOf } from '../../src/backup/selection.ts'
 
-test('--replace overwrites a value, but does not put a saved lock over one that is held now', async () => {
+test('restore --replace overwrites a value, but does not overwrite a lock that is currently held', async () => {
   const claim = encodeLockValue({ id: 'ab'.repeat(16), ttl: 600_000, holder: '' })
   const entries = [
     { key: Buffer.from('app:leader'), value: Uint8Array.of(0, ...claim), pinned: true },
@@ -30,7 +30,7 @@ test('--replace overwrites a value, but does not put a saved lock over one that 
   expect([overwritten, counts.written, counts.present]).toEqual([['app:name'], 1, 1])
 })
 
-test('no prefix selects the state of tags', () => {
+test('a restore skips the tag state, whichever prefix is given', () => {
   const key = Buffer.from(`${tagStatePrefix('app:')}tag/news`)
   const entry = { key, value: Uint8Array.of(0, 1), pinned: false, expiresAt: 0 }
   for (const prefix of [[], [''], ['app:']]) expect(restoredSelectionOf({ prefix })(entry)).toBe('keys')

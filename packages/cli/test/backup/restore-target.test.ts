@@ -4,7 +4,7 @@ import { inspectTarget, RedisContent } from '../../src/backup/restore-target.ts'
 
 const MIB = 2 ** 20
 
-it('a database that does not fit is reported before the user is told to flush it', async () => {
+it('a restore reports that a database does not fit before it advises flushing that database', async () => {
   const content = new RedisContent()
   content.databaseBytes.set(pinnedDatabases[0], 13 * MIB)
   const cache = { scan: () => [{ key: pinnedDatabases[0].prefix }], shardMap: () => ({ slots: [] }) }
@@ -13,7 +13,7 @@ it('a database that does not fit is reported before the user is told to flush it
   expect([...(await inspect(33 * MIB)).occupied]).toEqual([pinnedDatabases[0]])
 })
 
-it('the suggested limit is enough for every database', async () => {
+it('the size limit that a restore suggests is large enough for every database', async () => {
   const content = new RedisContent()
   content.databaseBytes.set(pinnedDatabases[0], 13 * MIB).set(pinnedDatabases[1], 40 * MIB)
   const deps = { cache: { scan: () => [] }, select: () => null, bytesMax: 24 * MIB }

@@ -30,18 +30,18 @@ test.each([
   ['app:users:1', [5, serialized, 4], undefined],
   ['other:1', [5, serialized], undefined],
   ['app/generation/users', [5, serialized, 5], undefined],
-])('the key %s with the value %j is %s', (key, value, type) => {
+])('the saved key %s with the value %j has the Keyv role %s', (key, value, type) => {
   expect(saved.roleOf({ key: Buffer.from(key), stored: msgpack.encode(value) })?.type).toBe(type)
 })
 
-test('a file cannot fill the memory with generations', () => {
+test('a file is refused if the names of its Keyv generations exceed 32 MiB', () => {
   const [many, key] = [new SavedGenerations(), Buffer.from('keyv/generation/'.padEnd(1_024, 'n'))]
   expect(() => {
     for (let version = 1; version < 40_000; version += 1) many.add({ key, stored: 1, version })
   }).toThrow('their names exceed 32 MiB')
 })
 
-test('an entry with a new generation has the bytes that the adapter would have written', () => {
+test('rewriting the generation of an entry gives the bytes that the Keyv adapter would write', () => {
   const version = fc.oneof(fc.nat(300), fc.maxSafeNat())
   const codec = fc.constantFrom(msgpack, resolveCodec('json'))
   fc.assert(

@@ -3,7 +3,7 @@ import type { ClusterView, ShardMap } from '@quorate/client'
 import { expect, test } from 'vitest'
 import { fetchSizeLimit } from '../../src/backup/size-limit.ts'
 
-test('a limit that was changed counts, and the first one where nobody reports another', async () => {
+test('the current size limit is used, or the initial limit if the cluster view does not report a limit', async () => {
   const options = { timeout: 1_000, signal: new AbortController().signal }
   const shardMap = (): ShardMap => ({ bytesMax: 7 }) as ShardMap
   const kept = (view: () => Promise<Partial<ClusterView>>): Promise<number> =>

@@ -22,7 +22,7 @@ async function bench(...args: string[]): Promise<{ code: number; err: string; fi
   return { code, err, figures: JSON.parse(out) as Figures }
 }
 
-test('ends after so many operations, in the mix that was asked for, and closes every connection', async () => {
+test('bench runs the requested number and mix of operations, and closes every connection', async () => {
   const { code, err, figures } = await bench(
     '--operations',
     '500',
@@ -46,14 +46,14 @@ test('ends after so many operations, in the mix that was asked for, and closes e
   expect(terminal.cache.closed).toBe(3)
 })
 
-test('writes values of the size asked for, with a deadline, and nothing but its own keys', async () => {
+test('bench writes only keys with its prefix, with the requested value size and a time to live', async () => {
   await bench('--operations', '20', '--keys', '4', '--mix', '0:1', '--value-bytes', '7', '--prefix', 'mine:')
   expect([...terminal.cache.entries.keys()].toSorted()).toEqual(['mine:0', 'mine:1', 'mine:2', 'mine:3'])
   for (const { value, expiresAt } of terminal.cache.entries.values())
     expect([String(value).length, expiresAt]).toEqual([7, 600_000])
 })
 
-test('ends after so many seconds', async () => {
+test('bench stops after the time given with --seconds', async () => {
   // Each read takes a turn of the event loop, as over a network; otherwise nothing but the benchmark would ever run.
   vi.spyOn(terminal.cache, 'getEntry').mockImplementation(
     () => new Promise((resolve) => setTimeout(() => resolve(undefined), 1)),
@@ -64,7 +64,7 @@ test('ends after so many seconds', async () => {
   expect(figures.operations).toBeGreaterThan(0)
 })
 
-test('counts failures by their code, goes on after them, and exits 1', async () => {
+test('bench counts failures by error code, continues after them, and exits 1', async () => {
   let requestCount = 0
   vi.spyOn(terminal.cache, 'getEntry').mockImplementation(async () => {
     requestCount += 1
@@ -75,7 +75,7 @@ test('counts failures by their code, goes on after them, and exits 1', async () 
   expect([code, figures.failures, figures.operations]).toEqual([1, { TIMEOUT: 10 }, 90])
 })
 
-test('a cluster that does not answer is reported as for any command, with its exit code', async () => {
+test('bench reports an unreachable cluster and exits 4', async () => {
   terminal.cache.failure = new QuorateError('CANNOT_CONNECT', 'not-done', 'nobody there')
   const { code, out, err } = await terminal.type('bench')
   expect({ code, out }).toEqual({ code: 4, out: '' })
@@ -83,7 +83,7 @@ test('a cluster that does not answer is reported as for any command, with its ex
   expect(terminal.cache.closed).toBe(4)
 })
 
-test('Ctrl-C ends it early, with what there is, and exits 130', async () => {
+test('on Ctrl-C, bench prints the results so far and exits 130', async () => {
   const reads = vi
     .spyOn(terminal.cache, 'getEntry')
     .mockImplementation(() => new Promise((resolve) => setTimeout(() => resolve(undefined), 1)))
@@ -95,14 +95,14 @@ test('Ctrl-C ends it early, with what there is, and exits 130', async () => {
   expect(figures.operations).toBeGreaterThan(0)
 })
 
-test('progress is for terminals only, and its line is taken away', async () => {
+test('bench shows a progress line on a terminal, and erases the line at the end', async () => {
   terminal = openTerminal({ errIsTerminal: true })
   const { err } = await bench('--operations', '10')
   expect(err.startsWith('\r\u001b[Kwriting each key once, 0 operations')).toBe(true)
   expect(err.endsWith('\r\u001b[K')).toBe(true)
 })
 
-test('what cannot be is a mistake of usage', async () => {
+test('bench refuses invalid option values with exit code 2, before it connects', async () => {
   for (const args of [
     ['--mix', '90'],
     ['--mix', '0:0'],
@@ -117,7 +117,7 @@ test('what cannot be is a mistake of usage', async () => {
   expect(terminal.connections).toEqual([])
 })
 
-test('a table for people has throughput and percentiles', async () => {
+test('the table that bench prints shows throughput and latency percentiles', async () => {
   const { out } = await terminal.type('bench', '--operations', '50')
   expect(out).toMatch(
     /^50 operations in \d+\.\d s: \d+ per second\nMS +COUNT +MEAN +P50 +P90 +P99 +P99\.9 +MAX\nREADS +\d+ /,

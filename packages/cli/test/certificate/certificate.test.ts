@@ -20,7 +20,7 @@ const daysOf = (name: string): number => {
   return Math.round((Date.parse(validTo) - Date.now()) / 86_400_000)
 }
 
-test('the certificates of nodes end two weeks apart, also after one was made again', async () => {
+test('node certificates expire two weeks apart, even after one of them is renewed', async () => {
   await make('authority')
   const names = ['n1', 'n2', 'n3', 'n4']
   for (const name of [...names, 'n2'])
@@ -35,13 +35,13 @@ test('the certificates of nodes end two weeks apart, also after one was made aga
   expect(daysOf('n1')).toBe(7)
 })
 
-test('no certificate is made for longer than its authority holds', async () => {
+test('a node certificate expires no later than its certificate authority', async () => {
   await make('authority', '--days', '30')
   await make('node', 'n1')
   expect(daysOf('n1')).toBe(30)
 })
 
-test('a renewal keeps the hosts, and --hosts replaces them with a warning', async () => {
+test('renewing a certificate keeps its hosts, and --hosts replaces them with a warning', async () => {
   const file = path.join(certs, 'n1.pem')
   const names = () => new X509Certificate(readFileSync(file)).subjectAltName
   await make('authority')

@@ -61,7 +61,7 @@ interface Node {
   readonly state: string
 }
 
-test('a whole cluster: healthy, every slot has a shard, keys are where locate says, bench has no failures', async () => {
+test('in an intact cluster, health passes, every slot has a shard, locate finds keys, and bench has no failures', async () => {
   const health = await until(
     async () => {
       const seen = await at('health')
@@ -101,7 +101,7 @@ test('a whole cluster: healthy, every slot has a shard, keys are where locate sa
   )
 })
 
-test('each node of dev has a port for operators, which is ready', async () => {
+test('each node of `quorate dev` has an operator port that reports ready', async () => {
   for (const index of [0, 1, 2]) {
     let body = ''
     // A shard is not ready while its leader moves.
@@ -117,7 +117,7 @@ test('each node of dev has a port for operators, which is ready', async () => {
   }
 })
 
-test('what is no node at an endpoint: cannot connect, exit 4, with a hint; beside a node it does no harm', async () => {
+test('an endpoint that is not a node gives exit code 4 and a hint, unless another endpoint works', async () => {
   const address = foreignServer.address()
   const wrong = `127.0.0.1:${typeof address === 'object' && address !== null ? address.port : 0}`
   // Peers and operators have other ports than clients.
@@ -135,7 +135,7 @@ test('what is no node at an endpoint: cannot connect, exit 4, with a hint; besid
   expect(code).toBe(0)
 })
 
-test('half down: reads and writes fail by their deadline and say what is known, health and status exit 5', async () => {
+test('without a majority, reads and writes time out with their outcome, and health and status exit 5', async () => {
   const nodes = JSON.parse((await at('nodes', '-o', 'json')).out) as Node[]
   for (const { pid } of nodes.slice(1)) if (pid !== null) process.kill(pid, 'SIGKILL')
   await until(
@@ -169,7 +169,7 @@ test('half down: reads and writes fail by their deadline and say what is known, 
   expect(ready.status).toBe(503)
 })
 
-test('down: every command of a client exits 4 and says whom it asked', async () => {
+test('when the cluster is down, every client command exits 4 and names the endpoints that it tried', async () => {
   cluster.child.kill('SIGTERM')
   await cluster.exit
   for (const args of [['get', 'k'], ['set', 'k', 'v'], ['nodes'], ['health'], ['top', '--once'], ['bench']]) {
@@ -179,7 +179,7 @@ test('down: every command of a client exits 4 and says whom it asked', async () 
   }
 })
 
-test('completion prints a script for each shell, and answers what a shell asks', async () => {
+test('completion prints a script for each shell, and complete suggests commands, options and values', async () => {
   for (const shell of ['bash', 'zsh', 'fish']) {
     const { code, out } = await quorate('completion', shell)
     expect([code, out.includes('quorate')], shell).toEqual([0, true])

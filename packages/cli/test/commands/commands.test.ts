@@ -8,19 +8,19 @@ beforeEach(() => {
   terminal = openTerminal()
 })
 
-test('get prints a string bare and ends its line', async () => {
+test('get prints a string without quotes, followed by a newline', async () => {
   terminal.cache.entries.set('k', { value: 'two words', version: 4 })
   expect(await terminal.type('get', 'k')).toEqual({ code: 0, out: 'two words\n', err: '' })
 })
 
-test('get prints anything but a string as JSON', async () => {
+test('get prints every value other than a string as JSON', async () => {
   terminal.cache.entries.set('k', { value: { name: 'Ada', bytes: Buffer.from('hi') }, version: 4 })
   expect((await terminal.type('get', 'k')).out).toBe('{"name":"Ada","bytes":{"base64":"aGk="}}\n')
   terminal.cache.entries.set('k', { value: 5, version: 4 })
   expect((await terminal.type('get', 'k')).out).toBe('5\n')
 })
 
-test('get --consistency and --max-age say how to read; an age alone asks for a stale read; -o json reports the age', async () => {
+test('get passes on --consistency and --max-age, --max-age alone means a stale read, and -o json shows the age', async () => {
   terminal.cache.entries.set('k', { value: 'v', version: 4, age: 12.5 })
   await terminal.type('get', 'k')
   await terminal.type('get', 'k', '--consistency', 'lease')
@@ -39,16 +39,16 @@ test('get --consistency and --max-age say how to read; an age alone asks for a s
   )
 })
 
-test('a miss prints nothing and exits 3', async () => {
+test('get of a missing key prints nothing and exits 3', async () => {
   expect(await terminal.type('get', 'k')).toEqual({ code: 3, out: '', err: '' })
 })
 
-test('get -o json gives key, value and version', async () => {
+test('get -o json prints the key, value and version', async () => {
   terminal.cache.entries.set('k', { value: 'v', version: 4 })
   expect((await terminal.type('get', 'k', '-o', 'json')).out).toBe('{"key":"k","value":"v","version":4}\n')
 })
 
-test('set stores a string, and an integer where one is written, so that incr works after it', async () => {
+test('set stores text as a string and an integer argument as an integer, so that incr can change it', async () => {
   await terminal.type('set', 'text', '5 apples')
   await terminal.type('set', 'count', '-5')
   expect(terminal.cache.entries.get('text')?.value).toBe('5 apples')
@@ -57,14 +57,14 @@ test('set stores a string, and an integer where one is written, so that incr wor
   expect(await terminal.type('incr', 'count', '-6')).toEqual({ code: 0, out: '-10\n', err: '' })
 })
 
-test('incr --ttl is for a count that begins, and leaves one that is there as it is', async () => {
+test('incr --ttl sets the time to live of a new counter, and keeps the deadline of an existing counter', async () => {
   expect(await terminal.type('incr', 'visits', '--ttl', '60s')).toEqual({ code: 0, out: '1\n', err: '' })
   expect(await terminal.type('incr', 'visits', '2', '--ttl', '5m')).toEqual({ code: 0, out: '3\n', err: '' })
   expect(terminal.cache.entries.get('visits')?.expiresAt).toBe(60_000)
   expect((await terminal.type('incr', 'visits', '--ttl', '60')).code).toBe(2)
 })
 
-test('set --json stores what the JSON says and refuses what is none', async () => {
+test('set --json stores the parsed value, and refuses invalid JSON', async () => {
   await terminal.type('set', 'k', '{"a":[1,null]}', '--json')
   expect(terminal.cache.entries.get('k')?.value).toEqual({ a: [1, null] })
   const { code, err } = await terminal.type('set', 'k', 'text', '--json')
@@ -72,7 +72,7 @@ test('set --json stores what the JSON says and refuses what is none', async () =
   expect(err).toContain('hint: ')
 })
 
-test('a lost condition exits 3 and reports what was seen', async () => {
+test('set with a false condition exits 3 and reports the current entry', async () => {
   await terminal.type('set', 'k', 'first')
   expect((await terminal.type('set', 'k', 'second', '--if-absent')).code).toBe(3)
   expect((await terminal.type('set', 'other', 'v', '--if-present')).err).toBe(
@@ -84,7 +84,7 @@ test('a lost condition exits 3 and reports what was seen', async () => {
   expect(terminal.cache.entries.get('k')?.value).toBe('second')
 })
 
-test('conditions that contradict each other are a mistake of usage', async () => {
+test('set refuses contradictory conditions with exit code 2', async () => {
   for (const flags of [
     ['--if-absent', '--if-present'],
     ['--if-version', '1', '--if-absent'],
@@ -94,7 +94,7 @@ test('conditions that contradict each other are a mistake of usage', async () =>
   expect(terminal.cache.entries.size).toBe(0)
 })
 
-test('-o name prints the key that was found or changed, -o yaml and -o jsonl what -o json says', async () => {
+test('-o name prints the key that was found or changed, and -o yaml and -o jsonl print the fields of -o json', async () => {
   const out = async (...args: string[]) => (await terminal.type(...args)).out
   expect(await out('set', 'k', '5', '-o', 'name')).toBe('k\n')
   expect(await out('set', 'k', '6', '--if-absent', '-o', 'name')).toBe('')
@@ -107,7 +107,7 @@ test('-o name prints the key that was found or changed, -o yaml and -o jsonl wha
   expect(await out('del', 'k', '-o', 'name')).toBe('')
 })
 
-test('del exits 0 if the key was there and 3 if not', async () => {
+test('del exits 0 if the key existed, and 3 otherwise', async () => {
   await terminal.type('set', 'k', 'v')
   expect(await terminal.type('del', 'k')).toEqual({ code: 0, out: '', err: '' })
   expect(await terminal.type('del', 'k', '-o', 'json')).toEqual({
@@ -117,7 +117,7 @@ test('del exits 0 if the key was there and 3 if not', async () => {
   })
 })
 
-test('set --ttl, touch and persist say how long a key lives, and get -o json until when', async () => {
+test('set --ttl, touch and persist change the time to live, and get -o json shows the deadline', async () => {
   const json = async () => (await terminal.type('get', 'k', '-o', 'json')).out
   await terminal.type('set', 'k', 'v', '--ttl', '60s')
   expect(await json()).toBe('{"key":"k","value":"v","version":1,"expiresAt":60000}\n')
@@ -133,7 +133,7 @@ test('set --ttl, touch and persist say how long a key lives, and get -o json unt
     expect(await terminal.type(...args)).toEqual({ code: 3, out: '', err: '' })
 })
 
-test('endpoints and timeout reach the client', async () => {
+test('--endpoints and --timeout are passed to the client', async () => {
   await terminal.type('get', 'k', '--endpoints', 'quorate://a:1,b', '--timeout', '2s')
   await terminal.type('get', 'k')
   expect(terminal.connections).toEqual([
@@ -142,7 +142,7 @@ test('endpoints and timeout reach the client', async () => {
   ])
 })
 
-test('the options of every command of a client may stand before its name; what stands behind it outranks them', async () => {
+test('client options may precede the command name, and options after the name take precedence', async () => {
   await terminal.type('set', 'k', 'v')
   const leading = ['-o', 'json', '--endpoints', 'a:1', '--timeout=2s', '--color', 'always']
   const json = { code: 0, out: '{"key":"k","value":"v","version":1}\n', err: '' }
@@ -167,14 +167,14 @@ test('the options of every command of a client may stand before its name; what s
   expect(await refused('-o', 'json', 'dev')).toContain('"dev" has no option -o, --output <format>')
 })
 
-test('a command of a client closes its connection, also after a failure', async () => {
+test('a client command closes its connection, even after a failure', async () => {
   await terminal.type('get', 'k')
   terminal.cache.failure = new QuorateError('TIMEOUT', 'unknown', 'late')
   await terminal.type('get', 'k')
   expect(terminal.cache.closed).toBe(2)
 })
 
-test('an unknown outcome exits 6 and says so, with code and hint', async () => {
+test('a command with an unknown outcome exits 6, and prints the error code, outcome and hint', async () => {
   terminal.cache.failure = new QuorateError('TIMEOUT', 'unknown', 'no answer in 5 s', {
     hint: 'read it back',
   })
@@ -192,7 +192,7 @@ test('an unknown outcome exits 6 and says so, with code and hint', async () => {
   })
 })
 
-test('failures exit 1 if nothing was done, 2 for a bad key, 4 without a connection', async () => {
+test('a failed command exits 1 if nothing was done, 2 for an invalid key, and 4 without a connection', async () => {
   const exit = async (code: 'NO_LEADER' | 'KEY_INVALID' | 'CANNOT_CONNECT') => {
     terminal.cache.failure = new QuorateError(code, 'not-done', 'x')
     return (await terminal.type('get', 'k')).code
@@ -202,7 +202,7 @@ test('failures exit 1 if nothing was done, 2 for a bad key, 4 without a connecti
   ])
 })
 
-test('whatever keeps a client from connecting exits 4, but for mistakes in what was typed', async () => {
+test('any failure to connect exits 4, except that an invalid argument exits 2', async () => {
   const exit = async (code: 'BAD_FRAME' | 'NO_LEADER' | 'TIMEOUT' | 'WRONG_CLUSTER' | 'ARGUMENT_INVALID') => {
     const refusing = openTerminal()
     refusing.refusal = new QuorateError(code, 'not-done', 'x', { hint: 'look' })
@@ -215,13 +215,13 @@ test('whatever keeps a client from connecting exits 4, but for mistakes in what 
   expect(await exit('ARGUMENT_INVALID')).toBe(2)
 })
 
-test('an operation that Ctrl-C ended exits 130', async () => {
+test('a command that is interrupted by Ctrl-C exits 130', async () => {
   terminal.interruption.abort()
   terminal.cache.failure = new QuorateError('ABORTED', 'unknown', 'aborted')
   expect((await terminal.type('set', 'k', 'v')).code).toBe(130)
 })
 
-test('what was typed wrongly exits 2 and says what is wanted', async () => {
+test('an invalid command line prints an error and exits 2', async () => {
   for (const args of [
     ['frobnicate'],
     ['get'],
@@ -268,7 +268,7 @@ test('a mistyped command gets a suggestion', async () => {
   expect(await hint('set', 'k', '{name:Ada}', '--json')).toContain('hint: the shell strips double quotes')
 })
 
-test('a miss is reported on a terminal alone', async () => {
+test('the message "no such key" is printed only on a terminal', async () => {
   const screen = openTerminal({ errIsTerminal: true })
   for (const args of [
     ['get', 'k'],

@@ -48,23 +48,25 @@ afterAll(async () => {
 const get = (endpoints: string): string[] => ['get', 'k', '--endpoints', endpoints]
 
 test.concurrent.for<[string, string[], RegExp]>([
-  ['no authority, and another node is down', get(`${secure},${down}`), /the node uses TLS.*--tls-ca/],
-  ['quorates:// without an authority', get(`quorates://${secure}`), /CA is not trusted.*--tls-ca/],
-  ['another authority', [...get(secure), '--tls-ca', file('other/ca.pem')], /a different CA.*--tls-ca/],
-  ['a missing file of the authority', [...get(secure), '--tls-ca', file('none')], /--tls-ca.*must point to/],
-  ['an authority for a node without TLS', [...get(plainAddress), ...ca], /omit --tls-ca/],
+  ['no CA is given, and another node is down', get(`${secure},${down}`), /the node uses TLS.*--tls-ca/],
+  ['quorates:// without a CA', get(`quorates://${secure}`), /CA is not trusted.*--tls-ca/],
+  ['the wrong CA', [...get(secure), '--tls-ca', file('other/ca.pem')], /a different CA.*--tls-ca/],
+  ['a missing CA file', [...get(secure), '--tls-ca', file('none')], /--tls-ca.*must point to/],
+  ['a CA for a node without TLS', [...get(plainAddress), ...ca], /omit --tls-ca/],
   ['no token', [...get(secure), ...ca], /pass a token with --token-file \(or QUORATE_TOKEN\)/],
   ['a wrong token', [...get(secure), ...ca, '--token-file', file('wrong')], /check that --token-file/],
   ['a token without TLS', [...get('cache.invalid'), ...token], /--tls-ca.*QUORATE_INSECURE_NETWORK/],
-  ['the port for peers', get(plainPeer), /peer port; --endpoints/],
-  ['a token without the authority, at the operator port', ['events', '--node', http, ...token], /--tls-ca/],
+  ['the peer port', get(plainPeer), /peer port; --endpoints/],
+  ['a token without a CA, at the operator port', ['events', '--node', http, ...token], /--tls-ca/],
   ['no token, for the health of one node', ['health', '--node', secure, ...ca], /--token-file/],
-])('the hint for %s names the flag', async ([, words, hint], { expect }) => {
+])('the hint for a failed connection names the flag to use: %s', async ([, words, hint], { expect }) => {
   const { err } = await quorate(...words, '--timeout', '3s')
   expect(/^hint: .*/m.exec(err)?.[0], err).toMatch(hint)
 })
 
-test('with both flags, events finds the operator port through the client port', async ({ expect }) => {
+test('with --tls-ca and --token-file, events discovers the operator port through the client port', async ({
+  expect,
+}) => {
   const { out, err } = await quorate('events', '--endpoints', secure, ...ca, ...token, '-o', 'name')
   expect(out, err).toContain('http_listening\n')
 })

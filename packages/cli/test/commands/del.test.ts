@@ -11,7 +11,7 @@ function withUsers(...given: Parameters<typeof openTerminal>): Terminal {
 }
 const keysOf = ({ cache }: Terminal): string[] => [...cache.entries.keys()]
 
-test('del --prefix deletes all keys that begin with it, and no other', async () => {
+test('del --prefix deletes all keys with the prefix, and no other key', async () => {
   const terminal = withUsers()
   expect(await terminal.type('del', '--prefix', 'user:')).toEqual({ code: 0, out: 'deleted 3\n', err: '' })
   expect(keysOf(terminal)).toEqual(['other'])
@@ -19,7 +19,7 @@ test('del --prefix deletes all keys that begin with it, and no other', async () 
   expect(again).toEqual({ code: 3, out: '{"deleted":false,"count":0}\n', err: '' })
 })
 
-test('del --prefix keeps held locks, and says how to break one', async () => {
+test('del --prefix keeps held locks, and explains how to force a release', async () => {
   const terminal = withUsers()
   const value = { quorateLock: '0'.repeat(32), ttl: 15_000, holder: 'web-1' }
   terminal.cache.entries.set('user:import', { value, version: 1 })
@@ -31,21 +31,21 @@ test('del --prefix keeps held locks, and says how to break one', async () => {
   expect(keysOf(terminal)).toEqual(['other', 'user:import'])
 })
 
-test('del takes several keys, and says how many were there', async () => {
+test('del takes several keys, and reports the keys that existed', async () => {
   const terminal = withUsers()
   const { code, out } = await terminal.type('del', "user:it's", 'none', 'user:2', '-o', 'name')
   expect([code, out]).toEqual([0, "user:it's\nuser:2\n"])
   expect(keysOf(terminal)).toEqual(['user:3', 'other'])
 })
 
-test('a script that deletes every key has to say so, as its variable may be empty', async () => {
+test('del with an empty --prefix needs --yes when there is no terminal', async () => {
   const terminal = withUsers()
   expect(await terminal.type('del', '--prefix', '')).toMatchObject({ code: 2, out: '' })
   expect(keysOf(terminal)).toHaveLength(4)
   expect((await terminal.type('del', '--prefix', '', '--yes')).out).toBe('deleted 4\n')
 })
 
-test('a person is asked before keys with a prefix are deleted', async () => {
+test('del --prefix asks for confirmation on a terminal', async () => {
   const terminal = withUsers({ inIsTerminal: true, errIsTerminal: true })
   terminal.answer = 'n'
   expect((await terminal.type('del', '--prefix', 'user:')).code).toBe(1)
@@ -56,7 +56,7 @@ test('a person is asked before keys with a prefix are deleted', async () => {
   expect(keysOf(terminal)).toEqual(['other'])
 })
 
-test('del reports how many keys it had deleted when one failed', async () => {
+test('del --prefix reports the error and exits 1 if one key cannot be deleted', async () => {
   const terminal = withUsers()
   terminal.cache.failures.set('user:2', new QuorateError('NO_LEADER', 'not-done', 'no leader'))
   const { code, err } = await terminal.type('del', '--prefix', 'user:')
@@ -65,7 +65,7 @@ test('del reports how many keys it had deleted when one failed', async () => {
   expect(keysOf(terminal)).toEqual(['user:2', 'other'])
 })
 
-test('del without a key, or with keys and a prefix, is a mistake of usage', async () => {
+test('del exits 2 if it gets no key, or both keys and a prefix', async () => {
   const terminal = withUsers()
   expect((await terminal.type('del')).code).toBe(2)
   expect((await terminal.type('del', 'other', '--prefix', 'user:')).code).toBe(2)

@@ -12,7 +12,7 @@ function beside(other: NodeReport): Terminal {
   return terminal
 }
 
-test('the level rises only after a confirmation', async () => {
+test('finalize-upgrade raises the level only after a confirmation', async () => {
   const terminal = beside(upgraded('n2'))
   expect((await terminal.type('finalize-upgrade', '--dry-run')).code).toBe(10)
   expect((await terminal.type('finalize-upgrade')).code).toBe(2)
@@ -28,8 +28,8 @@ test.each([
   ['reports no level', answered(nodeStatus('n2', [])), 1, 'n2 must be upgraded first'],
   ['supports a lower level', upgraded('n2', 6, 10), 1, 'n2 must be upgraded first'],
   ['is unreachable', unanswered('n2'), 1, 'cannot check the version of n2'],
-  ['knows that the level has risen', upgraded('n2', 11), 0, 'nothing to change'],
-])('nothing changes if a node %s', async (_, other, expected, message) => {
+  ['reports that the level is already raised', upgraded('n2', 11), 0, 'nothing to change'],
+])('finalize-upgrade changes nothing if a node %s', async (_, other, expected, message) => {
   const terminal = beside(other)
   const { code, out, err } = await terminal.type('finalize-upgrade', '--yes')
   expect([code, terminal.cache.admin.requests]).toEqual([expected, []])

@@ -33,7 +33,7 @@ function fill({ cache }: Terminal, change: Partial<NodeStatus> = {}): void {
 }
 
 describe('nodes, shards and ring', () => {
-  test('nodes lists each node with what it leads; names alone for a shell', async () => {
+  test('nodes lists each node with the number of groups that it leads, and -o name prints only the names', async () => {
     const { code, out } = await terminal.type('nodes')
     expect(code).toBe(0)
     expect(out).toMatch(/^NODE +STATE +ADDRESS +PID +LEADS\nn1 +serving +n1:7400 +100 +2\nn2 /)
@@ -52,7 +52,7 @@ describe('nodes, shards and ring', () => {
     expect([first?.version, second?.version]).toEqual(['0.2.0-dev+02fa112', undefined])
   })
 
-  test('shards lists each shard with who hosts it', async () => {
+  test('shards lists each shard with its leader and its nodes', async () => {
     const lines = (await terminal.type('shards', '-o', 'jsonl')).out.trimEnd().split('\n')
     expect(lines.map((line) => JSON.parse(line) as object)).toMatchObject([
       { group: 0, leader: 'n1' },
@@ -62,7 +62,7 @@ describe('nodes, shards and ring', () => {
     expect((await terminal.type('shards', '-o', 'name')).out).toBe('meta\n1\n2\n')
   })
 
-  test('shards leaves out columns where a terminal is narrow, never the failing ones', async () => {
+  test('shards drops columns on a narrow terminal, but keeps the most important columns', async () => {
     const head = async (columns: number) => {
       const screen = openTerminal({ outIsTerminal: true, columns })
       fill(screen)
@@ -76,7 +76,7 @@ describe('nodes, shards and ring', () => {
     expect((await terminal.type('shards')).out.split('\n')[0]?.split(/ +/)).toHaveLength(13)
   })
 
-  test('ring lists how many slots each shard has, and runs of them without a gap', async () => {
+  test('ring lists the slot count of each shard, and ring --slots lists ranges that cover all slots', async () => {
     expect((await terminal.type('ring')).out).toBe(
       'SHARD  SLOTS  NODES\n1      8192   n1,n2,n3\n2      8192   n1,n2,n3\n',
     )
@@ -91,7 +91,7 @@ describe('nodes, shards and ring', () => {
 })
 
 describe('locate', () => {
-  test('reports slot, shard, leader and nodes of keys; equal braces are one slot', async () => {
+  test('locate reports the slot, shard, leader and nodes of a key, and keys with one hash tag share a slot', async () => {
     const { out } = await terminal.type('locate', '{cart}:1', '{cart}:2', 'user:1', '-o', 'json')
     const [one, other, user] = JSON.parse(out) as { slot: number; shard: number; leader: string }[]
     expect(one?.slot).toBe(other?.slot)
@@ -100,7 +100,7 @@ describe('locate', () => {
     expect(user).toEqual({ key: 'user:1', slot, shard, leader: shard === 1 ? 'n1' : 'n2', nodes: names })
   })
 
-  test('a key that nobody serves has no leader, a key that is none is a mistake', async () => {
+  test('locate shows NONE for a key whose shard has no leader, and exits 2 for an invalid key', async () => {
     terminal.cache.reports = [unanswered('n1'), unanswered('n2'), unanswered('n3')]
     expect((await terminal.type('locate', 'k')).out).toMatch(/NONE/)
     expect((await terminal.type('locate', 'x'.repeat(100_000))).code).toBe(2)
@@ -121,14 +121,14 @@ describe('health', () => {
     }
   }
 
-  test('exits 0 if every node answers and every shard is whole', async () => {
+  test('health exits 0 if every node answers and every shard has all its replicas', async () => {
     expect(await verdict()).toEqual({ code: 0, word: 'healthy', wrong: [] })
     const { out } = await terminal.type('health')
     expect(out).toMatch(/^CHECK\nnode n1 +ok +n1:7400\n/)
     expect(out).toMatch(/\nshard meta +ok +led by n1, 3 replicas\n[^]*\nhealthy\n$/)
   })
 
-  test('a node that is down degrades what it hosts, and exits 5', async () => {
+  test('health reports the shards of an unreachable node as degraded, and exits 5', async () => {
     terminal.cache.reports = [...terminal.cache.reports.slice(0, 2), unanswered('n3')]
     const { code, word, wrong } = await verdict()
     expect([code, word]).toEqual([5, 'degraded'])
@@ -140,7 +140,7 @@ describe('health', () => {
     ])
   })
 
-  test('a shard without a leader, a shard that nobody reports, slots of nobody are unhealthy', async () => {
+  test('health reports unhealthy for a shard without a leader, an unreachable shard, or unassigned slots', async () => {
     fill(terminal, { shards: [shardStatus(0, 'leader'), shardStatus(1, 'follower')] })
     expect(await verdict()).toMatchObject({
       word: 'unhealthy',
@@ -152,7 +152,7 @@ describe('health', () => {
     expect((await verdict()).wrong).toContain('slots: some are not assigned to a shard yet')
   })
 
-  test('a stopped replica and a full disk degrade', async () => {
+  test('health reports degraded for a stopped replica or a full disk', async () => {
     fill(terminal, { lowOnSpace: true })
     expect((await verdict()).wrong).toEqual(['node n1: low on space: refuses writes'])
     const stopped = shardStatus(2, 'follower', { state: 'stopped', reason: 'broken' })
@@ -175,7 +175,7 @@ describe('top', () => {
     ...change,
   })
 
-  test('rates are what happened per second, the busiest shard first; a new run begins anew', () => {
+  test('top computes rates per second, lists the busiest shard first, and shows no rate across a restart', () => {
     const rates = ratesBetween({ atMs: 0, nodes: [at(100, 10)] }, { atMs: 2000, nodes: [at(500, 30)] })
     expect(rates.nodes[0]).toMatchObject({
       readsPerSecond: 200,
@@ -195,21 +195,21 @@ describe('top', () => {
     expect(ratesBetween(null, { atMs: 0, nodes: [at(1, 1)] }).nodes[0]?.readsPerSecond).toBe(null)
   })
 
-  test('a node of an older version, which reports no clients, is shown without them', () => {
+  test('top shows no client figures for an older node that does not report them', () => {
     const { clients: _, ...older } = at(1, 1)
     expect(renderFrame(ratesBetween(null, { atMs: 0, nodes: [older] }), null, false)).toMatch(
       /\nn1 +serving +2 +- +- /,
     )
   })
 
-  test('a frame has no more lines than the terminal', () => {
+  test('a frame of top has no more lines than the terminal', () => {
     const shards = Array.from({ length: 50 }, (_, index) => shardStatus(index + 1, 'leader'))
     const rendered = renderFrame(ratesBetween(null, { atMs: 0, nodes: [at(1, 1, { shards })] }), 20, false)
     expect(rendered.split('\n').length).toBeLessThanOrEqual(20)
     expect(rendered).toMatch(/36 more shards\n$/)
   })
 
-  test('numbers are short', () => {
+  test('top abbreviates rates with k and M', () => {
     expect([null, 0, 0.25, 9.94, 950.4, 12_345, 45_600_000].map(rate)).toEqual([
       '-',
       '0',
@@ -221,7 +221,7 @@ describe('top', () => {
     ])
   })
 
-  test('--once and a pipe print one picture; a terminal is drawn anew until Ctrl-C, and gets its screen back', async () => {
+  test('top prints one frame with --once or into a pipe, and otherwise redraws until Ctrl-C and restores the screen', async () => {
     for (const args of [['top', '--once'], ['top']]) {
       const { code, out } = await terminal.type(...args, '--interval', '1ms')
       expect([code, out.match(/^NODE/gm)?.length, out.includes('\u001b')]).toEqual([0, 1, false])
@@ -239,7 +239,7 @@ describe('top', () => {
     expect(out.split('\u001b[H').length).toBeGreaterThan(3)
   })
 
-  test('--once that is interrupted between its two looks says nothing', async () => {
+  test('top --once prints nothing if it is interrupted between its two samples', async () => {
     const screen = openTerminal()
     fill(screen)
     const statusCalls = vi.spyOn(screen.cache, 'status')
@@ -250,7 +250,7 @@ describe('top', () => {
   })
 })
 
-test('a connection that takes long is reported on a terminal, until it is there; never in a pipe', async () => {
+test('a slow connection shows a temporary message on a terminal, but not in a pipe', async () => {
   for (const errIsTerminal of [true, false]) {
     const slow = openTerminal({ errIsTerminal })
     fill(slow)
@@ -277,7 +277,7 @@ describe('colours', () => {
     return (await shown.type('nodes', ...args)).out.includes('\u001b[')
   }
 
-  test('are for terminals, unless NO_COLOR or --color say otherwise', async () => {
+  test('output is coloured only on a terminal, unless NO_COLOR or --color overrides that', async () => {
     vi.stubEnv('NO_COLOR', undefined)
     vi.stubEnv('TERM', 'xterm')
     try {
@@ -298,14 +298,14 @@ describe('colours', () => {
     }
   })
 
-  test('never come with what a node says: control characters are shown', async () => {
+  test('control characters in the status of a node are escaped', async () => {
     fill(terminal, { clientAddress: 'n1\u001b[2J\u009b:7400' })
     const { out } = await terminal.type('nodes')
     expect(out).toContain(String.raw`n1\u001b[2J\u009b:7400`)
   })
 })
 
-test('every command has help with examples, and every option of a client has a form in the environment', async () => {
+test('every command has help with examples, and every client option has an environment variable', async () => {
   const all = (await terminal.type('--help')).out
   const commands = [...all.matchAll(/^ {2}([a-z]+) /gm)]
     .map(([, name = '']) => name)
@@ -320,7 +320,7 @@ test('every command has help with examples, and every option of a client has a f
     expect(out.replaceAll(/\s+/g, ' ')).toContain(`env: QUORATE_${variable}`)
 })
 
-test('an environment that says nonsense is a mistake of usage that names the variable', async () => {
+test('an invalid environment variable gives exit code 2 and an error that names the variable', async () => {
   for (const [name, value] of [
     ['QUORATE_OUTPUT', 'xml'],
     ['QUORATE_TIMEOUT', 'soon'],

@@ -14,7 +14,7 @@ test.each([
   ['entry', 'entries'],
   ['copy', 'copies'],
   ['key', 'keys'],
-])('one %s, and none or several %s', (one, several) => {
+])('pluralize writes "%s" for a count of 1, and "%s" for other counts', (one, several) => {
   expect([0, 1, 2].map((count) => pluralize(count, one))).toEqual([
     `0 ${several}`,
     `1 ${one}`,
@@ -22,18 +22,18 @@ test.each([
   ])
 })
 
-test('health counts the single replica of a cluster of one node', () => {
+test('health writes "1 replica" in the singular', () => {
   const shards = [0, 1].map((group) => shardStatus(group, 'leader'))
   const { checks } = healthOf(shardMap([['n1']], ['n1']), listNodes([answered(nodeStatus('n1', shards))]))
   expect(checks.at(-1)).toEqual({ name: 'shard 1', ok: true, detail: 'led by n1, 1 replica' })
 })
 
-test('a drain counts the single replica that is left', () => {
+test('an unfinished drain writes "1 replica" in the singular', () => {
   const nodes = [nodeView('n1', { drained: true, replicas: 1 })]
   expect(unfinishedReason({ ...new FakeAdmin().current, nodes })).toBe('n1 still hosts 1 replica')
 })
 
-test('a restore counts the sessions and locks that it skipped', () => {
+test('the restore summary uses the singular or plural for skipped sessions and locks', () => {
   const summary = (sessions: number, locks: number): string =>
     summaryOf({ ...emptyRestoreCounts(), leftOut: { sessions, locks, keys: 0, loads: 0 } }, 1)
   expect(summary(0, 1)).toContain('\n1 session or lock, left out')

@@ -43,8 +43,8 @@ async function stopAll(): Promise<void> {
 
 test.each([
   ['', false],
-  [', where slots have moved since it stopped', true],
-])('recover --unsafe lets the last node serve what it has%s', async (_, hasMoved) => {
+  [', even if slots have moved since it stopped', true],
+])('recover --unsafe lets the last node serve its data%s', async (_, hasMoved) => {
   await rm(folder, { recursive: true, force: true })
   const places: { readonly name: string; readonly listen: string; readonly peers: string }[] = []
   for (const name of ['n1', 'n2', 'n3'])

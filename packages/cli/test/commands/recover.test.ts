@@ -15,14 +15,14 @@ const lost = (group: number, others: readonly string[] = []) => ({
 })
 const groups = [lost(0), lost(1), lost(2, ['n4'])]
 
-test('a dry run shows all of them, and a recovery needs their names', () => {
+test('recover --dry-run lists all groups without a majority, and a real recovery needs their names', () => {
   expect(selectGroups(groups, { dryRun: true })).toEqual(groups)
   expect(() => selectGroups(groups, {})).toThrow('shard 2 has a copy on n4 as well')
   expect(selectGroups(groups, { shards: ['META,2'] })).toEqual([groups[0], groups[2]])
   expect(() => selectGroups(groups, { shards: ['7'] })).toThrow('shard 7 still has a majority')
 })
 
-test('every live node is queried for its map, including nodes that only others know', async () => {
+test('recover asks every live node for its map, including nodes that only other nodes know', async () => {
   const nodesOf = (...names: readonly string[]) =>
     names.map((name) => ({ name, dirId: name, clientAddress: `${name}:1`, peerAddress: `${name}:2` }))
   const mapOf = (epoch: number, ...names: readonly string[]): ShardMap => ({

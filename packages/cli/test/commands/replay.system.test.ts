@@ -19,7 +19,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true })
 })
 
-test('SIGUSR2 records every replica, and `quorate replay` comes to the same state', async () => {
+test('SIGUSR2 records every replica, and `quorate replay` reaches the same state', async () => {
   const port = await freeDevPort(2)
   const [listen, peerListen] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`]
   const data = path.join(folder, 'n1')

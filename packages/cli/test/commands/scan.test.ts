@@ -16,7 +16,7 @@ const out = async (...args: string[]): Promise<string> => {
   return text
 }
 
-test('scan lists the entries whose keys begin with the prefix, in every form', async () => {
+test('scan lists the entries with the prefix in every output format', async () => {
   expect(await out('user:')).toBe(
     'KEY     VERSION  VALUE\nuser:1  4        {"name":"Ada"}\nuser:2  17       Bob\n',
   )
@@ -31,14 +31,14 @@ test('scan lists the entries whose keys begin with the prefix, in every form', a
   expect((await out('-o', 'name')).split('\n')).toHaveLength(4)
 })
 
-test('scan of nothing is an empty list, and no failure', async () => {
+test('scan without matches prints an empty list and succeeds', async () => {
   expect(await out('x')).toBe('KEY  VERSION  VALUE\n')
   expect(await out('x', '-o', 'json')).toBe('[]\n')
   expect(await out('x', '-o', 'yaml')).toBe('[]\n')
   expect(await out('x', '-o', 'jsonl')).toBe('')
 })
 
-test('scan --limit ends early; a long one is printed in parts that are one answer', async () => {
+test('scan stops at --limit or when its reader exits, and prints a long result as one document', async () => {
   for (let at = 0; at < 2_500; at += 1) terminal.cache.entries.set(`many:${at}`, { value: at, version: 1 })
   expect(await out('many:', '--limit', '3', '-o', 'name')).toBe('many:0\nmany:1\nmany:2\n')
   expect(JSON.parse(await out('many:', '-o', 'json'))).toHaveLength(2_500)
@@ -48,7 +48,7 @@ test('scan --limit ends early; a long one is printed in parts that are one answe
   expect((await out('many:', '-o', 'name')).split('\n')).toHaveLength(1_001)
 })
 
-test('scan of a pattern says that it takes prefixes, unless keys really begin so', async () => {
+test('scan of a glob pattern hints that scan takes a prefix, unless keys match the pattern literally', async () => {
   const hint = 'hint: scan takes a literal prefix, not a pattern: quorate scan'
   expect(await terminal.type('scan', 'user:*')).toEqual({
     code: 0,
@@ -60,7 +60,7 @@ test('scan of a pattern says that it takes prefixes, unless keys really begin so
   expect(await out('user:*', '-o', 'name')).toBe('user:*:1\n')
 })
 
-test('scan cuts long values on a terminal alone', async () => {
+test('scan truncates long values only on a terminal', async () => {
   terminal.cache.entries.set('long', { value: 'é'.repeat(500), version: 1 })
   expect(await out('long')).toContain('é'.repeat(500))
   const screen = openTerminal({ outIsTerminal: true, columns: 40 })
@@ -70,13 +70,13 @@ test('scan cuts long values on a terminal alone', async () => {
   expect(lines[1]).toMatch(/^long +1 +é+…$/)
 })
 
-test('scan shows a key that is no text in hexadecimal', async () => {
+test('scan shows a binary key in hexadecimal, or in base64 in JSON', async () => {
   terminal.cache.entries.set('\u00ff\u0001', { value: 1, version: 1 })
   expect(await out('', '-o', 'name')).toContain('0xff01\n')
   expect(await out('', '-o', 'jsonl')).toContain('{"key":{"base64":"/wE="}')
 })
 
-test('scan says what went wrong, and refuses a limit that is none', async () => {
+test('scan reports a cluster error, and refuses an invalid --limit', async () => {
   terminal.cache.failure = new QuorateError('NO_LEADER', 'not-done', 'nobody leads')
   expect(await terminal.type('scan')).toMatchObject({
     code: 1,
@@ -86,7 +86,7 @@ test('scan says what went wrong, and refuses a limit that is none', async () => 
 })
 
 test.each(['table', 'json', 'jsonl', 'yaml'])(
-  'scan -o %s prints large values before it asks for many more',
+  'scan -o %s prints large values before it fetches many more',
   async (output) => {
     const value = new Uint8Array(300_000)
     let taken = 0

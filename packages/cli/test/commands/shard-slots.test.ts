@@ -73,7 +73,7 @@ beforeEach(() => {
 })
 
 describe('shard', () => {
-  test('add says how many slots move beside the fewest that could, and asks before it does', async () => {
+  test('shard add shows how many slots will move and the minimum, and needs a confirmation', async () => {
     expect(await terminal.type('shard', 'add', '--dry-run')).toEqual({
       code: 10,
       err: '',
@@ -95,7 +95,7 @@ ${sentences}`,
     ])
   })
 
-  test('few slots are not called none', async () => {
+  test('a move of a few slots is not rounded down to 0 %', async () => {
     const few = slotsView({
       shards: [allocation(1, 8_192, 8_187), allocation(2, 8_192, 8_197)],
       left: 5,
@@ -114,7 +114,7 @@ ${sentences}`,
     ['weight 2 0.25', { do: 'weight', shard: 2, weight: 0.25 }],
     ['move --from 1 --to 2 --count 100', { do: 'move', from: 1, to: 2, slots: 100 }],
     ['move --to 2 --slots 7,3-5', { do: 'move', to: 2, slots: [3, 4, 5, 7] }],
-  ])('%s is taken as typed', async (words, shards) => {
+  ])('"shard %s" sends the matching request', async (words, shards) => {
     expect(await terminal.type('shard', ...words.split(' '), '--yes')).toMatchObject({ code: 0 })
     expect(terminal.cache.admin.requests).toEqual([{ shards }])
   })
@@ -131,13 +131,13 @@ ${sentences}`,
     'move --to 2 --from 1 --slots 5',
     'move --to 2 --slots 5-3',
     'move --to 2 --slots 16384',
-  ])('%s is a mistake', async (words) => {
+  ])('"shard %s" is refused with exit code 2', async (words) => {
     expect(await terminal.type('shard', ...words.split(' '), '--yes')).toMatchObject({ code: 2 })
     expect(terminal.cache.admin.requests).toEqual([])
   })
 })
 
-describe('slots that move', () => {
+describe('slot moves', () => {
   const half = slotsView({
     shards: [
       allocation(1, 8_000, 7_000),
@@ -154,7 +154,7 @@ describe('slots that move', () => {
     waits: 'something is in the way',
   })
 
-  test('are in the status, with the moves under way', async () => {
+  test('rebalance status shows the planned slots and the slot moves in progress', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     const { out } = await terminal.type('rebalance', 'status')
@@ -171,7 +171,7 @@ shard 4 to 1: cleaning up
     expect(out).not.toContain('no moves in progress')
   })
 
-  test('are suggested by "rebalance plan" once all replicas are in place, if one shard has far more than others', async () => {
+  test('rebalance plan suggests a slot move if one shard holds far more bytes than the others', async () => {
     const { cache } = terminal
     const reportOf = (bytes: number): (typeof cache.reports)[number] =>
       answered(
@@ -194,7 +194,7 @@ shard 4 to 1: cleaning up
     expect(cache.admin.requests).toEqual([change])
   })
 
-  test('are named by "moves", "doctor", and whatever says what will move', async () => {
+  test('moves, doctor and the confirmation of a change all mention pending slot moves', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     expect((await terminal.type('moves')).out).toContain('shard 1 to 2: 256 slots left\n')
@@ -211,7 +211,7 @@ shard 4 to 1: cleaning up
     )
   })
 
-  test('stay where they are after a cancel, which says so', async () => {
+  test('rebalance cancel reports that the pending slots will stay in their shards', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     admin.follows = () => ({ slots: slotsView() })
@@ -220,7 +220,7 @@ shard 4 to 1: cleaning up
     )
   })
 
-  test('are waited for, and a line reports each step', async () => {
+  test('rebalance status --watch waits for slot moves, and prints a line for each step', async () => {
     const { admin } = terminal.cache
     const { current } = admin
     admin.way = [
@@ -236,7 +236,7 @@ shard 4 to 1: cleaning up
     })
   })
 
-  test('that are left when nothing moves any more are reported', async () => {
+  test('rebalance status --watch exits 1 and reports the remaining slots if their moves are blocked', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     expect(await terminal.type('rebalance', 'status', '--watch')).toMatchObject({

@@ -35,14 +35,14 @@ test('status -o json gives one document per node, in the order of their names', 
   expect(documents[1]?.shards.map(({ role }) => role)).toEqual(['follower', 'follower', 'leader'])
 })
 
-test('the table names the leader of each shard', async () => {
+test('the status table names the leader of each shard', async () => {
   const { out } = await terminal.type('status')
   expect(out).toMatch(/^n1 +serving +n1:7400 +100 +1$/m)
   expect(out).toMatch(/^meta +n10 +2 +9 +0 +5 +0 +0 +0 +0 +0 +3$/m)
   expect(out).toMatch(/^2 +n2 /m)
 })
 
-test('slots that move are shown, with all of them if the cluster reports its plan', async () => {
+test('status and top show slot moves, and show the overall progress if the cluster plan is readable', async () => {
   const { cache } = terminal
   const moves = (left: number): SlotMoveStatus[] => [{ move: 70, from: 2, to: 9, left, back: false }]
   const reportOf = (id: string, role: string, left: number): NodeReport =>
@@ -70,7 +70,7 @@ test('slots that move are shown, with all of them if the cluster reports its pla
   expect((await terminal.type('status')).out).not.toContain('SLOTS')
 })
 
-test('a shard without a leader that serves exits 5', async () => {
+test('status exits 5 if a shard has no serving leader', async () => {
   terminal.cache.reports[2] = unanswered('n2')
   const { code, out } = await terminal.type('status')
   expect(code).toBe(5)
@@ -78,7 +78,7 @@ test('a shard without a leader that serves exits 5', async () => {
   expect(out).toMatch(/^2 +NONE/m)
 })
 
-test('a shard of the map that no node which answers hosts is served by nobody', async () => {
+test('status shows NONE as the leader of a shard whose nodes are all unreachable', async () => {
   terminal.cache.map = shardMap([['n1'], ['n2'], ['n3']])
   terminal.cache.reports = [
     answered(nodeStatus('n1', [shardStatus(0, 'leader'), shardStatus(1, 'leader')])),
@@ -91,7 +91,7 @@ test('a shard of the map that no node which answers hosts is served by nobody', 
   expect((await terminal.type('shards', '-o', 'name')).out).toBe('meta\n1\n2\n3\n')
 })
 
-test('a node that does not answer has its place in the JSON', async () => {
+test('status -o json includes a node that does not answer', async () => {
   terminal.cache.reports[2] = unanswered('n2')
   const { out } = await terminal.type('status', '-o', 'json')
   expect((JSON.parse(out) as unknown[])[1]).toEqual({
@@ -109,14 +109,14 @@ test('status exits 4 if not a single node answers', async () => {
   expect((await terminal.type('status')).code).toBe(4)
 })
 
-test('an answer that is not a status document counts as none', () => {
+test('a node whose answer is not a status document counts as unreachable', () => {
   for (const status of [{}, { id: 'n1', shards: 'none' }, { id: 'n1', shards: [null] }])
     expect(listNodes([{ name: 'n1', clientAddress: 'a:1', status, error: null }])[0]?.state).toBe(
       'unreachable',
     )
 })
 
-test('of two nodes that believe to lead, the higher term is named; a leader that serves no reads is none', () => {
+test('status names the leader with the highest term, and ignores a leader that serves no reads', () => {
   const [summary] = summariseShards([
     nodeStatus('n1', [shardStatus(1, 'leader', { term: 4 })]),
     nodeStatus('n2', [shardStatus(1, 'leader', { term: 5 })]),
@@ -126,14 +126,14 @@ test('of two nodes that believe to lead, the higher term is named; a leader that
   expect(idle[0]?.leader).toBeNull()
 })
 
-test('a quarantined replica is shown with its reason and leads nothing', () => {
+test('a quarantined replica is shown with its reason, and never as the leader', () => {
   const [summary] = summariseShards([
     nodeStatus('n1', [shardStatus(1, 'leader', { state: 'condemned', reason: 'damaged row' })]),
   ])
   expect(summary).toMatchObject({ leader: null, failing: ['n1 condemned: damaged row'] })
 })
 
-test('lag is counted from the highest commit index known', () => {
+test('replica lag is measured from the highest known commit index', () => {
   const [summary] = summariseShards([
     nodeStatus('n1', [shardStatus(1, 'leader', { commitIndex: 20, appliedIndex: 20 })]),
     nodeStatus('n2', [shardStatus(1, 'follower', { commitIndex: 12, appliedIndex: 10 })]),

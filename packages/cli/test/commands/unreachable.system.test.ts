@@ -36,7 +36,7 @@ async function closedPorts(count: number): Promise<string[]> {
   return addresses
 }
 
-test('an address that is none of a node for clients is reported with its reason, and exits 4', async () => {
+test('an endpoint that is not a client port gives exit code 4 and the reason', async () => {
   const [host = '', port = ''] = (cluster.endpoints[0] ?? '').split(':')
   const wrong: readonly (readonly [string, RegExp])[] = [
     [`${host}:${Number(port) + 100}`, /unknown type of server frame/],
@@ -56,7 +56,7 @@ test('an address that is none of a node for clients is reported with its reason,
   expect((await at(`${host}:1,${cluster.endpoints[1]}`, 'get', 'key')).out).toBe('value\n')
 })
 
-test('a refused connection names each address once, and its reason once', async () => {
+test('the error for refused connections names each address once, and the reason once', async () => {
   const closed = await closedPorts(2)
   const [one = '', other = ''] = closed
   const ends = await Promise.all([
@@ -75,7 +75,7 @@ test('a refused connection names each address once, and its reason once', async 
   ).toContain(both)
 })
 
-test('without a majority nothing is written or read as new, each command ends in time, and a stale read shows what is there', async () => {
+test('without a majority, writes and linearizable reads fail in time, and a stale read still returns the value', async () => {
   await kill(['n2', 'n3'])
   // The last node goes on leading its groups until it misses its quorum. A write that it takes until then has an unknown outcome.
   await until(
@@ -96,7 +96,7 @@ test('without a majority nothing is written or read as new, each command ends in
   expect((await all('get', 'key', '--consistency', 'stale')).out).toBe('value\n')
 })
 
-test('of a cluster that is down every command says so and exits 4', async () => {
+test('every command exits 4 when the cluster is down', async () => {
   await kill(['n1'])
   const commands = [['get', 'key'], ['set', 'key', 'new'], ['scan'], ['status'], ['health']]
   const ends = await Promise.all(commands.map((command) => all(...command)))

@@ -20,7 +20,7 @@ function terminalWith(ready: Promise<void> = Promise.resolve()): Terminal {
   return terminal
 }
 
-test('watch prints one line for each event, and no character that a terminal would obey', async () => {
+test('watch prints one line for each event, and escapes control characters', async () => {
   const { code, out } = await terminalWith().type('watch', 'user:')
   expect(code).toBe(0)
   expect(out.split('\n')).toEqual([

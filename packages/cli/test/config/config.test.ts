@@ -37,7 +37,7 @@ async function refused(text: string, ...args: string[]): Promise<string> {
 }
 
 describe('settings', () => {
-  test('come from flags over the environment over the file over defaults, and it is reported from where', async () => {
+  test('flags override the environment, which overrides the file and the defaults, and each source is reported', async () => {
     writeFileSync(file, 'id: file\ndata: file\nlisten: 127.0.0.1:1\nshards: 3\nlog:\n  level: warn\n')
     vi.stubEnv('QUORATE_DATA', 'environment')
     vi.stubEnv('QUORATE_LISTEN', '127.0.0.1:2')
@@ -51,7 +51,7 @@ describe('settings', () => {
     expect(shown['http']).toMatchObject({ value: null, source: 'not set' })
   })
 
-  test('of a file are what the flags would make of them, lists and mappings too', async () => {
+  test('a settings file gives the same values as the flags, including lists and mappings', async () => {
     writeFileSync(file, 'bootstrap:\n  n1: 127.0.0.1:1\n  n2: 127.0.0.1:2\ntuning:\n  segmentBytes: 70000\n')
     const shown = await print('serve', '--config', file)
     const nodes = [
@@ -70,7 +70,7 @@ describe('settings', () => {
     expect((await print())['join']?.value).toEqual(['127.0.0.1:1', '127.0.0.1:2'])
   })
 
-  test('of dev come from a file too, and an empty file says nothing', async () => {
+  test('dev reads a settings file too, and an empty file sets nothing', async () => {
     writeFileSync(file, 'nodes: 5\nport: 9000\n')
     const shown = await print('dev', '--config', file, '--port', '9100')
     expect([shown['nodes']?.value, shown['port']?.value, shown['shards']?.value]).toEqual([5, 9100, null])
@@ -78,7 +78,7 @@ describe('settings', () => {
     expect((await print('dev', '--config', file))['nodes']?.source).toBe('not set')
   })
 
-  test('that are switches are off where the environment says false', async () => {
+  test('an environment variable turns a boolean setting on or off, and a non-boolean value is refused', async () => {
     vi.stubEnv('QUORATE_INSECURE_NETWORK', 'false')
     expect((await print('serve'))['insecureNetwork']?.value).toBe(false)
     vi.stubEnv('QUORATE_INSECURE_NETWORK', 'true')
@@ -90,7 +90,7 @@ describe('settings', () => {
     expect(await refused('')).toMatch(/QUORATE_INSECURE_NETWORK: "perhaps" is neither true nor false/)
   })
 
-  test('print as a table, as YAML, as lines of JSON and as names', async () => {
+  test('config print shows the settings as a table, YAML, JSON lines or names', async () => {
     const shown = async (...args: string[]) =>
       (await openTerminal().type('config', 'print', 'dev', ...args)).out
     expect(await shown()).toMatch(/^SETTING +VALUE +SOURCE\nnodes +3 +default of a new cluster\n/)
@@ -100,8 +100,8 @@ describe('settings', () => {
   })
 })
 
-describe('a file is refused with the place of what is wrong', () => {
-  test('for keys that nobody knows, with what was meant', async () => {
+describe('errors in a settings file', () => {
+  test('an unknown key is refused with its line number and a suggestion', async () => {
     expect(await refused('id: n1\nlistn: 127.0.0.1:1\n')).toBe(
       'error: FILE:2: unknown key listn\nhint: did you mean listen?\n',
     )
@@ -113,7 +113,7 @@ describe('a file is refused with the place of what is wrong', () => {
     expect(await refused('constructor: 1\n')).toMatch(/unknown key constructor/)
   })
 
-  test('for values that are none', async () => {
+  test('an invalid value is refused with its line number', async () => {
     for (const [text, words] of [
       ['listen: 127.0.0.1\n', /FILE:1: listen: "127\.0\.0\.1" is not host:port/],
       ['id: n1\nshards: many\n', /FILE:2: shards: Expected an integer from 1 to 1024/],
@@ -137,7 +137,7 @@ describe('a file is refused with the place of what is wrong', () => {
       expect(await refused(text), text).toMatch(words)
   })
 
-  test('for what is not YAML, or not one document', async () => {
+  test('a settings file is refused unless it is exactly one valid YAML document', async () => {
     expect(await refused('id:\u00A0n1\ndata: x\n')).toMatch(
       /FILE:1: not YAML: .*\nhint: the file contains non-breaking/,
     )
@@ -151,7 +151,7 @@ describe('a file is refused with the place of what is wrong', () => {
     expect(await refused(bomb)).toMatch(/error: .*alias/i)
   })
 
-  test('for a file that is not there, is a directory, or is endless', async () => {
+  test('a settings file is refused if it is missing, is a directory, or exceeds 1 MiB', async () => {
     const type = (name: string) => openTerminal().type('config', 'print', 'serve', '--config', name)
     expect(await type(path.join(directory, 'none.yaml'))).toMatchObject({
       code: 2,
@@ -162,7 +162,7 @@ describe('a file is refused with the place of what is wrong', () => {
   })
 })
 
-describe('a file as people have it', () => {
+describe('the format of a settings file', () => {
   const settings = [
     '# für n1',
     'id: 007',
@@ -179,7 +179,7 @@ describe('a file as people have it', () => {
   }
   const meant = ['007', '/srv/données', 4 * 2 ** 30, 'warn']
 
-  test('means the same in each encoding, with and without a mark, with the line ends of any system', async () => {
+  test('a settings file may be UTF-8 or UTF-16, with or without a byte-order mark, and with LF or CRLF', async () => {
     for (const end of ['\n', '\r\n']) {
       const text = settings.join(end)
       const little = Buffer.from(text, 'utf16le')
@@ -193,7 +193,7 @@ describe('a file as people have it', () => {
     }
   })
 
-  test('in an old code page is refused where a setting has such letters, and not for a comment', async () => {
+  test('Latin-1 characters are refused in a setting, but accepted in a comment', async () => {
     writeFileSync(file, Buffer.from('# für n1\nid: n1\n', 'latin1'))
     expect((await print('serve', '--config', file))['id']?.value).toBe('n1')
     writeFileSync(file, Buffer.from(settings.join('\n'), 'latin1'))
@@ -201,7 +201,7 @@ describe('a file as people have it', () => {
     expect([code, err]).toEqual([2, expect.stringMatching(/q\.yaml:3: data: .*Save the file as UTF-8/)])
   })
 
-  test('names settings in any letter case and with any separator, each once', async () => {
+  test('a setting name may use any letter case and separator, but may appear only once', async () => {
     for (const name of ['maxBytes', 'max-bytes', 'max_bytes', 'MAX_BYTES', 'MaxBytes', 'Max Bytes']) {
       writeFileSync(file, `id: n1\n${name}: 1GiB\n`)
       const source = `file ${file}:2`
@@ -217,7 +217,7 @@ describe('a file as people have it', () => {
     )
   })
 
-  test('keeps the text that was typed where YAML sees a number or a truth', async () => {
+  test('a text setting keeps its spelling even if YAML would read it as a number or boolean', async () => {
     for (const id of ['007', '1.10', '1e3', '0x1f', 'true', '12345678901234567890'])
       expect((await values(`id: ${id}\n`))[0]).toBe(id)
     const nodes = ['010', '9', '1.10'].map((name, index) => ({ name, address: `127.0.0.1:${index + 1}` }))
@@ -229,7 +229,7 @@ describe('a file as people have it', () => {
     expect((await values('maxBytes: 1e9\n'))[2]).toBe(1_000_000_000)
   })
 
-  test('does not set what it leaves empty', async () => {
+  test('an empty value in a settings file leaves the setting unset', async () => {
     for (const text of [
       '',
       '\n\n',
@@ -246,8 +246,8 @@ describe('a file as people have it', () => {
   })
 })
 
-describe('the environment as people have it', () => {
-  test('does not set what it leaves empty, and a line end or quotes are no part of a value', async () => {
+describe('environment variables', () => {
+  test('an empty environment variable sets nothing, and quotes and line endings are stripped from values', async () => {
     writeFileSync(file, 'data: file\ninsecureNetwork: true\n')
     for (const name of [
       'ID',
@@ -274,7 +274,7 @@ describe('the environment as people have it', () => {
     ])
   })
 
-  test('may come from a Kubernetes service named quorate, which is reported once where it matters', async () => {
+  test('the QUORATE_PORT that a Kubernetes service sets is ignored, and dev warns about it once', async () => {
     const address = 'tcp://10.0.0.1:7400'
     const links = { QUORATE_PORT: address, QUORATE_PORT_7400_TCP: address, QUORATE_SERVICE_HOST: '10.0.0.1' }
     const set = () => {
@@ -291,8 +291,8 @@ describe('the environment as people have it', () => {
   })
 })
 
-describe('settings that contradict each other are refused', () => {
-  test('wherever they come from', async () => {
+describe('contradictory settings', () => {
+  test('contradictory settings are refused, whether they come from flags or from the file', async () => {
     expect(await refused('bootstrap: {n1: "127.0.0.1:1"}\n', '--join', '127.0.0.1:2')).toMatch(
       /--bootstrap \(file FILE:1\) and --join \(flag --join\) contradict each other/,
     )
@@ -308,7 +308,7 @@ describe('settings that contradict each other are refused', () => {
     )
   })
 
-  test('a certificate wants what belongs to it, and an authority alone may be there for clients', async () => {
+  test('an incomplete set of TLS settings is refused, but QUORATE_TLS_CA alone is accepted', async () => {
     for (const [given, missing] of [
       ['cert: a, ca: b', 'key'],
       ['cert: a, key: b', 'ca'],
@@ -324,7 +324,7 @@ describe('settings that contradict each other are refused', () => {
     await print('serve')
   })
 
-  test('addresses beyond this machine want consent, each of the three', async () => {
+  test('a non-loopback client, peer or HTTP address needs --insecure-network', async () => {
     for (const key of ['listen', 'peerListen', 'http'])
       for (const host of ['0.0.0.0', '10.0.0.1', 'example.org', '[::]', '128.0.0.1'])
         expect(await refused(`${key}: "${host}:7400"\n`), host).toMatch(
@@ -340,7 +340,7 @@ describe('settings that contradict each other are refused', () => {
   })
 })
 
-test('a data directory without a name is refused, as a flag too', async () => {
+test('an empty --data path is refused', async () => {
   for (const args of [
     ['dev', '--data', ''],
     ['serve', '--id', 'n1', '--data', ' '],
@@ -351,7 +351,7 @@ test('a data directory without a name is refused, as a flag too', async () => {
     })
 })
 
-test('a failure is reported in the form that was asked for', async () => {
+test('a settings error is printed in the requested output format', async () => {
   writeFileSync(file, 'listn: 127.0.0.1:1\n')
   const { code, err } = await openTerminal().type('config', 'print', '--config', file, '-o', 'json')
   expect([code, JSON.parse(err)]).toEqual([
@@ -372,7 +372,7 @@ test('serve says which required settings are missing, and where they can be give
   expect(err).toMatch(/error: --listen, --peer-listen are missing\nhint: .*QUORATE_LISTEN/)
 })
 
-test('the settings that docs/operations/settings.md shows, in a file and as flags, are accepted and the same', async () => {
+test('the example file and the example flags in docs/operations/settings.md give the same settings', async () => {
   const page = readFileSync(
     path.resolve(import.meta.dirname, '../../../../docs/operations/settings.md'),
     'utf8',
@@ -390,7 +390,7 @@ test('the settings that docs/operations/settings.md shows, in a file and as flag
   expect(fromFile['log.level']?.value).toBe('warn')
 })
 
-test('the nearest word is one that takes few changes, or none', () => {
+test('closestMatch suggests a similar word, and returns null if no word is similar', () => {
   expect(closestMatch('shard', ['id', 'shards'])).toBe('shards')
   expect(closestMatch('HTTP', ['http'])).toBe('http')
   expect(closestMatch('frobnicate', ['id', 'shards'])).toBe(null)

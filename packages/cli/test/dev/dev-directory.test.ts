@@ -22,7 +22,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(directory, { recursive: true }))
 
-test('a missing or empty directory holds no cluster; one that dev made says which', () => {
+test('a missing or empty directory has no dev cluster, and a directory that dev wrote returns its settings', () => {
   expect(readCluster(path.join(directory, 'none'))).toBeNull()
   expect(readCluster(directory)).toBeNull()
   writeCluster(directory, cluster)
@@ -30,7 +30,7 @@ test('a missing or empty directory holds no cluster; one that dev made says whic
   expect(readCluster(directory)).toEqual(cluster)
 })
 
-test("--fresh leaves a directory that is not dev's as it is", async () => {
+test('dev --fresh refuses to delete a directory that contains foreign files', async () => {
   writeFileSync(path.join(directory, 'thesis.txt'), 'years of work')
   const { code, err } = await openTerminal().type('dev', '--fresh', '--data', directory)
   expect(code).toBe(2)
@@ -40,14 +40,14 @@ test("--fresh leaves a directory that is not dev's as it is", async () => {
   expect(readdirSync(directory)).toContain('thesis.txt')
 })
 
-test('a damaged marker is refused', () => {
+test('a damaged quorate-dev.json is refused', () => {
   for (const text of ['', '[]', '{"format":2}', '{"format":1,"nodes":"3","shards":8,"port":1}']) {
     writeFileSync(path.join(directory, 'quorate-dev.json'), text)
     expect(() => readCluster(directory), text).toThrow(UsageError)
   }
 })
 
-test('deleting takes the nodes, their logs and the marker', () => {
+test('deleting a dev cluster removes the node directories, their logs and quorate-dev.json', () => {
   writeCluster(directory, cluster)
   mkdirSync(path.join(directory, 'n1', 'log'), { recursive: true })
   writeFileSync(path.join(directory, 'n1.log'), '')
@@ -55,7 +55,7 @@ test('deleting takes the nodes, their logs and the marker', () => {
   expect(readdirSync(directory)).toEqual([])
 })
 
-test('what is not typed comes from the directory; what contradicts it is refused', () => {
+test('dev takes omitted options from its directory, and refuses options that contradict the directory', () => {
   const stored = { nodes: 5, shards: 2, port: 7800, maxBytes: 0 }
   expect(chooseOptions({}, null)).toEqual(cluster)
   expect(chooseOptions({ nodes: 5 }, stored)).toEqual(stored)
@@ -69,7 +69,7 @@ test('what is not typed comes from the directory; what contradicts it is refused
   expect(readCluster(directory)).toEqual(stored)
 })
 
-test('a limit that leaves a shard no room for a large write is refused; the default grows with the shards', () => {
+test('dev refuses a size limit below 12 MiB per shard, and the default limit grows with the number of shards', () => {
   expect(() => chooseOptions({ maxBytes: 95 * MIB, shards: 8 }, null)).toThrow(
     '8 shards need a size limit of at least 96 MiB, got 99614720 bytes; raise the limit or reduce the number of shards to 7',
   )
@@ -80,7 +80,7 @@ test('a limit that leaves a shard no room for a large write is refused; the defa
   expect(chooseOptions({ shards: 100 }, null).maxBytes).toBe(1_200 * MIB)
 })
 
-test('a small limit alone is a cluster of fewer shards, and the next run finds it again', () => {
+test('a small --max-bytes without --shards reduces the number of shards, and the next run keeps that number', () => {
   const small = chooseOptions({ maxBytes: 64 * MIB }, null)
   expect(small.shards).toBe(5)
   expect(chooseOptions({ maxBytes: 64 * MIB }, small)).toEqual(small)
@@ -89,7 +89,7 @@ test('a small limit alone is a cluster of fewer shards, and the next run finds i
   expect(chooseOptions({ maxBytes: 0 }, null).shards).toBe(8)
 })
 
-test('nodes have client ports from the first on and peer ports 100 above, those for operators 200', () => {
+test('dev gives its nodes consecutive client ports, peer ports 100 higher, and operator ports 200 higher', () => {
   const plan = planNodes(cluster, directory)
   expect(plan.map(({ id, clientAddress, peerAddress }) => [id, clientAddress, peerAddress])).toEqual([
     ['n1', '127.0.0.1:7400', '127.0.0.1:7500'],
@@ -102,7 +102,7 @@ test('nodes have client ports from the first on and peer ports 100 above, those 
   )
 })
 
-test('a node of the directory that runs on its own is named, with what ends it', async () => {
+test('dev finds the name and pid of a node that already runs in its directory', async () => {
   const plan = planNodes({ nodes: 3, shards: 1, port: 7400, maxBytes: 0 }, directory)
   const locks = plan.map((node) => {
     mkdirSync(node.directory)
@@ -117,7 +117,7 @@ test('a node of the directory that runs on its own is named, with what ends it',
   expect(runningNodes(plan)).toEqual([])
 })
 
-test('a cluster 100 above another one is refused with the ports that both take, and one that is free', async () => {
+test('dev refuses ports that overlap with another cluster, lists them, and suggests a free --port', async () => {
   const port = await freeDevPort(2)
   const servers = portsOf({ nodes: 2, port }).map((taken) => createServer().listen(taken, '127.0.0.1'))
   await Promise.all(servers.map((server) => once(server, 'listening')))
@@ -137,7 +137,7 @@ test('a cluster 100 above another one is refused with the ports that both take, 
   }
 })
 
-test('a port in use is an error that names it, and nothing is written', async () => {
+test('dev names a port that is in use, exits 1, and writes nothing', async () => {
   const port = await freeDevPort(1)
   const server = createServer().listen(port, '127.0.0.1')
   await once(server, 'listening')

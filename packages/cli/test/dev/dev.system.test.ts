@@ -76,7 +76,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test('a cluster of dev serves every command, survives the kill of a node, takes it back and stops in order', async () => {
+test('a dev cluster serves every command, survives the kill and restart of a node, and shuts down cleanly', async () => {
   const cluster = dev('--shards', '4')
   await ready(cluster)
 
@@ -139,7 +139,7 @@ test('a cluster of dev serves every command, survives the kill of a node, takes 
   expect(pids.filter((pid) => pid !== null && isAlive(pid))).toEqual([])
 })
 
-test('dev continues the cluster of its directory, --fresh begins a new one, and two Ctrl-C of npm are one', async () => {
+test('dev resumes the cluster in its directory, --fresh starts a new cluster, and a doubled SIGINT exits 0', async () => {
   const first = dev('--shards', '2')
   await ready(first)
   expect((await at('set', 'k', 'v')).code).toBe(0)
@@ -177,7 +177,7 @@ test('dev continues the cluster of its directory, --fresh begins a new one, and 
   expect(readdirSync(directory)).toContain('n1')
 })
 
-test('a node that cannot start says why in one line and exits 1', async () => {
+test('a node that cannot start prints one error line and exits 1', async () => {
   const args = ['--listen', `127.0.0.1:${port}`, '--peer-listen', `127.0.0.1:${port + 100}`, '--id', 'n1']
   const bootstrap = ['--bootstrap', `n1=127.0.0.1:${port + 100}`]
   const data = ['--data', path.join(directory, 'a'), '--shards', '1', '--segment-bytes', '65536']

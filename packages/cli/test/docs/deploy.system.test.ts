@@ -10,7 +10,7 @@ import { binPath } from '../../src/bin-path.ts'
 test.for([
   ['quorate.service', 'quorate.service'],
   ['quorate@.service', 'quorate@01.service'],
-] as const)('systemd finds nothing wrong with %s', { timeout: INSTALL_MS_MAX }, ([file, name], context) => {
+] as const)('systemd-analyze finds no error in %s', { timeout: INSTALL_MS_MAX }, ([file, name], context) => {
   skipWithout(context, { systemd: 'systemd-analyze' })
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-unit-'))
   try {

@@ -56,15 +56,15 @@ const imageEnvironment: Environment = Object.fromEntries(
     .map((pair) => pair.split('=', 2) as [string, string]),
 )
 
-describe('the image', () => {
-  test('starts a node as soon as it is told who it is', async () => {
+describe('the Docker image', () => {
+  test('the image needs only an id and the advertised addresses to configure a node', async () => {
     expect([...words('ENTRYPOINT'), ...words('CMD')]).toEqual(['quorate', 'serve'])
     const configured = { QUORATE_ID: 'n1', QUORATE_ADVERTISE: 'n1:7400', QUORATE_PEER_ADVERTISE: 'n1:7500' }
     const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...configured })
     expect(settings).toMatchObject({ id: 'n1', data: instruction('VOLUME'), insecureNetwork: true })
   })
 
-  test('has a probe that the command knows', async () => {
+  test('the HEALTHCHECK of the image is a valid quorate command', async () => {
     const [command, ...probe] = words('HEALTHCHECK')
     expect(command).toBe('quorate')
     // No node listens at that port.
@@ -80,7 +80,7 @@ interface Compose {
   readonly volumes: Readonly<Record<string, null>>
 }
 
-test('the nodes of compose.yaml find one another, and each has a volume', async () => {
+test('the nodes of compose.yaml list one another as peers, and each node has a volume', async () => {
   const { services, volumes } = parse(read('compose.yaml'), { merge: true }) as Compose
   const names = Object.keys(services)
   expect(names).toEqual(['n1', 'n2', 'n3'])
@@ -114,7 +114,7 @@ interface Probe {
   readonly httpGet: { readonly path: string }
 }
 
-test('the nodes of kubernetes.yaml are told where they are, by names that their service gives them', async () => {
+test('the nodes of kubernetes.yaml advertise and bootstrap with the DNS names of their service', async () => {
   const documents = parseAllDocuments(read('kubernetes.yaml')).map((one) => {
     expect(one.errors).toEqual([])
     return one.toJS() as StatefulSet
@@ -143,7 +143,7 @@ test('the nodes of kubernetes.yaml are told where they are, by names that their 
   expect([livenessProbe, readinessProbe].map(({ httpGet }) => httpGet.path)).toEqual(['/healthz', '/readyz'])
 })
 
-test('the service starts with its settings, and stays down where a restart does not help', async () => {
+test('quorate.service has valid settings, and does not restart after exit codes that a restart cannot fix', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-deploy-'))
   try {
     const unit = read('quorate.service')
@@ -171,7 +171,7 @@ describe('several nodes on one machine', () => {
     return settingsOf(command.slice(1), environment)
   }
 
-  test('get names, ports and directories of their own from the template unit, and one label', async () => {
+  test('the template unit gives each node its own name, ports and directory, and a shared host label', async () => {
     const [first, second] = [await settingsOfUnit('01'), await settingsOfUnit('02')]
     const differing = Object.keys(first).filter((name) => !isDeepStrictEqual(first[name], second[name]))
     expect(differing).toEqual(['id', 'data', 'listen', 'peerListen', 'http', 'redis', 'redisCluster'])
@@ -179,7 +179,7 @@ describe('several nodes on one machine', () => {
     expect(first['bootstrap']).toContainEqual({ name: first['id'], address: first['peerListen'] })
   })
 
-  test('run as a single node does, except for their settings and their memory quota', () => {
+  test('the template unit matches quorate.service, except for its settings and its memory limit', () => {
     const lines = (name: string): string[] => read(name).match(/^\w+=.*$/gm) ?? []
     const own = /^(?:Description|Documentation|ExecStart|StateDirectory)=/
     const common = lines('quorate.service').filter((line) => !own.test(line))
@@ -187,7 +187,7 @@ describe('several nodes on one machine', () => {
     expect(lines('quorate@.service')).toEqual(expect.arrayContaining([...common, ...more]))
   })
 
-  test('get the same settings from compose-cores.yaml as from the unit', async () => {
+  test('compose-cores.yaml gives each node the same settings as the template unit', async () => {
     const variables = machineVariables()
     const text = read('compose-cores.yaml').replaceAll(
       /\$\{(\w+):\?\}/g,
@@ -213,7 +213,7 @@ describe('several nodes on one machine', () => {
   })
 })
 
-test('the files and the pages for operators name the package of this version', () => {
+test('the deployment files and the operations pages name the current package version', () => {
   const strings = [
     read('compose.yaml'),
     read('compose-cores.yaml'),
@@ -243,7 +243,7 @@ interface Dashboard {
   }[]
 }
 
-test('alerts.yaml and grafana.json ask for metrics that there are', () => {
+test('alerts.yaml and grafana.json query only metrics that exist', () => {
   const { groups } = parse(read('alerts.yaml')) as Alerts
   const { panels } = JSON.parse(read('grafana.json')) as Dashboard
   const rules = [...groups.flatMap((group) => group.rules), ...panels.flatMap(({ targets }) => targets)]
@@ -258,7 +258,7 @@ test('alerts.yaml and grafana.json ask for metrics that there are', () => {
   expect(queried.filter((name) => !isKnown(name))).toEqual([])
 })
 
-test('each alert names a heading of a page that says what to do', () => {
+test('each alert links to an existing heading in the documentation', () => {
   const { groups } = parse(read('alerts.yaml')) as Alerts
   for (const { annotations } of groups.flatMap((group) => group.rules)) {
     const [file = '', anchor] = (annotations['task'] ?? '').split('#')

@@ -163,18 +163,21 @@ function patternOf(text: string): RegExp {
   return new RegExp(`^${pattern}$`)
 }
 
-test.each(blocks)('$name runs, and shows what it says', async ({ name, language, text }) => {
-  if (language === 'console' && name.startsWith('docs/operations/tasks.md'))
-    return checkConsole(text, (operated ??= await startOperated()))
-  const check = async (): Promise<void> => {
-    if (language === 'console') return checkConsole(text)
-    await runProgram(await programFile(language, text))
-  }
-  // A cluster is not healthy while a leader moves.
-  await (/health|status/.test(text) ? vi.waitFor(check, { timeout: 60_000 }) : check())
-})
+test.each(blocks)(
+  'the example at $name runs, and gives the documented output',
+  async ({ name, language, text }) => {
+    if (language === 'console' && name.startsWith('docs/operations/tasks.md'))
+      return checkConsole(text, (operated ??= await startOperated()))
+    const check = async (): Promise<void> => {
+      if (language === 'console') return checkConsole(text)
+      await runProgram(await programFile(language, text))
+    }
+    // A cluster is not healthy while a leader moves.
+    await (/health|status/.test(text) ? vi.waitFor(check, { timeout: 60_000 }) : check())
+  },
+)
 
-test('a program that shows something else than the page says fails', async () => {
+test('the example checker fails an example whose output differs from the documented output', async () => {
   const program = await programFile('js', 'await cache.get("nobody")   // => 5')
   await expect(runProgram(program)).rejects.toThrow('AssertionError')
   await expect(checkConsole('$ quorate get nobody ; echo 5\nfive\n')).rejects.toThrow('to match')
@@ -182,14 +185,14 @@ test('a program that shows something else than the page says fails', async () =>
 
 test.each(
   ['client', 'recipes', 'adapters', 'from-redis', 'from-etcd'].map((name) => `docs/guide/${name}.md`),
-)('%s has code, and none that is not run', (page) => {
+)('%s has code blocks, and the tests run all of them', (page) => {
   const fences = readFileSync(path.join(root, page), 'utf8').match(/^```/gm) ?? []
   const ofPage = blocks.filter(({ name }) => name.startsWith(`${page}:`))
   expect(ofPage.length).toBeGreaterThan(1)
   expect(fences).toHaveLength(2 * ofPage.length)
 })
 
-test('the web server of docs/guide/adapters.md knows its visitor with the second request, too', async () => {
+test('the web server in docs/guide/adapters.md recognizes the session of a visitor on the second request', async () => {
   const block = blocks.find(({ text }) => text.includes('new QuorateSessionStore('))
   const file = await programFile('js', block?.text ?? '')
   const port = await freePort()

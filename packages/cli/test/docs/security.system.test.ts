@@ -15,7 +15,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-test('a cluster with TLS and tokens from an empty folder', async () => {
+test('the commands in docs/operations/security.md start a healthy cluster with TLS and tokens', async () => {
   const page = readFileSync(
     path.resolve(import.meta.dirname, '../../../../docs/operations/security.md'),
     'utf8',

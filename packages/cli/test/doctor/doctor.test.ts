@@ -307,7 +307,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
 
 // The title shows the first two: facts are long.
 const titled = cases.map(([check, change, what, hint]) => [check, what, hint, change] as const)
-test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
+test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, change) => {
   const found = checks[check]?.(infoWith(change)) ?? []
   expect(found).toHaveLength(1)
   expect(found[0]).toMatchObject({ what, do: expect.stringContaining(hint) as string })
@@ -319,17 +319,20 @@ test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
   expect(found[0]?.node).toBe(isAboutSeveral ? undefined : /\bn\d\b/.exec(what)?.[0])
 })
 
-test.each(Object.keys(checks))('"%s" has a case above, and is silent about a sound cluster', (check) => {
-  expect(cases.some(([name]) => name === check)).toBe(true)
-  expect(checks[check]?.(infoWith())).toEqual([])
-})
+test.each(Object.keys(checks))(
+  'the doctor check "%s" has a test case, and reports nothing for a healthy cluster',
+  (check) => {
+    expect(cases.some(([name]) => name === check)).toBe(true)
+    expect(checks[check]?.(infoWith())).toEqual([])
+  },
+)
 
-test('nodes on loopback share a kernel without a finding, as those of dev do', () => {
+test('doctor does not report a shared kernel for nodes on loopback addresses', () => {
   const nodes = underKernels('k1', 'k1', 'k1')
   expect(runChecks(infoWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
 })
 
-test('a node that nobody hears is reported once, and what is wrong comes before advice', () => {
+test('doctor reports an unreachable node once, and lists problems before advice', () => {
   const info = infoWith({
     nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]),
     view: { ...viewOf({ state: 'lost' }).view, replaceAfterMs: 0 },
@@ -341,13 +344,13 @@ test('a node that nobody hears is reported once, and what is wrong comes before 
   ])
 })
 
-test('of many programs that delay others, the five most frequent are named', () => {
+test('doctor names only the five clients that delay other clients most often', () => {
   const delays = [1, 7, 2, 6, 3, 5, 4].map((recalls) => ({ recalls, token: `t${recalls}` }))
   const found = runChecks(infoWith(withDelays(...delays)))
   expect(found.map(({ what }) => /token (t\d)/.exec(what)?.[1])).toEqual(['t7', 't6', 't5', 't4', 't3'])
 })
 
-test('a replacement is promised only where another node could take the place', () => {
+test('doctor promises to rebuild the replicas of a silent node only if another node can take them', () => {
   const means = (...others: readonly ReturnType<typeof nodeView>[]): string | undefined => {
     const nodes = [nodeView('n1'), nodeView('n2'), nodeView('n3', { state: 'silent' }), ...others]
     return runChecks(infoWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
@@ -362,11 +365,11 @@ test.each([
   [80, 100, ['advice']],
   [95, 100, ['wrong']],
   [95, 0, []],
-])('a database with %i bytes and a limit of %i gives the findings %j', (bytes, bytesMax, expected) => {
+])('a database with %i bytes and a limit of %i gives the doctor findings %j', (bytes, bytesMax, expected) => {
   expect(runChecks(infoWith(withDatabase(bytes, bytesMax))).map(({ level }) => level)).toEqual(expected)
 })
 
-test('without a plan the checks that need none go on', () => {
+test('if the cluster plan cannot be read, doctor still runs the checks that do not need the plan', () => {
   const info = infoWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
   expect(runChecks(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
   expect(runChecks({ ...info, outdatedNodes: names }).map(({ what, level }) => [what, level])).toEqual([
@@ -375,14 +378,14 @@ test('without a plan the checks that need none go on', () => {
   ])
 })
 
-test('without a majority the advice is to start the missing nodes, and not to change settings or rights', () => {
+test('without a majority, doctor advises starting the missing nodes, not changing settings or rights', () => {
   const nodes = listNodes([unanswered('n1'), ...reports.slice(1, 2), unanswered('n3')])
   const found = runChecks(infoWith({ nodes, view: 'no leader' }))
   expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(/^start the missing nodes/)
   expect(found.map((finding) => finding.do).join('\n')).not.toMatch(/admin|--endpoints/)
 })
 
-describe('the command', () => {
+describe('the doctor command', () => {
   let terminal: Terminal
   beforeEach(() => {
     terminal = openTerminal()
@@ -391,7 +394,7 @@ describe('the command', () => {
     terminal.cache.admin.current = soundView
   })
 
-  test('exits 0 if nothing is wrong, and 5 if anything is', async () => {
+  test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 27 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
@@ -412,7 +415,7 @@ describe('the command', () => {
     })
   })
 
-  test('reports nodes of an older version, and of a plan that is not shown here', async () => {
+  test('doctor reports nodes of an older version, and a cluster plan that it may not read', async () => {
     terminal.cache.reports = reports.map((report, at) => ({ ...report, features: at === 0 ? 3 : 19 }))
     terminal.cache.admin.failure = new QuorateError('NOT_ALLOWED', 'not-done', 'only from \u001b[2Jhere')
     const { code, out } = await terminal.type('doctor')

@@ -14,10 +14,10 @@ const body = sheet.slice(sheet.indexOf('\n') + 1)
 
 test.each<[string, string | Uint8Array, ...string[]]>([
   ['a byte-order mark and CRLF', `\ufeff${sheet.replaceAll('\n', '\r\n')}`],
-  ['CR, and no last line end', sheet.trimEnd().replaceAll('\n', '\r')],
+  ['CR line endings and no final line ending', sheet.trimEnd().replaceAll('\n', '\r')],
   ['UTF-16 with tabs', utf16(`\ufeff${sheet.replaceAll(',', '\t')}`)],
-  ['UTF-16 without a mark', utf16(sheet)],
-  ['big-endian UTF-16 without a mark', utf16(sheet).swap16()],
+  ['UTF-16 without a byte-order mark', utf16(sheet)],
+  ['big-endian UTF-16 without a byte-order mark', utf16(sheet).swap16()],
   ['a code page', windows, '--encoding', 'cp1252'],
   ['semicolons and decimal commas', german],
   ['a sep= line', `sep=;\n${german}`],
@@ -29,7 +29,7 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['more columns, in another order', sheet.replaceAll(/^(.+),(.+)$/gm, '$2,note,$1')],
   ['no header', body],
   ['other names', `name,price\n${body}`, '--columns', 'key,value', '--skip-lines', '1'],
-])('a file with %s gives the same entries', async (_, file, ...flags) => {
+])('a CSV file with %s imports the same entries', async (_, file, ...flags) => {
   const target = openStored()
   expect((await imported(target, file, ...flags)).code).toBe(0)
   expect(target.values()).toEqual(entries)
@@ -73,14 +73,14 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['line 5 is a second header, and its columns differ', `${sheet}value,key\n5,a\n`],
   ['is a workbook', 'PK\x03\x04'],
   ['a JSON array', '[{"key":"a","value":1}]\n'],
-])('an import says "%s", and changes nothing', async (message, file, ...flags) => {
+])('a CSV import fails with "%s", and changes nothing', async (message, file, ...flags) => {
   const target = openStored()
   const { code, err } = await imported(target, file, ...flags)
   expect(err).toContain(message)
   expect([code > 0, target.kept.size]).toEqual([true, 0])
 })
 
-test('a delimiter without quotes moves no part of a value into an empty last column', async () => {
+test('an import refuses a row with an unquoted extra delimiter, even if the last column is empty', async () => {
   const target = openStored()
   const { code, err } = await imported(target, 'key,value,note\na,Smith, John,\nb,2,\n')
   expect(err).toContain('line 2, key a: the row has 4 cells for 3 columns')
@@ -109,7 +109,7 @@ test.each([
   ['gbk', '8139ee39', '㐀'],
   ['big5', 'a440', '一'],
   ['cp932', '8740', '①'],
-])('in %s the bytes %s are %s', async (encoding, hex, text) => {
+])('an import decodes the %s bytes %s as %s', async (encoding, hex, text) => {
   const target = openStored()
   await imported(target, withBytes(hex), '--encoding', encoding)
   expect(target.values()).toEqual({ a: 'x', b: text })
@@ -120,7 +120,7 @@ test.each([
   ['euc-kr', '818e', '걥', 'CP949'],
   ['big5', '8740', '䏰', 'BIG5-HKSCS'],
 ])(
-  'in %s the bytes %s are %s, or are refused with the way to convert them',
+  'an import decodes the %s bytes %s as %s, or refuses them and suggests iconv',
   async (encoding, hex, text, iconv) => {
     const target = openStored()
     const { err } = await imported(target, withBytes(hex), '--encoding', encoding)
@@ -136,7 +136,7 @@ test('an import warns if a file that it reads as GBK is also valid UTF-8', async
   expect(err).toContain('is also valid UTF-8')
 })
 
-test('an import warns once of numbers that lose their form, and of a column with numbers and codes', async () => {
+test('an import warns once about numbers that lose their formatting, and about a column that mixes numbers and text', async () => {
   const file = 'key,value\napi,1.10\napp,2.0\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
   expect((await imported(openStored(), file)).err.split('\n')).toEqual([
     expect.stringContaining('line 2: "1.10" is read as the number 1.1; add --type text'),
@@ -153,25 +153,25 @@ test.each<[string, ...string[]]>([
   ['key;value\na;1,5\nb;1.234,5\n', '--decimal', 'comma'],
   ['key,value\na,19.90\n', '--type', 'number'],
   ['key,value,type\na,19.90,number\nb,01067,text\n'],
-])('the numbers of %j cause no warning', async (file, ...flags) => {
+])('an import does not warn about the numbers in %j', async (file, ...flags) => {
   expect(await imported(openStored(), file, ...flags)).toMatchObject({ code: 0, err: '' })
 })
 
-test('many unread columns hide no other warning', async () => {
+test('warnings about many ignored columns do not hide other warnings', async () => {
   const names = Array.from({ length: 30 }, (_, at) => `c${at}`)
   const { err } = await imported(openStored(), `key,value,${names.join()}\na,1.10\n`)
   expect(err.match(/is ignored/g)).toHaveLength(10)
   expect(err).toContain('--type text')
 })
 
-test('an import warns of a last row that may be cut off, and of no other', async () => {
+test('an import warns if the last row has no trailing newline and may be truncated', async () => {
   const warning = 'warning: the row in line 3 has no trailing newline'
   expect((await imported(openStored(), 'key,value\na,1\nb,12')).err).toContain(warning)
   for (const whole of ['key,value\na,1\nb,12\n', 'key,value\na,1\n,', 'key,value'])
     expect((await imported(openStored(), whole)).err).not.toContain('no trailing newline')
 })
 
-test('a time to live keeps its own unit, and its decimal mark is never guessed', async () => {
+test('a ttlSeconds cell may have its own unit, and an ambiguous decimal mark in it is refused', async () => {
   const file = 'key;value;ttlSeconds\na;1;5m\nb;1;86.400\n'
   const target = openStored()
   expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" is ambiguous')
@@ -181,13 +181,13 @@ test('a time to live keeps its own unit, and its decimal mark is never guessed',
   ])
 })
 
-test('a delimiter within the name of a column takes no blanks from keys and values', async () => {
+test('a delimiter inside a quoted column name does not make the import trim spaces from values', async () => {
   const target = openStored()
   await imported(target, 'key,value,"name, first"\na, b ,c\n')
   expect(target.values()).toEqual({ a: ' b ' })
 })
 
-test('a refused row has the number of its line, also behind line breaks within cells', async () => {
+test('a refused row is reported with its line number, even after cells that contain line breaks', async () => {
   const target = openStored()
   const rows = [
     'Title',
@@ -226,7 +226,7 @@ test.each([
   ['0.30000000000000004', ',', 0.1 + 0.2],
   ["'42", ',', '42'],
   ["''=A1", ',', "'=A1"],
-] as const)('the cell %s between %s is %j', (cell, delimiter, value) => {
+] as const)('the cell %s in a file with the delimiter %s is parsed as %j', (cell, delimiter, value) => {
   expect(parseValueCell(cell, undefined, { delimiter })).toBe(value)
 })
 
@@ -240,7 +240,7 @@ test.each([
   '=A1',
   "'tis",
   '1.2.3',
-])('the cell %s stays text', (cell) => {
+])('the cell %s is imported as text', (cell) => {
   for (const decimal of [undefined, 'point', 'comma'] as const)
     expect(parseValueCell(cell, undefined, { delimiter: ';', decimal })).toBe(cell)
 })
@@ -250,22 +250,28 @@ test.each([
   ['1,234', ',', 1234, 1.234],
   ['1,5', ',', '1,5', 1.5],
   ['10.100.200', ';', '10.100.200', 10_100_200],
-])('the cell %s between %s needs a decimal mark', (cell, delimiter, ...values) => {
-  expect(() => parseValueCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
-  expect(
-    (['point', 'comma'] as const).map((decimal) => parseValueCell(cell, undefined, { delimiter, decimal })),
-  ).toEqual(values)
-})
+])(
+  'the cell %s in a file with the delimiter %s is ambiguous without --decimal',
+  (cell, delimiter, ...values) => {
+    expect(() => parseValueCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
+    expect(
+      (['point', 'comma'] as const).map((decimal) => parseValueCell(cell, undefined, { delimiter, decimal })),
+    ).toEqual(values)
+  },
+)
 
 test.each([
   ['1.89346E+12', 'number'],
   ['4.11111E+15', 'text'],
   ['-1.00123E+12', undefined],
   ['4,11111E+15', undefined],
-] as const)('the rounded cell %s of the type %s is refused', (cell, type) => {
+] as const)('the cell %s of the type %s is refused because a spreadsheet has rounded it', (cell, type) => {
   expect(() => parseValueCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
 })
 
-test.each(['point', 'comma'] as const)('a tiny number with a decimal %s has one meaning', (decimal) => {
-  expect(parseValueCell(formatNumberCell(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
-})
+test.each(['point', 'comma'] as const)(
+  'a tiny number that was exported with a decimal %s is parsed back without --decimal',
+  (decimal) => {
+    expect(parseValueCell(formatNumberCell(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
+  },
+)

@@ -40,13 +40,13 @@ test.each<[string, string, ...string[]]>([
     '--backslash-escapes',
     ...columns,
   ],
-])('a file of %s gives the values of its table', async (_, file, ...flags) => {
+])('a file written by %s imports the values of the original table', async (_, file, ...flags) => {
   const target = openStored()
   expect(await imported(target, file, ...flags)).toMatchObject({ code: 0, err: '' })
   expect(target.values()).toEqual(table)
 })
 
-test("any text comes back from MySQL's escapes with its line number, wherever the file is cut into pieces", async () => {
+test("an import decodes MySQL's escapes and reports the right line numbers for any chunk size", async () => {
   const text = fc.string({ unit: fc.constantFrom(...'\\\t\n\r",xN0a'.split('')), maxLength: 8 })
   await fc.assert(
     fc.asyncProperty(fc.array(text), fc.integer({ min: 1, max: 5 }), async (values, size) => {
@@ -81,7 +81,7 @@ test.each([
   expect(target.values()).toEqual({ 'u:1': '{"name":"Ada"}', 'u:2': '5" disk' })
 })
 
-test('a file with a stray quote and a quoted cell is refused until --no-quotes decides', async () => {
+test('a file with a stray quote and a quoted cell is refused unless --no-quotes is given', async () => {
   // The quote of the last cell is the first character of the second piece that the import reads.
   const file = `${'key\tvalue\na\t5" disk\nb\t'.padEnd(65_533, 'x')}\nc\t"q"\n`
   const target = openStored()
@@ -99,7 +99,7 @@ test.each<[string, string, ...string[]]>([
   ['line 2, key a: the value is NULL', 'key\tvalue\na\t\\N\n', '--backslash-escapes'],
   ['--backslash-escapes applies only to CSV', '{"key":"a","value":1}\n', '--backslash-escapes'],
   ['Expected a time zone such as UTC', 'key,value\n', '--time-zone', 'Mars'],
-])('an import says "%s"', async (message, file, ...flags) => {
+])('an import of a database dump reports "%s"', async (message, file, ...flags) => {
   expect((await imported(openStored(), file, ...flags)).err).toContain(message)
 })
 
@@ -123,7 +123,7 @@ test.each([
   [{ expiresAt: 'infinity' }, {}],
   [{ expiresAt: -1, ttlMs: -1, ttlSeconds: '-1', ttl: -1 }, {}],
   [{ ttlSeconds: -2 }, { expiresAt: 0 }],
-])('%j means %j', (given, expiry) => {
+])('the expiry %j is parsed as %j', (given, expiry) => {
   expect(parseExpiry(given, undefined)).toEqual(expiry)
 })
 
@@ -136,11 +136,11 @@ test.each([
   [{ ttl: ' ' }, 'needs a unit'],
   // Memcached means "never" by 0, and Redis "in less than a second".
   [{ ttlSeconds: 0 }, 'or -1 for no expiry'],
-])('%j is refused', (given, message) => {
+])('the expiry %j is refused', (given, message) => {
   expect(() => parseExpiry(given, undefined)).toThrow(message)
 })
 
-test('a time without a zone follows the summer time of the named zone, and is refused where the clocks change', () => {
+test('a time without an offset follows the daylight saving of --time-zone, and is refused if skipped or ambiguous', () => {
   const inBerlin = (expiresAt: string) => parseExpiry({ expiresAt }, timeZoneNamed('Europe/Berlin')).expiresAt
   expect(inBerlin('2030-01-31 13:00:00')).toBe(NOON)
   expect(inBerlin('2030-07-31 14:00:00')).toBe(Date.UTC(2030, 6, 31, 12))
@@ -153,15 +153,18 @@ test('a time without a zone follows the summer time of the named zone, and is re
 test.each([
   'key,value,expires_at,ttl_seconds\n7,x,"2033-05-18 03:34:20",\n8,x,,-1\n9,x,,-2\n',
   '{"key":7,"value":"x","expires_at":"2033-05-18 03:34:20"}\n{"key":8,"value":"x","ttl":-1}\n{"key":9,"value":"x","ttl":-2}\n',
-])("both formats take numeric keys, --time-zone and Redis's -1 and -2", async (file) => {
-  const target = openStored()
-  const { code, out } = await imported(target, file, '--time-zone', 'UTC', '-o', 'json')
-  expect([code, JSON.parse(out)]).toMatchObject([0, { written: 2, expired: 1 }])
-  expect(target.kept.get('7')?.expiresAt).toBeCloseTo(CLOCK + 60_000, -4)
-  expect(target.kept.get('8')).toMatchObject({ expiresAt: undefined })
-})
+])(
+  "CSV and JSON lines both accept numeric keys, --time-zone, and Redis's TTL values -1 and -2",
+  async (file) => {
+    const target = openStored()
+    const { code, out } = await imported(target, file, '--time-zone', 'UTC', '-o', 'json')
+    expect([code, JSON.parse(out)]).toMatchObject([0, { written: 2, expired: 1 }])
+    expect(target.kept.get('7')?.expiresAt).toBeCloseTo(CLOCK + 60_000, -4)
+    expect(target.kept.get('8')).toMatchObject({ expiresAt: undefined })
+  },
+)
 
-test('base64 may have the line ends that databases put in it', async () => {
+test('an import accepts base64 that contains line breaks', async () => {
   const target = openStored()
   await imported(target, `{"key":"a","value":{"base64":"${'A'.repeat(76)}\\nAA=="}}\n`)
   expect(target.values()).toEqual({ a: new Uint8Array(58) })

@@ -19,18 +19,18 @@ test.each([
     'line 2 exceeds the limit',
     `{"key":"a","value":1}\n{"key":"b","value":"${'x'.repeat(LINE_CHARACTERS_MAX)}`,
   ],
-])('an import says "%s", and changes nothing', async (message, file) => {
+])('an import of oversized input fails with "%s", and changes nothing', async (message, file) => {
   const target = openStored()
   const { code, err } = await imported(target, file)
   expect(err).toContain(message)
   expect([code, target.kept.size]).toEqual([1, 0])
 })
 
-test('a row may have as many cells as a sheet has columns', async () => {
+test('a CSV row may have 16,384 cells, as many as a spreadsheet has columns', async () => {
   expect((await imported(openStored(), `key,value\na,1${','.repeat(16_382)}\n`)).code).toBe(0)
 })
 
-test('a line that is nested too deeply or has too many parts is refused briefly, and the other lines are imported', async () => {
+test('a line with too much nesting or too many elements gets a short error, and the other lines are imported', async () => {
   const members = ['expiresAt', 'ttl', 'ttlMs', 'ttlSeconds', 'codec']
   const lines = [
     ...members.map((name) => `{"key":"${name}","value":1,"${name}":${nested(10_000)}}`),
@@ -57,19 +57,19 @@ test.each([
     'line 1: the line has more than 16384 fields',
     `{"key":"a","value":1${Array.from({ length: 16_383 }, (_, at) => `,"m${at}":0`).join('')}}\n{"key":"b","value":1}`,
   ],
-])('an import says "%s", and goes on', async (message, file) => {
+])('an import reports "%s", and continues with the next line', async (message, file) => {
   const target = openStored()
   expect((await imported(target, file)).err).toContain(message)
   expect(target.values()).toEqual({ b: 1 })
 })
 
-test('millions of escapes or digits overflow no regular expression', () => {
+test('millions of escapes or digits do not overflow the stack of a regular expression', () => {
   expect([...roundedNumbersIn(`["${'\\"'.repeat(4_000_000)}",1e-400]`)]).toEqual(['1e-400'])
   for (const cell of [`1${',000'.repeat(4_000_000)}`, `${'1'.repeat(15_000_000)}x`])
     expect(parseValueCell(cell, undefined, { delimiter: ';' }) === cell).toBe(true)
 })
 
-test('a text has the same lines, wherever it is cut into pieces', () => {
+test('the line splitter returns the same lines for any chunking of a text', () => {
   const piece = fc.string({ unit: fc.constantFrom('a', '\r', '\n'), maxLength: 4 })
   fc.assert(
     fc.property(fc.array(piece), (pieces) => {

@@ -73,7 +73,7 @@ async function expectEqualAgain(
   expect(storedIn(target.kept)).toEqual(storedIn(entries))
 }
 
-test('every key and every stored value comes back from JSON lines byte for byte', async () => {
+test('export and import through JSON lines preserve every key and stored value byte for byte', async () => {
   const key = fc.oneof(
     textKey,
     fc.uint8Array({ minLength: 1 }).map((bytes) => Buffer.from(bytes).toString('latin1')),
@@ -86,7 +86,7 @@ test('every key and every stored value comes back from JSON lines byte for byte'
   )
 })
 
-test('every text and number comes back from CSV, with any delimiter and decimal mark, and the import needs no flag', async () => {
+test('export and import through CSV preserve every string and number, with any delimiter and decimal mark', async () => {
   const value = fc.oneof(text, number)
   const entries = entriesOf(textKey, fc.oneof(value.map(storedBy(msgpack)), value.map(storedBy(json))))
   const style = fc.tuple(fc.constantFrom(',', ';', 'tab', '|'), fc.constantFrom('point', 'comma'))
@@ -98,7 +98,7 @@ test('every text and number comes back from CSV, with any delimiter and decimal 
   )
 })
 
-test('an export is readable where it can be, leaves locks out, and shows no key twice', async () => {
+test('an export writes readable values if it can, skips locks, and lists no key twice', async () => {
   const lock = encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'me' })
   const entries: [string, Kept][] = [
     ['a', { stored: msgpack.encode({ photo: Uint8Array.of(1) }), expiresAt: CLOCK }],
@@ -119,7 +119,7 @@ test('an export is readable where it can be, leaves locks out, and shows no key 
   )
 })
 
-test('an export to CSV disarms formulas, and lists what it cannot hold', async () => {
+test('a CSV export escapes formulas, and reports the values that CSV cannot hold', async () => {
   const values = { '=k': '=1+1', a: '42', b: -42, c: '\t@x', d: "'tis", e: '007', f: [1] }
   const source = openStored(
     Object.entries(values).map(([key, value]) => [key, { stored: storedBy(msgpack)(value) }] as const),
@@ -144,7 +144,7 @@ test('an export to CSV disarms formulas, and lists what it cannot hold', async (
 })
 
 test.each(['jsonl', 'csv'])(
-  'an export to %s that fails leaves no file, and in a pipe nothing that imports',
+  'a failed export to %s leaves no file, and its partial output in a pipe cannot be imported',
   async (format) => {
     const stored = msgpack.encode('x'.repeat(30_000))
     const source = openStored(Array.from({ length: 9 }, (_, at) => [`k${at}`, { stored }] as const))
@@ -164,7 +164,7 @@ test.each(['jsonl', 'csv'])(
   },
 )
 
-test('the lines of scan import, and each line that is no entry is listed with its number and reason', async () => {
+test('import accepts the output of scan, and reports each invalid line with its number and reason', async () => {
   const target = openStored()
   const lines = [
     '\ufeff{"key":"user:1","value":{"name":"Ada"},"version":4}',
@@ -223,7 +223,7 @@ test.each([
   expect(target.values()).toMatchObject({ k2: [rounded] })
 })
 
-test('no double that a program prints is reported as rounded', () => {
+test('an import never reports a double that JavaScript printed as rounded', () => {
   fc.assert(
     fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (double) => {
       const forms = [JSON.stringify(double), double.toExponential(16), '19.900000000000000000', '"1e-400"']
@@ -232,7 +232,7 @@ test('no double that a program prints is reported as rounded', () => {
   )
 })
 
-test("a deadline counts by the cluster's clock, and an expired entry comes back only with --ttl", async () => {
+test("an import compares deadlines with the cluster's clock, and imports an expired entry only with --ttl", async () => {
   const file = linesOf(
     { key: 'alive', value: 1, expiresAt: CLOCK + 600_000, ttl: 5 },
     { key: 'dead', value: 1, expiresAt: CLOCK - 1 },
@@ -254,7 +254,7 @@ test("a deadline counts by the cluster's clock, and an expired entry comes back 
   expect(await minutesLeft('--ttl', '5m')).toEqual({ alive: 5, dead: 5, hour: 5, minute: 5, ever: 5 })
 })
 
-test('an existing key stays unless it is replaced, and the mark of a load is no existing key', async () => {
+test('an import keeps an existing key unless --replace is given, and treats a fill lease as a missing key', async () => {
   const target = openStored([
     ['a', { stored: 1 }],
     ['loading', { stored: undefined }],
@@ -267,7 +267,7 @@ test('an existing key stays unless it is replaced, and the mark of a load is no 
   expect(target.kept.get('a')).toEqual({ stored: 2, evict: false })
 })
 
-test('the last line of a key decides, also if it is refused or expired, in whatever order writes arrive', async () => {
+test('the last line for a key wins, even if it is refused or expired, and in any order of writes', async () => {
   const ends = [{}, {}, { ttl: 'never' }, { expiresAt: CLOCK - 1 }]
   const line = fc.record({ key: fc.constantFrom(...'abcdef'.split('')), end: fc.constantFrom(...ends) })
   await fc.assert(
@@ -297,7 +297,7 @@ test('the last line of a key decides, also if it is refused or expired, in whate
   )
 })
 
-test('only repeated keys take memory, and too many of them are refused', () => {
+test('the index of last lines stores only repeated keys, and refuses too many of them', () => {
   const last = new LastLineIndex(20_000 * 20, 10_000)
   const add = (from: number): void => {
     for (let at = 0; at < 20_000; at += 1) last.add(Buffer.from(`user:${at}`), from + at)
@@ -306,7 +306,7 @@ test('only repeated keys take memory, and too many of them are refused', () => {
   expect(() => add(20_001)).toThrow('more than once')
 })
 
-test('an unknown outcome is listed and exits 6, and a cluster that takes nothing stops the import', async () => {
+test('an import lists an unknown outcome and exits 6, and stops after 100 failed writes', async () => {
   const target = openStored()
   target.before = (name) =>
     name === 'k1' ? Promise.reject(new QuorateError('TIMEOUT', 'unknown', 'late')) : null
@@ -325,7 +325,7 @@ test('an unknown outcome is listed and exits 6, and a cluster that takes nothing
   expect(all.err).toContain('stopped after 100 failed writes: no space')
 })
 
-test('an import bounds its writes under way, and after Ctrl-C counts exactly what it wrote', async () => {
+test('an import keeps at most 1,024 writes in flight, and reports exact counts after Ctrl-C', async () => {
   const target = openStored()
   let [begun, most] = [0, 0]
   target.before = async () => {
@@ -340,7 +340,7 @@ test('an import bounds its writes under way, and after Ctrl-C counts exactly wha
   expect(target.kept.size).toBe(1_500)
 })
 
-test('--rate holds an import back, and --check asks no cluster', async () => {
+test('import --rate slows the import down, and import --check does not connect', async () => {
   const target = openStored()
   expect(await imported(target, many(20), '--check')).toEqual({
     code: 0,
@@ -352,7 +352,7 @@ test('--rate holds an import back, and --check asks no cluster', async () => {
   expect((JSON.parse(out) as { seconds: number }).seconds).toBeGreaterThan(0.08)
 })
 
-test('an import refuses an empty file, as a failed export into a redirection leaves it', async () => {
+test('an import refuses an empty file, which a failed export with a redirection leaves behind', async () => {
   const file = path.join(directory, 'empty.jsonl')
   writeFileSync(file, '')
   expect(await openStored().type('import', file)).toMatchObject({
@@ -372,7 +372,7 @@ test('an import stops if its file changes', async () => {
   })
 })
 
-test('an import warns of evictions, and an export of entries with evict: false on older nodes', async () => {
+test('an import warns of evictions, and an export warns if older nodes have entries with evict: false', async () => {
   const target = openStored()
   const report = (evictions: number): void => {
     const shards = [shardStatus(1, 'leader', { evictions, pinnedBytes: 200 })]
@@ -393,7 +393,7 @@ const pinnedKeys = ({ kept }: { kept: Map<string, Kept> }): string[] =>
   [...kept].filter(([, { evict }]) => evict === false).map(([name]) => name)
 
 test.each(['jsonl', 'csv'])(
-  'evict: false comes back from %s, for the entries that had it',
+  'export and import through %s preserve evict: false on exactly the entries that had it',
   async (format) => {
     const entries: [string, Kept][] = [
       ['plain', { stored: 1 }],
@@ -409,7 +409,7 @@ test.each(['jsonl', 'csv'])(
   },
 )
 
-test('CSV has no column evict for locks or for entries that are left out', async () => {
+test('a CSV export has no evict column if only locks and excluded entries have evict: false', async () => {
   const lock = encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'me' })
   const entries: [string, Kept][] = [
     ['a', { stored: 1 }],
@@ -421,7 +421,7 @@ test('CSV has no column evict for locks or for entries that are left out', async
   )
 })
 
-test('an entry that gets evict: false after the header of CSV is listed, not written without it', async () => {
+test('a CSV export without an evict column refuses an entry that gets evict: false during the export', async () => {
   const source = openStored([['a', { stored: 1 }]])
   source.cache.reports = [answered(nodeStatus('n1', [shardStatus(1, 'leader', { pinnedBytes: 0 })]))]
   source.before = (name) => name === 'a' && source.kept.set('b', { stored: 2, evict: false })
@@ -430,7 +430,7 @@ test('an entry that gets evict: false after the header of CSV is listed, not wri
   expect(err).toContain('key b: the entry has evict: false')
 })
 
-test('evict is read as spreadsheets and databases write truth values', async () => {
+test('an import reads the evict column in the boolean spellings of spreadsheets and databases', async () => {
   const target = openStored()
   const rows = ['FALSE', 'f', '0', 'TRUE', 't', '1', '', 'never'].map((cell, at) => `k${at},1,${cell}\n`)
   const { err } = await imported(target, `key,value,evict\n${rows.join('')}`)

@@ -33,20 +33,20 @@ describe('the processes of a job', () => {
     })
   }
 
-  test("are its descendants and the marked processes, but not the others in the caller's group", () => {
+  test("a job includes its descendants and marked processes, but no other process of the caller's group", () => {
     const neighbour = row(21, 1, 5)
     expect(scans([row(31, 30, 5), row(30, 20, 5), wrapper, command, neighbour, row(99, 1, 5)])).toEqual([
       [20, 30, 31, 99],
     ])
   })
 
-  test('include an orphan that was seen before, and one in a group that the job founded', () => {
+  test('a job includes an orphan that was seen earlier, and an orphan in a process group that the job created', () => {
     expect(
       scans([command, row(30, 20, 5), row(40, 20, 40)], [row(30, 1, 5), row(41, 1, 40)], [row(42, 1, 40)]),
     ).toEqual([[20, 30, 40], [30, 41], [42]])
   })
 
-  test('do not include an unrelated process that reuses a process or group id', () => {
+  test('a job does not include an unrelated process that reuses a process or group id', () => {
     expect(scans([command, row(40, 20, 40)], [row(20, 1, 7, 500)], [row(40, 1, 40, 600)])).toEqual([
       [20, 40],
       [],
@@ -61,28 +61,33 @@ describe('the processes of a job', () => {
   test.for([
     ['/proc', procTable],
     ['ps', psTable],
-  ] as const)('are found by %s, and killed if they ignore SIGTERM', async ([source, openTable], { skip }) => {
-    skip(lacks[source], `this system has no ${source}`)
-    const table = openTable()
-    const start = (id: string) => {
-      const env = { ...process.env, [JOBS_VARIABLE]: `outer,${id}` }
-      // The script ends with its input, should the test fail.
-      return spawn('sh', ['-c', 'trap "" TERM; echo; read -r line'], { env })
-    }
-    const id = randomUUID()
-    const [member, unrelated] = [start(id), start(randomUUID())]
-    await Promise.all([member, unrelated].map(({ stdout }) => once(stdout, 'data')))
-    const self = table.find(process.pid) as ProcessRow
-    expect(self).toMatchObject({ pid: process.pid, parent: process.ppid })
-    const job = new LockedJob({ id, socket: null, wrapper: self, command: null }, false, table)
-    expect(job.scan().map(({ pid }) => pid)).toEqual([member.pid])
-    await job.stop(100)
-    await vi.waitFor(() => expect(member.signalCode).toBe('SIGKILL'), { timeout: 10_000 })
-    unrelated.stdin.end('\n')
-    expect(await once(unrelated, 'exit')).toEqual([0, null])
-  })
+  ] as const)(
+    'the processes of a job are found through %s, and killed if they ignore SIGTERM',
+    async ([source, openTable], { skip }) => {
+      skip(lacks[source], `this system has no ${source}`)
+      const table = openTable()
+      const start = (id: string) => {
+        const env = { ...process.env, [JOBS_VARIABLE]: `outer,${id}` }
+        // The script ends with its input, should the test fail.
+        return spawn('sh', ['-c', 'trap "" TERM; echo; read -r line'], { env })
+      }
+      const id = randomUUID()
+      const [member, unrelated] = [start(id), start(randomUUID())]
+      await Promise.all([member, unrelated].map(({ stdout }) => once(stdout, 'data')))
+      const self = table.find(process.pid) as ProcessRow
+      expect(self).toMatchObject({ pid: process.pid, parent: process.ppid })
+      const job = new LockedJob({ id, socket: null, wrapper: self, command: null }, false, table)
+      expect(job.scan().map(({ pid }) => pid)).toEqual([member.pid])
+      await job.stop(100)
+      await vi.waitFor(() => expect(member.signalCode).toBe('SIGKILL'), { timeout: 10_000 })
+      unrelated.stdin.end('\n')
+      expect(await once(unrelated, 'exit')).toEqual([0, null])
+    },
+  )
 
-  test('include one that is starting another program, when /proc shows no environment', async ({ skip }) => {
+  test('a job includes a process in the middle of exec, when /proc shows no environment for it', async ({
+    skip,
+  }) => {
     skip(lacks['/proc'], 'this system has no /proc')
     const id = randomUUID()
     // The script ends with this process, should the test be killed.
@@ -100,7 +105,7 @@ describe('the processes of a job', () => {
     expect(misses.length).toBe(0)
   })
 
-  test('are found without reading an unrelated process twice', ({ skip }) => {
+  test('the process table skips an unrelated process after it has examined that process once', ({ skip }) => {
     skip(lacks['/proc'], 'this system has no /proc')
     const table = procTable()
     const { started } = table.find(process.pid) as ProcessRow
@@ -111,7 +116,7 @@ describe('the processes of a job', () => {
   })
 })
 
-describe('a period of --once', () => {
+describe('the period of lock --once', () => {
   const call = { timeout: 1_000, signal: new AbortController().signal }
   const earlier = { startedAt: 0, keptMs: 2 * HOUR }
   const claim = (cache: FakeCache, wallMs = HOUR) =>
@@ -123,14 +128,14 @@ describe('a period of --once', () => {
   }
 
   test.each([
-    ['the next run, although cron is a second early', HOUR - 1_000, HOUR - 1_000, true],
-    ['no run for a host whose clock is an hour late', 0, HOUR, false],
-    ['no run for a host whose clock is an hour ahead', HOUR, 1_000, false],
-  ])('has %s', async (_, wallMs, clusterMs, isDue) => {
+    ['the next run even if cron is a second early', HOUR - 1_000, HOUR - 1_000, true],
+    ['no second run on a host whose clock is an hour late', 0, HOUR, false],
+    ['no second run on a host whose clock is an hour ahead', HOUR, 1_000, false],
+  ])('lock --once allows %s', async (_, wallMs, clusterMs, isDue) => {
     expect((await claim(startedAgo(clusterMs), wallMs)) !== null).toBe(isDue)
   })
 
-  test('that is given back has the record of the run before, with the rest of its time to live', async () => {
+  test("undoing the claim of a --once period restores the previous run's record, with its remaining time to live", async () => {
     const cache = startedAgo(HOUR)
     await (await claim(cache))?.undo()
     // The fake cache stores the time to live as `expiresAt`.
@@ -140,7 +145,7 @@ describe('a period of --once', () => {
     })
   })
 
-  test('that cannot be recorded fails with an error that names the key', async () => {
+  test('a --once period that cannot be recorded fails with an error that names the key', async () => {
     const cache = new FakeCache()
     vi.spyOn(cache, 'set').mockRejectedValue(
       new QuorateError('OVERLOADED', 'not-done', 'n1 answered OVERLOADED'),
@@ -152,7 +157,7 @@ describe('a period of --once', () => {
     })
   })
 
-  test("is not given back over another host's record", async () => {
+  test('undoing the claim of a --once period does not overwrite the record of another host', async () => {
     const cache = new FakeCache()
     const first = await claim(cache)
     await cache.del('job:once')

@@ -27,7 +27,7 @@ async function health(...args: string[]): Promise<Health & { code: number }> {
   return { code, ...(JSON.parse(out) as Health) }
 }
 
-describe('the port for operators', () => {
+describe('health --node at the operator port', () => {
   let http: HttpPort
   let checks: ReadinessCheck[]
   let halt: (error: Error) => void = () => undefined
@@ -38,7 +38,7 @@ describe('the port for operators', () => {
   })
   afterEach(() => http.close())
 
-  test('is asked as it speaks, whatever the probe knows of the cluster', async () => {
+  test('health --node reaches a plain HTTP operator port even if --tls-ca is given', async () => {
     const directory = mkdtempSync(path.join(tmpdir(), 'quorate-health-'))
     const file = path.join(directory, 'ca.pem')
     writeFileSync(file, (await createAuthority({ name: 'test', days: 1 })).cert)
@@ -46,7 +46,7 @@ describe('the port for operators', () => {
     rmSync(directory, { recursive: true })
   })
 
-  test('reports whether the node lives and is ready, and exits 0 or 5', async () => {
+  test('health --node reports whether the node is alive and ready, and exits 0 or 5', async () => {
     expect(await health('--node', http.address)).toEqual({
       code: 0,
       verdict: 'healthy',
@@ -68,7 +68,7 @@ describe('the port for operators', () => {
     })
   })
 
-  test('is found by the settings of the container', async () => {
+  test('health --node without an address finds the local node through the environment', async () => {
     vi.stubEnv('QUORATE_HTTP', http.address.replace('127.0.0.1', '0.0.0.0'))
     expect((await health('--node')).code).toBe(0)
     expect((await health('--alive')).checks).toHaveLength(1)
@@ -79,7 +79,7 @@ describe('the port for operators', () => {
   })
 })
 
-describe('a port where no node answers', () => {
+describe('health --node without a node', () => {
   let server: Server
   beforeEach(async () => {
     server = createServer((request, response) => {
@@ -93,7 +93,7 @@ describe('a port where no node answers', () => {
   })
   const address = (): string => `127.0.0.1:${(server.address() as AddressInfo).port}`
 
-  test('is unhealthy: exit code 5, and why', async () => {
+  test('health --node exits 5 with the reason if the port is closed or is not a node', async () => {
     expect((await health('--node', address())).checks).toEqual([
       { name: 'alive', ok: false, detail: 'nothing here' },
     ])
@@ -106,7 +106,7 @@ describe('a port where no node answers', () => {
     })
   })
 
-  test('is unhealthy too if it says nothing in time, though garbage is collected meanwhile', async () => {
+  test('health --node times out at a silent port, even if garbage collection runs meanwhile', async () => {
     setFlagsFromString('--expose-gc')
     const collect = runInNewContext('gc') as () => void
     server.removeAllListeners('request').on('request', () => void setImmediate(collect))
@@ -115,7 +115,7 @@ describe('a port where no node answers', () => {
   })
 })
 
-test('from its status a node is ready if it runs, has space, and each shard placed on it hears or is a leader', () => {
+test('a node is ready if it runs, has disk space, and each of its replicas leads or hears from a leader', () => {
   const map = shardMap([['n1'], ['n1', 'n2'], ['n2']], ['n1'])
   const shards = [
     shardStatus(0, 'leader'),

@@ -28,8 +28,8 @@ function after(shards: readonly ShardLoad[], from: number, to: number, slots: nu
   return shards.map((one) => (one.shard === from ? by(one, -1) : one.shard === to ? by(one, 1) : one))
 }
 
-describe('slots', () => {
-  test('leave the shard with far too many bytes for the one with the fewest', () => {
+describe('suggested slot moves', () => {
+  test('slots move from a shard with far too many bytes to the shard with the fewest bytes', () => {
     expect(suggestSlotMove(even)).toBe(null)
     const full = [load(1), load(2, { bytes: 500_000_000 }), load(3, { bytes: 50_000_000 }), load(4)]
     expect(suggestSlotMove(full)).toEqual({
@@ -38,7 +38,7 @@ describe('slots', () => {
     })
   })
 
-  test('leave the shard that does far more than others, for one that has no more bytes than its share', () => {
+  test('slots move from a shard with far too much work to a shard that is within its share of the bytes', () => {
     const hot = [
       load(1, { bytes: 120_000_000, work: 0 }),
       load(2, { work: 9_000 }),
@@ -48,7 +48,7 @@ describe('slots', () => {
     expect(suggestSlotMove(hot)?.change).toMatchObject({ shards: { do: 'move', from: 2, to: 3 } })
   })
 
-  test('stay where a shard has more because it was given more weight, and where the whole is small', () => {
+  test('no move is suggested if weights explain the imbalance, or if the cluster holds little data', () => {
     expect(suggestSlotMove([load(1), load(2, { weight: 4, bytes: 400_000_000, work: 4_000 })])).toBe(null)
     expect(suggestSlotMove([load(1, { bytes: 10 }), load(2, { bytes: 60_000_000 })])).toBe(null)
     expect(suggestSlotMove([])).toBe(null)
@@ -56,7 +56,7 @@ describe('slots', () => {
     expect(suggestSlotMove(even.map((one) => ({ ...one, bytes: 0, work: 0 })))).toBe(null)
   })
 
-  test('find their places after a few moves, whatever the shards hold, and no shard is emptied', () => {
+  test('the suggested moves converge after a few steps for any load, and never empty a shard', () => {
     const shard = fc.record({
       slots: fc.integer({ min: 0, max: 4_000 }),
       weight: fc.constantFrom(0.5, 1, 1, 1, 2),

@@ -52,7 +52,7 @@ const atTerminal = (answer: string | null): Terminal => {
 describe('node', () => {
   const consequence = 'n4 hosts 2 replicas, 40 MB; they will move to n1, n2. Then n4 can be stopped.\n'
 
-  test('drain says what follows, and drains after a yes alone', async () => {
+  test('node drain shows the consequences, and drains only after a confirmation', async () => {
     const yes = atTerminal(' Yes')
     expect(await yes.type('node', 'drain', 'N4')).toEqual({
       code: 0,
@@ -73,7 +73,7 @@ describe('node', () => {
     expect(await interrupted.type('node', 'drain', 'n4')).toMatchObject({ code: 130 })
   })
 
-  test('without a terminal a change needs --yes, and says so', async () => {
+  test('without a terminal, a change needs --yes, and the hint says so', async () => {
     const { code, err } = await terminal.type('node', 'drain', 'n4')
     expect(code).toBe(2)
     expect(err).toContain('hint: add --yes; --dry-run shows what would happen\n')
@@ -82,7 +82,7 @@ describe('node', () => {
     expect(terminal.cache.admin.requests).toEqual([{ drain: ['n4'] }])
   })
 
-  test('--dry-run shows the moves, changes nothing, and exits 10; 0 if nothing would change', async () => {
+  test('--dry-run shows the moves, changes nothing, and exits 10, or 0 if nothing would change', async () => {
     const { code, out } = await terminal.type('node', 'drain', 'n4', '--dry-run')
     expect(code).toBe(10)
     expect(out).toBe(
@@ -92,7 +92,7 @@ describe('node', () => {
     expect(terminal.cache.admin.requests).toEqual([])
   })
 
-  test('a node that nobody can relieve is not called free to be stopped', async () => {
+  test('node drain --wait exits 1 if no other node can take the replicas', async () => {
     terminal.cache.admin.follows = () => ({ waits: 'n4 cannot be emptied: shard 1 needs another node' })
     const { code, err } = await terminal.type('node', 'drain', 'n4', '--yes', '--wait')
     expect(code).toBe(1)
@@ -102,13 +102,13 @@ describe('node', () => {
     )
   })
 
-  test('a mistyped name gets the nearest one as advice', async () => {
+  test('a mistyped node name gets the closest name as a suggestion', async () => {
     const { code, err } = await terminal.type('node', 'drain', 'm4', '--yes')
     expect(code).toBe(2)
     expect(err).toBe('error: there is no node "m4"\nhint: did you mean n4?\n')
   })
 
-  test('labels are taken as people type them, spelled as on other nodes', async () => {
+  test('node label accepts loose spelling, and adopts the letter case of the same label on other nodes', async () => {
     const { admin } = terminal.cache
     admin.current = {
       ...admin.current,
@@ -124,7 +124,7 @@ describe('node', () => {
       expect(await terminal.type('node', 'label', 'n2', wrong, '--yes')).toMatchObject({ code: 2 })
   })
 
-  test('remove lets go only of what is empty', async () => {
+  test('node remove refuses a node that still hosts replicas, and removes an empty node', async () => {
     expect(await terminal.type('node', 'remove', 'n4', '--yes')).toMatchObject({
       code: 2,
       err: 'error: n4 still hosts 2 replicas\nhint: quorate node drain n4 --wait\n',
@@ -147,7 +147,7 @@ describe('rebalance', () => {
   })
   afterEach(() => rmSync(directory, { recursive: true }))
 
-  test('a plan is printed, applied, and refused once the cluster has changed', async () => {
+  test('rebalance prints and applies a plan, and refuses the plan once the cluster has changed', async () => {
     const { admin } = terminal.cache
     expect(await terminal.type('rebalance', 'plan')).toEqual({ code: 0, out: 'nothing will move\n', err: '' })
     admin.current = { ...admin.current, next: [moveView(1, { why: 'balance' })] }
@@ -164,7 +164,7 @@ describe('rebalance', () => {
     expect(again.err).toContain('STALE (not-done)')
   })
 
-  test('a plan without moves undoes nothing', async () => {
+  test('applying a plan without moves does not cancel the moves in progress', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, underWay: [moveView(1)] }
     const { out } = await terminal.type('rebalance', 'plan', '-o', 'json')
@@ -174,7 +174,7 @@ describe('rebalance', () => {
     expect(admin.requests).toEqual([])
   })
 
-  test('where replicas move only when they are ordered, a plan has what the cluster needs', async () => {
+  test('if automatic moves are disabled, rebalance plan lists the moves that the cluster needs', async () => {
     const { admin } = terminal.cache
     const grown = { nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: [] }
     const spread = { nodes: ['n1', 'n4', 'n5'], coming: ['n5'], going: ['n2'] }
@@ -196,7 +196,7 @@ describe('rebalance', () => {
     )
   })
 
-  test('what is no plan is refused', async () => {
+  test('rebalance apply refuses a missing file and a file that is not a plan', async () => {
     const file = path.join(directory, 'plan.json')
     for (const text of ['', '[]', '{"change":5,"basis":"b"}', '{"change":{}}']) {
       writeFileSync(file, text)
@@ -207,7 +207,7 @@ describe('rebalance', () => {
     expect(terminal.cache.admin.requests).toEqual([])
   })
 
-  test('another limit of bytes says beforehand what it evicts', async () => {
+  test('changing the size limit first shows how much will be evicted', async () => {
     const { admin } = terminal.cache
     const forecast = { maxBytesLeast: 0, bytes: 1.1e9, entries: 540_000, ms: 26_000 }
     admin.follows = ({ maxBytes }) => (maxBytes === undefined ? {} : { maxBytes, forecast })
@@ -219,7 +219,7 @@ describe('rebalance', () => {
     expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.1 GB')
   })
 
-  test('moves and settings are taken as typed', async () => {
+  test('rebalance apply --move and rebalance set send their arguments, and refuse invalid values', async () => {
     const { admin } = terminal.cache
     await terminal.type('rebalance', 'apply', '--move', '1=N1,n2', '--move', '2 = n3', '--yes')
     await terminal.type(
@@ -246,7 +246,7 @@ describe('rebalance', () => {
       expect(await terminal.type('rebalance', 'set', ...words, '--yes')).toMatchObject({ code: 2 })
   })
 
-  test('pause asks nobody; what is so already is not done again', async () => {
+  test('rebalance pause needs no confirmation and is idempotent, while resume needs a confirmation', async () => {
     const { admin } = terminal.cache
     expect((await terminal.type('rebalance', 'pause')).code).toBe(0)
     expect(await terminal.type('rebalance', 'pause')).toMatchObject({ code: 0, out: 'nothing to change\n' })
@@ -256,7 +256,7 @@ describe('rebalance', () => {
     expect(admin.requests).toEqual([{ paused: true }, { paused: false }, { moves: [] }])
   })
 
-  test('status reports settings, nodes and moves', async () => {
+  test('rebalance status reports settings, nodes and moves', async () => {
     const { admin } = terminal.cache
     const labelled = nodeView('n1', { labels: { zone: 'a' }, drained: true })
     admin.current = {
@@ -282,7 +282,7 @@ blocked: n10 is lost
   })
 })
 
-describe('waiting', () => {
+describe('waiting for moves', () => {
   beforeEach(() => {
     const { admin } = terminal.cache
     const moves = [moveView(1), moveView(2)]
@@ -293,7 +293,7 @@ describe('waiting', () => {
     ]
   })
 
-  test('without a terminal each step is a line, with -o jsonl an object', async () => {
+  test('without a terminal, --wait prints one line for each step, or one object with -o jsonl', async () => {
     expect((await terminal.type('node', 'drain', 'n3', '--yes', '--wait')).out).toBe(
       '0 of 2 moves done, 0 B of 40 MB\n1 of 2 moves done, 20 MB of 40 MB\n2 of 2 moves done, 40 MB of 40 MB\ndone\n',
     )
@@ -307,7 +307,7 @@ describe('waiting', () => {
     ])
   })
 
-  test('a move stays as large as it was when nobody knows any more who comes', async () => {
+  test('the progress line keeps the size of a move even if the view no longer names the receiving node', async () => {
     const { admin } = terminal.cache
     const [first = admin.current] = admin.way
     admin.way = [first, { ...first, next: first.next.map((move) => ({ ...move, coming: [] })) }]
@@ -316,7 +316,7 @@ describe('waiting', () => {
     )
   })
 
-  test('what is done stays done when a plan changes on the way', async () => {
+  test('the count of finished moves does not drop when the plan changes during the wait', async () => {
     const { admin } = terminal.cache
     const { current } = admin
     const other = moveView(2, { nodes: ['n2', 'n3', 'n4'] })
@@ -340,7 +340,7 @@ describe('waiting', () => {
     ])
   })
 
-  test('Ctrl-C ends the waiting alone, and says that the moves go on', async () => {
+  test('Ctrl-C ends only the wait, and a message says that the moves continue', async () => {
     terminal.cache.admin.onView = () => terminal.interruption.abort()
     const { code, err } = await terminal.type('node', 'drain', 'n3', '--yes', '--wait')
     expect(code).toBe(130)
@@ -350,7 +350,7 @@ describe('waiting', () => {
     expect(terminal.cache.admin.requests).toEqual([{ drain: ['n3'] }])
   })
 
-  test('a paused cluster is not waited for for ever', async () => {
+  test('rebalance status --watch exits 1 instead of waiting if the moves are paused', async () => {
     const { admin } = terminal.cache
     admin.current = { ...admin.current, paused: true, next: [moveView(1)] }
     const { code, err } = await terminal.type('rebalance', 'status', '--watch')
@@ -358,7 +358,7 @@ describe('waiting', () => {
     expect(err).toContain('moves are paused with 1 left')
   })
 
-  test('a pause is waited for until nothing moves, and then all is done', async () => {
+  test('rebalance pause --wait exits 0 once no move is in progress', async () => {
     const { admin } = terminal.cache
     admin.follows = () => ({ paused: true, waits: 'paused: nothing moves until it is resumed' })
     expect(await terminal.type('rebalance', 'pause', '--wait')).toMatchObject({ code: 0 })
@@ -366,7 +366,7 @@ describe('waiting', () => {
 })
 
 describe('shard transfer-leader', () => {
-  test('reports who leads now, and names mistakes', async () => {
+  test('transfer-leader reports the new leader, and refuses an unknown shard or an invalid target node', async () => {
     const { admin } = terminal.cache
     admin.onTransfer = (shard, node = 'n3') => {
       terminal.cache.reports = names.map((name) =>
@@ -388,14 +388,14 @@ describe('shard transfer-leader', () => {
       expect(await terminal.type('shard', 'transfer-leader', ...words)).toMatchObject({ code: 2 })
   })
 
-  test('a leader that stays is a failure', async () => {
+  test('transfer-leader exits 1 if the leader does not change', async () => {
     const { code, err } = await terminal.type('shard', 'transfer-leader', '1', '--timeout', '50ms')
     expect(code).toBe(1)
     expect(err).toContain('shard 1 is led by n2\n')
   })
 })
 
-test('a command that was mistyped within its group gets advice', async () => {
+test('a mistyped subcommand gets a suggestion', async () => {
   const advice = async (...words: string[]) => (await terminal.type(...words)).err.split('hint: ')[1]
   expect(await advice('node', 'DRAIN', 'n4')).toBe('did you mean quorate node drain n4?\n')
   expect(await advice('node', 'n4', 'drain')).toBe('the command comes first: quorate node drain n4\n')
@@ -403,7 +403,7 @@ test('a command that was mistyped within its group gets advice', async () => {
   expect(await advice('drain', 'n4')).toBe('did you mean quorate node drain?\n')
 })
 
-test('somebody who may only look sees the cluster and what a change would do, and is not asked to confirm one', async () => {
+test('a read-only caller can view the cluster and preview a change, but a change is refused without a prompt', async () => {
   const { admin } = terminal.cache
   admin.current = { ...admin.current, onlyLooks: 'only from here' }
   for (const words of ['rebalance status', 'moves', 'rebalance plan'])
@@ -418,7 +418,7 @@ test('somebody who may only look sees the cluster and what a change would do, an
   expect(admin.requests).toEqual([])
 })
 
-test('a shard that moves in several steps is listed once, with where it goes in the end', async () => {
+test('a shard that moves in several steps is listed once, with its final nodes', async () => {
   const { admin } = terminal.cache
   const first = moveView(1, { nodes: ['n1', 'n2', 'n4'], coming: ['n4'], going: ['n3'] })
   const then = moveView(1, { nodes: ['n1', 'n4', 'n5'], coming: ['n5'], going: ['n2'] })
@@ -430,12 +430,12 @@ test('a shard that moves in several steps is listed once, with where it goes in 
   ])
 })
 
-test('a script may say --yes to every command that changes the cluster', async () => {
+test('token create accepts --yes like the other commands that change the cluster', async () => {
   const words = ['token', 'create', 'web', '--rights', 'read', '--yes']
   expect(await terminal.type(...words)).toMatchObject({ code: 0, out: 'secret\n' })
 })
 
-test('token list says when each token was last used, or since when the nodes would know', async () => {
+test('token list shows when each token was last used, or for how long the nodes have not seen it', async () => {
   const { cache } = terminal
   cache.admin.current = {
     ...cache.admin.current,
@@ -461,7 +461,7 @@ test('token list says when each token was last used, or since when the nodes wou
   expect((await terminal.type('token', 'list')).out).toMatch(/old +read +unknown +all/)
 })
 
-test('a refusal has its exit code', async () => {
+test('each refusal of an admin request maps to its exit code', async () => {
   const codes = { NOT_ALLOWED: 4, UNSAFE: 1, MIXED_VERSIONS: 1, UNKNOWN_COMMAND: 1, NO_LEADER: 1 } as const
   for (const [name, code] of Object.entries(codes)) {
     terminal.cache.admin.failure = new QuorateError(name as 'UNSAFE', 'not-done', 'no')

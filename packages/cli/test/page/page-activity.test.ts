@@ -9,7 +9,7 @@ const node = (name: string, role: string, fields: Partial<ShardStatus>): NodeSta
 const between = (before: NodeStatus[], now: NodeStatus[]) =>
   activityBetween({ atMs: 0, nodes: before }, { atMs: 1000, nodes: now })
 
-test('keys and evictions count once for each shard, and hits at every replica', () => {
+test('the dashboard counts keys and evictions once for each shard, and sums hits over all replicas', () => {
   const nodes = [
     node('n1', 'leader', { keys: 5, hits: 2, evictions: 1 }),
     node('n2', 'follower', { keys: 4, hits: 30, evictions: 9 }),
@@ -17,7 +17,7 @@ test('keys and evictions count once for each shard, and hits at every replica', 
   expect(cacheTotals(nodes, { groups: [], bytesMax: 0 })).toMatchObject({ keys: 5, hits: 32, evictions: 9 })
 })
 
-test('a node that returns, or a follower that catches up, causes no spike', () => {
+test('a returning node or a follower that catches up causes no spike in the activity figures', () => {
   const before = [
     node('n1', 'leader', { hits: 10, evictions: 500 }),
     node('n2', 'follower', { evictions: 0 }),
@@ -39,7 +39,7 @@ test('latency quantiles cover only the requests between two samples', () => {
   expect(between([timed([900, 0, 0])], [timed([925, 50, 25])])).toMatchObject({ p50Ms: 6, p99Ms: 10 })
 })
 
-test('the size limit comes from the node with the newest map', () => {
+test('the dashboard takes the size limit from the node with the newest map', () => {
   const nodes = [5, 7].map((mapEpoch) => ({ ...node('n1', 'leader', {}), mapEpoch, maxBytes: mapEpoch }))
   expect(cacheTotals(nodes, { groups: [], bytesMax: 1 }).maxBytes).toBe(7)
 })

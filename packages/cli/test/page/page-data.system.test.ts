@@ -54,7 +54,7 @@ async function search(match: string, db = '0', cursor = ''): Promise<string[]> {
 const numbered = (prefix: string, length: number): string[] =>
   Array.from({ length }, (_, at) => `${prefix}${100 + at}`)
 
-test('keys, size, hits and evictions equal what a client wrote, read and lost', async () => {
+test("the dashboard's keys, size, hits and evictions match the activity of a client", async () => {
   const keys = numbered('key:', 56)
   const value = new Uint8Array(500_000)
   // MessagePack adds five bytes to the value, and the shard one for its type.
@@ -101,7 +101,7 @@ test('keys, size, hits and evictions equal what a client wrote, read and lost', 
   await cache.delMany(keys)
 })
 
-test('the pages of a search have every key once, across shards and within one slot', async () => {
+test('the pages of a key search list every key once, across shards and within one slot', async () => {
   const [users, tagged] = [['user:', ...numbered('user:', 170)], numbered('{one}:', 120)]
   await Promise.all([...users, ...tagged, '\0db3\0user:3'].map((key) => cache.set(key, 1)))
   expect(await search('user:')).toEqual(users)
@@ -114,7 +114,7 @@ test('the pages of a search have every key once, across shards and within one sl
   ])
 })
 
-test('an entry shows its type, tags and time to live, also under a binary key', async () => {
+test('the dashboard shows the type, tags and time to live of an entry, even under a binary key', async () => {
   const binary = Uint8Array.of(0xff, 0x2a, 0)
   await cache.set(binary, Uint8Array.of(1, 0xfe))
   await cache.set('five', '5', { evict: false })
@@ -138,7 +138,7 @@ test('an entry shows its type, tags and time to live, also under a binary key', 
   expect(await search('*tags{*', 'all')).not.toEqual([])
 })
 
-test('each type of collection is read page by page, also if its members are large', async () => {
+test('the dashboard reads each type of collection page by page, even if its members are large', async () => {
   const [database, names] = [16, numbered('member:', 130)]
   const keyOf = (name: string) => storedKey(database, Buffer.from(name))
   const run = (lines: readonly string[]) => {
@@ -175,7 +175,7 @@ test('each type of collection is read page by page, also if its members are larg
   expect(await rowsOf('large')).toEqual(indexes.map((at) => `${at} ${'x'.repeat(1000)}…`))
 })
 
-test('a malformed search is refused with its reason', async () => {
+test('the dashboard refuses a malformed key search with the reason', async () => {
   await expect(search('', '32')).rejects.toThrow('400 db must be')
   await expect(search('x'.repeat(1025))).rejects.toThrow('400 a search may have at most')
   for (const cursor of ['x', '16384-', '1-ff'])

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest'
 import { binPath } from '../../src/bin-path.ts'
 import { freeDevPort, start, until } from '../support/shell.ts'
 
-test('the page kills a node and starts it again, and no operation of its load fails', async () => {
+test('the dashboard kills and restarts a node, and no operation of its demo load fails', async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-page-'))
   const port = await freeDevPort(3)
   const size = ['--nodes', '3', '--shards', '2', '--port', `${port}`]

@@ -33,7 +33,7 @@ const fetchPath = (path: string, init: RequestInit = {}) => fetch(`http://${port
 const fetchOverview = async (init: RequestInit = {}) =>
   (await (await fetchPath('/page/picture', init)).json()) as ClusterOverview
 
-describe('at a node', () => {
+describe('the dashboard of a node', () => {
   beforeEach(async () => {
     port = await openOperatorHttp(
       operatorDeps({
@@ -46,7 +46,7 @@ describe('at a node', () => {
     )
   })
 
-  test('only a browser gets the page at /, with no script in its text and from nowhere else', async () => {
+  test('/ serves the dashboard only to browsers, with no inline script and no external resource', async () => {
     const page = await fetchPath('/', { headers: html })
     expect(page.headers.get('content-type')).toBe('text/html; charset=utf-8')
     const policy = page.headers.get('content-security-policy')
@@ -60,7 +60,7 @@ describe('at a node', () => {
     expect(await (await fetchPath('/')).text()).toMatch(/^\/healthz\n\/readyz\n/)
   })
 
-  test('the page may load its own module, for which a browser names the origin; no other page may', async () => {
+  test("the dashboard's own origin may load its script, and other origins get 403", async () => {
     const statusFor = async (origin: string) =>
       (await fetchPath('/page/page.js', { headers: { origin } })).status
     expect(await statusFor(`http://${port.address}`)).toBe(200)
@@ -69,7 +69,7 @@ describe('at a node', () => {
     expect(await statusFor('null')).toBe(403)
   })
 
-  test('everything that the page loads takes less than 100 KiB', async () => {
+  test('all files of the dashboard together are smaller than 100 KiB', async () => {
     const sizes = await Promise.all(
       ['/', '/page/page.js', '/page/charts.js', '/page/page.css', '/page/icon.svg'].map(async (path) => {
         const response = await fetchPath(path, { headers: html })
@@ -82,7 +82,7 @@ describe('at a node', () => {
       expect((await fetchPath(path, { headers: html })).status, path).toBe(404)
   })
 
-  test('viewing the cluster needs a token, and each viewer uses its own', async () => {
+  test('viewing the cluster needs a token, and the dashboard uses the token of each viewer', async () => {
     expect((await fetchPath('/', { headers: html })).status).toBe(200)
     expect((await fetchPath('/page/picture')).status).toBe(401)
     expect((await fetchPath('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
@@ -101,7 +101,7 @@ describe('at a node', () => {
     expect(tokens).toEqual(['good'])
   })
 
-  test('a look serves all who ask within a second, and few tokens look at once', async () => {
+  test('requests within one second share one status query, and too many different tokens at once get 503', async () => {
     // On a busy machine the requests take longer than that second.
     vi.useFakeTimers({ toFake: ['performance'] })
     onTestFinished(() => void vi.useRealTimers())
@@ -119,7 +119,7 @@ describe('at a node', () => {
     expect(answers.filter((answer) => answer.status === 503)).toHaveLength(2)
   })
 
-  test('keys are found by how they begin, the one that is meant first, with values that are cut', async () => {
+  test('the key search matches a prefix, lists the exact match first, and truncates long values', async () => {
     const headers = { authorization: 'Bearer good' }
     const get = async (path: string): Promise<unknown> => (await fetchPath(path, { headers })).json()
     const entry = (value: unknown) => ({ value, version: 7, ttl: 5000 })
@@ -150,7 +150,7 @@ describe('at a node', () => {
       expect((await fetchPath(path)).status, path).toBe(401)
   })
 
-  test('the page gets the reports of the node, in an array', async () => {
+  test('/page/events returns the events of the node in an array, and needs a token', async () => {
     const headers = { authorization: 'Bearer good' }
     const report = await fetchPath('/page/events?level=info', { headers })
     expect(await report.json()).toMatchObject([{ node: 'n1', events: [] }])
@@ -159,13 +159,13 @@ describe('at a node', () => {
     expect([refusal.status, refusal.headers.get('connection')]).toEqual([401, 'close'])
   })
 
-  test('a node takes no orders', async () => {
+  test('the dashboard of a node refuses a request to kill a node', async () => {
     const headers = { authorization: 'Bearer good' }
     expect((await fetchPath('/page/kill?node=n1', { method: 'POST', headers })).status).toBe(405)
   })
 })
 
-describe('at quorate dev', () => {
+describe('the dashboard of quorate dev', () => {
   let orders: string[]
   let stopped: string[]
   const kills = [{ level: 'warn', time: '2026-12-22T12:00:00.000Z', node: 'n2', code: 'killed_from_page' }]
@@ -196,7 +196,7 @@ describe('at quorate dev', () => {
   const order = (path: string, headers: Record<string, string>) =>
     fetchPath(path, { method: 'POST', headers })
 
-  test('orders are taken from its page alone', async () => {
+  test('dev accepts kill and start requests only with the secret and the origin of its own dashboard', async () => {
     const secret = { 'x-quorate-orders': await secretOf() }
     const own = { ...secret, origin: `http://${port.address}` }
     for (const headers of [
@@ -216,7 +216,7 @@ describe('at quorate dev', () => {
     expect(orders).toEqual(['kill n2', 'start n1'])
   })
 
-  test('the load writes and reads while somebody looks, and reports what failed', async () => {
+  test('the demo load writes and reads while the dashboard is open, and counts its failures', async () => {
     const headers = { 'x-quorate-orders': await secretOf() }
     await fetchOverview()
     await order('/page/load?on=true', headers)
@@ -231,13 +231,13 @@ describe('at quorate dev', () => {
     expect((await fetchOverview()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
   })
 
-  test('it asks the nodes while the browser still loads the page', async () => {
+  test('dev starts querying the nodes while the browser is still loading the dashboard', async () => {
     const status = vi.spyOn(cache, 'status')
     await fetchPath('/', { headers: html })
     await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
   })
 
-  test('it reports what all nodes report, and whom it has killed, also when no node is left', async () => {
+  test('dev lists the events of all nodes and its own kills, even when all nodes are stopped', async () => {
     const events = async (): Promise<unknown> => (await fetchPath('/page/events?since=x')).json()
     expect(await events()).toEqual([
       { node: 'n1', events: ['/events?since=x'] },
@@ -247,7 +247,7 @@ describe('at quorate dev', () => {
     expect(await events()).toEqual([{ node: 'dev', events: kills }])
   })
 
-  test('it says that a node is stopped where it knows so, in the place of guesses', async () => {
+  test('dev reports a node that it has stopped as stopped, instead of as not responding', async () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
     // The last look has still seen n2.
     stopped = ['n2', 'n3']
@@ -257,7 +257,7 @@ describe('at quorate dev', () => {
     expect(findings.map(({ what }) => what)).not.toContain('n3 is not responding')
   })
 
-  test('it drops the findings about a stopped node however they begin, and keeps those about others', async () => {
+  test('dev drops all findings about a stopped node, and keeps the findings about other nodes', async () => {
     cache.reports = names.map((name) =>
       answered({
         ...nodeStatus(
@@ -277,7 +277,7 @@ describe('at quorate dev', () => {
     ])
   })
 
-  test('it shows the nodes also when none answers', async () => {
+  test('dev lists its nodes even when no node answers', async () => {
     cache.failure = new Error('nobody is there')
     const { nodes, findings, demo } = await fetchOverview()
     expect(nodes.map(({ name, state }) => [name, state])).toEqual(names.map((name) => [name, 'unreachable']))
@@ -285,7 +285,7 @@ describe('at quorate dev', () => {
     expect(demo?.processes).toHaveLength(3)
   })
 
-  test('rates and durations are those between two looks at the same run of a node', async () => {
+  test('rates and latencies are computed between two samples of the same run of a node', async () => {
     const [first] = cache.reports
     const report = (boot: number, reads: number) => {
       const durations = { read: { counts: [reads, 0], sumMs: reads * 2 }, boundsMs: [] }
@@ -311,7 +311,7 @@ describe('at quorate dev', () => {
     vi.useRealTimers()
   })
 
-  test('nobody is told that the plan cannot be seen while a leader for it is elected', async () => {
+  test('the dashboard reports an unreadable cluster plan only after an election has had time to finish', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     await fetchOverview()
     cache.admin.failure = new QuorateError('NO_LEADER', 'not-done', 'no leader')
@@ -324,7 +324,7 @@ describe('at quorate dev', () => {
     expect([soon, late].map((findings) => findings.some(({ what }) => what === plan))).toEqual([false, true])
   })
 
-  test('a node that was killed is what it reports first', async () => {
+  test('the first finding of the dashboard is the node that does not respond', async () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
     const { nodes, findings } = await fetchOverview()
     expect(nodes[2]).toMatchObject({ name: 'n3', state: 'unreachable', readsPerSecond: null })

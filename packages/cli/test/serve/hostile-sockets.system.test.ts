@@ -82,7 +82,7 @@ const cases: readonly (readonly [string, (port: number) => { closed: boolean; re
     (port) => hostile(port, upgrade, after(Buffer.from([0x82, 0xfe, 0x10, 0, 0, 0, 0, 0, 1]))),
   ],
   ['a reserved opcode', (port) => hostile(port, upgrade, after(frame(11, Buffer.of(1))))],
-  ['a frame of nothing', (port) => hostile(port, upgrade, after(frame(2, Buffer.alloc(0))))],
+  ['an empty frame', (port) => hostile(port, upgrade, after(frame(2, Buffer.alloc(0))))],
   [
     'a million tiny frames',
     (port) =>
@@ -94,7 +94,7 @@ const cases: readonly (readonly [string, (port: number) => { closed: boolean; re
   ],
 ]
 
-test.concurrent('a connection that a browser opened in advance outlasts silent ones on the other ports', async () => {
+test.concurrent('an idle browser connection to the operator port outlasts silent connections to the other ports', async () => {
   const browser = dial(httpPort, '127.0.0.1')
   const reply = text(browser)
   for (const port of ports) await once(dial(port, '127.0.0.1').resume(), 'close')
@@ -104,7 +104,7 @@ test.concurrent('a connection that a browser opened in advance outlasts silent o
 
 // The cases run side by side, because four of them wait for a time limit of the node.
 test.concurrent.each(cases)(
-  '%s on either port is cut off, and others are served meanwhile',
+  'a node closes a bad connection on the client or peer port, and keeps serving other clients: %s',
   async (key, attack) => {
     const seen = ports.map(attack)
     let rounds = 0
@@ -123,7 +123,7 @@ test.concurrent.each(cases)(
   },
 )
 
-test('a web page is refused on each port, and reported once, unless its origin is allowed', async () => {
+test('every port refuses a request from a web origin that is not allowed, and logs that origin once', async () => {
   const answer = async (port: number, origin: string): Promise<string> => {
     const seen = hostile(port, upgrade.replace('Host: x', `Host: 127.0.0.1:${port}\r\nOrigin: ${origin}`))
     return until(
@@ -144,7 +144,7 @@ test('a web page is refused on each port, and reported once, unless its origin i
   )
 })
 
-test('a hundred sockets that are left half open on each port end by themselves', async () => {
+test('a node closes a hundred silent connections on each port, and keeps serving clients', async () => {
   const seen = ports.flatMap((port) =>
     Array.from({ length: 100 }, () => hostile(port, upgrade, (socket) => socket.pause())),
   )

@@ -82,7 +82,7 @@ async function expectWrites(): Promise<void> {
   expect(node.child.exitCode, node.err()).toBe(null)
 }
 
-test(`${CONNECTIONS} idle connections to each port keep nobody out, with ${OPEN_FILES_MAX} open files`, async () => {
+test(`${CONNECTIONS} idle connections to each port lock no client out, with a limit of ${OPEN_FILES_MAX} open files`, async () => {
   for (const port of Object.values(ports))
     await Promise.all(Array.from({ length: CONNECTIONS }, () => idle(port)))
   await expectWrites()
@@ -94,7 +94,7 @@ test(`${CONNECTIONS} idle connections to each port keep nobody out, with ${OPEN_
   await another.close()
 })
 
-test('as many Redis clients that have asked something leave room for files, too', async () => {
+test('the Redis port limits its connections, so that active Redis clients cannot use up the open files', async () => {
   const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => idle(ports.redis, 'PING\r\n')))
   await expectWrites()
   const open = (): number => clients.filter(({ destroyed }) => !destroyed).length

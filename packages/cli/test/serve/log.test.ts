@@ -21,7 +21,7 @@ async function logged(
   return text
 }
 
-test('a log line is one line of JSON with level, time, node, code and facts', async () => {
+test('a log event is one line of JSON with its level, time, node, code and fields', async () => {
   const line = await logged({}, { code: 'halted', error: new TypeError('a\nb'), at: 7n, group: 3 })
   expect(line.split('\n')).toHaveLength(2)
   expect(JSON.parse(line)).toEqual({
@@ -35,7 +35,7 @@ test('a log line is one line of JSON with level, time, node, code and facts', as
   })
 })
 
-test('what is below the level is not logged, and an unknown code counts as information', async () => {
+test('events below the log level are dropped, and an unknown code has the level info', async () => {
   const events = [{ code: 'scrubbed' }, { code: 'listening' }, { code: 'peer_lost' }, { code: 'new_one' }]
   const codes = async (level: LogOptions['level']) =>
     (await logged({ level }, ...events)).match(/(?<="code":")\w+/g) ?? []
@@ -46,14 +46,14 @@ test('what is below the level is not logged, and an unknown code counts as infor
   expect(levelOf('constructor')).toBe('info')
 })
 
-test('pretty is one line for a person with code and facts, painted only where that is wanted', async () => {
+test('the pretty format prints one line with the code and fields, in colour only on request', async () => {
   const event = { code: 'replica_created', group: 3 }
   const plain = await logged({ pretty: true }, event)
   expect(plain).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: replica_created \{"group":3\}\n$/)
   expect(await logged({ pretty: true, color: true }, event)).toContain('\u001b[')
 })
 
-test('what a peer says moves no cursor, in either form', async () => {
+test('both log formats escape control characters in text from a peer', async () => {
   const emitted = { code: 'peer_refused', reason: 'a\u001b[2J\u009b2J\r\u202Eb' }
   for (const pretty of [true, false]) {
     const line = await logged({ pretty }, emitted)
@@ -77,6 +77,6 @@ function loggedCodes(): string[] {
   return [...new Set(codes.filter((code) => code !== undefined))].toSorted()
 }
 
-test('every event that is logged has its code in the list, and the list has no others', () => {
+test('the list of event codes matches exactly the codes that the sources log', () => {
   expect(loggedCodes()).toEqual(Object.keys(eventCodes).toSorted())
 })

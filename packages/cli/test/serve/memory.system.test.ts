@@ -54,7 +54,7 @@ async function peakBytesDuring(pid: number | undefined, load: () => Promise<unkn
 }
 
 test.skipIf(process.platform !== 'linux')(
-  'with many shards and large values it never takes what its container does not allow (Linux tells the memory of a process)',
+  'a node with many shards and large values stays within the memory limit of its container (Linux only)',
   async () => {
     // A container needs rights that a test may lack. So the node is told of one, and its peak is held against that.
     const container = path.join(directory, 'container.cjs')

@@ -154,7 +154,7 @@ async function fetchPath(
   return { status: response.status, body: await response.text() }
 }
 
-test('every address of the machine can be listened on without IPv6, too', async () => {
+test('the operator port can listen on [::] even if the machine has no IPv6', async () => {
   const listen = vi.spyOn(Server.prototype, 'listen')
   listen.mockImplementation(function (this: Server, ...given: unknown[]) {
     listen.mockRestore()
@@ -168,14 +168,14 @@ test('every address of the machine can be listened on without IPv6, too', async 
 })
 
 describe('/healthz and /readyz', () => {
-  test('healthz is ok until the node halts', async () => {
+  test('/healthz answers 200 until the node halts', async () => {
     await open()
     expect(await fetchPath('/healthz')).toEqual({ status: 200, body: 'ok\n' })
     halt(new Error('disk'))
     expect(await fetchPath('/healthz')).toEqual({ status: 503, body: 'halted\n' })
   })
 
-  test('readyz is 503 as long as one check fails, and says which; verbose gives a line for each', async () => {
+  test('/readyz answers 503 and names each failing check, and ?verbose lists all checks', async () => {
     await open()
     expect(await fetchPath('/readyz')).toEqual({ status: 200, body: 'ready\n' })
     checks.push({ name: 'shard 3', ok: false, detail: 'hears no leader' })
@@ -186,7 +186,7 @@ describe('/healthz and /readyz', () => {
     })
   })
 
-  test('what is not there is 404, what only writes is 405, HEAD has no body', async () => {
+  test('an unknown path gets 404, POST gets 405, and HEAD gets no body', async () => {
     await open()
     expect((await fetchPath('/readyz/../etc')).status).toBe(404)
     expect((await fetchPath('/healthz', { method: 'POST', body: 'x' })).status).toBe(405)
@@ -194,7 +194,7 @@ describe('/healthz and /readyz', () => {
     expect((await fetchPath('/')).body).toContain('/metrics')
   })
 
-  test('bytes that are no HTTP are answered with 400 and cut off; others are served', async () => {
+  test('a connection that sends invalid HTTP gets 400 and is closed, and other clients are still served', async () => {
     await open()
     const [host = '', port = ''] = http.address.split(':')
     const received = await new Promise<string>((resolve) => {
@@ -210,7 +210,7 @@ describe('/healthz and /readyz', () => {
     expect((await fetchPath('/healthz')).status).toBe(200)
   })
 
-  test('a probe is answered, and so are twenty browsers that opened their connections before it', async () => {
+  test('a health probe is answered while twenty browsers hold idle connections, which are then served too', async () => {
     await open()
     const [host, port] = http.address.split(':')
     const sockets = Array.from({ length: 20 * 6 }, () => connect(Number(port), host))
@@ -221,15 +221,15 @@ describe('/healthz and /readyz', () => {
     expect((await replies).filter((reply) => !reply.startsWith('HTTP/1.1 200'))).toEqual([])
   })
 
-  test('a port that is in use is the error of the network', async () => {
+  test('opening the operator port fails with EADDRINUSE if the port is in use', async () => {
     await open()
     const again = openOperatorHttp(operatorDeps({ address: http.address, name: 'n2' }))
     await expect(again).rejects.toMatchObject({ code: 'EADDRINUSE' })
   })
 })
 
-describe('a browser between', () => {
-  test("cannot be used to ask under a name that is not the node's own", async () => {
+describe('requests from browsers', () => {
+  test("the operator port refuses a Host header that is neither the node's own nor allowed by --allow-host", async () => {
     await open({ allowHosts: parseHostNames('probe.example.org, *.pods.example.org') })
     const own = ['127.0.0.1:7600', '10.1.2.3', '[::1]:7600', 'LOCALHOST:1', 'cache1.example.com.']
     const named = [
@@ -255,7 +255,7 @@ describe('a browser between', () => {
     )
   })
 
-  test('brings nobody an answer but the pages that are allowed, which may read it', async () => {
+  test('the operator port refuses cross-site requests except links, and sends a CORS header to allowed origins', async () => {
     await open({ allowOrigins: ['http://localhost:3000'], allowHosts: parseHostNames('*') })
     const page = await raw('Host: any.example', 'Origin: http://localhost:3000')
     expect(page).toMatch(/^HTTP\/1\.1 200[^]*access-control-allow-origin: http:\/\/localhost:3000\r/i)
@@ -269,7 +269,7 @@ describe('a browser between', () => {
     )
   })
 
-  test('names for it are refused that are none', () => {
+  test('--allow-host refuses invalid host names, and normalizes valid names', () => {
     for (const text of ['', '.', '*.', 'a,,b', 'http://cache1', 'a.*.b', 'a b', 'cache1:port', 'a..b'])
       expect(() => parseHostNames(text), text).toThrow(InvalidArgumentError)
     expect(parseHostNames('Cache1.example.com:7600, DB.5, [0::1]:80,*')).toEqual([
@@ -282,7 +282,7 @@ describe('a browser between', () => {
 })
 
 describe('/metrics', () => {
-  test('shows the measures of one moment, with the name of the node', async () => {
+  test('/metrics shows one consistent sample, labelled with the name of the node', async () => {
     await open()
     const { status, body } = await fetchPath('/metrics')
     expect(status).toBe(200)
@@ -332,7 +332,7 @@ describe('/metrics', () => {
     expect(callCount).toBe(1)
   })
 
-  test('forgets a shard that is no longer hosted here, and shows no measures before there are any', async () => {
+  test('/metrics drops a shard that the node no longer hosts, and shows no shard before the first sample', async () => {
     await open()
     expect((await fetchPath('/metrics')).body).toContain('quorate_shard_keys{shard="1"')
     reported = { ...measures, shards: measures.shards.slice(0, 1) }
@@ -346,7 +346,7 @@ describe('/metrics', () => {
     })
   })
 
-  test('the metrics that are described for docs/operations/metrics.md are those that are served', async () => {
+  test('docs/operations/metrics.md describes exactly the metrics that /metrics serves', async () => {
     await open()
     const { body } = await fetchPath('/metrics')
     // The metrics that the library has of a process differ between systems.

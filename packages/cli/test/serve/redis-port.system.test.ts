@@ -63,7 +63,7 @@ const authority = await createAuthority({ name: 'test', days: 2 })
 const uris = ['quorate:node:n1']
 const files = await createCertificate(authority, { name: 'n1', hosts: ['127.0.0.1'], uris, days: 1 })
 
-test('while a cluster changes over to TLS, clients with it and without it are served', async () => {
+test('with optional TLS, the Redis port serves both TLS clients and plain clients', async () => {
   const tls = { ...files, ca: authority.cert, optional: true }
   const flags = { tlsCert: files.cert, tlsKey: files.key, tlsCa: authority.cert, tlsOptional: true }
   const { port, events } = await open({ tls }, flags)
@@ -76,7 +76,7 @@ test('while a cluster changes over to TLS, clients with it and without it are se
   await expect.poll(() => events.map(({ code }) => code)).toContain('handshake_refused')
 })
 
-test('the port reaches its own node by calls', async () => {
+test('the Redis port reaches its own node in process, without a socket', async () => {
   const { port } = await open({}, {})
   const host = '127.0.0.1'
   await sendCommands(dial({ port, host }), 'SET a 1')
@@ -87,7 +87,7 @@ test('the port reaches its own node by calls', async () => {
   expect(write.mock.calls.map(([bytes]) => Buffer.from(bytes).toString())).toEqual(['$1\r\n1\r\n'])
 })
 
-test('clients are told the addresses that were given for them, else the port that they ask', async () => {
+test('CLUSTER SLOTS returns the advertised Redis address, or else the address that the client connected to', async () => {
   const advertised = { name: 'n1', address: 'cache.example.com:6379' }
   const host = '127.0.0.1'
   const sentinel = 'SENTINEL get-master-addr-by-name cache'
@@ -105,7 +105,7 @@ test('clients are told the addresses that were given for them, else the port tha
   expect(answers).toContain(`127.0.0.1\r\n$${String(mapped.port).length}\r\n${mapped.port}\r\n`)
 })
 
-test('without TLS a token is enough, wherever the node says that it is', async () => {
+test('the Redis port accepts a token without TLS, even if the node advertises a non-loopback address', async () => {
   const secret = 'secret-of-the-administrator'
   // 0.0.0.0 is no loopback address, so the node counts as reachable by other machines.
   const { port, node } = await open({ tokens: { admin: secret } }, {}, ({ clientAddress }) =>
@@ -124,7 +124,7 @@ test('without TLS a token is enough, wherever the node says that it is', async (
     )
 })
 
-test('commands and parts of commands that are not there are logged by name, once each', async () => {
+test('each unsupported Redis command or subcommand is logged once, by name only', async () => {
   const { port, events } = await open({}, {})
   const socket = dial({ port, host: '127.0.0.1' })
   const answers = await sendCommands(

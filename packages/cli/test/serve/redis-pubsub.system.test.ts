@@ -71,14 +71,14 @@ class Client {
   }
 }
 
-test('pipelined commands keep their order, and no message precedes its subscription or follows its end', async () => {
+test('pipelined commands keep their order, and messages arrive only between SUBSCRIBE and UNSUBSCRIBE', async () => {
   const client = new Client(everything)
   expect(
     await client.request('SUBSCRIBE a', 'PUBLISH a 1', 'PUBLISH a 2', 'UNSUBSCRIBE a', 'PUBLISH a 3'),
   ).toMatch(/^subscribe a :1 message a 1 (?::1 message a 2|message a 2 :1) :1 unsubscribe a :0 :0$/)
 })
 
-test('a command with many channels is confirmed in order, before the command after it', async () => {
+test('SUBSCRIBE confirms many channels in order, before the reply to the next command', async () => {
   const names = Array.from({ length: 1_200 }, (_, at) => `c${at}`)
   const answers = await new Client(everything).request(
     `SUBSCRIBE ${names.join(' ')}`,
@@ -94,7 +94,7 @@ test('a command with many channels is confirmed in order, before the command aft
   ])
 })
 
-test('a message leaves only after the writes before it, in a pipeline and in a transaction over two slots', async () => {
+test('a message is published only after the preceding writes, in a pipeline and in a transaction over two slots', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
   await subscriber.request('SUBSCRIBE done __keyevent@0__:set')
   await publisher.request(
@@ -117,7 +117,7 @@ test('the messages of a transaction keep the order of its commands, whichever sl
   expect((await subscriber.request()).replaceAll('message turns ', '')).toBe('1 2 3')
 })
 
-test('a token reaches only its own channels, and hears only of its own keys', async () => {
+test('a token can use only its own channels, and receives notifications only for its own keys', async () => {
   const reader = new Client(await tokenFor('reader', ['read'], ['app:']))
   const writer = new Client(everything)
   await writer.request('SUBSCRIBE secret')
@@ -137,7 +137,7 @@ test('a token reaches only its own channels, and hears only of its own keys', as
   await closed
 })
 
-test('a subscriber that shows a token without the right to its channel is disconnected', async () => {
+test('a subscriber is disconnected if it authenticates with a token that may not read its channel', async () => {
   const client = new Client(everything)
   await client.request('SUBSCRIBE theirs')
   const closed = once(client.socket, 'close')

@@ -59,7 +59,7 @@ describe('/events', () => {
   const codes = async (...given: Parameters<typeof recent>): Promise<string[]> =>
     (await recent(...given)).events.map(({ code }) => code)
 
-  test('are lines of the log, from a level on, after a time or after an earlier answer', async () => {
+  test('/events returns log events, filtered by level, by time or by the cursor of an earlier answer', async () => {
     await open()
     events.record({ code: 'leads', group: 3, term: 2 })
     time += 1000
@@ -86,7 +86,7 @@ describe('/events', () => {
       expect((await fetchPath(`/events?${query}`)).status, query).toBe(400)
   })
 
-  test('are bounded; many new leaders do not push out all else; the answer says since when it is whole', async () => {
+  test('the event buffer is bounded, keeps other events during a flood of leader changes, and reports its start time', async () => {
     await open()
     const begin = time
     events.record({ code: 'listening' })
@@ -103,7 +103,7 @@ describe('/events', () => {
     )
   })
 
-  test('need a token where clients do, and the right admin to see who did what', async () => {
+  test('/events needs a token if clients need tokens, and shows admin operations only to admins', async () => {
     await open()
     events.record({ code: 'operation', by: 'me', operation: { do: 'change' } })
     events.record({ code: 'leads', group: 3 })
@@ -113,7 +113,7 @@ describe('/events', () => {
     expect(await codes('', 'me')).toEqual(['operation', 'leads'])
   })
 
-  test('are shown by `quorate events`, of several nodes in order; a node without an answer is named', async () => {
+  test('`quorate events` merges the events of several nodes in order, and names a node that does not answer', async () => {
     await open()
     vi.stubEnv('QUORATE_TOKEN', undefined)
     const broken = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
@@ -163,7 +163,7 @@ describe('operator ports', () => {
     answered({ ...nodeStatus(id, []), clientAddress, ...(httpAddress === undefined ? {} : { httpAddress }) })
 
   test.each([['events'], ['clients'], ['hot', '--seconds', '1']])(
-    'are learnt by %s from the nodes at QUORATE_ENDPOINTS; a node that cannot be asked is named',
+    '%s discovers the operator ports through QUORATE_ENDPOINTS, and names each node that it cannot ask',
     async (...command) => {
       await open()
       hotKeys = async () => report
@@ -188,7 +188,7 @@ describe('operator ports', () => {
     },
   )
 
-  test('are not learnt where QUORATE_HTTP names one, unless --endpoints is given', async () => {
+  test('QUORATE_HTTP turns off the discovery of operator ports, unless --endpoints is given', async () => {
     await open()
     vi.stubEnv('QUORATE_HTTP', http.address).stubEnv('QUORATE_ENDPOINTS', 'cache.example')
     const terminal = openTerminal()
@@ -210,7 +210,7 @@ describe('/clients', () => {
     done,
   })
 
-  test('names who is connected, at both kinds of ports, those with most requests first; secrets stay secret', async () => {
+  test('/clients lists native and Redis clients, busiest first, and reveals no token secret', async () => {
     await open()
     clients = [client('10.0.0.1:5000', 3), client('10.0.0.2:5000', 9)]
     redisClients = [
@@ -239,7 +239,7 @@ describe('/clients', () => {
     expect([many.connections, many.clients.length, many.clients[0]?.done]).toEqual([1502, 1000, 1499])
   })
 
-  test('are for those with the right admin, where clients need tokens; `quorate clients` shows them', async () => {
+  test('`quorate clients` shows the connected clients, and /clients needs the admin right if tokens are in use', async () => {
     await open()
     clients = [client('10.0.0.1:5000', 3), { ...client('10.0.0.2:5000', 2), heldMs: 4_000 }]
     redisClients = []
@@ -255,7 +255,7 @@ describe('/clients', () => {
 })
 
 describe('/hot', () => {
-  test('counts for as long as was asked, and shows keys as text that moves no cursor', async () => {
+  test('/hot counts for the requested duration, and escapes control characters in keys', async () => {
     await open()
     const durations: number[] = []
     hotKeys = async (durationMs) => {
@@ -280,7 +280,7 @@ describe('/hot', () => {
     expect(out).toMatch(/^film +1\.0 MB$/m)
   })
 
-  test('shows keys only to those who may read all of them', async () => {
+  test('/hot needs a token that may read all keys', async () => {
     await open()
     hotKeys = async () => report
     rights = { web: ['read', 'write'], part: [], me: ['admin'] }
@@ -290,7 +290,7 @@ describe('/hot', () => {
     expect((await Promise.all(statuses)).map(({ status }) => status)).toEqual([401, 200, 403, 403])
   })
 
-  test('shows keys and clients to this machine alone where nobody needs a token', async () => {
+  test("without tokens, /hot and /clients answer only requests from the node's own machine", async () => {
     await open()
     hotKeys = async () => report
     const elsewhere = { headers: { 'x-forwarded-for': '10.0.0.9' } }
@@ -306,7 +306,7 @@ describe('/hot', () => {
     ])
   })
 
-  test('leaves connections for probes, and says so if the node does not run', async () => {
+  test('/hot limits its waiting requests so that probes still get through, and answers 503 if the node is not running', async () => {
     await open()
     let end = (): void => undefined
     const ended = new Promise<void>((resolve) => (end = resolve))

@@ -69,7 +69,7 @@ function play(node: Partial<QuorateNode>, openHttp?: Port['open']) {
   }
 }
 
-test('a node that is asked to stop stops and exits 0', async () => {
+test('a node exits 0 after a requested stop', async () => {
   const played = play({})
   played.stop()
   expect(await played.code).toBe(0)
@@ -77,7 +77,7 @@ test('a node that is asked to stop stops and exits 0', async () => {
   expect(played.lines).toEqual([])
 })
 
-test('a stop waits until the node may leave, and no longer than until the next signal', async () => {
+test('a stop waits until the node may leave safely, or until the next signal', async () => {
   const order: string[] = []
   const played = play({
     leave: (timeoutMs) => {
@@ -94,20 +94,20 @@ test('a stop waits until the node may leave, and no longer than until the next s
   expect(order).toEqual(['leaves within 120000 ms', 'stops'])
 })
 
-test('a node that halts exits 7 with one line', async () => {
+test('a node that halts prints one error line and exits 7', async () => {
   const played = play({ halted: Promise.resolve(new Error('fdatasync failed\nEIO')) })
   expect(await played.code).toBe(7)
   expect(played.lines).toEqual(['error: the node has halted: Error: fdatasync failed EIO\n'])
 })
 
-test('a node that cannot start exits 1 and names the code', async () => {
+test('a node that cannot start exits 1 and prints the error code', async () => {
   const refusal = Object.assign(new Error('listen 127.0.0.1:7400'), { code: 'EADDRINUSE' })
   const played = play({ start: () => Promise.reject(refusal) })
   expect(await played.code).toBe(1)
   expect(played.lines[0]).toContain('EADDRINUSE')
 })
 
-test('what would come again at each start exits 7, what passes by itself exits 1', async () => {
+test('a node exits 7 for an error that a restart would repeat, and 1 for a transient error', async () => {
   const failure = (code: string, cause?: Error) => Object.assign(new Error('no', { cause }), { code })
   const start = (code: string) => play({ start: () => Promise.reject(failure(code)) }).code
   for (const code of ['WRONG_IDS', 'NEWER_FORMAT', 'DAMAGED', 'LOG_ENDED', 'RESTORED', 'REMOVED'])
@@ -121,7 +121,7 @@ test('what would come again at each start exits 7, what passes by itself exits 1
     expect(await halt(failure('FAILED', failure(code))), code).toBe(1)
 })
 
-test('a node that was told what cannot be is a mistake of usage, with a hint', async () => {
+test('a node with an invalid setting exits 2 and prints a hint', async () => {
   const hint = 'say where clients reach this node'
   const refusal = new QuorateError('ARGUMENT_INVALID', 'not-done', '0.0.0.0:1 is every address', { hint })
   const played = play({ start: () => Promise.reject(refusal) })
@@ -129,7 +129,7 @@ test('a node that was told what cannot be is a mistake of usage, with a hint', a
   expect(played.lines).toEqual([expect.stringContaining('every address'), `hint: ${hint}\n`])
 })
 
-test('the port for operators is open before the start and until after the stop', async () => {
+test('the operator port opens before the node starts, and closes after the node stops', async () => {
   const order: string[] = []
   const played = play(
     {
@@ -147,7 +147,7 @@ test('the port for operators is open before the start and until after the stop',
   expect(played.events[0]).toEqual({ code: 'http_listening', address: 'h:1' })
 })
 
-test('a port for operators that is in use keeps the node from starting, and nothing is opened', async () => {
+test('the node does not start if its operator port is in use', async () => {
   let started = false
   const busy = Object.assign(new Error('listen EADDRINUSE'), { code: 'EADDRINUSE' })
   const played = play({ start: async () => void (started = true) }, () => Promise.reject(busy))
@@ -157,7 +157,7 @@ test('a port for operators that is in use keeps the node from starting, and noth
   expect(started).toBe(false)
 })
 
-test('a stop that does not end by its deadline exits 1', async () => {
+test('a node exits 1 if its stop does not finish by the deadline', async () => {
   const played = play({ stop: () => forever })
   played.stop()
   // The deadline is armed a few promise turns after the stop was asked for.
@@ -167,7 +167,7 @@ test('a stop that does not end by its deadline exits 1', async () => {
   expect(played.lines[0]).toContain('did not stop')
 })
 
-test('Ctrl-C that npm repeats within a second does not force; a later one does', () => {
+test('a second SIGINT within a second, as npm sends it, does not force the stop, but a later SIGINT does', () => {
   const calls: string[] = []
   let now = 0
   const signal = stopSignals({ stop: () => calls.push('stop'), force: () => calls.push('force') }, () => now)
@@ -181,7 +181,7 @@ test('Ctrl-C that npm repeats within a second does not force; a later one does',
   expect(calls).toEqual(['stop', 'force'])
 })
 
-test('a further SIGTERM hurries a stop that waits for others', () => {
+test('a later SIGTERM speeds up a stop that is waiting for other nodes', () => {
   const calls: string[] = []
   let now = 0
   const handlers = {

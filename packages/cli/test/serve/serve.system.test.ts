@@ -35,7 +35,7 @@ async function fetchPath(
   }
 }
 
-test('a node is alive, then ready, counts what it does, and on SIGTERM ends with 0 and a log that says so', async () => {
+test('a node becomes alive and then ready, serves metrics, and on SIGTERM logs its stop and exits 0', async () => {
   const [listen, peerListen, http] = [await freePort(), await freePort(), await freePort()].map(
     (port) => `127.0.0.1:${port}`,
   ) as [string, string, string]
@@ -190,7 +190,7 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
 })
 
 test.for(['/dev/full', 'closed pipe'])(
-  'a log that cannot be written is no reason for a node to end: %s',
+  'a node keeps running if its log cannot be written: %s',
   async (broken, { skip }) => {
     skip(broken === '/dev/full' && !existsSync(broken), 'this system has no /dev/full')
     const [listen, peerListen] = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`) as [

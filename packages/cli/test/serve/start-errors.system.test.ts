@@ -112,15 +112,15 @@ async function expectRefused(
   expect([ended, out]).toEqual([code, ''])
 }
 
-describe('a data directory', () => {
-  test('in use is refused, and who uses it does not notice', async () => {
+describe('the data directory', () => {
+  test('a data directory that is in use is refused, and the running node keeps serving', async () => {
     const { node, endpoint } = await serving(await flags())
     await expectRefused(await flags(), /IN_USE.*held by process/)
     expect((await quorate('set', 'a', '1', '--endpoints', endpoint)).code).toBe(exitCodes.done)
     await stop(node)
   })
 
-  test('of another node, of a newer format, or damaged is refused as it is, and starts once it is itself again (A8)', async () => {
+  test('a foreign, newer or damaged data directory is refused unchanged, and opens once it is repaired (A8)', async () => {
     await withValue()
     const file = path.join(data, 'node.json')
     const whole = readFileSync(file, 'utf8')
@@ -146,7 +146,7 @@ describe('a data directory', () => {
   })
 })
 
-test('a port in use is named, and the same directory starts at another', async () => {
+test('a node names the port that is in use, and then starts from the same directory on another port', async () => {
   await withValue()
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -158,7 +158,7 @@ test('a port in use is named, and the same directory starts at another', async (
   await expectKept()
 })
 
-test('contradictory flags are a mistake of usage, and write nothing', async () => {
+test('serve refuses contradictory flags with exit code 2, and writes nothing', async () => {
   const base = ['serve', '--id', 'n1', '--data', data, '--listen', '127.0.0.1:7400']
   const wrong: readonly (readonly [readonly string[], RegExp])[] = [
     [['--peer-listen', '127.0.0.1:7500', '--bootstrap', 'n1=a:1', '--join', 'b:2'], /--bootstrap.*--join/],
@@ -204,7 +204,7 @@ const mayMount = ((): boolean => {
   }
 })()
 
-test('where everything is to be tested, file systems can be mounted', () => {
+test('CI can mount file systems, so the file system tests are not skipped there', () => {
   expect(mayMount || process.env['CI'] !== 'true').toBe(true)
 })
 
@@ -233,10 +233,10 @@ function fill(file: string): void {
 const MIB = 1_048_576
 const roomy = ['--segment-bytes', `${8 * MIB}`]
 
-describe('a file system', () => {
+describe('the file system', () => {
   beforeEach(({ skip }) => skip(!mayMount, 'only root may mount a small file system'))
 
-  test('that is full: the ballast is given back, the node starts, reads, refuses writes, and takes them again (G10)', async () => {
+  test('on a full disk, a node frees its ballast, serves reads, and refuses writes until there is space (G10)', async () => {
     mountData(80 * MIB)
     await withValue(roomy)
     const filler = path.join(data, 'filler')
@@ -255,7 +255,7 @@ describe('a file system', () => {
     await expectKept(roomy)
   })
 
-  test('that is full to the last byte, without a ballast, is named; nothing is lost (G10)', async () => {
+  test('on a full disk without a ballast, a node refuses to start with NO_SPACE and loses no data (G10)', async () => {
     mountData(80 * MIB)
     await withValue(roomy)
     rmSync(path.join(data, 'ballast'))
@@ -266,7 +266,7 @@ describe('a file system', () => {
     await expectKept(roomy)
   })
 
-  test('that is read-only is named, and starts once it is not', async () => {
+  test('a node refuses to start on a read-only file system, and starts once the file system is writable', async () => {
     mountData(80 * MIB)
     await withValue(roomy)
     execFileSync('mount', ['-o', 'remount,ro', data])

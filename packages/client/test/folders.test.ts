@@ -37,7 +37,7 @@ const folders = [
 const sources = path.resolve(import.meta.dirname, '../src')
 const folderOf = (file: string): string => file.split('/')[0] ?? file
 
-test('a folder imports only from those below it', () => {
+test('each source folder of the client imports only from lower folders', () => {
   const files = readdirSync(sources, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
     .map((file) => file.replaceAll('\\', '/'))

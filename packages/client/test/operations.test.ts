@@ -4,7 +4,7 @@ import { type OperationEvent, QuorateError, connect } from '../src/index.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
 import { ending } from './support/scripted.ts'
 
-test('set, get, getEntry, del and incr do what they say', async () => {
+test('set, get, getEntry, del and incr store, read, delete and count values', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -25,7 +25,7 @@ test('set, get, getEntry, del and incr do what they say', async () => {
   await time.until(cache.close())
 })
 
-test('set with a ttl, touch and persist say until when a key lives, and whether there was one', async () => {
+test('set with a ttl, touch and persist change the deadline, and touch and persist report a missing key', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -55,7 +55,7 @@ test('set with a ttl, touch and persist say until when a key lives, and whether 
   await time.until(cache.close())
 })
 
-test('a ttl that is no whole number of ms up to ten years is refused before anything is sent', async () => {
+test('an invalid ttl is refused before anything is sent', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -69,7 +69,7 @@ test('a ttl that is no whole number of ms up to ten years is refused before anyt
   await time.until(cache.close())
 })
 
-test('a lost condition returns what it saw and a won one the new version', async () => {
+test('a failed conditional write returns the current entry, and a successful write returns the new version', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -96,7 +96,7 @@ test('a lost condition returns what it saw and a won one the new version', async
   await time.until(cache.close())
 })
 
-test('the version of an entry that was not there is no condition: nothing is written, deleted or touched', async () => {
+test('ifVersion: undefined is refused, so nothing is written, deleted or touched', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -116,7 +116,7 @@ test('the version of an entry that was not there is no condition: nothing is wri
   expect(await time.until(cache.get('key'))).toBe('of somebody else')
 })
 
-test('a condition that is switched off is a write that was applied, in the form of every other', async () => {
+test('set with ifAbsent: false writes unconditionally, and returns applied: true', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -127,7 +127,7 @@ test('a condition that is switched off is a write that was applied, in the form 
   expect(await time.until(cache.get('key'))).toBe(2)
 })
 
-test('incr of what is no integer is an error that changed nothing', async () => {
+test('incr of a non-integer value, or beyond the safe range, fails as not-done', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -144,7 +144,7 @@ test('incr of what is no integer is an error that changed nothing', async () => 
   await time.until(cache.close())
 })
 
-test('getMany returns the hits and setMany a result for each key', async () => {
+test('getMany returns only the hits, and setMany returns a result for each key', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -168,7 +168,7 @@ test('getMany returns the hits and setMany a result for each key', async () => {
   await time.until(cache.close())
 })
 
-test('operations of one turn to one node travel in one frame, by shard', async () => {
+test('the operations of one event-loop turn go to a node in one frame, grouped by shard', async () => {
   const cluster = await createFakeCluster({ shards: 2 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -180,7 +180,7 @@ test('operations of one turn to one node travel in one frame, by shard', async (
   await time.until(cache.close())
 })
 
-test('close ends the sessions at the shards and refuses what comes later', async () => {
+test('close ends the client’s sessions at the shards, and later operations fail with CLOSED', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -195,7 +195,7 @@ test('close ends the sessions at the shards and refuses what comes later', async
   expect(time.armed()).toBe(0)
 })
 
-test('status asks every node and reports the one that does not answer', async () => {
+test('status asks every node, and reports an error for a node that does not answer', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -209,7 +209,7 @@ test('status asks every node and reports the one that does not answer', async ()
   await time.until(cache.close())
 })
 
-test('reads that a node could not answer together are repeated each in a section of its own', async () => {
+test('reads that a node could not answer together are retried in separate requests', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -228,8 +228,8 @@ test('reads that a node could not answer together are repeated each in a section
 })
 
 test.each([
-  ['the node has held back are repeated together', false],
-  ['a shard has refused after a long wait are still repeated apart', true],
+  ['a node has throttled are retried together', false],
+  ['a shard has refused after a long wait are still retried separately', true],
 ])('reads that %s', async (_, isFromShard) => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
@@ -255,31 +255,34 @@ test.each([
 test.each([
   ['read_too_large', true],
   ['node_requests', false],
-] as const)('reads that were refused as %s are repeated apart: %s', async (reason, isApart) => {
-  const cluster = await createFakeCluster({ shards: 1 })
-  const { time, runtime } = cluster
-  const cache = await time.until(connect(cluster.addresses, { runtime }))
-  await time.until(cache.get('warm up'))
-  let requests = 0
-  cluster.script = (request, node) => {
-    if (request.type !== 'read' || ++requests > 1) return 'serve'
-    const reply = {
-      type: 'refused',
-      requestId: request.requestId,
-      code: 'OVERLOADED',
-      reason,
-      leader: node.address,
-    } as const
-    cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] })
-    return 'silent'
-  }
-  const keys = Array.from({ length: 1_000 }, (_, index) => `key ${index}`)
-  expect(await time.until(cache.getMany(keys))).toEqual(new Map())
-  expect(requests > keys.length / 10).toBe(isApart)
-  await time.until(cache.close())
-})
+] as const)(
+  'reads that were refused with the reason %s are retried separately: %s',
+  async (reason, isApart) => {
+    const cluster = await createFakeCluster({ shards: 1 })
+    const { time, runtime } = cluster
+    const cache = await time.until(connect(cluster.addresses, { runtime }))
+    await time.until(cache.get('warm up'))
+    let requests = 0
+    cluster.script = (request, node) => {
+      if (request.type !== 'read' || ++requests > 1) return 'serve'
+      const reply = {
+        type: 'refused',
+        requestId: request.requestId,
+        code: 'OVERLOADED',
+        reason,
+        leader: node.address,
+      } as const
+      cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] })
+      return 'silent'
+    }
+    const keys = Array.from({ length: 1_000 }, (_, index) => `key ${index}`)
+    expect(await time.until(cache.getMany(keys))).toEqual(new Map())
+    expect(requests > keys.length / 10).toBe(isApart)
+    await time.until(cache.close())
+  },
+)
 
-test('followers that point back to an overloaded leader do not hide its reason', async () => {
+test('redirects from followers to an overloaded leader do not hide the leader’s reason in the error', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime }))
@@ -303,7 +306,7 @@ test('followers that point back to an overloaded leader do not hide its reason',
   await time.until(cache.close())
 })
 
-test('large values of one turn leave in sections and frames of their own', async () => {
+test('large values of one event-loop turn are split over separate requests and frames', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime, codec: 'raw' }))
@@ -317,7 +320,7 @@ test('large values of one turn leave in sections and frames of their own', async
   await time.until(cache.close())
 })
 
-test('an operation that is given up takes no answer away from those that travelled with it', async () => {
+test('aborting an operation does not affect the other operations in the same request', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -336,7 +339,7 @@ test('an operation that is given up takes no answer away from those that travell
   await time.until(cache.close())
 })
 
-test('an operation that has ended listens to its signal no more', async () => {
+test('an operation removes its abort listener when it ends', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -353,7 +356,7 @@ test('an operation that has ended listens to its signal no more', async () => {
   await time.until(cache.close())
 })
 
-test('the hint of an unknown outcome says to wait out the clock skew after the deadline', async () => {
+test('the hint for an unknown outcome says that the write may still apply up to 500 ms after the deadline', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
@@ -369,7 +372,7 @@ test('the hint of an unknown outcome says to wait out the clock skew after the d
   await time.until(cache.close())
 })
 
-test('whatever of the user’s code runs while an operation begins, also other operations, each keeps its own key', async () => {
+test('an operation keeps its own key even if its codec or option getters start other operations', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster
   const inner: Promise<unknown>[] = []

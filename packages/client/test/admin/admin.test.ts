@@ -50,7 +50,7 @@ async function createAdmin(say: (operation: Operation, node: FakeNode) => Script
   }
 }
 
-test('a setting that only the node that decides does not know is refused as one for which nodes are too old', async () => {
+test('a known setting that the meta leader rejects gives MIXED_VERSIONS, and an unknown setting ARGUMENT_INVALID', async () => {
   for (const [setting, code] of [
     ['maxBytes', 'MIXED_VERSIONS'],
     ['colour', 'ARGUMENT_INVALID'],
@@ -65,7 +65,7 @@ test('a setting that only the node that decides does not know is refused as one 
   }
 })
 
-test('each method sends its operation, and resolves with the view that comes back', async () => {
+test('each admin method sends its operation, and resolves with the returned view', async () => {
   const { admin, received, cache, changes, until } = await createAdmin(({ do: what }) =>
     what === 'transfer' ? '{"ok":true,"view":null}' : answered,
   )
@@ -108,7 +108,7 @@ test('each method sends its operation, and resolves with the view that comes bac
   await until(cache.close())
 })
 
-test('a refusal is a QuorateError with its code and message, and a final one is not asked for again', async () => {
+test('a refused admin change throws a QuorateError with its code and message, and a final refusal is not retried', async () => {
   let code: OperationRefusal = 'UNSAFE'
   const { admin, cache, changes, until } = await createAdmin(toChanges(() => refusal(code)))
   const codes = {
@@ -130,7 +130,7 @@ test('a refusal is a QuorateError with its code and message, and a final one is 
   await until(cache.close())
 })
 
-test('while nobody leads the meta group a change waits, until the deadline', async () => {
+test('an admin change waits until its deadline while the meta group has no leader', async () => {
   let refusals = 5
   const { admin, cache, until } = await createAdmin(() => (refusals-- > 0 ? refusal('NO_LEADER') : answered))
   expect(await until(admin.drain('n3'))).toEqual(emptyView)
@@ -142,7 +142,7 @@ test('while nobody leads the meta group a change waits, until the deadline', asy
   await until(cache.close())
 })
 
-test('a change whose answer is lost ends as unknown and is not sent again; a view is', async () => {
+test('an admin change whose answer is lost ends as unknown and is not retried, but a view is retried', async () => {
   for (const lost of ['cut', 'silent', 'no json', refusal('UNKNOWN')] as const) {
     const response: ScriptedResponse[] = [lost]
     const { admin, cache, changes, until } = await createAdmin(toChanges(() => response.shift() ?? answered))
@@ -156,7 +156,7 @@ test('a change whose answer is lost ends as unknown and is not sent again; a vie
   }
 })
 
-test('a change does not go to a node that is silent, nor to one that may not take it from here', async () => {
+test('an admin change skips nodes that are silent or that answer NOT_ALLOWED', async () => {
   for (const response of ['silent', refusal('NOT_ALLOWED')] as const) {
     const { admin, cache, changes, until } = await createAdmin((_, { name }) =>
       name === 'n3' ? answered : response,
@@ -171,7 +171,7 @@ test('a change does not go to a node that is silent, nor to one that may not tak
   await until(cache.close())
 })
 
-test('a caller that may not change the cluster may view it, and sees everything if any node accepts its changes', async () => {
+test('a read-only caller can view the cluster, and gets the full view if any node accepts its changes', async () => {
   const shown = { ok: true, view: { ...emptyView, onlyLooks: 'go there' } } as const
   let open = 'n3'
   const { admin, received, cache, changes, until } = await createAdmin((operation, { name }) => {
@@ -190,7 +190,7 @@ test('a caller that may not change the cluster may view it, and sees everything 
   await until(cache.close())
 })
 
-test('a change goes to another node if the first one cannot be reached', async () => {
+test('an admin change goes to another node if the first node is unreachable', async () => {
   const { admin, cache, changes, cluster, until } = await createAdmin(() => answered)
   cluster.hub.cut(() => true)
   await cluster.time.run(10)
@@ -200,7 +200,7 @@ test('a change goes to another node if the first one cannot be reached', async (
   await until(cache.close())
 })
 
-test('an older node is passed over, and an older cluster is called so', async () => {
+test('an admin request skips an older node, and fails with UNKNOWN_COMMAND if all nodes are older', async () => {
   const { admin, cache, changes, cluster, until } = await createAdmin(() => answered)
   const cutAll = async (): Promise<void> => {
     cluster.hub.cut(() => true)
@@ -221,7 +221,7 @@ test('an older node is passed over, and an older cluster is called so', async ()
   await until(cache.close())
 })
 
-test('a signal and close end an operation: a change that has left is unknown', async () => {
+test('an abort signal or close ends an admin operation, and a change that was already sent ends as unknown', async () => {
   const { admin, cache, until } = await createAdmin((operation) =>
     operation.do === 'view' && operation.change === undefined ? answered : 'silent',
   )
@@ -244,7 +244,7 @@ test('a signal and close end an operation: a change that has left is unknown', a
   expect(await until(ending(admin.view()))).toEqual({ code: 'CLOSED', outcome: 'not-done' })
 })
 
-test('mistakes are refused before anything is sent', async () => {
+test('invalid admin arguments are refused before anything is sent', async () => {
   const { admin, received, cache, until } = await createAdmin(() => answered)
   const mistakes = [
     () => admin.drain(''),
@@ -263,7 +263,7 @@ test('mistakes are refused before anything is sent', async () => {
   await until(cache.close())
 })
 
-test('settled waits until nothing moves, reports the way there, and survives an election', async () => {
+test('admin.settled waits until no move is left, reports progress, and survives an election', async () => {
   const views: ReturnType<Scripted['cluster']['operate']>[] = [
     { ok: true, view: { ...emptyView, next: [move] } },
     refusal('NO_LEADER'),
@@ -277,7 +277,7 @@ test('settled waits until nothing moves, reports the way there, and survives an 
   await until(cache.close())
 })
 
-test('settled does not wait for moves that are paused, and says at its deadline what is left', async () => {
+test('admin.settled does not wait for paused moves, and its timeout error lists the remaining moves', async () => {
   let view: ClusterView = { ...emptyView, paused: true, next: [move] }
   const { admin, cache, until } = await createAdmin(() => ({ ok: true, view }))
   expect(await until(admin.settled())).toEqual(view)

@@ -19,6 +19,6 @@ test.each([
   ['api/counting.ts', 'Counting', 1],
   ['api/tags.ts', 'Tagging', 3],
   ['api/lock.ts', 'Locking', 4],
-])('every member in %s of %s has a comment', (file, name, membersMin) => {
+])('every member of the interface in %s (%s) has a doc comment', (file, name, membersMin) => {
   expect(uncommented(file, name, membersMin)).toEqual([])
 })

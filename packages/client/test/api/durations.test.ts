@@ -5,7 +5,7 @@ import { relaxedReadOf } from '../../src/api/read-options.ts'
 import { type Cache, type Duration, durationMs } from '../../src/index.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
-test('text is rounded up to whole milliseconds, without the error of binary fractions', () => {
+test('a duration string is rounded up to whole milliseconds, without floating-point error', () => {
   const units = [
     ['ms', 1],
     ['s', 1e3],
@@ -22,7 +22,7 @@ test('text is rounded up to whole milliseconds, without the error of binary frac
 })
 
 test.each(['60', '', '5M', '-1s', '1h30m', '10 minutes', null, {}])(
-  '%j is refused with the name of the option',
+  'the duration %j is refused with the name of the option',
   (wrong) => {
     expect(() => durationMs(wrong as Duration, 'lease')).toThrow(/^lease must be .* such as "250ms"/)
   },
@@ -39,7 +39,7 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
     'getOrSet',
     (cache) => cache.getOrSet('key', () => 1, { ttl: '1m', staleWhileRevalidate: '9m', lease: '1s' }),
   ],
-])('%s gives an entry ten minutes', async (_, write) => {
+])('%s accepts a duration, and gives the entry a time to live of ten minutes', async (_, write) => {
   const { cluster, cache, events } = await createScripted()
   await cluster.time.until(write(cache))
   const writtenAt = events.at(-1)?.position?.t ?? Number.NaN
@@ -47,13 +47,13 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   await cluster.time.until(cache.close({ timeout: '1s' }))
 })
 
-test('locks and stale reads take durations', () => {
+test('locks and stale reads accept duration strings', () => {
   expect(lockSettings({ ttl: '30s', timeout: '0s' }, '')).toMatchObject({ ttl: 30_000, timeout: 0 })
   expect(lockSettings({ ttl: 1_000.5 }, '')).toMatchObject({ ttl: 1_001, timeout: Infinity })
   expect(relaxedReadOf({ maxAge: '2s' }, 'stale')).toEqual({ consistency: 'stale', maxAge: 2_000 })
 })
 
-test('a duration has the same range as a number', async () => {
+test('a duration string has the same valid range as a number of milliseconds', async () => {
   const { cache } = await createScripted()
   const calls = [
     cache.set('key', 1, { ttl: '0s' }),

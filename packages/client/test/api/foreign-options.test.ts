@@ -22,11 +22,11 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
     (cache) => cache.transact([{ op: 'set', key: 'key', value: 1, tags: ['a'] } as never]),
   ],
   ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
-])('a call succeeds, and warns once: %s', async (message, call) => {
+])('a call with a misplaced option succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
 })
 
-test('an object with the right option, or with fields of the program, causes no warning', async () => {
+test('options that include the right name, or the application’s own fields, cause no warning', async () => {
   const options = { ttl: 1_000, maxAge: 500, owner: 'billing', xx: undefined }
   expect(await warningsOf((cache) => cache.set('key', 1, options))).toEqual([])
 })

@@ -15,7 +15,7 @@ async function open() {
 const expiresAt = (entry: Entry | undefined, { logTime }: FakeCluster): number =>
   (entry?.expiresAt ?? 0) - logTime()
 
-test('a keyspace is the keys behind its prefix, and only those', async () => {
+test('a keyspace adds its prefix to the key of every operation', async () => {
   const { cache, run } = await open()
   const users = cache.keyspace<User>('user:')
   const { version } = await run(users.set('1', { name: 'Ada' }))
@@ -33,7 +33,7 @@ test('a keyspace is the keys behind its prefix, and only those', async () => {
   await run(cache.close())
 })
 
-test('many keys of a keyspace come back under the names that were asked for', async () => {
+test('the batch operations of a keyspace return results under the keys that the caller passed', async () => {
   const { cache, run } = await open()
   const users = cache.keyspace<User>('user:')
   const results = await run(
@@ -62,7 +62,7 @@ test('many keys of a keyspace come back under the names that were asked for', as
   await run(cache.close())
 })
 
-test('delMany answers for each key on its own, also for one that is none', async () => {
+test('delMany returns a result for each key, including an error for an invalid key', async () => {
   const { cache, run } = await open()
   await run(cache.set('a', 1))
   const results = await run(cache.delMany(['a', '', 'b'.repeat(1_025), '\ud800']))
@@ -75,7 +75,7 @@ test('delMany answers for each key on its own, also for one that is none', async
   await run(cache.close())
 })
 
-test('a keyspace has a codec and a ttl of its own, and a write may name another', async () => {
+test('a keyspace has its own codec and default ttl, and a write can override the ttl', async () => {
   const { cluster, cache, run } = await open()
   const jsonUsers = cache.keyspace<User>('text:', { codec: 'json', ttl: 60_000 })
   await run(jsonUsers.set('1', { name: 'Ada' }))
@@ -92,7 +92,7 @@ test('a keyspace has a codec and a ttl of its own, and a write may name another'
   await run(cache.close())
 })
 
-test('a prefix, a ttl or a codec that is none is refused when the keyspace is made', async () => {
+test('creating a keyspace with an invalid prefix, ttl or codec throws', async () => {
   const { cache, run } = await open()
   const codeOf = (make: () => unknown): string => {
     try {
@@ -110,7 +110,7 @@ test('a prefix, a ttl or a codec that is none is refused when the keyspace is ma
   await run(cache.close())
 })
 
-test('a key of a keyspace is empty, too long with its prefix, or ill-formed: KEY_INVALID', async () => {
+test('a keyspace refuses a key with KEY_INVALID if it is empty, ill-formed, or too long with the prefix', async () => {
   const { cache, run } = await open()
   const space = cache.keyspace('p:')
   const wrong = [

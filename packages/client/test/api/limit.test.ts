@@ -44,19 +44,22 @@ async function burst(
   return { requests, ends: await cluster.time.until(Promise.all(ends)) }
 }
 
-test('limits share a request with other writes once the cluster has applied a limit', async () => {
+test('limit commands share a request with other writes only after the cluster has applied a limit command', async () => {
   expect((await burst()).requests).toEqual(['set', 'limit limit', 'incr'])
   expect((await burst()).requests).toEqual(['set limit limit incr'])
 })
 
-test.each(['BAD_FRAME', 'MIXED_VERSIONS'] as const)('%s for a limit fails no other write', async (code) => {
-  const ends = ['ok', 'MIXED_VERSIONS', 'MIXED_VERSIONS', 'ok']
-  expect(await burst(code)).toEqual({ ends, requests: ['set', 'limit limit', 'incr'] })
-  await burst()
-  expect(await burst(code)).toEqual({ ends, requests: ['set limit limit incr', 'set', 'incr'] })
-})
+test.each(['BAD_FRAME', 'MIXED_VERSIONS'] as const)(
+  'a limit command that is refused with %s does not fail other writes',
+  async (code) => {
+    const ends = ['ok', 'MIXED_VERSIONS', 'MIXED_VERSIONS', 'ok']
+    expect(await burst(code)).toEqual({ ends, requests: ['set', 'limit limit', 'incr'] })
+    await burst()
+    expect(await burst(code)).toEqual({ ends, requests: ['set limit limit incr', 'set', 'incr'] })
+  },
+)
 
-test('a keyspace sends the cost and the window under its prefix', async () => {
+test('limit on a keyspace sends the cost and the window for the prefixed key', async () => {
   const keyspace = cache.keyspace('{t}')
   expect(await cluster.time.until(keyspace.limit('b', { ...rule, cost: 3 }))).toEqual({
     allowed: true,
@@ -76,12 +79,12 @@ test.each([
   [{ ...rule, cost: 0.5 }, 'cost must be'],
   [{ ...rule, window: 0 }, 'window must be'],
   [{ max: 1, windowMs: 5 }, 'window must be'],
-])('the options %j are refused', async (options, message) => {
+])('limit refuses the options %j', async (options, message) => {
   await expect(cache.limit('key', options as LimitOptions)).rejects.toThrow(message)
 })
 
 test.each(['msgpack', 'json'] as const)(
-  'the stored value has a fixed layout, and is readable with %s',
+  'the stored value of a rate limit has a fixed layout, and is readable with %s',
   (codec) => {
     const bytes = encodeLimitValue([[1_024, 2]])
     expect(Buffer.from(bytes).toString('hex')).toBe(

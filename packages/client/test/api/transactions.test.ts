@@ -9,7 +9,7 @@ async function started(): Promise<{ readonly cluster: FakeCluster; readonly cach
   return { cluster, cache }
 }
 
-test('all changes happen if all conditions hold, and else none', async () => {
+test('transact applies all changes if all conditions hold, and no change otherwise', async () => {
   const { cluster, cache } = await started()
   const wait = cluster.time.until.bind(cluster.time)
   const { version } = await wait(cache.set('{u7}stock', 5))
@@ -41,7 +41,7 @@ test('all changes happen if all conditions hold, and else none', async () => {
   await wait(cache.close())
 })
 
-test('a keyspace adds its prefix and its time to live', async () => {
+test('transact on a keyspace adds the prefix and the time to live of the keyspace', async () => {
   const { cluster, cache } = await started()
   const wait = cluster.time.until.bind(cluster.time)
   const carts = cache.keyspace<readonly string[]>('cart:{9}', { ttl: 60_000 })
@@ -57,7 +57,7 @@ test('a keyspace adds its prefix and its time to live', async () => {
   await wait(cache.close())
 })
 
-test('what cannot be one transaction is refused before anything is sent', async () => {
+test('an invalid transaction is refused before anything is sent', async () => {
   const { cluster, cache } = await started()
   const set = (key: string, value: unknown = 1): Change => ({ op: 'set', key, value })
   const big = new Uint8Array(1_000_000)
@@ -79,7 +79,7 @@ test('what cannot be one transaction is refused before anything is sent', async 
   await cluster.time.until(cache.close())
 })
 
-test('a codec may use its memory again for each value', async () => {
+test('transact works with a codec that reuses one buffer for all values', async () => {
   const cluster = await createFakeCluster()
   const wait = cluster.time.until.bind(cluster.time)
   const memory = new Uint8Array(64)
@@ -97,7 +97,7 @@ test('a codec may use its memory again for each value', async () => {
   await wait(cache.close())
 })
 
-test('what an older node refuses takes no other operation with it', async () => {
+test('a transaction that an older node refuses does not fail the other operations of its request', async () => {
   const { cluster, cache } = await started()
   for (const code of ['MIXED_VERSIONS', 'BAD_FRAME'] as const) {
     cluster.script = (received) =>
@@ -120,7 +120,7 @@ test('what an older node refuses takes no other operation with it', async () => 
   await cluster.time.until(cache.close())
 })
 
-test('one event reports all of it', async () => {
+test('the observer gets one event for a whole transaction', async () => {
   const { cluster, cache } = await started()
   const events: OperationEvent[] = []
   const observer = (event: OperationEvent): void => void events.push(event)

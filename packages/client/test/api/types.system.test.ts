@@ -20,7 +20,7 @@ export async function nameOf(key: string): Promise<string> {
 }
 `
 
-test('a program without @types/node compiles, every declaration checked', () => {
+test('a program without @types/node compiles, with all declaration files checked', () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-types-'))
   try {
     const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', types: [], noEmit: true }
@@ -39,7 +39,7 @@ test('a program without @types/node compiles, every declaration checked', () => 
   }
 })
 
-test('results have the types of their keyspace, loader or event', () => {
+test('TypeScript infers the types of results from their keyspace, loader or event', () => {
   const { status, stdout } = spawnSync(process.execPath, [
     compiler,
     '-p',

@@ -7,7 +7,7 @@ import { createScripted, ending, open } from '../support/scripted.ts'
 
 const TTL = 200
 
-test('a ttl holds where the count begins, and a count that is there keeps what it has', async () => {
+test('incr with a ttl sets the deadline of a new counter, and keeps the deadline of an existing counter', async () => {
   const { cluster, cache, events } = await createScripted()
   const { time } = cluster
   const expiresAt = async (key: string) => (await time.until(cache.getEntry(key)))?.expiresAt
@@ -41,7 +41,7 @@ test('a ttl holds where the count begins, and a count that is there keeps what i
     })
 })
 
-test('a keyspace with a ttl counts without one, and with one where the call says so', async () => {
+test('incr on a keyspace ignores the ttl of the keyspace, but uses a ttl that the call passes', async () => {
   const { cluster, cache } = await createScripted()
   const users = cache.keyspace<number>('user:', { ttl: TTL })
   await cluster.time.until(users.incr('total'))
@@ -50,7 +50,7 @@ test('a keyspace with a ttl counts without one, and with one where the call says
   expect(await cluster.time.until(users.getMany(['total', 'today']))).toEqual(new Map([['total', 1]]))
 })
 
-test('the two commands of a count stay in one section, however many leave at once', async () => {
+test('incr with a ttl always sends its set and its increment in the same request, even among many calls', async () => {
   const scripted = await createScripted()
   const { cluster, cache } = scripted
   const counts = Array.from({ length: 1_401 }, (_, at) => cache.incr(`key${at % 7}`, 1, { ttl: 60_000 }))
@@ -71,7 +71,7 @@ test('the two commands of a count stay in one section, however many leave at onc
   }
 })
 
-test('whatever is lost, evicted or expires between any two steps, no count is left that never ends', async () => {
+test('incr with a ttl never leaves a counter without a deadline, despite lost messages, evictions and expiry', async () => {
   const mishap = fc.record({
     afterMs: fc.nat(TTL),
     type: fc.constantFrom('evict', 'loseAnswer', 'loseRequest', 'cut', 'open', 'otherLeader'),
@@ -106,7 +106,7 @@ test('whatever is lost, evicted or expires between any two steps, no count is le
   await fc.assert(property, { numRuns: 60 })
 })
 
-test('E5 a count that was given up takes no answer from those that travelled with it', async () => {
+test('E5 aborting an incr with a ttl does not affect the other operations in the same request', async () => {
   const { cluster, cache, names } = await createScripted({ latencyMs: 10 })
   const controller = new AbortController()
   const given = ending(cache.incr('visits', 1, { ttl: 60_000, signal: controller.signal }))
@@ -119,7 +119,7 @@ test('E5 a count that was given up takes no answer from those that travelled wit
   expect(names()).toHaveLength(4)
 })
 
-test('an answer to half of a count is none: it is asked again under its names', async () => {
+test('if only one of the two commands of incr with a ttl is applied, both are retried with the same sequences', async () => {
   const { cluster, cache, say, names } = await createScripted()
   const position = { epoch: 1, version: 1, t: 1 }
   const half = (received: ReceivedRequest): readonly Answer[] => {

@@ -17,7 +17,7 @@ const step = fc.oneof(
 )
 
 describe('drafts', () => {
-  test('nobody’s draft changes until it is released', () => {
+  test('the encoded bytes of a pending operation (its draft) do not change until they are released', () => {
     const property = fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const drafts = new Drafts()
       const live = new Map<DraftOwner, Uint8Array>()
@@ -47,7 +47,7 @@ describe('drafts', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  test('memory is used again as soon as nothing in it is needed, and grows with what is under way at once', () => {
+  test('the memory for pending operations is reused once released, and grows with the number of concurrent operations', () => {
     const drafts = new Drafts()
     const turn = (operations: number): Set<DraftChunk> => {
       const owners = Array.from({ length: operations }, (_, index): DraftOwner => {
@@ -68,7 +68,7 @@ describe('drafts', () => {
     expect(settled[0]?.capacity).toBe(DRAFT_CHUNK_BYTES_MAX)
   })
 
-  test('an operation that has to wait keeps its own bytes and no more', () => {
+  test('isolating a waiting operation copies exactly its encoded bytes into a separate buffer', () => {
     const drafts = new Drafts()
     const [stuck, other]: DraftOwner[] = [{ ...NO_DRAFT }, { ...NO_DRAFT }]
     if (stuck === undefined || other === undefined) throw new Error('two owners')
@@ -89,7 +89,7 @@ describe('drafts', () => {
   })
 })
 
-test('a retry says the same again, however many operations came and went meanwhile', async () => {
+test('a retry sends the same bytes, however many other operations ran meanwhile', async () => {
   const scripted = await createScripted({ codec: 'raw' })
   const { cluster, cache } = scripted
   const value = new Uint8Array(200).fill(7)
@@ -111,7 +111,7 @@ test('a retry says the same again, however many operations came and went meanwhi
   await cluster.time.until(cache.close())
 })
 
-test('every operation gives its memory back at its end, whatever that is, and waits with its own', async () => {
+test('every operation releases its encoded bytes whatever its outcome, and keeps a private copy while it waits', async () => {
   const spies = (['write', 'release', 'isolate'] as const).map((name) => vi.spyOn(Drafts.prototype, name))
   const calls = (): readonly number[] => spies.map((spy) => spy.mock.calls.length)
   const scripted = await createScripted()

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { isWriteRefused } from '../../src/index.ts'
 import { isLeaderUnreachable } from '../../src/calls/failures.ts'
 
-test('a write is refused for its value, its options, or a lack of room, and never by a cluster that is away', () => {
+test('isWriteRefused covers invalid values, invalid options and lack of room, but not an unreachable cluster', () => {
   const refused = errorCodes.filter((code) => isWriteRefused(new QuorateError(code, 'not-done', 'refused')))
   expect(refused.toSorted()).toEqual([
     'ARGUMENT_INVALID',
@@ -15,7 +15,7 @@ test('a write is refused for its value, its options, or a lack of room, and neve
   expect(refused.filter((code) => isLeaderUnreachable({ code, message: '' }))).toEqual([])
 })
 
-test('an error of the program is no refusal of the cluster', () => {
+test('isWriteRefused is false for an error that is not a QuorateError', () => {
   expect(isWriteRefused(Object.assign(new Error('from elsewhere'), { code: 'DISK_FULL' }))).toBe(false)
   expect(isWriteRefused(undefined)).toBe(false)
 })

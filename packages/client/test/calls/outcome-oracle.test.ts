@@ -106,7 +106,7 @@ function meet(
  * alone.
  */
 test.each([undefined, 60_000])(
-  'E2 E3 E4 whatever happens to its attempts, an operation happens at most once and its outcome is honest: incr with ttl %s',
+  'E2 E3 E4 incr with ttl %s applies at most once and reports a true outcome, whatever happens to its attempts',
   async (ttl) => {
     await fc.assert(
       fc.asyncProperty(fc.array(fates, { minLength: 1, maxLength: 8 }), fates, async (script, last) => {

@@ -9,8 +9,8 @@ const refusedByApply = (scripted: Scripted, code: Extract<Answer, { type: 'refus
   { type: 'refused', code, position: positionOf(scripted.cluster, scripted.cluster.group(1)) },
 ]
 
-describe('applied', () => {
-  test('the first applied answer ends the operation, also after open and refused attempts', async () => {
+describe('applied attempts', () => {
+  test('the first applied answer ends the operation, even after open and refused attempts', async () => {
     const scripted = await createScripted()
     scripted.say(open(), refused('OVERLOADED'), 'serve')
     expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({ ok: 1 })
@@ -20,7 +20,7 @@ describe('applied', () => {
     ])
   })
 
-  test('an operation that was applied but whose reply was lost is answered from the session, not done again', async () => {
+  test('a write whose reply was lost is answered from the session on retry, and is not applied again', async () => {
     const scripted = await createScripted()
     scripted.say('apply')
     expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({ ok: 1 })
@@ -29,7 +29,7 @@ describe('applied', () => {
     expect(scripted.cluster.group(1).executed).toHaveLength(2)
   })
 
-  test('a late answer of an attempt that was given up counts, if the operation still waits', async () => {
+  test('a late answer to an abandoned attempt still completes a waiting operation', async () => {
     const scripted = await createScripted({ timeout: 3_000 })
     const { cluster, cache } = scripted
     scripted.say(
@@ -60,7 +60,7 @@ describe('applied', () => {
     await cluster.time.until(other)
   })
 
-  test('verdicts of executed commands are answers, not refusals', async () => {
+  test('the observer sees NOT_A_NUMBER as the result of an executed command, not as a refusal', async () => {
     const scripted = await createScripted()
     await scripted.cluster.time.until(scripted.cache.set('text', 'x'))
     expect(await scripted.cluster.time.until(ending(scripted.cache.incr('text')))).toEqual({
@@ -71,7 +71,7 @@ describe('applied', () => {
   })
 })
 
-describe('refused', () => {
+describe('refused attempts', () => {
   const retried: readonly ErrorCode[] = [
     'NOT_LEADER',
     'NO_LEADER',
@@ -81,7 +81,7 @@ describe('refused', () => {
     'REPLICA_STOPPED',
   ]
   test.each(retried)(
-    '%s before the log is tried again, under the same name, until it is done',
+    'a write that is refused with %s before the log is retried with the same sequence number',
     async (code) => {
       const scripted = await createScripted()
       scripted.say(refused(code), refused(code))
@@ -94,7 +94,7 @@ describe('refused', () => {
     },
   )
 
-  test.each(retried)('%s until the deadline is not done', async (code) => {
+  test.each(retried)('a write that is refused with %s until its deadline ends as not-done', async (code) => {
     const scripted = await createScripted({ timeout: 500 })
     scripted.cluster.script = () => refused(code)
     const end = await scripted.cluster.time.until(ending(scripted.cache.set('key', 1)))
@@ -103,7 +103,7 @@ describe('refused', () => {
   })
 
   test.each(['DISK_FULL', 'BAD_FRAME', 'UNKNOWN_COMMAND', 'VALUE_TOO_LARGE'] as const)(
-    '%s is not tried again and not done',
+    'a write that is refused with %s is not retried, and ends as not-done',
     async (code) => {
       const scripted = await createScripted()
       scripted.say(refused(code))
@@ -117,16 +117,19 @@ describe('refused', () => {
     },
   )
 
-  test.each(['MOVED', 'LATE'] as const)('%s by apply is tried again under the same name', async (code) => {
-    const scripted = await createScripted()
-    scripted.say(() => refusedByApply(scripted, code))
-    expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({ ok: 1 })
-    expect(new Set(scripted.names()).size).toBe(1)
-    expect(scripted.commands()).toHaveLength(2)
-  })
+  test.each(['MOVED', 'LATE'] as const)(
+    'a write that the state machine refuses with %s is retried with the same sequence number',
+    async (code) => {
+      const scripted = await createScripted()
+      scripted.say(() => refusedByApply(scripted, code))
+      expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({ ok: 1 })
+      expect(new Set(scripted.names()).size).toBe(1)
+      expect(scripted.commands()).toHaveLength(2)
+    },
+  )
 
   test.each(['SESSION_WINDOW', 'STALE'] as const)(
-    '%s by apply is tried again under a new name',
+    'a write that the state machine refuses with %s is retried with a new sequence number',
     async (code) => {
       const scripted = await createScripted()
       scripted.say(() => refusedByApply(scripted, code))
@@ -135,7 +138,7 @@ describe('refused', () => {
     },
   )
 
-  test('an unknown command is not tried again', async () => {
+  test('a write that the state machine refuses with UNKNOWN_COMMAND is not retried', async () => {
     const scripted = await createScripted()
     scripted.say(() => refusedByApply(scripted, 'UNKNOWN_COMMAND'))
     expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({
@@ -144,7 +147,7 @@ describe('refused', () => {
     })
   })
 
-  test('a connection refused before the frame left is not done', async () => {
+  test('a write ends as not-done if every connection is refused before the write is sent', async () => {
     const scripted = await createScripted({ timeout: 1_000 })
     for (const node of scripted.cluster.nodes) scripted.cluster.hub.disconnect(node.name)
     await scripted.cluster.time.run(10)
@@ -155,7 +158,7 @@ describe('refused', () => {
     expect(scripted.events).toMatchObject([{ attempts: 0 }])
   })
 
-  test('a dial that hangs until the deadline is not done', async () => {
+  test('a write ends as not-done if connecting hangs until the deadline', async () => {
     const scripted = await createScripted({ timeout: 1_000 })
     for (const node of scripted.cluster.nodes) scripted.cluster.hub.disconnect(node.name)
     await scripted.cluster.time.run(10)
@@ -169,8 +172,8 @@ describe('refused', () => {
   })
 })
 
-describe('open', () => {
-  test('E3 leadership lost after the append is retried under the same name, so that it happens once', async () => {
+describe('open attempts', () => {
+  test('E3 a write whose leader steps down after the append is retried with the same sequence, and applies once', async () => {
     const scripted = await createScripted()
     // The old leader appended the entry, lost its leadership and said so. The entry is committed all the same.
     scripted.say((received) => {
@@ -182,7 +185,7 @@ describe('open', () => {
     expect(await scripted.cluster.time.until(scripted.cache.get('key'))).toBe(1)
   })
 
-  test('E2 an operation that may still commit never ends as not-done, whatever refuses it afterwards', async () => {
+  test('E2 a write that may still commit never ends as not-done, whichever refusals follow', async () => {
     for (const code of [
       'OVERLOADED',
       'NOT_LEADER',
@@ -203,7 +206,7 @@ describe('open', () => {
     }
   })
 
-  test('no answer until the deadline is unknown, and the deadline holds', async () => {
+  test('a write without any answer ends as unknown at its deadline', async () => {
     const scripted = await createScripted({ timeout: 900 })
     scripted.cluster.script = () => 'silent'
     const startedAt = scripted.cluster.time.nowMs
@@ -216,7 +219,7 @@ describe('open', () => {
     expect(took).toBeLessThanOrEqual(904)
   })
 
-  test('an attempt waits a third of the deadline, then the next begins at another node', async () => {
+  test('an attempt waits a third of the timeout, and then the next attempt goes to another node', async () => {
     const scripted = await createScripted({ timeout: 900 })
     scripted.cluster.script = () => 'silent'
     const startedAt = scripted.cluster.time.nowMs
@@ -230,7 +233,7 @@ describe('open', () => {
     expect(new Set(scripted.names()).size).toBe(1)
   })
 
-  test('a socket closed after the frame left makes the attempt open, and it is retried at once', async () => {
+  test('a write whose socket closes after sending is retried at once with the same sequence number', async () => {
     const scripted = await createScripted()
     const startedAt = scripted.cluster.time.nowMs
     scripted.say('applyAndCut')
@@ -239,7 +242,7 @@ describe('open', () => {
     expect(new Set(scripted.names()).size).toBe(1)
   })
 
-  test('a socket closed after the frame left, and nobody there any more, is unknown', async () => {
+  test('a write ends as unknown if its socket closes after sending and no node is reachable afterwards', async () => {
     const scripted = await createScripted({ timeout: 500 })
     scripted.say((_received, node) => {
       for (const other of scripted.cluster.nodes)
@@ -252,7 +255,7 @@ describe('open', () => {
     })
   })
 
-  test('aborted before anything left is not done, afterwards unknown', async () => {
+  test('an aborted write ends as not-done before it is sent, and as unknown afterwards', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     const early = new AbortController()
@@ -280,7 +283,7 @@ describe('open', () => {
     ['serve', { ok: { applied: true, version: expect.any(Number) } }],
     [refused('OVERLOADED'), { code: 'OVERLOADED', outcome: 'not-done' }],
   ] as const)(
-    'ABORT_IF_REFUSED lets an open attempt get its answer, and begins no other: %#',
+    'ABORT_IF_REFUSED lets the attempt in flight get its answer, and starts no further attempt: case %#',
     async (answer, end) => {
       const scripted = await createScripted()
       const full = new AbortController()
@@ -293,7 +296,7 @@ describe('open', () => {
     },
   )
 
-  test('in a cluster that is full of evict: false such a set is not done by its deadline, and all others go on', async () => {
+  test('a pinned set in a full cluster ends as not-done at its deadline, and other operations continue', async () => {
     const { cluster, cache, commands } = await createScripted({ timeout: 400 })
     cluster.script = (request) => {
       const some =
@@ -312,7 +315,7 @@ describe('open', () => {
     expect(commands().length).toBeLessThan(20)
   })
 
-  test('closing the client ends what left as unknown and what did not as not done', async () => {
+  test('closing the client ends sent writes as unknown, and unsent writes as not-done', async () => {
     const scripted = await createScripted()
     scripted.say('silent')
     const left = ending(scripted.cache.set('key', 1))
@@ -324,7 +327,7 @@ describe('open', () => {
     await scripted.cluster.time.until(closed)
   })
 
-  test('a read that nobody answers is not done, since it has no effect', async () => {
+  test('an unanswered read ends as not-done, because a read has no effect', async () => {
     const scripted = await createScripted({ timeout: 300 })
     scripted.cluster.script = () => 'silent'
     expect(await scripted.cluster.time.until(ending(scripted.cache.get('key')))).toEqual({
@@ -334,8 +337,8 @@ describe('open', () => {
   })
 })
 
-describe('E9 every operation ends by its deadline', () => {
-  test('a read whose connection was lost does not say that the client was closed', async () => {
+describe('E9 deadlines', () => {
+  test('a read whose connection was lost fails with CANNOT_CONNECT, not CLOSED', async () => {
     const { cluster, cache } = await createScripted({ timeout: 300 })
     let received = 0
     cluster.script = () => {
@@ -348,7 +351,7 @@ describe('E9 every operation ends by its deadline', () => {
     })
   })
 
-  test('E9 without a leader, without a session, without nodes, behind partitions', async () => {
+  test('E9 every operation ends by its deadline without a leader, a session or nodes, and during partitions', async () => {
     const scripted = await createScripted({ timeout: 400, shards: 4 })
     const { cluster, cache } = scripted
     const faults: (() => void)[] = [
@@ -375,7 +378,7 @@ describe('E9 every operation ends by its deadline', () => {
     expect(scripted.events).toHaveLength(faults.length * 40)
   })
 
-  test('without a majority every operation says NO_LEADER, as long as one node is there to tell', async () => {
+  test('without a majority, every operation fails with NO_LEADER as long as one node answers', async () => {
     const { cluster } = await createScripted()
     for (const node of cluster.nodes.slice(1)) cluster.hub.disconnect(node.name)
     // The node that is left has not noticed yet that the others are gone.
@@ -393,7 +396,7 @@ describe('E9 every operation ends by its deadline', () => {
     expect(ends).toEqual(new Set([JSON.stringify({ code: 'NO_LEADER', outcome: 'not-done' })]))
   })
 
-  test('a timeout above 60 s or of nothing is refused', async () => {
+  test('a timeout that is not positive or exceeds 60 s is refused', async () => {
     const { cache } = await createScripted()
     for (const timeout of [0, -1, Number.NaN, limits.operationTimeoutMsMax + 1]) {
       expect(await ending(cache.get('key', { timeout }))).toEqual({
@@ -404,8 +407,8 @@ describe('E9 every operation ends by its deadline', () => {
   })
 })
 
-describe('E5 replies never cross', () => {
-  test('E5 unknown, repeated and late replies change nothing', async () => {
+describe('E5 matching replies to requests', () => {
+  test('E5 the client ignores unknown, duplicate and late replies', async () => {
     const scripted = await createScripted({ timeout: 900 })
     const { cluster, cache } = scripted
     const replyTo = (requestId: number, integer: number) =>
@@ -436,7 +439,7 @@ describe('E5 replies never cross', () => {
     expect(scripted.events).toHaveLength(2)
   })
 
-  test('E5 a reply with another number of answers, or of another kind, proves nothing: the attempt stays open', async () => {
+  test('E5 a write is retried if its reply has the wrong count or type of answers', async () => {
     for (const results of [[], [{ type: 'absent' }], [{ type: 'done' }, { type: 'done' }]] as const) {
       const scripted = await createScripted({ timeout: 600 })
       const { cluster } = scripted

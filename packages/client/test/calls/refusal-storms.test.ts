@@ -8,7 +8,7 @@ import { tap } from '../support/network-tap.ts'
 import { createScripted, ending, open, refused } from '../support/scripted.ts'
 
 describe('a session that cannot be opened', () => {
-  test('is not asked for in a hot loop while the disks are full: who waits for it ends like any other write', async () => {
+  test('on full disks, a write that waits for a session fails like any other write, without a retry storm', async () => {
     const cluster = await createFakeCluster({ shards: 1 })
     const { time, runtime } = cluster
     const cache = await time.until(connect(cluster.addresses, { runtime }))
@@ -23,7 +23,7 @@ describe('a session that cannot be opened', () => {
     expect(await time.until(cache.incr('key0'))).toBe(1)
   })
 
-  test('nor while a node refuses it for good', async () => {
+  test('a write fails without a retry storm if the node permanently refuses to open a session', async () => {
     const cluster = await createFakeCluster({ shards: 1 })
     const { time, runtime } = cluster
     const cache = await time.until(connect(cluster.addresses, { runtime }))
@@ -39,19 +39,22 @@ describe('a session that cannot be opened', () => {
 test.each([
   ['NOT_LEADER', 'NO_LEADER'],
   ['OVERLOADED', 'OVERLOADED'],
-] as const)('a write whose session is refused as %s until its deadline says so', async (code, reported) => {
-  const cluster = await createFakeCluster({ shards: 1 })
-  const { time, runtime } = cluster
-  const cache = await time.until(connect(cluster.addresses, { runtime }))
-  cluster.script = ({ type }) => (type === 'write' ? refused(code) : 'serve')
-  for (const timeout of [300, 5_000, 20_000])
-    expect(await time.until(ending(cache.set('key', 1, { timeout })))).toEqual({
-      code: reported,
-      outcome: 'not-done',
-    })
-})
+] as const)(
+  'a write whose session is refused with %s until the deadline fails with %s',
+  async (code, reported) => {
+    const cluster = await createFakeCluster({ shards: 1 })
+    const { time, runtime } = cluster
+    const cache = await time.until(connect(cluster.addresses, { runtime }))
+    cluster.script = ({ type }) => (type === 'write' ? refused(code) : 'serve')
+    for (const timeout of [300, 5_000, 20_000])
+      expect(await time.until(ending(cache.set('key', 1, { timeout })))).toEqual({
+        code: reported,
+        outcome: 'not-done',
+      })
+  },
+)
 
-test('a write for which its leader has no room goes to no other node, and seldomer each time', async () => {
+test('a write that its leader refuses as OVERLOADED is retried only at that leader, with growing pauses', async () => {
   const scripted = await createScripted()
   const { cluster, cache } = scripted
   const { time } = cluster
@@ -70,7 +73,7 @@ test('a write for which its leader has no room goes to no other node, and seldom
   expect(received.length).toBeLessThan(67)
 })
 
-test('a client whose cluster is gone dials seldom, and is served soon once the cluster is back', async () => {
+test('a client redials rarely while the cluster is down, and recovers within a second of its return', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
   const observed = tap(runtime.network)
@@ -87,7 +90,7 @@ test('a client whose cluster is gone dials seldom, and is served soon once the c
   expect(time.nowMs - startedAt).toBeLessThan(1_000)
 })
 
-describe('a machine that takes connections while its program says nothing', () => {
+describe('a node that accepts connections but hangs', () => {
   /** Connects a client, and lets what `isHung` names say nothing from now on until `until` ms. */
   const hang = async (isHung: (address: string) => boolean, untilMs: number) => {
     const cluster = await createFakeCluster({ shards: 1 })
@@ -113,7 +116,7 @@ describe('a machine that takes connections while its program says nothing', () =
     return { cluster, cache, observed }
   }
 
-  test('is dialled seldom, and serves at once when it goes on', async () => {
+  test('the client redials hanging nodes rarely, and is served as soon as they resume', async () => {
     const { cluster, cache, observed } = await hang(() => true, 6_000)
     const { time } = cluster
     const before = observed.dials()
@@ -123,7 +126,7 @@ describe('a machine that takes connections while its program says nothing', () =
     expect(observed.dials() - before).toBeLessThan(10)
   })
 
-  test('delays an operation by no more than a connection may take, however much time that has', async () => {
+  test('a hanging node delays an operation by at most the connect timeout, however long the operation may wait', async () => {
     const { cluster, cache } = await hang((address) => address === 'n1:7400', 60_000)
     const { time } = cluster
     cluster.group(1).leader = cluster.node(2).address
@@ -141,7 +144,7 @@ describe('a machine that takes connections while its program says nothing', () =
   })
 })
 
-test('while others answer, a node that is gone delays the first operation of none of its shards', async () => {
+test('a dead node does not delay the first operation on the shards that it led, if other nodes answer', async () => {
   const cluster = await createFakeCluster({ shards: 16 })
   const { time, runtime } = cluster
   const [gone, heir] = [cluster.node(0), cluster.node(1)]
@@ -159,7 +162,7 @@ test('while others answer, a node that is gone delays the first operation of non
   }
 })
 
-test('an impatient operation does not close the connection that others wait on', async () => {
+test('an operation with a short timeout does not close a connection on which other operations wait', async () => {
   const scripted = await createScripted({ latencyMs: 20 })
   const { cluster, cache } = scripted
   const hellos = cluster.nodes.map(({ helloCount }) => helloCount)
@@ -175,7 +178,7 @@ test('an impatient operation does not close the connection that others wait on',
   })
 })
 
-test('a connection that swallows everything is given up, though every single operation is impatient', async () => {
+test('the client replaces a connection that never answers, even if every operation has a short timeout', async () => {
   const scripted = await createScripted()
   const { cluster, cache } = scripted
   const hellos = cluster.nodes[0]?.helloCount ?? 0
@@ -185,7 +188,7 @@ test('a connection that swallows everything is given up, though every single ope
   expect(cluster.nodes[0]?.helloCount).toBeGreaterThan(hellos)
 })
 
-test('a command that leaves after its deadline (a stalled process) carries a notAfter that has passed', () => {
+test('a command that a stalled process sends after its deadline carries a notAfter that has passed', () => {
   // When the request of the last reply left, at 0, L was at most 1,000. So the deadline is at 6,000 of L or before.
   const time = { leaderTime: 1_000, sentAt: 0, receivedAt: 2 }
   expect(notAfterOf(time, 30_000, 5_000)).toBe(6_000)

@@ -60,7 +60,7 @@ test('a write is applied once if its slot moves while it waits for a session', a
   expect(closings).not.toContain('BAD_FRAME')
 })
 
-test('a write that began in a stalled turn follows its slot away from a shard without a leader', async () => {
+test('a write that began while the event loop was blocked follows its slot away from a leaderless shard', async () => {
   const { cluster, cache, stall, shard, moveSlot } = await start()
   cluster.script = ({ group }) =>
     group === shard ? { type: 'refused', code: 'NO_LEADER', leader: null } : 'serve'

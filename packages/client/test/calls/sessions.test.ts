@@ -11,8 +11,8 @@ import { createScripted, ending, open } from '../support/scripted.ts'
 const time = { leaderTime: 1_000, sentAt: 10, receivedAt: 14 }
 const still = { monotonicMs: () => 20, wallMs: () => 20 }
 
-describe('names', () => {
-  test('a session gives each sequence once and none beyond its window', () => {
+describe('sequence numbers', () => {
+  test('a session issues each sequence number once, and no number beyond its window', () => {
     const session = new Session({ group: 1, version: 7 }, time, still)
     const sequences = Array.from({ length: limits.sessionWindow }, () => session.take())
     expect(sequences).toEqual(Array.from({ length: limits.sessionWindow }, (_, index) => index + 1))
@@ -25,7 +25,7 @@ describe('names', () => {
     expect(session.take()).toBe(1025)
   })
 
-  test('an expired session gives no names', () => {
+  test('an expired session issues no sequence numbers', () => {
     const pool = new SessionPool(1)
     const session = new Session({ group: 1, version: 7 }, time, still)
     pool.add(session)
@@ -39,7 +39,7 @@ describe('names', () => {
     ])
   })
 
-  test('ackedUpTo tells the shard what it may forget, and never covers what still waits', async () => {
+  test('ackedUpTo acknowledges finished commands, and never covers a command that is still waiting', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     // The warm-up took sequence 1. Sequence 2 stays open while 3 and 4 are answered.
@@ -63,7 +63,7 @@ describe('names', () => {
     expect(last).toMatchObject({ section: { ackedUpTo: 4, commands: [{ sequence: 5 }] } })
   })
 
-  test('thousands that wait for a session end one after the other where it comes behind their deadline', async () => {
+  test('thousands of writes end as not-done if their session opens only after their deadline', async () => {
     const cluster = await createFakeCluster({ shards: 1 })
     // The client's machine stands still for six seconds while the answer is on its way.
     let lateMs = 0
@@ -84,7 +84,7 @@ describe('names', () => {
     await cluster.time.until(cache.set('key', 1))
   })
 
-  test('a full window opens a second session, so that one stuck command stops nobody else', async () => {
+  test('a full window opens a second session, so that one stuck command blocks no other command', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     scripted.say('silent')
@@ -107,7 +107,7 @@ describe('names', () => {
     await cluster.time.until(stuck)
   })
 
-  test('one session is opened for many operations that come at once', async () => {
+  test('many concurrent writes open only one session for each shard', async () => {
     const scripted = await createScripted({ shards: 3 })
     const { cluster, cache } = scripted
     await cluster.time.until(
@@ -118,7 +118,7 @@ describe('names', () => {
 })
 
 describe('SESSION_EXPIRED', () => {
-  test('E6 with no attempt open another session is opened silently', async () => {
+  test('E6 if its session has expired, a write that cannot have been applied is retried in a new session', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     cluster.group(1).sessions.clear()
@@ -127,7 +127,7 @@ describe('SESSION_EXPIRED', () => {
     expect(cluster.group(1).sessions.size).toBe(1)
   })
 
-  test('E6 with an attempt open it is unknown, and never done twice', async () => {
+  test('E6 if its session has expired, a write that may have been applied ends as unknown, and is not repeated', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     // The command is executed, its answer is lost, and the session with it.
@@ -144,7 +144,7 @@ describe('SESSION_EXPIRED', () => {
   })
 
   test.each(['monotonic', 'wall'])(
-    'a sleep that the %s clock shows: the first writes after it are done, though their connection is dead',
+    'the first writes after a sleep that the %s clock reveals succeed, although their connection is dead',
     async (which) => {
       const cluster = await createFakeCluster({ shards: 1 })
       let sleptMs = 0
@@ -165,7 +165,7 @@ describe('SESSION_EXPIRED', () => {
     },
   )
 
-  test('many operations of an expired session share the next one', async () => {
+  test('many writes of an expired session share one new session', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     cluster.group(1).sessions.clear()
@@ -174,7 +174,7 @@ describe('SESSION_EXPIRED', () => {
     expect(cluster.group(1).sessions.size).toBe(1)
   })
 
-  test('SESSIONS_FULL is what the operations that need a session end with', async () => {
+  test('writes that need a new session end as not-done while the shard answers SESSIONS_FULL', async () => {
     const scripted = await createScripted({ timeout: 400, shards: 2 })
     const { cluster, cache } = scripted
     cluster.script = (received) =>
@@ -192,7 +192,7 @@ describe('SESSION_EXPIRED', () => {
 })
 
 describe('notAfter', () => {
-  test('counts from the reply that leaves least room for L, until another one refutes it', () => {
+  test('notAfter uses the reply that bounds the log clock most tightly, until a later reply contradicts it', () => {
     const quick = { leaderTime: 1_000, sentAt: 10, receivedAt: 12 }
     const slow = { leaderTime: 5_000, sentAt: 20, receivedAt: 4_012 }
     expect(tighterTime(null, slow)).toBe(slow)
@@ -206,21 +206,21 @@ describe('notAfter', () => {
     expect([tighterTime(quick, ahead), tighterTime(quick, behind)]).toEqual([ahead, behind])
   })
 
-  test('is L of the last reply, plus own time since that request left, plus the remaining deadline', () => {
+  test('notAfter is the log clock of the last reply, plus the time since its request, plus the remaining timeout', () => {
     // The request left at 10, its reply brought L 1,000 at 14, now is 30, and the deadline is at 130.
     expect(notAfterOf(time, 30, 130)).toBe(1_000 + 20 + 100)
   })
 
-  test('is at most 60 s ahead of what the log clock certainly has reached', () => {
+  test('notAfter is at most 60 s ahead of the time that the log clock has certainly reached', () => {
     expect(notAfterOf(time, 30, 30 + 60_000)).toBe(1_000 + 16 + 60_000)
   })
 
-  test('is a whole number and not after the deadline when that has passed', () => {
+  test('notAfter is an integer, and does not exceed a deadline that has already passed', () => {
     expect(notAfterOf({ leaderTime: 5, sentAt: 0.25, receivedAt: 0.5 }, 1.5, 1.75)).toBe(7)
     expect(notAfterOf(time, 30, 20)).toBe(1_010)
   })
 
-  test('a retry’s notAfter never lies beyond the operation’s own deadline and its round trip', async () => {
+  test('the notAfter of a retry never exceeds the operation’s deadline plus one round trip', async () => {
     const scripted = await createScripted({ latencyMs: 5 })
     const { cluster, cache } = scripted
     scripted.say('silent', 'silent')
@@ -238,7 +238,7 @@ describe('notAfter', () => {
     }
   })
 
-  test('with it an unknown is final: what is delivered after the deadline is refused as LATE', async () => {
+  test('notAfter makes an unknown outcome final: a command delivered after the deadline is refused as LATE', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     const late: (() => unknown)[] = []

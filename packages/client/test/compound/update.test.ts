@@ -3,7 +3,7 @@ import { connect, type UpdateOptions } from '../../src/index.ts'
 import { must } from '../support/fake-cluster.ts'
 import { createScripted, ending, open, refused, type Scripted } from '../support/scripted.ts'
 
-test('update writes what its function makes of the value, of a miss too, and nothing for undefined', async () => {
+test('update writes the result of its function, also for a missing key, and writes nothing for undefined', async () => {
   const { cluster, cache } = await createScripted()
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
   const first = await run(cache.update<number[]>('list', (list = []) => [...list, 1]))
@@ -30,7 +30,7 @@ function expiryOf({ cluster }: Scripted, key: string): { readonly ttl: number; r
 }
 
 test.each(['today', 'mixed'])(
-  'an update leaves the entry its time to live and its evict, as far as it does not say otherwise: %s nodes',
+  'update keeps the entry’s time to live and evict flag unless its options override them (nodes: %s)',
   async (nodes) => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
@@ -67,7 +67,7 @@ test.each(['today', 'mixed'])(
   },
 )
 
-test('an entry that ends between the two writes of an update with a ttl is there all the same, and a key that is being loaded gets no lease', async () => {
+test('update with a ttl stores an entry that expires between its two writes, and never inherits a fill lease’s ttl', async () => {
   const scripted = await createScripted()
   const { cluster, cache, say } = scripted
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
@@ -87,7 +87,7 @@ test('an entry that ends between the two writes of an update with a ttl is there
   expect(await loading).toBe('given up')
 })
 
-test('a hundred changes that one client makes at once are all made, in their order, and a slow one holds nobody up', async () => {
+test('a hundred concurrent updates of one client all apply in order, and a slow update blocks no other update', async () => {
   const { cluster, cache } = await createScripted()
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
   const numbers = Array.from({ length: 100 }, (_, item) => item)
@@ -119,23 +119,26 @@ test.each([
   [2, 50],
   [2, 100],
   [6, 20],
-])('%i clients that make %i changes each of one key at once all get through', async (clients, changes) => {
-  const { cluster } = await createScripted()
-  const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-  const all = await run(
-    Promise.all(
-      Array.from({ length: clients }, () => connect(cluster.addresses, { runtime: cluster.runtime })),
-    ),
-  )
-  const updates = all.flatMap((cache) =>
-    Array.from({ length: changes }, () => ending(cache.update<number>('count', (count = 0) => count + 1))),
-  )
-  const ends = await run(Promise.all(updates))
-  expect(ends.filter((end) => !('ok' in end))).toEqual([])
-  expect(await run(must(all[0]).get('count'))).toBe(clients * changes)
-})
+])(
+  'all updates succeed when %i clients each make %i concurrent updates of one key',
+  async (clients, changes) => {
+    const { cluster } = await createScripted()
+    const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
+    const all = await run(
+      Promise.all(
+        Array.from({ length: clients }, () => connect(cluster.addresses, { runtime: cluster.runtime })),
+      ),
+    )
+    const updates = all.flatMap((cache) =>
+      Array.from({ length: changes }, () => ending(cache.update<number>('count', (count = 0) => count + 1))),
+    )
+    const ends = await run(Promise.all(updates))
+    expect(ends.filter((end) => !('ok' in end))).toEqual([])
+    expect(await run(must(all[0]).get('count'))).toBe(clients * changes)
+  },
+)
 
-test('an update that loses every time ends as CONFLICT, not done, after as many tries as allowed', async () => {
+test('an update that conflicts on every allowed attempt fails with CONFLICT as not-done', async () => {
   const { cluster, cache } = await createScripted()
   let calls = 0
   const losing = cache.update<number>(
@@ -170,7 +173,7 @@ test('an update whose write ends as unknown does not run again', async () => {
   await cluster.time.until(cache.close())
 })
 
-test('a lost reply to the write of an update is answered again and no loss', async () => {
+test('an update applies once and succeeds if the reply to its write is lost', async () => {
   const { cluster, cache, say } = await createScripted()
   await cluster.time.until(cache.set('n', [0]))
   say('applyAndCut')
@@ -180,7 +183,7 @@ test('a lost reply to the write of an update is answered again and no loss', asy
   await cluster.time.until(cache.close())
 })
 
-test('what the function of an update throws is what the update rejects with, and nothing is written', async () => {
+test('update rejects with the error that its function throws, and writes nothing', async () => {
   const { cluster, cache, commands } = await createScripted()
   const mistake = new Error('mine')
   const fail = (): never => {
@@ -192,7 +195,7 @@ test('what the function of an update throws is what the update rejects with, and
   await cluster.time.until(cache.close())
 })
 
-test('a function that hangs ends with the deadline, with the signal, or with the client: nothing is written', async () => {
+test('an update with a hanging function ends on timeout, abort or close, and writes nothing', async () => {
   const { cluster, cache, commands } = await createScripted()
   const hang = () => new Promise<number>(() => undefined)
   expect(await ending(cluster.time.until(cache.update('key', hang, { timeout: 300 })))).toEqual({
@@ -211,7 +214,7 @@ test('a function that hangs ends with the deadline, with the signal, or with the
   expect(commands()).toEqual([])
 })
 
-test('a signal aborted before the update lets nothing run, and one aborted afterwards changes nothing', async () => {
+test('an abort before an update keeps its function from running, and an abort afterwards changes nothing', async () => {
   const { cluster, cache } = await createScripted()
   let calls = 0
   const count = () => (calls += 1)
@@ -228,7 +231,7 @@ test('a signal aborted before the update lets nothing run, and one aborted after
   await cluster.time.until(cache.close())
 })
 
-test('an update with a number of tries, a ttl or a timeout that is none runs nothing', async () => {
+test('update refuses an invalid attempts, ttl or timeout option without calling its function', async () => {
   const { cluster, cache } = await createScripted()
   let calls = 0
   const count = () => (calls += 1)

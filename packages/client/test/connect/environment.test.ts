@@ -25,14 +25,14 @@ test.each([
   [{ QUORATE_INSECURE_NETWORK: 'false' }, {}, {}],
   [{ QUORATE_INSECURE_NETWORK: '1', QUORATE_TLS_CA: 'ca.pem' }, {}, { tls: { ca: 'ca.pem' } }],
   [{ QUORATE_INSECURE_NETWORK: '1', QUORATE_ENDPOINTS: 'quorates://a' }, { isSecure: true }, {}],
-])('%j means what it means to the command line', (environment, target, options) => {
+])('connect interprets the environment %j as the command line does', (environment, target, options) => {
   expect(fromEnvironment(environment, {})).toEqual([
     expect.objectContaining(target),
     { timeout: 5_000, ...options },
   ])
 })
 
-test('an option precedes the token file, which precedes the variable', () => {
+test('the token option overrides QUORATE_TOKEN_FILE, which overrides QUORATE_TOKEN', () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-token-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const environment = { QUORATE_TOKEN: 'variable', QUORATE_TOKEN_FILE: path.join(directory, 'token') }
@@ -46,11 +46,11 @@ test.each([
   ['QUORATE_ENDPOINTS', 'a,,b'],
   ['QUORATE_TIMEOUT', '5'],
   ['QUORATE_TIMEOUT', '2m'],
-])('the error for %s=%s names the variable', (name, value) => {
+])('the error for the invalid setting %s=%s names the variable', (name, value) => {
   expect(() => fromEnvironment({ [name]: value }, {})).toThrow(name)
 })
 
-test('a mistaken target is refused instead of being replaced from the environment', async () => {
+test('connect refuses an invalid target instead of falling back to the environment', async () => {
   const { runtime } = await createFakeCluster()
   const url = Object.assign(new URL('quorate://n1:7400'), { runtime })
   for (const wrong of [null, 7400, '', [undefined], url, { url: 'n1:7400', runtime }])

@@ -8,7 +8,7 @@ import { CLUSTER_ID } from '../support/fake-cluster.ts'
 const fakes = ['setTimeout', 'clearTimeout', 'setImmediate', 'Date', 'performance', 'queueMicrotask'] as const
 
 test.each(['real', 'fake'])(
-  'a client of its own speaks WebSocket in real time, with %s timers',
+  'a client with the default runtime connects over a real WebSocket, with %s timers',
   async (kind) => {
     if (kind === 'fake') vi.useFakeTimers({ toFake: [...fakes] })
     let clientAddress = ''

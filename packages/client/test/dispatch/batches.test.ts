@@ -27,7 +27,7 @@ function endOf(result: Written | QuorateError | undefined): string {
   return result instanceof QuorateError ? `${result.outcome} ${result.code}` : 'ok'
 }
 
-test('a batch leaves as fast as it is answered, and as it was when it was given', async () => {
+test('setMany sends a large batch as answers arrive, with the values as they were at the call', async () => {
   const scripted = await createScripted({ codec: 'raw', latencyMs: 5 })
   const { cluster, cache } = scripted
   const given = entries.map(([key, value]) => [key, value.slice()] as const)
@@ -43,7 +43,7 @@ test('a batch leaves as fast as it is answered, and as it was when it was given'
   expect(sent(scripted).flatMap(({ keys }) => keys)).toHaveLength(COUNT)
 })
 
-test('of a batch that nobody answers each key says whether it may be written yet, by one deadline', async () => {
+test('if setMany times out, sent keys end as unknown and unsent keys as not-done, all by one deadline', async () => {
   const scripted = await createScripted({ codec: 'raw' })
   const { cluster, cache } = scripted
   cluster.script = () => 'silent'
@@ -63,7 +63,7 @@ test('of a batch that nobody answers each key says whether it may be written yet
   expect(observed).toHaveLength(COUNT)
 })
 
-test('a shard that does not answer holds up nothing but its own part of a batch', async () => {
+test('a shard that does not answer delays only its own keys of a batch', async () => {
   const scripted = await createScripted({ codec: 'raw', shards: 2 })
   const { cluster, cache } = scripted
   cluster.script = ({ group }) => (group === 1 ? 'silent' : 'serve')
@@ -74,24 +74,27 @@ test('a shard that does not answer holds up nothing but its own part of a batch'
   }
 })
 
-test.each(['aborted', 'closed'])('what waits of a batch ends at once when it is %s', async (how) => {
-  const scripted = await createScripted({ codec: 'raw' })
-  const { cluster, cache } = scripted
-  cluster.script = () => 'silent'
-  const controller = new AbortController()
-  const writing = cache.setMany(entries, { signal: controller.signal })
-  await cluster.time.run(20)
-  // Node warns of a leak if a signal has more than ten listeners.
-  expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1)
-  const startedAt = cluster.time.nowMs
-  const code = how === 'aborted' ? 'ABORTED' : 'CLOSED'
-  const closing = how === 'aborted' ? controller.abort() : cache.close()
-  const results = await cluster.time.until(writing)
-  expect(cluster.time.nowMs).toBe(startedAt)
-  const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
-  expect(left.size).toBeLessThan(COUNT)
-  for (const [key] of entries)
-    expect(endOf(results.get(key))).toBe(`${left.has(key) ? 'unknown' : 'not-done'} ${code}`)
-  expect(getEventListeners(controller.signal, 'abort')).toEqual([])
-  await cluster.time.until(Promise.resolve(closing))
-})
+test.each(['aborted', 'closed'])(
+  'the waiting keys of a batch end at once when the batch is %s',
+  async (how) => {
+    const scripted = await createScripted({ codec: 'raw' })
+    const { cluster, cache } = scripted
+    cluster.script = () => 'silent'
+    const controller = new AbortController()
+    const writing = cache.setMany(entries, { signal: controller.signal })
+    await cluster.time.run(20)
+    // Node warns of a leak if a signal has more than ten listeners.
+    expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1)
+    const startedAt = cluster.time.nowMs
+    const code = how === 'aborted' ? 'ABORTED' : 'CLOSED'
+    const closing = how === 'aborted' ? controller.abort() : cache.close()
+    const results = await cluster.time.until(writing)
+    expect(cluster.time.nowMs).toBe(startedAt)
+    const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
+    expect(left.size).toBeLessThan(COUNT)
+    for (const [key] of entries)
+      expect(endOf(results.get(key))).toBe(`${left.has(key) ? 'unknown' : 'not-done'} ${code}`)
+    expect(getEventListeners(controller.signal, 'abort')).toEqual([])
+    await cluster.time.until(Promise.resolve(closing))
+  },
+)

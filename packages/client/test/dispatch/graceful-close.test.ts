@@ -5,7 +5,7 @@ import { ending } from '../support/scripted.ts'
 
 const closed = { code: 'CLOSED', outcome: 'not-done' }
 
-test('last writes, updates and loads under way end first, and the client closes as soon as they have', async () => {
+test('close with a timeout lets pending writes, updates and loads finish, and returns as soon as they have', async () => {
   const { cluster, cache, other, run } = await open()
   const writes = Array.from({ length: 20 }, (_, at) => ending(cache.set(`last ${at}`, at)))
   const updates = [1, 2, 3].map(() => ending(cache.update<number>('count', (count = 0) => count + 1)))
@@ -23,7 +23,7 @@ test('last writes, updates and loads under way end first, and the client closes 
   expect(await ending(cache.get('page'))).toEqual(closed)
 })
 
-test('it waits no longer than it is told, and not at all for what nobody waits for', async () => {
+test('close waits no longer than its timeout, and does not wait for background reloads', async () => {
   const { cluster, cache, other, run } = await open()
   const hanging = ending(cache.update('key', () => new Promise<number>(() => undefined)))
   const begun = cluster.time.nowMs
@@ -39,7 +39,7 @@ test('it waits no longer than it is told, and not at all for what nobody waits f
   expect(cluster.time.nowMs - idleAt).toBeLessThan(50)
 })
 
-test('without a timeout everything ends at once, also what a gentle end still waits for', async () => {
+test('close without a timeout ends all operations at once, even while an earlier close is waiting for them', async () => {
   const { cluster, cache, other, run } = await open()
   const hanging = [cache, other].map((one) =>
     ending(one.update('key', () => new Promise<number>(() => undefined))),
@@ -54,7 +54,7 @@ test('without a timeout everything ends at once, also what a gentle end still wa
   expect(await ending(cache.close({ timeout: -1 }))).toEqual({ ok: undefined })
 })
 
-test('a timeout that is none is refused, and the client goes on', async () => {
+test('close refuses an invalid timeout, and the client stays usable', async () => {
   const { cache, run } = await open()
   for (const timeout of [0, -1, Number.NaN, 60_001])
     expect(await run(ending(cache.close({ timeout })))).toMatchObject({ code: 'ARGUMENT_INVALID' })

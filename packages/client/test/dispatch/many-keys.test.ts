@@ -18,7 +18,7 @@ function crowdedClient(): ReturnType<typeof createScripted> {
   return createScripted()
 }
 
-test('a getMany of more keys than the client allows under way reads all, and leaves room for other operations', async () => {
+test('a getMany beyond the limit of outstanding operations reads all keys, and lets other operations through', async () => {
   const { cluster, cache, events } = await createScripted()
   const many = keysTo(OUTSTANDING_OPERATIONS_MAX + 1)
   await cluster.time.until(cache.set(`key:${OUTSTANDING_OPERATIONS_MAX}`, 'last'))
@@ -27,7 +27,7 @@ test('a getMany of more keys than the client allows under way reads all, and lea
   expect(events.length).toBe(many.length + 2)
 })
 
-test('keys that wait for room are served one after the other, with results in the order of the call', async () => {
+test('batch keys that wait for capacity are all served, with results in the order of the call', async () => {
   const { cluster, cache, commands } = await crowdedClient()
   expect(failures(await cluster.time.until(cache.setMany(entries)))).toEqual([])
   expect([...(await cluster.time.until(cache.getMany(keys)))]).toEqual(entries)
@@ -35,7 +35,7 @@ test('keys that wait for room are served one after the other, with results in th
   expect(commands()).toHaveLength(2 * keys.length)
 })
 
-test('one deadline covers all keys, and those that were not sent by then are not done', async () => {
+test('one deadline covers all keys of a batch, and keys that were not sent by then end as not-done', async () => {
   const { cluster, cache } = await crowdedClient()
   cluster.script = () => 'silent'
   const startedAt = cluster.time.nowMs
@@ -54,7 +54,7 @@ test('a getMany that has failed asks for no more keys', async () => {
   expect(events.filter(({ op }) => op === 'get')).toHaveLength(2)
 })
 
-test('a close with a timeout lets the waiting keys finish, and waits no longer', async () => {
+test('close with a timeout lets the waiting keys of a batch finish, and then returns at once', async () => {
   const { cluster, cache } = await crowdedClient()
   const startedAt = cluster.time.nowMs
   const writing = cache.setMany(entries)

@@ -30,7 +30,7 @@ const everything = (cache: Cache): readonly (() => Promise<unknown>)[] => [
   () => cache.scan().next(),
 ]
 
-test('once all nodes are away for as long as a call would wait, every operation fails within milliseconds and was never sent', async () => {
+test('after an outage as long as the timeout, every operation fails within milliseconds without being sent', async () => {
   const { cluster, cache, events } = await createScripted({ shards: 4 })
   stop(cluster)
   const [firstMs, first] = await timed(cluster, () => cache.get('key'))
@@ -53,7 +53,7 @@ test('once all nodes are away for as long as a call would wait, every operation 
   expect(cluster.time.armed()).toBe(0)
 })
 
-test('what waits when that time is over ends then, too', async () => {
+test('operations that are already waiting fail as soon as the outage has lasted as long as the timeout', async () => {
   const { cluster, cache } = await createScripted({ shards: 4 })
   stop(cluster)
   const begun = cluster.time.nowMs
@@ -71,7 +71,7 @@ test('what waits when that time is over ends then, too', async () => {
   expect(cluster.time.nowMs - begun).toBeLessThan(6_000)
 })
 
-test('when a node is back everything is served again, and the next outage begins from its own start', async () => {
+test('operations succeed again when the nodes return, and the next outage is timed from its own start', async () => {
   const { cluster, cache } = await createScripted({ shards: 4 })
   for (let outage = 0; outage < 2; outage += 1) {
     stop(cluster)
@@ -85,7 +85,7 @@ test('when a node is back everything is served again, and the next outage begins
   }
 })
 
-test('an operation with a longer timeout sits out what others do not wait for', async () => {
+test('an operation with a longer timeout waits through an outage while other operations fail fast', async () => {
   const { cluster, cache } = await createScripted()
   stop(cluster)
   await timed(cluster, () => cache.get('key'))
@@ -97,7 +97,7 @@ test('an operation with a longer timeout sits out what others do not wait for', 
   expect(await cluster.time.until(cache.get('key'))).toBe('kept')
 })
 
-test('elections, a single dead node and short timeouts begin no outage', async () => {
+test('elections, a single dead node and short timeouts do not count as an outage', async () => {
   const { cluster, cache } = await createScripted({ shards: 4 })
   const [dead] = cluster.nodes
   cluster.greet = (node) => (node === dead ? 'down' : 'welcome')
@@ -115,7 +115,7 @@ test('elections, a single dead node and short timeouts begin no outage', async (
   }
 })
 
-test('a shard that has lost its majority fails at once by itself, and the others are served', async () => {
+test('operations on a shard without a majority fail fast, while the other shards are still served', async () => {
   const { cluster, cache } = await createScripted({ shards: 2 })
   const leaderless = (group: number): boolean => group === 1
   cluster.script = ({ group }) => (leaderless(group) ? refused('NO_LEADER') : 'serve')
@@ -133,7 +133,7 @@ test('a shard that has lost its majority fails at once by itself, and the others
   expect((await timed(cluster, () => cache.set(lostToo, 1)))[1]).toHaveProperty('ok')
 })
 
-test('a program that repeats a failed operation at once does not keep its client from hearing of the end', async () => {
+test('an application that retries in a tight loop does not keep its client from noticing the end of an outage', async () => {
   const { cluster, cache } = await createScripted()
   stop(cluster)
   await timed(cluster, () => cache.get('key'))
@@ -151,7 +151,7 @@ test('a program that repeats a failed operation at once does not keep its client
   await cluster.time.until(repeating, 3_000)
 })
 
-test('a shard whose nodes all answer NOT_LEADER fails as NO_LEADER with its hint, at the deadline and at once afterwards', async () => {
+test('if all nodes answer NOT_LEADER, an operation fails with NO_LEADER at its deadline, and the next fails fast', async () => {
   const { cluster, cache } = await createScripted()
   cluster.script = () => refused('NOT_LEADER')
   const failure = (): Promise<unknown> =>

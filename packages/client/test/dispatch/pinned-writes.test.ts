@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { createScripted, ending, refused } from '../support/scripted.ts'
 
-test('a plain write gets through among pinned writes for which the shard has no room', async () => {
+test('a plain write succeeds alongside pinned writes that a full shard refuses', async () => {
   const { cluster, cache } = await createScripted()
   cluster.script = (received, { address }) => {
     const commands =

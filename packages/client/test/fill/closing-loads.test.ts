@@ -6,7 +6,7 @@ import { ending, refused } from '../support/scripted.ts'
 const hang = (): Promise<string> => new Promise(() => undefined)
 const closed = { code: 'CLOSED', outcome: 'not-done' }
 
-test('a lease that is being taken is given back, and no loader begins any more', async () => {
+test('close releases a fill lease that is being acquired, and no loader starts afterwards', async () => {
   const { cluster, cache, other, run } = await open()
   let calls = 0
   const load = (): Promise<string> => {
@@ -27,7 +27,7 @@ test('a lease that is being taken is given back, and no loader begins any more',
   expect(calls).toBe(0)
 })
 
-test('a lease that somebody has touched is given back, too', async () => {
+test('close releases a fill lease even if another client has touched its key', async () => {
   const { cluster, cache, other, run } = await open()
   const loading = ending(cache.getOrSet('key', hang, { timeout: 60_000 }))
   await cluster.time.run(20)
@@ -37,7 +37,7 @@ test('a lease that somebody has touched is given back, too', async () => {
   expect(cluster.group(1).entries.has('key')).toBe(false)
 })
 
-test('a client that was closed while it kept a value, without a leader to take it, asks nobody any more', async () => {
+test('a client that is closed while it retries storing a loaded value sends no more requests', async () => {
   const { cluster, cache, other, run } = await open()
   await run(other.close())
   const loading = cache.getOrSet('key', slow(cluster, 'loaded', 50).loader, { timeout: 30_000 })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { Cache, Loader } from '../../src/index.ts'
 import { openTwo as open, slow } from '../support/loaders.ts'
 
-test('of a thousand callers of one client who wait while a loader fails, or finds nothing, none loads again', async () => {
+test('if a loader fails or finds nothing, a thousand waiting callers of one client share that result', async () => {
   const { cluster, cache, run } = await open()
   const mistake = new Error('the source is down')
   for (const failure of [null, mistake]) {
@@ -42,7 +42,7 @@ test('a call made after a loader has started does not reuse that loader’s empt
   expect(await run(Promise.all(late))).toEqual(['inserted', 'inserted'])
 })
 
-test('a loader that its own caller cancelled, in whatever way, fails nobody else', async () => {
+test('a loader that its own caller has cancelled does not fail the other callers', async () => {
   const reason = new Error('the user left')
   const endsWith = (signal: AbortSignal): Promise<string> =>
     new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason as Error)))

@@ -8,7 +8,7 @@ import { ending } from '../support/scripted.ts'
 
 const hang = <V>(): Promise<V> => new Promise(() => undefined)
 
-test('of all who miss a key at once, in all clients, one loads and everybody gets its value', async () => {
+test('when callers in several clients miss a key at once, one loader runs and all callers get its value', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, { loaded: true })
   const callers = Array.from({ length: 10 }, (_, index) =>
@@ -24,7 +24,7 @@ test('of all who miss a key at once, in all clients, one loads and everybody get
   expect(source.calls).toBe(1)
 })
 
-test('callers of one client look again together, and at once when one of them has the value', async () => {
+test('the callers of one client poll together, and all return as soon as one of them has the value', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'loaded', 500)
   cluster.received.length = 0
@@ -45,7 +45,7 @@ test('callers of one client look again together, and at once when one of them ha
   expect(await run(Promise.all(waits))).toEqual(['later', 'later'])
 })
 
-test('who waits in another client for a quick loader waits at most twice as long as it takes', async () => {
+test('a caller that waits for a quick loader in another client waits at most twice the load time', async () => {
   const { cluster, cache, other, run } = await open()
   const loadMs = 20
   for (let number = 0; number < 20; number += 1) {
@@ -58,7 +58,7 @@ test('who waits in another client for a quick loader waits at most twice as long
   }
 })
 
-test('a loader that leaves nothing lets who is called after it has begun load at once', async () => {
+test('after a loader finds nothing, a caller that arrived during the load starts its own loader at once', async () => {
   const { cluster, cache, run } = await open()
   const source = slow(cluster, undefined, 100)
   const failing = cache.getOrSet('key', source.loader, { lease: 60_000 })
@@ -70,7 +70,7 @@ test('a loader that leaves nothing lets who is called after it has begun load at
   expect(cluster.time.nowMs - begun).toBeLessThan(68)
 })
 
-test('a key that is being loaded is a miss for every read, and an update takes it over', async () => {
+test('a key that is being loaded is a miss for every read, and an update replaces its fill lease', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'loaded', 500)
   const loading = cache.getOrSet('key', source.loader)
@@ -89,7 +89,7 @@ test('a key that is being loaded is a miss for every read, and an update takes i
   expect(await run(cache.get('key'))).toBe('updated')
 })
 
-test('what was loaded before a deletion is not kept after it', async () => {
+test('a loaded value is not stored if its key was deleted during the load', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'old', 500)
   const loading = cache.getOrSet('key', source.loader)
@@ -106,7 +106,7 @@ test('what was loaded before a deletion is not kept after it', async () => {
   expect(await run(cache.get('other key'))).toBeUndefined()
 })
 
-test('H10: a loader that is slower than its lease loses by its version to the one who came next', async () => {
+test('H10: a loader that outlasts its fill lease does not overwrite the value of the next loader', async () => {
   const { cluster, cache, other, run } = await open()
   const late = cache.getOrSet('key', slow(cluster, 'late', 1_000).loader, { lease: 200 })
   await cluster.time.run(50)
@@ -118,7 +118,7 @@ test('H10: a loader that is slower than its lease loses by its version to the on
   expect(await run(other.getEntry('key'))).toMatchObject({ value: 'next', version })
 })
 
-test('H10: a lease that ended, though nobody came next, keeps nothing either, and a placeholder made lasting holds nobody up', async () => {
+test('H10: a value is not stored after its fill lease has expired, and a persisted lease blocks no later loader', async () => {
   const { cluster, cache, other, run } = await open()
   expect(await run(cache.getOrSet('key', slow(cluster, 'late', 500).loader, { lease: 100 }))).toBe('late')
   expect(await run(other.get('key'))).toBeUndefined()
@@ -129,7 +129,7 @@ test('H10: a lease that ended, though nobody came next, keeps nothing either, an
   expect(await run(late)).toBe('next')
 })
 
-test('H10: who hears of its lease only when that is over does not load beside the one who came next', async () => {
+test('H10: a caller whose fill lease is confirmed after it has expired does not load alongside the next caller', async () => {
   const { cluster, cache, other, run, say } = await open()
   let [running, most] = [0, 0]
   const loader = async (): Promise<string> => {
@@ -149,7 +149,7 @@ test('H10: who hears of its lease only when that is over does not load beside th
 })
 
 test.each(['touch', 'persist'] as const)(
-  'a %s while a key is being loaded leaves no lease that nobody holds',
+  'a %s on a key that is being loaded leaves no orphaned fill lease',
   async (op) => {
     const mistake = new Error('mine')
     for (const failure of [null, mistake]) {
@@ -170,7 +170,7 @@ test.each(['touch', 'persist'] as const)(
   },
 )
 
-test('H9: a lease whose grant or whose answer was lost with the leader is held once, by one loader', async () => {
+test('H9: only one loader runs if the request or the answer for a fill lease is lost with the leader', async () => {
   for (const loss of ['cut', 'applyAndCut', 'silent', 'apply'] as const) {
     const { cluster, cache, other, run, say } = await open()
     const source = slow(cluster, 'loaded')
@@ -187,7 +187,7 @@ test('H9: a lease whose grant or whose answer was lost with the leader is held o
   }
 })
 
-test('a loader that throws is what the caller hears, and the next one loads at once', async () => {
+test('getOrSet rejects with the error of its loader, and the next caller loads at once', async () => {
   const { cluster, cache, other, run } = await open()
   const mistake = new Error('mine')
   const throwing = [
@@ -206,7 +206,7 @@ test('a loader that throws is what the caller hears, and the next one loads at o
   }
 })
 
-test('a loader that hangs ends with the deadline, its signal is aborted, and the next one loads', async () => {
+test('a hanging loader is aborted at the deadline, and the next caller loads at once', async () => {
   const { cluster, cache, other, run } = await open()
   let signal: AbortSignal | null = null
   const hanging = cache.getOrSet<string>(
@@ -224,7 +224,7 @@ test('a loader that hangs ends with the deadline, its signal is aborted, and the
   expect(cluster.time.nowMs - before).toBeLessThan(500)
 })
 
-test('who waits for another’s loader ends by its own deadline', async () => {
+test('a caller that waits for another caller’s loader times out at its own deadline', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'loaded', 2_000)
   const loading = cache.getOrSet('key', source.loader)
@@ -237,7 +237,7 @@ test('who waits for another’s loader ends by its own deadline', async () => {
   expect(source.calls).toBe(1)
 })
 
-test('a timeout says whose loader took too long, and that the timeout covers it', async () => {
+test('the timeout error of getOrSet says whose loader was too slow, and that the timeout covers the loader', async () => {
   const { cluster, cache, other, run } = await open()
   const { loader } = slow(cluster, 'loaded', 6_000)
   const [own, others] = await run(
@@ -256,7 +256,7 @@ test('a timeout says whose loader took too long, and that the timeout covers it'
     expect(error).toMatchObject({ hint: expect.stringContaining('covers the loader') as unknown })
 })
 
-test('a signal aborted before loads nothing, during ends it and releases the lease, after changes nothing', async () => {
+test('an abort before getOrSet loads nothing, an abort during it releases the lease, and a later abort is ignored', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'loaded')
   const aborted = { code: 'ABORTED', outcome: 'not-done' }
@@ -275,7 +275,7 @@ test('a signal aborted before loads nothing, during ends it and releases the lea
   expect(await run(cache.get('key'))).toBe('loaded')
 })
 
-test('closing the client ends a loader that hangs, and gives its leases back', async () => {
+test('closing the client aborts a hanging loader, and releases its fill leases', async () => {
   const { cluster, cache, other, run } = await open()
   await run(other.getOrSet('stale', () => 'old', times))
   await cluster.time.run(1_500)
@@ -292,7 +292,7 @@ test('closing the client ends a loader that hangs, and gives its leases back', a
   expect(await ending(run(cache.health()))).toEqual({ code: 'CLOSED', outcome: 'not-done' })
 })
 
-test('closing ends in bounded time though no node answers for the leases', async () => {
+test('close finishes in bounded time even if no node answers the release of the fill leases', async () => {
   const { cluster, cache, run } = await open()
   const hanging = ending(cache.getOrSet('key', () => hang<string>(), { timeout: 60_000 }))
   await cluster.time.run(50)
@@ -303,7 +303,7 @@ test('closing ends in bounded time though no node answers for the leases', async
   expect(await hanging).toEqual({ code: 'CLOSED', outcome: 'not-done' })
 })
 
-test('a value whose write nobody answers is returned all the same', async () => {
+test('getOrSet returns the loaded value even if no node answers the write that stores it', async () => {
   const { cluster, cache, run, commands } = await open()
   const unkept = cache.getOrSet('key', slow(cluster, 'loaded', 50).loader, { timeout: 1_000 })
   await cluster.time.run(20)
@@ -312,7 +312,7 @@ test('a value whose write nobody answers is returned all the same', async () => 
   expect(await run(unkept)).toBe('loaded')
 })
 
-test('undefined is loaded as nothing, and nothing is kept', async () => {
+test('getOrSet stores nothing if the loader returns undefined', async () => {
   const { cluster, cache, other, run } = await open()
   expect(await run(cache.getOrSet('key', () => undefined))).toBeUndefined()
   await cluster.time.run(50)
@@ -322,7 +322,7 @@ test('undefined is loaded as nothing, and nothing is kept', async () => {
 
 const times = { ttl: 1_000, staleWhileRevalidate: 5_000 }
 
-test('a stale value is served at once while one client loads the next', async () => {
+test('getOrSet serves a stale value at once while one client reloads it in the background', async () => {
   const { cluster, cache, other, run } = await open()
   await run(cache.getOrSet('key', () => 'first', times))
   const source = slow(cluster, 'second', 300)
@@ -340,7 +340,7 @@ test('a stale value is served at once while one client loads the next', async ()
   expect(await run(other.get('key'))).toBeUndefined()
 })
 
-test('a write or a deletion while a stale value is loaded anew wins', async () => {
+test('a background reload does not overwrite a concurrent write or deletion', async () => {
   const { cluster, cache, other, run } = await open()
   const wins: readonly (readonly [string, () => Promise<unknown>])[] = [
     ['written', () => other.set('written', 'newer')],
@@ -359,7 +359,7 @@ test('a write or a deletion while a stale value is loaded anew wins', async () =
   }
 })
 
-test('a load behind a stale value that fails is an error event; the value stays and later reads try again', async () => {
+test('a failed background reload emits an error event and keeps the stale value, and a later read retries', async () => {
   const { cluster, cache, run } = await open()
   const errors: unknown[] = []
   cache.on('error', ({ error }) => errors.push(error))
@@ -377,7 +377,7 @@ test('a load behind a stale value that fails is an error event; the value stays 
   expect(await run(cache.get('key'))).toBe('second')
 })
 
-test('a stale value whose source has nothing any more goes', async () => {
+test('a stale value is deleted if its background reload finds nothing', async () => {
   const { cluster, cache, run } = await open()
   await run(cache.getOrSet('key', () => 'first', times))
   await cluster.time.run(1_500)
@@ -388,7 +388,7 @@ test('a stale value whose source has nothing any more goes', async () => {
   expect([...cluster.group(1).entries.keys()]).toEqual(['warm up'])
 })
 
-test('one signal for many loads has one listener, and none once they have ended', async () => {
+test('many loads that share one abort signal add one listener, and remove it when they end', async () => {
   const { cluster, cache, run } = await open()
   const { signal } = new AbortController()
   const loads = Array.from({ length: 20 }, (_, index) =>
@@ -401,7 +401,7 @@ test('one signal for many loads has one listener, and none once they have ended'
   expect(getEventListeners(signal, 'abort')).toEqual([])
 })
 
-test('keys, ttls, leases and stale parts that are none are refused, and nothing is loaded', async () => {
+test('getOrSet refuses an invalid key, ttl, lease or staleWhileRevalidate without calling the loader', async () => {
   const { cache, run } = await open()
   let calls = 0
   const load = () => (calls += 1)
@@ -424,7 +424,7 @@ test('keys, ttls, leases and stale parts that are none are refused, and nothing 
   expect(calls).toBe(0)
 })
 
-test('bytes that mark a key being loaded are no value', async () => {
+test('set refuses raw bytes that look like a fill lease', async () => {
   const { cache, run } = await open()
   const mark = placeholder(5)
   const raw = cache.keyspace<Uint8Array>('raw:', { codec: 'raw' })

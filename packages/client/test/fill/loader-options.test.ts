@@ -11,7 +11,7 @@ const expiring =
     return 'token'
   }
 
-test('a loader sets the ttl of its value, and an expired value is not stored', () =>
+test('a loader can set the ttl of its value, and a value that has already expired is not stored', () =>
   inVirtualTime(async ({ cache }) => {
     await cache.getOrSet('a', expiring('30s'), { ttl: '1h', staleWhileRevalidate: '5s' })
     expect((await cache.getEntry('a'))?.ttl).toBeCloseTo(35_000, -2)
@@ -30,7 +30,7 @@ test('with keepLoading, a slow value is stored after its caller has timed out', 
     expect(source.signal?.aborted).toBe(false)
   }))
 
-test('a kept loader is aborted at its limit, and by close', () =>
+test('a loader that outlives its caller is aborted when keepLoading expires or the client closes', () =>
   inVirtualTime(async ({ cluster, cache, other }) => {
     const source = slow(cluster, 'slow', 6_000)
     const options = { timeout: 100, keepLoading: 500 }
@@ -42,7 +42,7 @@ test('a kept loader is aborted at its limit, and by close', () =>
     expect(source.signal?.reason).toMatchObject({ code: 'CLOSED' })
   }))
 
-test('the loader of a typed keyspace may find nothing', () =>
+test('the loader of a typed keyspace may return undefined', () =>
   inVirtualTime(async ({ cache }) => {
     const names = cache.keyspace<string>('n:')
     const found = await names.getOrSet('a', async () => new Map<string, string>().get('a'))

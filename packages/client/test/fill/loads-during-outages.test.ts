@@ -8,7 +8,7 @@ import { ending, refused } from '../support/scripted.ts'
 
 const away = { code: 'CANNOT_CONNECT', outcome: 'not-done' }
 
-test('while no node answers a key is loaded once at a time for all callers of a process, soon at once, and not kept', async () => {
+test('during an outage, concurrent callers share one load, later calls load without delay, and nothing is stored', async () => {
   const { cluster, cache, run } = await open()
   stop(cluster)
   const source = slow(cluster, 'page', 100)
@@ -31,7 +31,7 @@ test('while no node answers a key is loaded once at a time for all callers of a 
   expect(await run(cache.get('key'))).toBe('page')
 })
 
-test('who is called while such a load goes on does not get what that found before the call', async () => {
+test('during an outage, a caller does not get the result of a load that began before its call', async () => {
   const { cluster, cache, run } = await open()
   stop(cluster)
   await run(cache.getOrSet('key', () => 0))
@@ -50,7 +50,7 @@ test('who is called while such a load goes on does not get what that found befor
   expect(await run(Promise.all(late))).toEqual(['new', 'new'])
 })
 
-test('a program may choose the refusal, and mistakes are refused in any case', async () => {
+test('getOrSet does not load with whenAway: "fail" during an outage, nor after an invalid argument or NOT_ALLOWED', async () => {
   const { cluster, cache, run } = await open()
   stop(cluster)
   const source = slow(cluster, 'page')
@@ -68,7 +68,7 @@ test('a program may choose the refusal, and mistakes are refused in any case', a
   expect(source.calls).toBe(0)
 })
 
-test('a cluster that goes away during a load, or takes no writes, costs a third of the timeout at most', async () => {
+test('an outage during a load, or a refused write, delays getOrSet by at most a third of its timeout', async () => {
   const { cluster, cache, run } = await open()
   const loading = [1, 2].map(() => cache.getOrSet('key', slow(cluster, 'page', 500).loader))
   await cluster.time.run(100)
@@ -84,7 +84,7 @@ test('a cluster that goes away during a load, or takes no writes, costs a third 
   expect(cluster.time.nowMs - fullAt).toBeLessThan(120)
 })
 
-test('with lazy a program starts without the cluster, and finds it when it comes', async () => {
+test('with the lazy option, connect succeeds without a cluster, and the client connects once the cluster is up', async () => {
   const cluster = await createFakeCluster()
   const { time, runtime, addresses } = cluster
   stop(cluster)
@@ -110,7 +110,7 @@ test('with lazy a program starts without the cluster, and finds it when it comes
   expect(time.armed()).toBe(0)
 })
 
-test('a client that never found its cluster can be closed, and asks nobody any more', async () => {
+test('a lazy client that never connected can be closed, and leaves no timer behind', async () => {
   const cluster = await createFakeCluster()
   const { time, runtime, addresses } = cluster
   stop(cluster)

@@ -5,7 +5,7 @@ import { ending } from '../support/scripted.ts'
 
 const refusal = { code: 'ARGUMENT_INVALID', outcome: 'not-done' }
 
-test('a loader that asks for its own key is told so at once, directly or through the loader of another key', async () => {
+test('a loader that calls getOrSet for its own key fails at once, directly or through another key’s loader', async () => {
   const { cluster, cache, run } = await open()
   const begun = cluster.time.nowMs
   const direct = cache.getOrSet('a', () => cache.getOrSet('a', () => 1))
@@ -19,7 +19,7 @@ test('a loader that asks for its own key is told so at once, directly or through
   expect(await run(cache.getOrSet('a', () => 2))).toBe(2)
 })
 
-test('other keys, other clients, and what a loader has left running may ask', async () => {
+test('the recursion guard allows other keys, other clients, and calls that outlive their loader', async () => {
   const { cluster, cache, other, run } = await open()
   expect(await run(cache.getOrSet('a', () => cache.getOrSet('b', () => cache.getOrSet('c', () => 1))))).toBe(
     1,

@@ -71,7 +71,7 @@ function faultOf({ plan, fromMs, toMs, end }: Call): string[] {
   return [`${String(end)} after ${tookMs} ms`]
 }
 
-test('callers with any deadlines share one load: it ends with its value or with the last of them, and then the next one loads', async () => {
+test('callers with any deadlines share one load, which ends when it has a value or its last caller gives up', async () => {
   await fc.assert(
     fc.asyncProperty(callers, fc.integer({ min: 1, max: 6_000 }), async (plans, loadMs) => {
       const { cluster, cache, other, run } = await openTwo()
@@ -116,7 +116,7 @@ test('callers with any deadlines share one load: it ends with its value or with 
   )
 })
 
-test('the caller who began a load gives up, and the load goes on for another one with a longer deadline', async () => {
+test('a load continues for a caller with a longer deadline after the caller that started it times out', async () => {
   const { cluster, cache, run } = await openTwo()
   const source = slow(cluster, 'report', 1_500)
   const first = cache
@@ -131,7 +131,7 @@ test('the caller who began a load gives up, and the load goes on for another one
   expect(await run(cache.get('key'))).toBe('report')
 })
 
-test('the lease of a load that takes longer than any lease is renewed: nobody else loads', async () => {
+test('a long load renews its fill lease, so no other client loads', async () => {
   const { cluster, cache, other, run } = await openTwo()
   const source = slow(cluster, 'report', 12_000)
   const long = { timeout: 30_000 }
@@ -140,7 +140,7 @@ test('the lease of a load that takes longer than any lease is renewed: nobody el
   expect(source.calls).toBe(1)
 })
 
-test('a renewed lease that somebody took away stays away, and the newer value is returned', async () => {
+test('a renewal does not recreate a deleted fill lease, and getOrSet returns the newer value', async () => {
   const { cluster, cache, other, run } = await openTwo()
   const loading = cache.getOrSet('key', slow(cluster, 'old', 3_000).loader)
   await cluster.time.run(1_000)
@@ -152,7 +152,7 @@ test('a renewed lease that somebody took away stays away, and the newer value is
   expect(await run(other.get('key'))).toBe('new')
 })
 
-test('a loader that hangs while callers come one after the other is given up, and the next one loads', async () => {
+test('a hanging loader is abandoned even if new callers keep arriving, and the next caller loads', async () => {
   const { cluster, cache, run } = await openTwo()
   const loads: number[] = []
   const load = (): Promise<string> => {

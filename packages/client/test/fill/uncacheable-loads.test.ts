@@ -24,7 +24,7 @@ test.each([
   ['VALUE_INVALID', 'Holiday \u{1F3D6}'.slice(0, 9)],
   ['VALUE_INVALID', row],
 ] as const)(
-  'the value itself is returned and not kept, and one event reports it: %s',
+  'getOrSet returns a value that cannot be stored, and emits one error event: %s',
   async (code, value) => {
     const { cluster, cache, other, run } = await open()
     const errors = errorsOf(cache)
@@ -40,7 +40,7 @@ test.each([
   },
 )
 
-test('clients that wait for a value which cannot be kept then load it all at once, and from then on without waiting', async () => {
+test('clients that wait for an uncacheable value then all load at once, and later calls load without waiting', async () => {
   const { cluster, run } = await open()
   const clients = await run(
     Promise.all(Array.from({ length: 20 }, () => connect(cluster.addresses, { runtime: cluster.runtime }))),
@@ -64,7 +64,7 @@ test('clients that wait for a value which cannot be kept then load it all at onc
   expect(cluster.group(1).entries.has('key')).toBe(false)
 })
 
-test('a stale value does not outlive a next one that cannot be kept', async () => {
+test('a stale value is deleted if its reloaded value cannot be stored', async () => {
   const { cluster, cache, other, run } = await open()
   const errors = errorsOf(cache)
   const times = { ttl: 1_000, staleWhileRevalidate: 60_000 }
@@ -77,7 +77,7 @@ test('a stale value does not outlive a next one that cannot be kept', async () =
   expect(await run(other.getOrSet('page', () => large, times))).toBe(large)
 })
 
-test('a write or a deletion while such a value is being loaded wins', async () => {
+test('a load of an uncacheable value does not remove a value that was written during the load', async () => {
   const { cluster, cache, other, run } = await open()
   const loading = cache.getOrSet('key', slow(cluster, large).loader)
   await cluster.time.run(50)
@@ -87,7 +87,7 @@ test('a write or a deletion while such a value is being loaded wins', async () =
   expect(await run(other.get('key'))).toBe('newer')
 })
 
-test('a client warns once of a value that is not cached, and only if nobody listens for errors', async () => {
+test('a client warns once about a value that is not cached, and only if it has no error listener', async () => {
   const { cache, run } = await open()
   const stopListening = cache.on('error', () => {})
   await run(cache.getOrSet('first', () => row))
@@ -100,7 +100,7 @@ test('a client warns once of a value that is not cached, and only if nobody list
   )
 })
 
-test('a row with a Date is loaded once', async () => {
+test('getOrSet caches a row that contains a Date', async () => {
   const { cache, other, run } = await open()
   const user = { id: 1, createdAt: new Date(5), deletedAt: undefined }
   await run(cache.getOrSet('user', () => user))

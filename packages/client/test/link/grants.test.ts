@@ -35,7 +35,7 @@ function requireGrants(cluster: FakeCluster): string[] {
   return missing
 }
 
-test('each node sees the grant of a session before the first write in it, on old connections and on new ones', async () => {
+test('the client sends the grant of a session before its first write on each connection, old or new', async () => {
   const cluster = await createFakeCluster({ shards: 2 })
   const missing = requireGrants(cluster)
   const { time } = cluster
@@ -55,7 +55,7 @@ test('each node sees the grant of a session before the first write in it, on old
   await time.until(cache.close())
 })
 
-test('a session that is in use is granted later, by a node that hears of the token after it was opened', async () => {
+test('the client presents a grant that arrives after its session was opened, and keeps that session', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   cluster.features |= FEATURE_TOKENS
@@ -74,14 +74,14 @@ test('a session that is in use is granted later, by a node that hears of the tok
   expect(cluster.group(1).sessions.size).toBe(1)
 })
 
-describe('a client that nodes do not let in', () => {
+describe('authentication failures', () => {
   const outcomeOf = (ended: Promise<unknown>): Promise<string> =>
     ended.then(
       () => 'done',
       ({ code, outcome }: QuorateError) => `${code} ${outcome}`,
     )
 
-  test('gives up soon if all refuse it, and not for one that knows less than the others', async () => {
+  test('a client gives up early if all nodes answer NOT_ALLOWED, but not if only one node does', async () => {
     const cluster = await createFakeCluster({ shards: 1 })
     const { time, runtime } = cluster
     const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 10_000 }))

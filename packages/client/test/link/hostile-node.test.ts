@@ -56,7 +56,7 @@ function harass(cluster: FakeCluster, random: Random): void {
   }
 }
 
-test('E5: whatever nodes say besides, every operation ends with its own answer or a typed error', async () => {
+test('E5: every operation ends with its own answer or a typed error, whatever stray frames the nodes send', async () => {
   let answered = 0
   const property = fc.asyncProperty(fc.integer(), async (seed) => {
     const random = createSeededRandom(seed)
@@ -83,7 +83,7 @@ test('E5: whatever nodes say besides, every operation ends with its own answer o
   expect(answered).toBeGreaterThan(runsOf(25) * OPERATIONS)
 })
 
-test('E5: a second reply to a request, and answers of another number or kind, are nobody else’s', async () => {
+test('E5: a duplicate reply, or answers of the wrong count or type, never resolve another request', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   cluster.script = (received, node) => {
@@ -110,7 +110,7 @@ test('E5: a second reply to a request, and answers of another number or kind, ar
 })
 
 test.each([0, 1, 2])(
-  'E5: of a reply in which answer %i is none to its command, no answer is believed',
+  'E5: if answer %i of a reply does not fit its command, the client ignores the whole reply',
   async (place) => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
@@ -156,9 +156,9 @@ test.each([
     () => encodeServerFrame({ type: 'unwelcome', code: 'OVERLOADED', message: 'full' }),
     'OVERLOADED',
   ],
-  ['bytes', () => Uint8Array.of(1, 2, 3), 'BAD_FRAME'],
+  ['malformed bytes', () => Uint8Array.of(1, 2, 3), 'BAD_FRAME'],
   ['nothing', () => null, 'CANNOT_CONNECT'],
-] as const)('a node that answers hello with %s is no node: connect says so', async (_, say, code) => {
+] as const)('connect fails with a typed error if a node answers hello with %s', async (_, say, code) => {
   const cluster = await createFakeCluster()
   const listener = cluster.hub.networkFor('liar').listen('liar:1', (connection) => ({
     frame: () => {
@@ -179,7 +179,7 @@ test.each([
   expect(end).toMatchObject({ code, outcome: 'not-done' })
 })
 
-test('features that a node has and this client does not know are ignored', async () => {
+test('the client ignores node features that it does not know', async () => {
   const cluster = await createFakeCluster()
   await cluster.hub.networkFor('new').listen('new:1', (connection) => ({
     frame: () => connection.send(welcome(cluster, { features: 0xffff_ffff })),

@@ -17,19 +17,26 @@ test.each([
     true,
   ],
   ['the former address of one node', [['n1:7400'], ['n1:7400'], ['n1:7400']], false],
-  ['one round only', [['cache:7400']], false],
-  ['two rounds with silence between them', [['cache:7400'], [], ['cache:7400']], false],
-])('another cluster at %s', (_, rounds, isReplaced) => {
-  const replacement = new ReplacementDetector({ seeds: ['cache:7400'], map })
-  for (const [second, foreign] of rounds.entries()) replacement.roundFailed(new Set(foreign), 1_000 * second)
-  expect(replacement.failure !== null).toBe(isReplaced)
-})
+  ['the seed address in one round only', [['cache:7400']], false],
+  ['the seed address in two rounds with silence between them', [['cache:7400'], [], ['cache:7400']], false],
+])(
+  'the client decides correctly whether its cluster was replaced if another cluster answers at %s',
+  (_, rounds, isReplaced) => {
+    const replacement = new ReplacementDetector({ seeds: ['cache:7400'], map })
+    for (const [second, foreign] of rounds.entries())
+      replacement.roundFailed(new Set(foreign), 1_000 * second)
+    expect(replacement.failure !== null).toBe(isReplaced)
+  },
+)
 
 test.each([
   [['a:7400'], false],
   [['a:7400', 'c:7400'], true],
-])('another cluster at %j of three addresses that the user gave', (foreign, isReplaced) => {
-  const replacement = new ReplacementDetector({ seeds: ['a:7400', 'b:7400', 'c:7400'], map: larger })
-  for (const now of [0, 1_000]) replacement.roundFailed(new Set(foreign), now)
-  expect(replacement.failure !== null).toBe(isReplaced)
-})
+])(
+  'if another cluster answers at %j of three seed addresses, the cluster counts as replaced: %s',
+  (foreign, isReplaced) => {
+    const replacement = new ReplacementDetector({ seeds: ['a:7400', 'b:7400', 'c:7400'], map: larger })
+    for (const now of [0, 1_000]) replacement.roundFailed(new Set(foreign), now)
+    expect(replacement.failure !== null).toBe(isReplaced)
+  },
+)

@@ -16,7 +16,7 @@ async function near(nearCacheBytes = 1_000_000): Promise<Scripted & { readonly r
 
 const within = (maxAge: number) => ({ consistency: 'stale', maxAge }) as const
 
-test('a stale read is answered near as long as that is young enough, and reports its age', async () => {
+test('the near cache answers a stale read while its copy is within maxAge, and reports the age', async () => {
   const { cluster, cache, received } = await near()
   const { time } = cluster
   const startedAt = time.nowMs
@@ -35,7 +35,7 @@ test('a stale read is answered near as long as that is young enough, and reports
   expect(received()).toBe(2)
 })
 
-test('linearizable reads, those of a lease, and stale ones that name no age ask the cluster', async () => {
+test('linearizable reads, lease reads and stale reads without maxAge do not use the copy from a stale read', async () => {
   const { cluster, cache, received } = await near()
   const { time } = cluster
   await time.until(cache.get('key', within(60_000)))
@@ -45,7 +45,7 @@ test('linearizable reads, those of a lease, and stale ones that name no age ask 
   expect(received()).toBe(4)
 })
 
-test('a miss is cached too, and changing a returned value affects no other reader', async () => {
+test('the near cache caches a miss too, and changing a returned value affects no other reader', async () => {
   const { cluster, cache, received } = await near()
   const { time } = cluster
   for (let read = 0; read < 3; read += 1) {
@@ -57,7 +57,7 @@ test('a miss is cached too, and changing a returned value affects no other reade
   expect(received()).toBe(2)
 })
 
-test('it keeps no more bytes than it may, and lets go what was not used lately', async () => {
+test('the near cache stays within its byte limit by evicting the least recently used entries', async () => {
   const { cluster, cache, received } = await near(3 * 1_024)
   const { time } = cluster
   const value = new Uint8Array(500)
@@ -68,7 +68,7 @@ test('it keeps no more bytes than it may, and lets go what was not used lately',
   expect(received()).toBe(5)
 })
 
-test('nothing is kept unless it is asked for, and a size that is none is refused', async () => {
+test('the near cache is off when nearCacheBytes is 0, and an invalid size is refused', async () => {
   const { cluster, cache, received } = await near(0)
   const { time } = cluster
   for (let read = 0; read < 3; read += 1) await time.until(cache.get('key', within(60_000)))

@@ -82,7 +82,7 @@ const renewed = (renewal: number, holder = 1): NearNotice => ({
   leaderTime: 1_000,
 })
 
-test('a grant holds from the moment at which the read was sent', async () => {
+test('a near-cache grant is timed from the moment at which the read was sent', async () => {
   const near = new Near()
   const deliver = near.request('k')
   await near.time.run(TRUST_MS - 1)
@@ -92,7 +92,7 @@ test('a grant holds from the moment at which the read was sent', async () => {
   expect(near.read('k')).toBeNull()
 })
 
-test('a renewal holds from its request, and only for the holder that it names', async () => {
+test('a renewal is timed from its request, and extends only the grants of the holder that it names', async () => {
   const near = new Near()
   near.grant('a')
   near.grant('b', { holder: 2, group: 2 })
@@ -105,7 +105,7 @@ test('a renewal holds from its request, and only for the holder that it names', 
   expect(near.read('a')).toBeNull()
 })
 
-test('a machine that slept forgets, and a wall clock that is set back prolongs nothing', async () => {
+test('near-cache grants expire while the machine sleeps, and setting the wall clock back does not extend them', async () => {
   const near = new Near()
   near.grant('k')
   await near.time.run(TRUST_MS / 2 + 1)
@@ -120,7 +120,7 @@ test('a machine that slept forgets, and a wall clock that is set back prolongs n
   expect(near.read('k')).toBeNull()
 })
 
-test('an invalidation takes one key or all, and is confirmed once', () => {
+test('an invalidation drops one key or all keys, and is acknowledged once', () => {
   const near = new Near()
   const keys = ['é', Uint8Array.of(0xe9), 'kept']
   const names = keys.map(nearName)
@@ -139,7 +139,7 @@ test('an invalidation takes one key or all, and is confirmed once', () => {
   )
 })
 
-test('the grant of a new leader keeps nothing alive that the leader before has granted', async () => {
+test('a grant from a new leader does not extend the grants of the previous leader', async () => {
   const near = new Near()
   near.grant('a')
   await near.time.run(1)
@@ -147,7 +147,7 @@ test('the grant of a new leader keeps nothing alive that the leader before has g
   expect([near.read('a'), near.read('b')]).toEqual([null, 1])
 })
 
-test('a closed link ends its copies, and no later link revives them', async () => {
+test('closing a connection drops its near-cache copies, and a later connection does not revive them', async () => {
   const near = new Near()
   near.grant('a')
   expect(near.link.close()).toEqual([1])
@@ -157,7 +157,7 @@ test('a closed link ends its copies, and no later link revives them', async () =
   expect([near.read('a'), near.read('b')]).toEqual([null, 1])
 })
 
-test('an answer without a grant is not remembered, and a stale one replaces no granted copy', async () => {
+test('an answer without a grant is not cached, and a stale answer does not replace a granted copy', async () => {
   const near = new Near()
   near.grant('k', { version: 5 })
   await near.time.run(1)
@@ -167,7 +167,7 @@ test('an answer without a grant is not remembered, and a stale one replaces no g
   expect(near.read('k')).toBeNull()
 })
 
-test('an entry is not read from memory at its deadline', async () => {
+test('the near cache stops serving an entry at its deadline', async () => {
   const near = new Near()
   near.grant('k', { expiresAt: 1_050 })
   await near.time.run(49)
@@ -176,7 +176,7 @@ test('an entry is not read from memory at its deadline', async () => {
   expect(near.read('k')).toBeNull()
 })
 
-test('renewals end when nothing is read', async () => {
+test('the near cache stops renewing its grants when the application stops reading', async () => {
   const near = new Near()
   near.grant('k')
   await near.time.run(11_000)
@@ -185,7 +185,7 @@ test('renewals end when nothing is read', async () => {
   expect([near.sent.length, near.time.armed()]).toEqual([length, 0])
 })
 
-test('a node without the feature is asked for every lease read, in the frames that it knows', async () => {
+test('every lease read goes to the node if the node does not support near caches', async () => {
   const { cluster, cache, events } = await createScripted({ nearCacheBytes: 100_000, consistency: 'lease' })
   const { time } = cluster
   await time.until(cache.set('k', 'x'.repeat(1_000)))
@@ -194,7 +194,7 @@ test('a node without the feature is asked for every lease read, in the frames th
   await time.until(cache.close())
 })
 
-test('the hits of an ended lease are reported once, and never to a node that would refuse the count', () => {
+test('near-cache hits of an ended lease are reported once, and only to a node that supports the count', () => {
   const near = new Near()
   near.grant('k')
   near.read('k')

@@ -70,18 +70,21 @@ function fullCache(make: (n: number) => unknown): NearCache {
   return cache
 }
 
-test.each(Object.entries(shapes))('a near cache full of %s stays near its limit', (_, make) => {
-  const caches: NearCache[] = []
-  // In a function of its own, so that no register of this one keeps the cache alive.
-  ;(() => caches.push(fullCache(make)))()
-  const full = usedBytes()
-  caches.length = 0
-  const ratio = (full - usedBytes()) / LIMIT
-  expect(ratio).toBeLessThan(1.5)
-  expect(ratio).toBeGreaterThan(0.2)
-})
+test.each(Object.entries(shapes))(
+  'a near cache full of %s uses about as much memory as its limit',
+  (_, make) => {
+    const caches: NearCache[] = []
+    // In a function of its own, so that no register of this one keeps the cache alive.
+    ;(() => caches.push(fullCache(make)))()
+    const full = usedBytes()
+    caches.length = 0
+    const ratio = (full - usedBytes()) / LIMIT
+    expect(ratio).toBeLessThan(1.5)
+    expect(ratio).toBeGreaterThan(0.2)
+  },
+)
 
-test('a value that is too large to keep decoded is decoded for each reader, and leaves other entries alone', () => {
+test('a near cache decodes an oversized value for each reader, instead of evicting other entries', () => {
   const cache = new NearCache(20_000, clock)
   const large = times(1_000, () => ({}))
   remember(cache, 'small', 'x', reading)

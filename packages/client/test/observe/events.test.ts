@@ -15,7 +15,7 @@ function recordEvents(cache: Cache): string[] {
   return observed
 }
 
-test('a client reports connections, leaders, newer maps and its end', async () => {
+test('a client emits events for connections, leader changes, newer maps and close', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   const observed = recordEvents(cache)
@@ -38,7 +38,7 @@ test('a client reports connections, leaders, newer maps and its end', async () =
   expect(observed).toEqual(['close'])
 })
 
-test('an observer that throws is an error event, and keeps nobody’s operation from its end', async () => {
+test('an observer that throws causes an error event, and all operations still finish', async () => {
   const mistake = new Error('mine')
   const { cluster, cache } = await createScripted({
     observer: ({ op }) => {
@@ -62,7 +62,7 @@ test('an observer that throws is an error event, and keeps nobody’s operation 
   await cluster.time.until(cache.close())
 })
 
-test('a confused node is an error event, and nobody has to listen to it', async () => {
+test('a malformed frame from a node causes an error event, and is harmless without a listener', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   const confuse = () => {
@@ -84,7 +84,7 @@ test('a confused node is an error event, and nobody has to listen to it', async 
   await time.until(cache.close())
 })
 
-test('a listener that throws harms nobody: its error is an error event', async () => {
+test('a listener that throws causes an error event, and the other listeners still run', async () => {
   const { cluster, cache } = await createScripted()
   const mistake = new Error('mine')
   const errors: unknown[] = []
@@ -103,7 +103,7 @@ test('a listener that throws harms nobody: its error is an error event', async (
   await cluster.time.until(cache.close())
 })
 
-test('a tracer follows operations from start to end with their outcomes, and untraced ones leave nothing', async () => {
+test('a tracer sees the start, end and outcome of each operation, but nothing of untraced operations', async () => {
   const { cluster, cache, say } = await createScripted()
   const traces: { readonly event: string; readonly trace: CommandTrace }[] = []
   const note =
@@ -141,7 +141,7 @@ test('a tracer follows operations from start to end with their outcomes, and unt
   await cluster.time.until(cache.close())
 })
 
-test('retries, connections, leaders and maps are on channels of their own', async () => {
+test('retries, connections, leaders and maps are published on separate diagnostics channels', async () => {
   const { cluster, cache, say } = await createScripted()
   const observed: unknown[] = []
   const note = (message: unknown, name: string | symbol): void => void observed.push([name, message])
@@ -170,7 +170,7 @@ test('topology shows the shards with their replicas, slots and leaders as this c
   await cluster.time.until(cache.close())
 })
 
-test('health reports whether all is up, something is down, or a shard has no leader', async () => {
+test('health reports whether the cluster is healthy, degraded, or has a shard without a leader', async () => {
   const { cluster, cache } = await createScripted()
   const shard = (group: number, role: string, extra: object = {}) => ({
     group,

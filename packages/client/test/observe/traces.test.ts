@@ -13,7 +13,7 @@ async function open() {
   return { cache, traces, run: <T>(promise: Promise<T>) => cluster.time.until(promise) }
 }
 
-test('the caller gets a value or the error that quotes it, and the tracer gets neither', async () => {
+test('a trace contains neither a value nor an error message that quotes a value', async () => {
   const { cache, traces, run } = await open()
   await run(cache.set('key', 'secret'))
   expect(await run(cache.get('key'))).toBe('secret')
@@ -25,7 +25,7 @@ test('the caller gets a value or the error that quotes it, and the tracer gets n
   expect(inspect(traces, { depth: null, showHidden: true })).not.toContain('secret')
 })
 
-test('the trace of a read says hit or miss, and a key that is being loaded is a miss', async () => {
+test('the trace of a read reports a hit or a miss, and a key that is being loaded is a miss', async () => {
   const { cache, traces, run } = await open()
   const isHit = (): Promise<unknown> => cache.get('key').then(() => traces.at(-1)?.['quorate.hit'])
   expect(await run(isHit())).toBe(false)

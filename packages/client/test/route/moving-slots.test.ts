@@ -106,7 +106,7 @@ const stories = fc.record({
   features: fc.constantFrom(FEATURE_SLOT_MOVES, FEATURE_SLOT_MOVES, FEATURE_SLOT_MOVES, 0),
 })
 
-test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at most once and its outcome is honest', async () => {
+test('H2, H12, H13: under slot moves and lost messages, an operation applies at most once and its outcome is true', async () => {
   const seen = { ok: 0, 'not-done': 0, unknown: 0, settled: 0, attempts: 0, dials: 0 }
   const property = fc.asyncProperty(fc.integer(), stories, async (seed, scenario) => {
     const end = await runScenario(seed, scenario)
@@ -135,7 +135,7 @@ test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at
 
 const noFaults: Fates = { lost: 0, cut: 0, late: 0, slow: 0, twice: 0, leaderLost: 0, sessionsLost: 0 }
 
-test('64 callers of a key whose slot moves see no error, and need neither a map nor a connection for it', async () => {
+test('64 callers of a key whose slot moves see no error, and need no new map or connection', async () => {
   const random = createSeededRandom(5)
   const cluster = await createFakeCluster({ shards: 3 })
   const { time } = cluster
@@ -176,7 +176,7 @@ test('64 callers of a key whose slot moves see no error, and need neither a map 
   expect(observed.attempts.length / count).toBeLessThan(1.2)
 })
 
-describe('while the slot of a key moves', () => {
+describe('a key in a moving slot', () => {
   const key = '{a}key'
   const slot = slotOf(Buffer.from(key))
 
@@ -203,7 +203,7 @@ describe('while the slot of a key moves', () => {
     return { cluster, cache, observed, go: (to) => moving.go(slot, to) }
   }
 
-  test('its versions go on, and conditions on them hold', async () => {
+  test('the versions of a key keep increasing across slot moves, and conditional writes still apply', async () => {
     const { cluster, cache, go } = await open()
     const { time } = cluster
     let { version } = await time.until(cache.set(key, 0))
@@ -215,7 +215,7 @@ describe('while the slot of a key moves', () => {
     }
   })
 
-  test('one loader runs, and its value is kept where the slot is then', async () => {
+  test('getOrSet runs one loader across slot moves, and stores the value in the slot’s final shard', async () => {
     const { cluster, cache, go } = await open()
     const { time } = cluster
     let loads = 0
@@ -232,7 +232,7 @@ describe('while the slot of a key moves', () => {
   })
 
   test.each(['linearizable', 'lease', 'stale'] as const)(
-    'a %s read finds it, and needs no map',
+    'a %s read finds a key after its slot has moved, without a new map',
     async (consistency) => {
       const { cluster, cache, go, observed } = await open()
       const { time } = cluster
@@ -246,7 +246,7 @@ describe('while the slot of a key moves', () => {
     },
   )
 
-  test('a scan shows each of its entries once, from wherever it stopped', async () => {
+  test('a scan returns each entry once, even if the slot moves between pages', async () => {
     const { cluster, cache, go } = await open()
     const { time } = cluster
     const keys = Array.from({ length: 20 }, (_, at) => `{a}${String.fromCodePoint(97 + at)}`)
@@ -288,7 +288,7 @@ describe('while the slot of a key moves', () => {
   }
 
   test.each(['apply', 'silent'] as const)(
-    'a write whose shard leaves the map is settled there: its first attempt was lost as %s',
+    'a write applies once if its shard leaves the map after the first attempt was lost (%s)',
     async (response) => {
       const { cluster, cache, go } = await open()
       const { time } = cluster
@@ -303,7 +303,7 @@ describe('while the slot of a key moves', () => {
     },
   )
 
-  test('a late answer to its former name says nothing of an attempt under the new one', async () => {
+  test('a late answer for a write’s old session and sequence does not affect its retry at the new shard', async () => {
     const { cluster, cache, go } = await open()
     const { time } = cluster
     const other = must(
@@ -338,7 +338,7 @@ describe('while the slot of a key moves', () => {
     expect(await time.until(Promise.all(ends))).toEqual([{ code: 'ABORTED', outcome: 'unknown' }, { ok: 1 }])
   })
 
-  test('a client that has not heard of the end of a shard opens no session there, after a few requests', async () => {
+  test('a client with an outdated map sends only a few requests to a shard that was removed', async () => {
     const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     go(2)
@@ -353,7 +353,7 @@ describe('while the slot of a key moves', () => {
     expect(cluster.received.length - received).toBeLessThan(10)
   })
 
-  test('a write of which no node knows the shard any more ends as unknown, after a few requests', async () => {
+  test('a write whose shard no node knows any more ends as unknown, after a bounded number of requests', async () => {
     const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     await time.until(cache.set(key, 0))
@@ -372,7 +372,7 @@ describe('while the slot of a key moves', () => {
   })
 })
 
-test('a hint that leads to a shard which gave the slot back is forgotten, though its leader names itself', async () => {
+test('the client drops a hint to a shard that has returned the slot, even if that shard’s leader names itself', async () => {
   const cluster = await createFakeCluster({ shards: 3 })
   cluster.features |= FEATURE_SLOT_MOVES
   const { time, runtime } = cluster

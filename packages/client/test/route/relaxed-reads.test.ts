@@ -32,7 +32,7 @@ async function scripted(): Promise<Scripted & { readonly leader: FakeNode }> {
 const stale = { consistency: 'stale' } as const
 
 describe('consistency', () => {
-  test('travels as asked; several reads of one kind travel in one request', async () => {
+  test('reads carry their requested consistency, and reads of the same consistency share one request', async () => {
     const { cluster, cache } = await scripted()
     const { time } = cluster
     await time.until(
@@ -66,7 +66,7 @@ describe('consistency', () => {
     [{ consistency: 'stale', maxAge: Number.NaN }],
     [{ consistency: 'stale', maxAge: Number.POSITIVE_INFINITY }],
     [{ consistency: 'stale', maxAge: '5' }],
-  ])('%j is ARGUMENT_INVALID, and nothing is sent', async (options) => {
+  ])('the read options %j fail with ARGUMENT_INVALID, and nothing is sent', async (options) => {
     const { cluster, cache } = await scripted()
     const wrong = options as never
     const calls = [
@@ -82,7 +82,7 @@ describe('consistency', () => {
     expect(cluster.received).toEqual([])
   })
 
-  test('nodes that do not know it are asked for linearizable reads, of which a stale one has the age 0', async () => {
+  test('at older nodes, lease and stale reads fall back to linearizable reads, and a stale read reports age 0', async () => {
     const made = await createScripted()
     const { cluster } = made
     cluster.features = 0
@@ -97,8 +97,8 @@ describe('consistency', () => {
   })
 })
 
-describe('a lease read', () => {
-  test('is redirected to the leader like any other, and has no age', async () => {
+describe('lease reads', () => {
+  test('a lease read is redirected to the leader, and reports no age', async () => {
     const { cluster, cache, leader, events } = await scripted()
     cluster.group(1).leader = cluster.node(2).address
     const entry = await cluster.time.until(cache.getEntry('key', { consistency: 'lease' }))
@@ -108,8 +108,8 @@ describe('a lease read', () => {
   })
 })
 
-describe('a stale read', () => {
-  test('brings its age: in the entry, and of a miss to the observer', async () => {
+describe('stale reads', () => {
+  test('a stale read reports its age in the entry, and to the observer for a miss', async () => {
     const { cluster, cache } = await scripted()
     const { time } = cluster
     expect(await time.until(cache.getEntry('key', stale))).toMatchObject({ value: 'value', age: 40 })
@@ -123,7 +123,7 @@ describe('a stale read', () => {
     expect(events[1]).toMatchObject({ outcome: 'ok', age: null })
   })
 
-  test('goes to the replica that answers fastest, whoever leads', async () => {
+  test('a stale read goes to the fastest replica, even if that replica is not the leader', async () => {
     const { cluster, cache } = await scripted()
     const { time } = cluster
     cluster.hub.setFault((from, to) => [[from, to].includes('n3') ? 1 : 20])
@@ -145,7 +145,7 @@ describe('a stale read', () => {
     ).toBe(true)
   })
 
-  test('that one replica has only too old goes to the leader, and the next one not to that replica', async () => {
+  test('a stale read goes to the leader if a follower is too far behind, and the next read avoids that follower', async () => {
     const { cluster, cache } = await scripted()
     const { time } = cluster
     cluster.ageAt = (node) => (node.name === 'n1' ? 5 : 5_000)
@@ -155,7 +155,7 @@ describe('a stale read', () => {
     expect(reads(cluster).map((one) => one.slice(0, 2))).toEqual(['n2', 'n1', 'n3', 'n1', 'n1'])
   })
 
-  test('that nobody can answer is TOO_OLD at its deadline and not done, having asked everybody', async () => {
+  test('a stale read that no replica can answer tries all replicas, and fails with TOO_OLD at its deadline', async () => {
     const { cluster, cache } = await scripted()
     cluster.ageAt = () => null
     const end = await cluster.time.until(ending(cache.get('key', { ...stale, maxAge: 100, timeout: 400 })))
@@ -165,22 +165,26 @@ describe('a stale read', () => {
     expect(reads(cluster).length).toBeLessThan(60)
   })
 
-  test.each(['gone', 'unreachable', 'silent'])('goes on elsewhere when its replica is %s', async (what) => {
-    const { cluster, cache } = await scripted()
-    const { time } = cluster
-    if (what !== 'silent') cluster.hub.disconnect('n2')
-    // After 20 ms the client knows that the connection is closed, and cannot connect again.
-    if (what === 'unreachable') await time.run(20)
-    cluster.script = (received, node) => (received.type === 'read' && node.name === 'n2' ? 'silent' : 'serve')
-    const startedAt = time.nowMs
-    expect(await time.until(cache.get('key', { ...stale, timeout: 900 }))).toBe('value')
-    expect(time.nowMs - startedAt).toBeLessThan(350)
-    // The next read does not wait for that replica again.
-    expect(await time.until(cache.get('key', { ...stale, timeout: 900 }))).toBe('value')
-    expect(time.nowMs - startedAt).toBeLessThan(360)
-  })
+  test.each(['gone', 'unreachable', 'silent'])(
+    'a stale read continues at another replica if its replica is %s',
+    async (what) => {
+      const { cluster, cache } = await scripted()
+      const { time } = cluster
+      if (what !== 'silent') cluster.hub.disconnect('n2')
+      // After 20 ms the client knows that the connection is closed, and cannot connect again.
+      if (what === 'unreachable') await time.run(20)
+      cluster.script = (received, node) =>
+        received.type === 'read' && node.name === 'n2' ? 'silent' : 'serve'
+      const startedAt = time.nowMs
+      expect(await time.until(cache.get('key', { ...stale, timeout: 900 }))).toBe('value')
+      expect(time.nowMs - startedAt).toBeLessThan(350)
+      // The next read does not wait for that replica again.
+      expect(await time.until(cache.get('key', { ...stale, timeout: 900 }))).toBe('value')
+      expect(time.nowMs - startedAt).toBeLessThan(360)
+    },
+  )
 
-  test('tells nothing about who leads: linearizable operations go on to the leader, at once', async () => {
+  test('a stale read does not change the known leader, so linearizable operations still go straight to the leader', async () => {
     const { cluster, cache, leader } = await scripted()
     const { time } = cluster
     cluster.ageAt = (node) => (node === leader ? 500 : 1)
@@ -195,7 +199,7 @@ describe('a stale read', () => {
     expect(cluster.received.map(({ node }) => node)).toEqual([leader.name, leader.name])
   })
 
-  test("tells nothing about the time: a follower's clock is behind, and the next write must not be late", async () => {
+  test('a stale read does not update the client’s estimate of the log clock, so the next write is not late', async () => {
     const made = await scripted()
     const { cluster, cache } = made
     const { time } = cluster
@@ -209,31 +213,34 @@ describe('a stale read', () => {
   })
 })
 
-describe('an age where none belongs, or none where one does', () => {
+describe('a wrongly present or missing age', () => {
   test.each([
     ['a linearizable read', {}, 5],
     ['a lease read', { consistency: 'lease' }, 5],
     ['a stale read', { consistency: 'stale' }, undefined],
-  ] as const)('%s: the node is confused, and proves nothing', async (_, options, age) => {
-    const { cluster, cache } = await scripted()
-    let lies = 0
-    cluster.script = (received, node) => {
-      if (received.type !== 'read' || lies > 0) return 'serve'
-      lies += 1
-      const answers = [
-        {
-          type: 'applied' as const,
-          position: { epoch: 10, version: 99, t: 1 },
-          result: { type: 'absent' as const },
-        },
-      ]
-      const reply = { type: 'answers' as const, requestId: received.requestId, leaderTime: 1, answers }
-      const aged = age === undefined ? reply : { ...reply, age }
-      for (const connection of node.connections)
-        connection.send(encodeServerFrame({ type: 'replies', mapEpoch: 10, replies: [aged] }))
-      return 'silent'
-    }
-    expect(await cluster.time.until(cache.get('key', options))).toBe('value')
-    expect(lies).toBe(1)
-  })
+  ] as const)(
+    'the client ignores an answer to %s whose age field is wrongly present or missing',
+    async (_, options, age) => {
+      const { cluster, cache } = await scripted()
+      let lies = 0
+      cluster.script = (received, node) => {
+        if (received.type !== 'read' || lies > 0) return 'serve'
+        lies += 1
+        const answers = [
+          {
+            type: 'applied' as const,
+            position: { epoch: 10, version: 99, t: 1 },
+            result: { type: 'absent' as const },
+          },
+        ]
+        const reply = { type: 'answers' as const, requestId: received.requestId, leaderTime: 1, answers }
+        const aged = age === undefined ? reply : { ...reply, age }
+        for (const connection of node.connections)
+          connection.send(encodeServerFrame({ type: 'replies', mapEpoch: 10, replies: [aged] }))
+        return 'silent'
+      }
+      expect(await cluster.time.until(cache.get('key', options))).toBe('value')
+      expect(lies).toBe(1)
+    },
+  )
 })

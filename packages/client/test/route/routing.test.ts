@@ -9,7 +9,7 @@ import { createFakeCluster, createMap, must } from '../support/fake-cluster.ts'
 import { createScripted, ending, refused } from '../support/scripted.ts'
 
 describe('connect', () => {
-  test('any one endpoint suffices, in whatever place of the list', async () => {
+  test('connect needs only one working endpoint, at any position in the list', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     const target = `quorate://nobody:1,nobody:2,${cluster.node(2).address}`
@@ -17,7 +17,7 @@ describe('connect', () => {
     expect(await time.until(cache.incr('key'))).toBe(1)
   })
 
-  test('an endpoint that hangs is passed over', async () => {
+  test('connect skips an endpoint that hangs', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     cluster.hub.partition((from, to) => from === 'n1' || to === 'n1')
@@ -26,7 +26,7 @@ describe('connect', () => {
     expect(time.nowMs - startedAt).toBeLessThan(300)
   })
 
-  test('nobody there is CANNOT_CONNECT within the timeout, and nothing is left behind', async () => {
+  test('connect fails with CANNOT_CONNECT within the timeout if no node answers, and leaves no timer behind', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     const startedAt = time.nowMs
@@ -37,7 +37,7 @@ describe('connect', () => {
     expect(time.armed()).toBe(0)
   })
 
-  test('a node that comes up while connecting is found', async () => {
+  test('connect finds a node that starts while the client is connecting', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     cluster.hub.disconnect('n1')
@@ -47,7 +47,7 @@ describe('connect', () => {
     expect(await time.until((await time.until(cache)).incr('key'))).toBe(1)
   })
 
-  test('a cluster that has not been formed yet is waited for', async () => {
+  test('connect waits for a cluster that has not been formed yet', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     const formed = cluster.map
@@ -61,7 +61,7 @@ describe('connect', () => {
     expect(await time.until((await time.until(cache)).incr('key'))).toBe(1)
   })
 
-  test('a node that speaks no common version says so', async () => {
+  test('connect fails with PROTOCOL_VERSION if a node has no protocol version in common with the client', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     await cluster.hub.networkFor('old').listen('old:1', (connection) => ({
@@ -80,13 +80,13 @@ describe('connect', () => {
   })
 
   test.each([[''], ['quorate://'], ['host'], ['http://host:1'], [[]], [['host:1', 'x']], ['host:1,,host:2']])(
-    '%j is refused as a target',
+    'connect refuses the target %j',
     async (target) => {
       expect(await ending(connect(target))).toEqual({ code: 'ARGUMENT_INVALID', outcome: 'not-done' })
     },
   )
 
-  test('targets are a URL or a list, without repetition', () => {
+  test('a target is a URL or a list, and duplicate addresses are removed', () => {
     expect(parseTarget('quorate://a:1,b:2,a:1').addresses).toEqual(['a:1', 'b:2'])
     expect(parseTarget(['a:1', 'quorate://[::1]:2/']).addresses).toEqual(['a:1', '[::1]:2'])
   })
@@ -97,7 +97,7 @@ describe('connect', () => {
     [['quorates://:token@a:1', 'b:2'], true, 'token'],
     [['quorates://name:t@a:1', 'quorates://t@b:2/'], true, 't'],
     ['quorate://100%@a:1,b:2', false, '100%'],
-  ])('%j says whether to use TLS, and with which token', (target, isSecure, token) => {
+  ])('the target %j determines whether TLS is used, and with which token', (target, isSecure, token) => {
     expect(parseTarget(target)).toEqual({ addresses: ['a:1', 'b:2'], isSecure, token })
   })
 
@@ -108,7 +108,7 @@ describe('connect', () => {
     [['quorates://secret@a:1', 'quorate://b:1']],
     ['quorate://secret%0A@a:1'],
     ['quorate://secret@a:1,'],
-  ])('no error shows the token in %j', async (target) => {
+  ])('the error for the target %j does not reveal its token', async (target) => {
     const error = await connect(target).catch((reason: unknown) => reason)
     expect(error).toMatchObject({ code: 'ARGUMENT_INVALID' })
     expect(inspect(error, { depth: 9 })).not.toContain('secret')
@@ -116,7 +116,7 @@ describe('connect', () => {
 })
 
 describe('leaders', () => {
-  test('a hint is followed at once and remembered', async () => {
+  test('the client follows a leader hint at once, and remembers it', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     cluster.group(1).leader = cluster.node(2).address
@@ -127,7 +127,7 @@ describe('leaders', () => {
     expect(scripted.commands().map(({ node }) => node)).toEqual(['n1', 'n3', 'n3'])
   })
 
-  test('a shard that the map does not have yet is asked where the newest hint says', async () => {
+  test('a request for a shard that the map lacks goes to the leader in the newest hint', async () => {
     const { nodes } = await createFakeCluster()
     const topology = new Topology([])
     topology.adopt(createMap(nodes, 2))
@@ -139,7 +139,7 @@ describe('leaders', () => {
     }
   })
 
-  test('without a hint the replicas are asked in turn, with pauses, until one leads', async () => {
+  test('without a hint, the client asks the replicas in turn, with pauses, until it finds the leader', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     cluster.group(1).leader = null
@@ -154,7 +154,7 @@ describe('leaders', () => {
     expect(scripted.commands().at(-1)?.node).toBe('n2')
   })
 
-  test('a former leader that hosts the shard no more is left for those that do (H2)', async () => {
+  test('the client turns to the other replicas if the former leader no longer hosts the shard (H2)', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     await cluster.time.until(cache.set('key', 1))
@@ -167,7 +167,7 @@ describe('leaders', () => {
     expect(cluster.time.nowMs - startedAt).toBeLessThan(250)
   })
 
-  test('two nodes that name each other cause no storm', async () => {
+  test('two nodes that name each other as the leader cause no retry storm', async () => {
     const scripted = await createScripted({ timeout: 1_000 })
     const { cluster, cache } = scripted
     cluster.script = (_received, node) => refused('NOT_LEADER', node.name === 'n1' ? 'n2:7400' : 'n1:7400')
@@ -175,7 +175,7 @@ describe('leaders', () => {
     expect(cluster.received.length).toBeLessThan(120)
   })
 
-  test('a crashed leader is left for the next one', async () => {
+  test('the client switches to the next leader soon after a crash', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     cluster.hub.disconnect('n1')
@@ -185,7 +185,7 @@ describe('leaders', () => {
     expect(cluster.time.nowMs - startedAt).toBeLessThan(200)
   })
 
-  test('a silent leader costs one attempt, and the next operation none', async () => {
+  test('a silent leader costs one attempt, and does not delay the next operation', async () => {
     const scripted = await createScripted({ timeout: 3_000 })
     const { cluster, cache } = scripted
     cluster.hub.partition((from, to) => from === 'n1' || to === 'n1')
@@ -198,7 +198,7 @@ describe('leaders', () => {
     expect(cluster.time.nowMs - again).toBeLessThan(10)
   })
 
-  test('a silent leader of several shards costs one attempt in all', async () => {
+  test('a silent leader of several shards costs only one attempt in total', async () => {
     const shards = 4
     const scripted = await createScripted({ timeout: 3_000, shards })
     const { cluster, cache } = scripted
@@ -213,7 +213,7 @@ describe('leaders', () => {
     expect(cluster.time.nowMs - startedAt).toBeLessThan(1_300)
   })
 
-  test('a node that takes connections and says nothing costs a new client one attempt, however many shards it led', async () => {
+  test('a node that accepts connections but hangs costs a new client one attempt, however many shards it led', async () => {
     const cluster = await createFakeCluster({ shards: 12 })
     const { time, runtime } = cluster
     const cache = await time.until(connect(cluster.node(2).address, { runtime }))
@@ -226,7 +226,7 @@ describe('leaders', () => {
 })
 
 describe('the map', () => {
-  test('H2 a moved slot is followed after one refresh for many operations', async () => {
+  test('H2 many operations on a moved slot share one refresh of the map', async () => {
     const scripted = await createScripted({ shards: 1 })
     const { cluster, cache } = scripted
     // No node sends the new map by itself: the client has to fetch it.
@@ -250,7 +250,7 @@ describe('the map', () => {
     expect(scripted.commands().at(-1)?.request.group).toBe(2)
   })
 
-  test('a pushed map is taken, an older one and one of another cluster are not', async () => {
+  test('the client adopts a pushed map, but ignores an older map and a map of another cluster', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     const older = createMap(cluster.nodes, 1, 9)
@@ -268,7 +268,7 @@ describe('the map', () => {
     expect(scripted.commands().every(({ request }) => request.group === 1)).toBe(true)
   })
 
-  test('another cluster behind the same addresses gets nothing that was meant for the first one', async () => {
+  test('the client sends no operation to another cluster that takes over the same addresses', async () => {
     const scripted = await createScripted({ timeout: 600 })
     const { cluster, cache } = scripted
     await cluster.time.until(cache.set('key', 1))
@@ -288,7 +288,7 @@ describe('the map', () => {
     expect(scripted.commands()).toHaveLength(before)
   })
 
-  test('operations wait for a slot that nobody owns, until the map says who', async () => {
+  test('operations on an unassigned slot wait until a map assigns the slot', async () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     const nobody = createMap(cluster.nodes, 1, 11)

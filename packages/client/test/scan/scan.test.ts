@@ -39,8 +39,8 @@ async function all<T>(entries: AsyncIterable<T>, each: (seen: number) => void = 
 const keysOf = (entries: readonly { readonly key: unknown }[]): string[] =>
   entries.map(({ key }) => String(key)).toSorted()
 
-describe('a scan', () => {
-  test('names the key whose value is of another codec; with raw every key comes', async () => {
+describe('scan', () => {
+  test('a scan names the key whose value it cannot decode, and a scan with the raw codec returns every key', async () => {
     const { cache, run } = await open(0)
     await run(cache.keyspace('user:', { codec: 'json' }).set('1', { name: 'Ada' }))
     const failure = await run(all(cache.scan('user:')).catch((error: unknown) => error))
@@ -49,7 +49,7 @@ describe('a scan', () => {
     expect(keysOf(await run(all(raw.scan())))).toEqual(['1'])
   })
 
-  test('may be shared: each part brings the entries of its slots, and together they bring all', async () => {
+  test('scans of separate slot ranges return only their own slots, and together return all entries', async () => {
     const { cache, run } = await open()
     const parts = await Promise.all([
       run(all(cache.scan('user:', { slots: [0, 5_000] }))),
@@ -67,7 +67,7 @@ describe('a scan', () => {
       expect(() => cache.scan('', { slots })).toThrow('two integers from 0 to 16383')
   })
 
-  test('brings every entry with the prefix once, of all shards, with value, version and deadline', async () => {
+  test('a scan returns every entry with the prefix once, from all shards, with its value, version and deadline', async () => {
     const { cluster, cache, run } = await open()
     await run(cache.set('other', 1))
     const { version } = await run(cache.set('user:7', 'short', { ttl: 5_000 }))
@@ -94,7 +94,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('asks one shard about one slot where the prefix has a whole hash tag', async () => {
+  test('a scan whose prefix contains a complete hash tag sends one request, for that slot', async () => {
     const { cluster, cache, run } = await open(0)
     for (const key of ['{a}:2', '{a}:10', '{a}:1', '{b}:1']) await run(cache.set(key, 1))
     cluster.received.length = 0
@@ -105,7 +105,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('shows nothing that has expired, and nothing of what getOrSet keeps while somebody loads', async () => {
+  test('a scan skips expired entries and fill leases', async () => {
     const { cluster, cache, run } = await open(3)
     await run(cache.set('user:gone', 1, { ttl: 50 }))
     await cluster.time.until(new Promise<void>((resolve) => void cluster.time.timers.after(60, resolve)))
@@ -116,7 +116,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('goes on where it stopped when another node begins to lead', async () => {
+  test('a scan resumes at its position when the leader changes', async () => {
     const { cluster, cache, events, run } = await open()
     const found = await run(
       all(cache.scan('user:'), (seen) => {
@@ -129,7 +129,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('brings everything once though slots move from shard to shard meanwhile', async () => {
+  test('a scan returns every entry once, even if slots move between shards meanwhile', async () => {
     const { cluster, cache, run } = await open(60)
     let epoch = cluster.map.epoch
     const found = await run(
@@ -150,7 +150,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('ends at its limit, and asks for no page that nobody wants', async () => {
+  test('a scan stops at its limit, and fetches no page that the caller does not need', async () => {
     const { cluster, cache, run } = await open()
     expect(await run(all(cache.scan('user:', { limit: 5 })))).toHaveLength(5)
     const received = cluster.received.length
@@ -166,7 +166,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('ends as a read does: aborted, too late, closed; and tells its observer', async () => {
+  test('a scan ends as not-done on abort, timeout or close, and reports to its observer', async () => {
     const { cluster, cache, events, run } = await open()
     cluster.script = ({ type }) => (type === 'scan' ? 'silent' : 'serve')
     expect(await run(ending(all(cache.scan('', { timeout: 300 }))))).toMatchObject({ outcome: 'not-done' })
@@ -186,7 +186,7 @@ describe('a scan', () => {
     expect(await run(ending(all(cache.scan())))).toEqual({ code: 'CLOSED', outcome: 'not-done' })
   })
 
-  test('tells its observer which slots each page covers: together each slot once', async () => {
+  test('a scan reports the slots of each page to its observer, and the pages cover each slot once', async () => {
     const { cache, events, run } = await open()
     events.length = 0
     await run(all(cache.scan()))
@@ -199,7 +199,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('refuses at once a prefix that no key can have, and a limit that is none', async () => {
+  test('scan throws at once for an invalid prefix, limit or timeout', async () => {
     const { cluster, cache, run } = await open(0)
     for (const prefix of ['x'.repeat(limits.keyBytes + 1), '\ud800', 5 as unknown as string])
       expect(() => cache.scan(prefix)).toThrow(expect.objectContaining({ code: 'KEY_INVALID' }))
@@ -213,7 +213,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('brings keys as bytes where the prefix is bytes, and ends at a key that is no text elsewhere', async () => {
+  test('a scan with a binary prefix returns binary keys, and a scan with a text prefix fails on a binary key', async () => {
     const { cache, run } = await open(0)
     const binary = Uint8Array.of(0x62, 0xff, 0)
     await run(cache.set(binary, 1))
@@ -223,7 +223,7 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('of a keyspace brings its keys without their prefix, typed', async () => {
+  test('a scan of a keyspace returns typed entries without the key prefix', async () => {
     const { cache, run } = await open(4)
     await run(cache.set('user:', 'the prefix alone'))
     const users = cache.keyspace<{ of: string }>('user:')
@@ -237,14 +237,14 @@ describe('a scan', () => {
     await run(cache.close())
   })
 
-  test('is told by nodes of an older version that they know none, and is not sent to them', async () => {
+  test('a scan fails with UNKNOWN_COMMAND without being sent if the nodes are too old for scans', async () => {
     const { cluster, cache, run } = await open(2, FEATURE_RELAXED_READS)
     expect(await run(ending(all(cache.scan())))).toEqual({ code: 'UNKNOWN_COMMAND', outcome: 'not-done' })
     expect(cluster.received).toEqual([])
     await run(cache.close())
   })
 
-  test('does not follow a node that leads it in circles, nor one that answers something else', async () => {
+  test('a scan fails if a node returns a cursor that does not advance, or an answer of the wrong type', async () => {
     const { cluster, cache, run } = await open(2)
     const position = { epoch: 1, version: 1, t: 1 }
     const next = { slot: 0, after: new Uint8Array(0) }

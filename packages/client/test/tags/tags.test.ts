@@ -36,7 +36,7 @@ test('an invalidation hides the entries with that tag from reads, scans and cond
     expect(await ending(cache.update('c', () => 4))).toEqual(invalid)
   }))
 
-test('a value is not kept if its tag is invalidated during the load', () =>
+test('a loaded value is not stored if its tag is invalidated during the load', () =>
   inVirtualTime(async ({ cache, other }) => {
     const overtaken = () => other.invalidate(tags).then(() => 'old')
     expect(await cache.getOrSet('known', overtaken, { tags })).toBe('old')
@@ -49,13 +49,13 @@ test('a value is not kept if its tag is invalidated during the load', () =>
     expect(since < (await cache.moment())).toBe(true)
   }))
 
-test('invalidations of other tags during the load do not waste it', () =>
+test('a loaded value is stored even if other tags are invalidated during the load', () =>
   inVirtualTime(async ({ cache, other }) => {
     await cache.getOrSet('a', () => other.invalidate('user:2').then(() => 1), { tags })
     expect(await cache.get('a')).toBe(1)
   }))
 
-test('a late tag is stored at the first load, or at the second if nothing announces it', () =>
+test('a value that its loader tags is stored at the first load if the loader destructures tag, else at the second', () =>
   inVirtualTime(async ({ cache }) => {
     const loader = ({ tag }: LoadContext) => {
       tag('user:1')
@@ -75,32 +75,34 @@ test('a load without tags touches no other key', () =>
     expect(events.map(({ key }) => text(key))).toEqual(['a', 'a', 'a'])
   }))
 
-test.each(['tag/user:1', 'family/user'])('a delayed refill of %s does not undo an invalidation', (name) =>
-  inVirtualTime(async ({ cluster, cache, other }) => {
-    await cache.set('a', 'old', { tags })
-    await cache.delMany([`${STATE}tag/user:1`, STATE + name])
-    const isRefill = (request: ReceivedRequest) =>
-      request.type === 'write' &&
-      request.section.kind === 'commands' &&
-      request.section.commands.some(
-        (one) => one.op === 'set' && text(one.key) === STATE + name && one.value.type === 'integer',
-      )
-    const reading = cache.get('a')
-    await new Promise<void>((resolve) => {
-      cluster.script = (request) => {
-        if (!isRefill(request)) return 'serve'
-        resolve()
-        return refused('OVERLOADED')
-      }
-    })
-    await other.invalidate(tags)
-    cluster.script = () => 'serve'
-    await reading
-    expect(await other.get('a')).toBeUndefined()
-  }),
+test.each(['tag/user:1', 'family/user'])(
+  'recreating the lost tag state %s does not undo a concurrent invalidation',
+  (name) =>
+    inVirtualTime(async ({ cluster, cache, other }) => {
+      await cache.set('a', 'old', { tags })
+      await cache.delMany([`${STATE}tag/user:1`, STATE + name])
+      const isRefill = (request: ReceivedRequest) =>
+        request.type === 'write' &&
+        request.section.kind === 'commands' &&
+        request.section.commands.some(
+          (one) => one.op === 'set' && text(one.key) === STATE + name && one.value.type === 'integer',
+        )
+      const reading = cache.get('a')
+      await new Promise<void>((resolve) => {
+        cluster.script = (request) => {
+          if (!isRefill(request)) return 'serve'
+          resolve()
+          return refused('OVERLOADED')
+        }
+      })
+      await other.invalidate(tags)
+      cluster.script = () => 'serve'
+      await reading
+      expect(await other.get('a')).toBeUndefined()
+    }),
 )
 
-test('lost state revives nothing, and a lost head ends nothing', () =>
+test('losing the head entry of the tag state neither revives invalidated entries nor hides valid entries', () =>
   inVirtualTime(async ({ cache }) => {
     await cache.set('a', 1, { tags })
     await cache.set('b', 2, { tags: ['news'] })
@@ -109,7 +111,7 @@ test('lost state revives nothing, and a lost head ends nothing', () =>
     expect(await cache.getMany(['a', 'b'])).toEqual(new Map([['b', 2]]))
   }))
 
-test('a stale read does not read the state from a follower', () =>
+test('a stale read of a tagged entry reads the tag state with lease consistency', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     await cache.set('a', 1, { tags })
     cluster.received.length = 0
@@ -119,7 +121,7 @@ test('a stale read does not read the state from a follower', () =>
     ])
   }))
 
-test('named tags are read in the round trip of the entries, once for all of them', () =>
+test('tags that reads name are fetched once, in the same request as the entries', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     await cache.setMany(
       [
@@ -133,7 +135,7 @@ test('named tags are read in the round trip of the entries, once for all of them
     expect(cluster.received.map(({ request }) => request.type === 'read' && request.keys.length)).toEqual([3])
   }))
 
-test('getOrSet with tags returns no dead or untagged value, even one that beat its write', () =>
+test('getOrSet with tags never returns an invalidated or untagged value, even if that value was written first', () =>
   inVirtualTime(async ({ cache, other }) => {
     const since = await cache.moment()
     await cache.invalidate(tags)
@@ -144,7 +146,7 @@ test('getOrSet with tags returns no dead or untagged value, even one that beat i
     }
   }))
 
-test('waiters share a load that was invalidated, unless they began after it', () =>
+test('callers share an invalidated load only if they called before the invalidation', () =>
   inVirtualTime(async ({ cache, other }) => {
     const errors: unknown[] = []
     cache.on('error', (event) => errors.push(event))
@@ -164,7 +166,7 @@ test('waiters share a load that was invalidated, unless they began after it', ()
     expect(errors).toEqual([])
   }))
 
-test('a soft invalidation serves the old value only on request, until it is reloaded', () =>
+test('after a soft invalidation, only reads with allowStale get the old value, until it is reloaded', () =>
   inVirtualTime(async ({ cache }) => {
     await cache.getOrSet('a', () => 'old', lenient)
     const since = await cache.moment()
@@ -183,18 +185,20 @@ test('a soft invalidation serves the old value only on request, until it is relo
     expect(await cache.getEntry('b', { allowStale: true })).toBeUndefined()
   }))
 
-test.each([{ tags }, lenient])('a loader with %j gets no softly invalidated value', (options) =>
-  inVirtualTime(async ({ cache }) => {
-    const page = (row: string) =>
-      cache.getOrSet('page', () => cache.getOrSet('row', () => row, lenient), options)
-    await page('old')
-    await cache.invalidate(tags, { stale: true })
-    await page('new')
-    for (let reads = 0; (await cache.get('page')) !== 'new'; reads += 1) expect(reads).toBeLessThan(50)
-  }),
+test.each([{ tags }, lenient])(
+  'a nested read in a loader with the options %j gets no softly invalidated value',
+  (options) =>
+    inVirtualTime(async ({ cache }) => {
+      const page = (row: string) =>
+        cache.getOrSet('page', () => cache.getOrSet('row', () => row, lenient), options)
+      await page('old')
+      await cache.invalidate(tags, { stale: true })
+      await page('new')
+      for (let reads = 0; (await cache.get('page')) !== 'new'; reads += 1) expect(reads).toBeLessThan(50)
+    }),
 )
 
-test('a read checks its own tags against the moment of the entry', () =>
+test("a read that names a tag misses an untagged entry whose `since` precedes the tag's invalidation", () =>
   inVirtualTime(async ({ cache }) => {
     await cache.set('a', 1, { since: await cache.moment() })
     expect(await cache.get('a', { tags })).toBe(1)
@@ -202,7 +206,7 @@ test('a read checks its own tags against the moment of the entry', () =>
     expect([await cache.get('a', { tags }), await cache.get('a')]).toEqual([undefined, 1])
   }))
 
-test('the tag of a keyspace clears it, and the keyspace refuses untagged writes', () =>
+test('invalidating the tag of a keyspace clears the keyspace, which refuses writes that cannot carry tags', () =>
   inVirtualTime(async ({ cache }) => {
     const users = cache.keyspace<number>('u:', { tags: ['users'] })
     await users.set('a', 1)
@@ -218,7 +222,7 @@ test('the tag of a keyspace clears it, and the keyspace refuses untagged writes'
     expect(await Promise.all(writes.map(ending))).toEqual([invalid, invalid, invalid])
   }))
 
-test('scopes share neither invalidations, entries nor moments', () =>
+test('tag scopes share no invalidations, entries or moments', () =>
   inVirtualTime(async ({ cache }) => {
     const shop = cache.keyspace('shop:', { tagScope: 'shop:' })
     await cache.set('a', 0, { tags })
@@ -229,7 +233,7 @@ test('scopes share neither invalidations, entries nor moments', () =>
     expect(await ending(shop.set('a', 2, { tags, since: await cache.moment() }))).toEqual(invalid)
   }))
 
-test('invalidate and invalidateAll handle more tags than one transaction, and long ones', () =>
+test('invalidate and invalidateAll handle long tags, and more tags than fit in one transaction', () =>
   inVirtualTime(async ({ cache }) => {
     const many = [...Array.from({ length: 340 }, (_, at) => `${at}:x`), '€'.repeat(4096)]
     for (const invalidate of [() => cache.invalidate(many), () => cache.invalidateAll()]) {
@@ -240,7 +244,7 @@ test('invalidate and invalidateAll handle more tags than one transaction, and lo
     }
   }))
 
-test('the state of a tag outlives its entries', () =>
+test('the state entry of a tag expires later than the entries that have the tag', () =>
   inVirtualTime(async ({ cache }) => {
     const hours = async () =>
       Math.round((must(await cache.getEntry(`${STATE}tag/user:1`)).ttl ?? Infinity) / 3_600_000)
@@ -253,7 +257,7 @@ test('the state of a tag outlives its entries', () =>
     expect(await hours()).toBe(Infinity)
   }))
 
-test('a reader that may not write still tells fresh from dead', () =>
+test('a reader without the right to write still tells valid entries from invalidated entries', () =>
   inVirtualTime(async ({ cluster, cache, other }) => {
     await cache.set('a', 1, { tags })
     await cache.set('b', 2, { tags: ['item:1'] })
@@ -264,7 +268,7 @@ test('a reader that may not write still tells fresh from dead', () =>
     await expect(other.invalidate(tags)).rejects.toMatchObject({ hint: expect.stringContaining('tagScope') })
   }))
 
-test('while the state is unavailable, get fails by its deadline and getOrSet loads without storing', () =>
+test('while the tag state is unavailable, get fails by its deadline and getOrSet loads without storing', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     await cache.set('a', 'old', { tags })
     cluster.script = (request) => (readsState(request) ? refused('OVERLOADED') : 'serve')
@@ -277,7 +281,7 @@ test('while the state is unavailable, get fails by its deadline and getOrSet loa
     expect(await cache.getMany(['a', 'b'])).toEqual(new Map([['a', 'old']]))
   }))
 
-test('the raw codec returns the marked bytes unless tags are named, and set copies its value', () =>
+test('the raw codec strips the tag header only if the read names tags, and a tagged set copies its input', () =>
   inVirtualTime(async ({ cache }) => {
     const raw = cache.keyspace<Uint8Array>('r:', { codec: 'raw' })
     const bytes = Buffer.of(7)
@@ -291,7 +295,7 @@ test('the raw codec returns the marked bytes unless tags are named, and set copi
     })
   }))
 
-test('bad tags, moments and scopes are refused before any request', () =>
+test('invalid tags, moments and scopes are refused before any request is sent', () =>
   inVirtualTime(async ({ cache, events }) => {
     const tooMany = Array.from({ length: 1001 }, (_, at) => String(at))
     for (const bad of ['news', null, [''], [7], ['\uD800'], ['x'.repeat(4097)], tooMany]) {
@@ -312,7 +316,7 @@ test('bad tags, moments and scopes are refused before any request', () =>
     expect(events).toEqual([])
   }))
 
-test('the reads of getOrSet are traced, and a dead entry is a miss', () =>
+test('the reads of getOrSet are traced, and an invalidated entry is traced as a miss', () =>
   inVirtualTime(async ({ cache }) => {
     const hits: unknown[] = []
     const record = (message: unknown) => {

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { WHEEL_STEP_MS } from '../../src/limits.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
-test('operations that leave together end each by its own deadline, after attempts of its own', async () => {
+test('operations that are sent together each keep their own deadline and their own attempts', async () => {
   const { cluster, cache, events, commands } = await createScripted()
   const { time } = cluster
   cluster.script = () => 'silent'
@@ -24,7 +24,7 @@ test('operations that leave together end each by its own deadline, after attempt
   await time.until(cache.close())
 })
 
-test('an operation that is given up before it left leaves no alarm and no place behind', async () => {
+test('an operation that is aborted before it is sent leaves no timer, and is not part of the next request', async () => {
   const { cluster, cache, commands } = await createScripted()
   const { time } = cluster
   const abort = new AbortController()

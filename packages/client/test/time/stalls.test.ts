@@ -65,7 +65,7 @@ async function createStalling(latencyMs = 1): Promise<Stalling> {
   return { cluster, runtime, stall }
 }
 
-test('what was answered while the program computed is answered, however long that took', async () => {
+test('answers that arrive while the event loop is blocked are delivered, even after the timeout', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
@@ -79,7 +79,7 @@ test('what was answered while the program computed is answered, however long tha
   expect(set).toMatchObject({ applied: true })
 })
 
-test('what never left while the program computed has its whole time after that', async () => {
+test('an operation that was still unsent when the event loop blocked gets its full timeout afterwards', async () => {
   const { cluster, runtime, stall } = await createStalling(20)
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
@@ -96,7 +96,7 @@ test('what never left while the program computed has its whole time after that',
   expect((await time.until(more))[0]).toBe(2)
 })
 
-test('a batch that leaves in parts has its whole time after a stall', async () => {
+test('a batch that is sent in parts gets its full timeout after the event loop was blocked', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
@@ -108,7 +108,7 @@ test('a batch that leaves in parts has its whole time after a stall', async () =
   expect(results.filter((result) => result instanceof Error)).toEqual([])
 })
 
-test('what was held back to read first has its whole time after a stall in that turn', async () => {
+test('a write that waits one turn for sockets to be read gets its full timeout if that turn is blocked', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
@@ -123,7 +123,7 @@ test('what was held back to read first has its whole time after a stall in that 
   expect(await time.until(sum)).toEqual({ ok: 2 })
 })
 
-test('behind a stall a node that is silent is waited for no longer than one more turn', async () => {
+test('after a blocked event loop, an overdue operation waits only one more turn for a silent node', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: 1_000 }))
@@ -140,7 +140,7 @@ test('behind a stall a node that is silent is waited for no longer than one more
   expect(time.nowMs - startedAt).toBeLessThanOrEqual(1)
 })
 
-test('a program that computes while it connects is connected all the same, and one without a cluster still hears so', async () => {
+test('connect succeeds after a blocked event loop, and still times out if there is no cluster', async () => {
   const { cluster, runtime, stall } = await createStalling(30)
   const { time } = cluster
   const connecting = connect(cluster.addresses, { runtime, timeout: 1_000 })
@@ -154,7 +154,7 @@ test('a program that computes while it connects is connected all the same, and o
   expect(time.nowMs - startedAt).toBeLessThanOrEqual(1_000)
 })
 
-test('a connection that was closed while nobody read it is not written to', async () => {
+test('the client does not write to a connection that closed while the event loop was blocked', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
   const wires: { isClosed: boolean; isRead: boolean; connection: Connection }[] = []
@@ -188,7 +188,7 @@ test('a connection that was closed while nobody read it is not written to', asyn
   expect(await time.until(ending(cache.incr('count')))).toEqual({ ok: 2 })
 })
 
-test('with an attempt open behind a stall it stays unknown', async () => {
+test('a write that may have been applied ends as unknown if its session expires while the event loop is blocked', async () => {
   const { cluster, runtime, stall } = await createStalling()
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime }))
@@ -222,7 +222,7 @@ function busy({ runtime }: FakeCluster): NonNullable<ConnectOptions['runtime']> 
   }
 }
 
-test('a program whose every turn is long is served all the same', async () => {
+test('operations succeed even if every turn of the event loop is long', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: busy(cluster), timeout: 1_000 }))
@@ -233,7 +233,7 @@ test('a program whose every turn is long is served all the same', async () => {
   expect(time.nowMs - startedAt).toBeLessThan(2 * LONG_TURN_MS)
 })
 
-test('without a cluster an operation ends by its deadline, however long the turns are in which others begin', async () => {
+test('without a cluster, an operation times out even if new operations start in every long event-loop turn', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster
   const runtime = busy(cluster)

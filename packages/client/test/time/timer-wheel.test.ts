@@ -24,7 +24,7 @@ type Action = typeof action extends fc.Arbitrary<infer One> ? One : never
 /** The actions of one moment, and the time since the last one. */
 const moment = fc.record({ waitMs: fc.nat(20), actions: fc.array(action, { maxLength: 6 }) })
 
-test('whatever is set, moved and cancelled, also while alarms ring, the wheel does what a list would do', async () => {
+test('the timer wheel behaves like a list of alarms, even if callbacks set, move or cancel alarms', async () => {
   const property = fc.asyncProperty(
     fc.array(moment, { maxLength: 12 }),
     fc.array(fc.array(action, { maxLength: 3 }), { maxLength: 8 }),
@@ -80,7 +80,7 @@ test('whatever is set, moved and cancelled, also while alarms ring, the wheel do
   await fc.assert(property, { numRuns: 300 })
 })
 
-test('an alarm sees those that are due with it, and may cancel them', async () => {
+test('the callback of an alarm sees the other alarms that are due in the same step, and can cancel them', async () => {
   const time = new VirtualTime()
   const [one, two, three] = [new TestAlarm(1), new TestAlarm(2), new TestAlarm(3)]
   const seen: string[] = []
@@ -93,7 +93,7 @@ test('an alarm sees those that are due with it, and may cancel them', async () =
   expect(seen).toEqual(['1: 2 3', '3: '])
 })
 
-test('an alarm that is set for the step that rings is not lost when the last one of that step is cancelled', async () => {
+test('an alarm that a callback sets for the current step still fires if the step’s last alarm is cancelled', async () => {
   const time = new VirtualTime()
   const [one, two] = [new TestAlarm(1), new TestAlarm(2)]
   const rung: number[] = []
@@ -109,7 +109,7 @@ test('an alarm that is set for the step that rings is not lost when the last one
   expect(rung).toEqual([1, 1])
 })
 
-test('whoever sets the next alarm in the turn in which the last one ended needs no other timer', async () => {
+test('the wheel reuses its timer if an alarm is set in the turn in which the last alarm was cancelled', async () => {
   const time = new VirtualTime()
   let armed = 0
   const after: typeof time.timers.after = (delayMs, callback) => {

@@ -6,7 +6,7 @@ import { createScripted, ending } from '../support/scripted.ts'
 const picture = Buffer.from('GIF')
 const value = { picture, parts: [picture, { deep: picture }], name: 'dot', none: null }
 
-test('an option of connect and of a keyspace says as what bytes come back, wherever they are in a value', async () => {
+test('the bytes option of connect and keyspace chooses Buffer or Uint8Array, at any depth of a value', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   const run = <T>(promise: Promise<T>) => time.until(promise)
@@ -33,7 +33,7 @@ test('an option of connect and of a keyspace says as what bytes come back, where
   }
 })
 
-test('any other word is refused', async () => {
+test('the bytes option refuses any value other than "uint8array" and "buffer"', async () => {
   const { cluster, cache } = await createScripted()
   const bytes = 'text' as BytesAs
   expect(

@@ -20,7 +20,7 @@ const values = fc
   .anything({ key, values: leaves, withMap: true, withSet: true, maxDepth: 3 })
   .map((value) => [value])
 
-test('any mix of these types comes back equal and in order', () => {
+test('any nesting of dates, maps, sets and plain values is decoded equal and in order', () => {
   fc.assert(
     fc.property(values, (value) => {
       expect(printed(roundTrip(value))).toBe(printed(value))
@@ -29,7 +29,7 @@ test('any mix of these types comes back equal and in order', () => {
   )
 })
 
-test('so do dates at the edges of each timestamp form, and a value that outgrows the encoder’s buffer', () => {
+test('dates at the limits of each timestamp format, and values larger than the encoder’s buffer, are decoded equal', () => {
   const times = [0, 2 ** 32 * 1_000, 8.64e15, -8.64e15].flatMap((ms) => [ms - 1, ms, ms + 1, ms + 999])
   const dates = times.map((ms) => new Date(ms))
   expect(printed(roundTrip(dates))).toBe(printed(dates))
@@ -51,7 +51,7 @@ test.each([
 })
 
 test.each(['d46d0001', 'd46d0090', 'd46d00920001', 'd46d009102'])(
-  'the malformed collection %s is refused',
+  'the msgpack codec refuses the malformed map or set %s',
   (hex) => {
     expect(() => decodeUserValue({ type: 'bytes', bytes: Buffer.from(hex, 'hex') }, msgpack)).toThrow(
       'cannot be decoded',
@@ -59,7 +59,7 @@ test.each(['d46d0001', 'd46d0090', 'd46d00920001', 'd46d009102'])(
   },
 )
 
-test('a program’s own msgpackr encodes as before', () => {
+test('the client’s msgpackr extensions do not change how an application’s own Packr encodes', () => {
   expect(hexOf(new Packr().pack([new Map([[1, 2]]), new Set([3]), new Date(0)]))).toBe(
     '938101029103d6ff00000000',
   )
@@ -77,11 +77,11 @@ test.each([
   ['a cycle at value.values()[0]', cyclic],
   ['a symbol at value.keys()[0]', new Map([[Symbol('s'), 1]])],
   ['an instance of RegExp at value.by.values()[0].rule', { by: new Map([[1, { rule: /x/ }]]) }],
-])('%s is refused', (what, value) => {
+])('the msgpack codec refuses %s', (what, value) => {
   expect(() => msgpack.encode(value)).toThrow(`cannot store ${what}:`)
 })
 
-test('values of another realm are accepted', () => {
+test('the msgpack codec accepts maps, sets and dates of another realm', () => {
   const foreign: unknown = runInNewContext('new Map([[new Date(5), new Set([{ a: Uint8Array.of(1) }])]])')
   expect(roundTrip(foreign)).toStrictEqual(new Map([[new Date(5), new Set([{ a: Uint8Array.of(1) }])]]))
 })
@@ -89,14 +89,14 @@ test('values of another realm are accepted', () => {
 test.each([
   ['fake timers', () => vi.useFakeTimers({ now: 9 })],
   ['a fake system time', () => vi.setSystemTime(9)],
-])('real and fake dates are accepted under %s', (_, fake) => {
+])('the msgpack codec accepts real and fake dates under %s', (_, fake) => {
   const real = new Date(5)
   onTestFinished(() => void vi.useRealTimers())
   fake()
   expect((roundTrip([real, new Date()]) as Date[]).map((date) => date.getTime())).toEqual([5, 9])
 })
 
-test('the options bytes and frozen reach into maps and sets', async () => {
+test('the options bytes and frozen also apply inside maps and sets', async () => {
   const { cluster, cache } = await createScripted()
   const files = cache.keyspace<Map<string, object>>('files:', { bytes: 'buffer', frozen: true })
   const value = new Map([['a', { parts: new Set([Buffer.of(1)]) }]])
@@ -120,7 +120,7 @@ function objectsIn(value: unknown): object[] {
 }
 
 test.each([false, true])(
-  'a near cache decodes once, and its readers share nothing mutable; frozen: %s',
+  'a near cache decodes a value once, and its readers share no mutable object (frozen: %s)',
   (isFrozen) => {
     const isImmutable = (part: object): boolean =>
       isFrozen && ![Date, Map, Set].some((type) => part instanceof type)

@@ -20,7 +20,7 @@ test.each(['msgpack', 'json'] as const)('plain data of another realm comes back 
   fc.assert(property)
 })
 
-test('bytes of another realm are bytes, as values, inside of them and as keys, in every call', async () => {
+test('every operation accepts a Uint8Array of another realm as a key, as a value, and inside a value', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
   const key = bytesThere.of(65, 66)
@@ -59,7 +59,7 @@ test.each([
   '[,1]',
   'new Float64Array(1)',
   'new Error("x")',
-])('what would not come back equal is refused from there too: %s', async (code) => {
+])('a value of another realm is refused if it would not be decoded equal: %s', async (code) => {
   const { cache } = await createScripted()
   const { outcome, ...end } = (await ending(cache.set('key', foreign(code)))) as Record<string, unknown>
   expect([end['code'], outcome]).toEqual(['VALUE_INVALID', 'not-done'])

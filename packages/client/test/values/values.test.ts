@@ -37,16 +37,19 @@ const sparse: unknown[] = []
 sparse[2] = 1
 const deep = (depth: number): unknown => (depth === 0 ? 1 : [deep(depth - 1)])
 
-test.each(['msgpack', 'json'] as const)('objects without a prototype are plain data, by %s', (codec) => {
-  const result = Object.assign(Object.create(null) as object, { user: parse('name=Ada&constructor=x') })
-  const groups = /(?<year>\d+)/.exec('1815')?.groups
-  expect(roundTrip([result, groups], codec)).toStrictEqual([
-    { user: { name: 'Ada', constructor: 'x' } },
-    { year: '1815' },
-  ])
-})
+test.each(['msgpack', 'json'] as const)(
+  'the %s codec accepts objects without a prototype as plain data',
+  (codec) => {
+    const result = Object.assign(Object.create(null) as object, { user: parse('name=Ada&constructor=x') })
+    const groups = /(?<year>\d+)/.exec('1815')?.groups
+    expect(roundTrip([result, groups], codec)).toStrictEqual([
+      { user: { name: 'Ada', constructor: 'x' } },
+      { year: '1815' },
+    ])
+  },
+)
 
-describe('refused before it is sent', () => {
+describe('refused values', () => {
   const nowhere: readonly (readonly [string, unknown])[] = [
     ['undefined', undefined],
     ['a function', () => 1],
@@ -82,7 +85,7 @@ describe('refused before it is sent', () => {
     ['nesting deeper than 100', deep(101)],
     ['a subclass of Array', new (class Points extends Array<number> {})()],
   ]
-  test.each(nowhere)('%s, by msgpack and json', (_name, value) => {
+  test.each(nowhere)('the msgpack and json codecs refuse %s', (_name, value) => {
     expect([codeOf(value, 'msgpack'), codeOf(value, 'json')]).toEqual(['VALUE_INVALID', 'VALUE_INVALID'])
   })
 
@@ -91,7 +94,7 @@ describe('refused before it is sent', () => {
     ['Infinity', Number.POSITIVE_INFINITY],
     ['bytes', Uint8Array.of(1)],
     ['a BigInt', 5n],
-  ] as const)('%s, by json alone', (_name, value) => {
+  ] as const)('the json codec refuses %s, which the msgpack codec accepts', (_name, value) => {
     expect([codeOf([value], 'msgpack'), codeOf([value], 'json')]).toEqual(['accepted', 'VALUE_INVALID'])
     expect(roundTrip([value], 'msgpack')).toStrictEqual([value])
   })
@@ -102,17 +105,17 @@ describe('refused before it is sent', () => {
     ['a fraction', 1.5],
     ['-0', -0],
     ['null', null],
-  ] as const)('%s, by raw', (_name, value) => {
+  ] as const)('the raw codec refuses %s', (_name, value) => {
     expect(codeOf(value, 'raw')).toBe('VALUE_INVALID')
   })
 
-  test('says where in the value', () => {
+  test('the error for a refused value names the path inside the value', () => {
     expect(() => encodeUserValue({ user: { tags: ['a', undefined] } }, resolveCodec('json'))).toThrow(
       'cannot store undefined at value.user.tags[1]: it would not be read back unchanged',
     )
   })
 
-  test('a value above 1 MiB is VALUE_TOO_LARGE, also one that only its sharing makes large', () => {
+  test('a value above 1 MiB fails with VALUE_TOO_LARGE, even if only shared references make it large', () => {
     expect(codeOf(new Uint8Array(limits.valueBytes), 'raw')).toBe('accepted')
     expect(codeOf(new Uint8Array(limits.valueBytes + 1), 'raw')).toBe('VALUE_TOO_LARGE')
     expect(codeOf('x'.repeat(limits.valueBytes), 'msgpack')).toBe('VALUE_TOO_LARGE')
@@ -121,7 +124,7 @@ describe('refused before it is sent', () => {
     expect(codeOf(shared, 'msgpack')).toBe('VALUE_TOO_LARGE')
   })
 
-  test('refused values and keys end as not-done without a frame', async () => {
+  test('an operation with an invalid key or value ends as not-done, and sends nothing', async () => {
     const scripted = await createScripted()
     const { cache, cluster } = scripted
     expect(await ending(cache.set('key', undefined))).toEqual({ code: 'VALUE_INVALID', outcome: 'not-done' })
@@ -144,7 +147,7 @@ describe('refused before it is sent', () => {
   })
 })
 
-test('what a codec of the user’s throws, or makes that is no bytes, is VALUE_INVALID, of that key alone', async () => {
+test('a custom codec that throws or returns no bytes fails only that key, with VALUE_INVALID', async () => {
   const codec = {
     encode: (value: unknown): Uint8Array => {
       if (value === 'wrong') throw new TypeError('mine')
@@ -160,7 +163,7 @@ test('what a codec of the user’s throws, or makes that is no bytes, is VALUE_I
   expect(results.get('text')).toMatchObject({ code: 'VALUE_INVALID', outcome: 'not-done' })
 })
 
-describe('comes back equal', () => {
+describe('round trips', () => {
   const plain = fc.letrec<{ value: unknown }>((tie) => ({
     value: fc.oneof(
       { depthSize: 'small', withCrossShrink: true },
@@ -179,7 +182,7 @@ describe('comes back equal', () => {
     ),
   })).value
 
-  test.each(['msgpack', 'json'] as const)('any plain data through %s', (name) => {
+  test.each(['msgpack', 'json'] as const)('any plain data comes back equal through %s', (name) => {
     fc.assert(
       fc.property(plain, (value) => {
         expect(roundTrip(value, name)).toStrictEqual(value)
@@ -187,7 +190,7 @@ describe('comes back equal', () => {
     )
   })
 
-  test('anything at all comes back equal through msgpack or is refused', () => {
+  test('any JavaScript value either comes back equal through msgpack or is refused', () => {
     const anything = fc.anything({
       withBigInt: true,
       withDate: true,
@@ -212,7 +215,7 @@ describe('comes back equal', () => {
     )
   })
 
-  test('safe integers travel as integers whatever the codec, larger numbers through it', () => {
+  test('safe integers are stored as integers with any codec, and other numbers go through the codec', () => {
     for (const name of ['msgpack', 'json', 'raw'] as const) {
       expect(encodeUserValue(Number.MAX_SAFE_INTEGER, resolveCodec(name))).toEqual({
         type: 'integer',
@@ -225,7 +228,7 @@ describe('comes back equal', () => {
     }
   })
 
-  test('bytes come back as copies, a Buffer as a Uint8Array', () => {
+  test('bytes come back equal, and a Buffer comes back as a Uint8Array', () => {
     const bytes = Uint8Array.of(1, 2, 3)
     expect(roundTrip(bytes, 'raw')).toStrictEqual(bytes)
     expect(roundTrip(bytes, 'msgpack')).toStrictEqual(bytes)
@@ -234,7 +237,7 @@ describe('comes back equal', () => {
     expect(roundTrip(Buffer.from(bytes), 'raw')).toStrictEqual(bytes)
   })
 
-  test('what the caller changes after the call is not what was stored', async () => {
+  test('changing a key or value buffer after calling set does not change the stored entry', async () => {
     const cluster = await createFakeCluster()
     const { time } = cluster
     const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime, codec: 'raw' }))
@@ -247,7 +250,7 @@ describe('comes back equal', () => {
     expect(await time.until(cache.get('A'))).toEqual(Uint8Array.of(1, 2))
   })
 
-  test('bytes of another codec are an error, not a wrong value', async () => {
+  test('reading bytes that another codec wrote fails with VALUE_INVALID instead of returning a wrong value', async () => {
     const cluster = await createFakeCluster()
     const { time, runtime } = cluster
     const raw = await time.until(connect(cluster.addresses, { runtime, codec: 'raw' }))
@@ -261,7 +264,7 @@ describe('comes back equal', () => {
     }
   })
 
-  test('a codec of one’s own is used, and what is none is refused', async () => {
+  test('the client uses a custom codec, and refuses an unknown codec name', async () => {
     const rot: { encode(value: unknown): Uint8Array; decode(bytes: Uint8Array): unknown } = {
       encode: (value) => Uint8Array.from(String(value), (char) => char.charCodeAt(0) ^ 1),
       decode: (bytes) => String.fromCharCode(...bytes.map((byte) => byte ^ 1)),

@@ -26,7 +26,7 @@ console.log(JSON.stringify({ isNativeAccelerationEnabled, equal: values.map(isEq
 `
 
 test.each(['true', 'false'])(
-  'strings that begin with a byte order mark come back whole, native part disabled: %s',
+  'strings that begin with a byte-order mark come back unchanged (native msgpackr disabled: %s)',
   async (MSGPACKR_NATIVE_ACCELERATION_DISABLED) => {
     const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', SCRIPT], {
       cwd: fileURLToPath(new URL('../..', import.meta.url)),

@@ -140,7 +140,7 @@ class Scene {
   }
 }
 
-test('changes at a third shard wait for the first, although the slot did not change at the second', async () => {
+test('after two slot moves, changes from the third shard wait for the first, even if the second had no change', async () => {
   const scene = await Scene.ready({ prefix: '' })
   void scene.loop()
   scene.send(2, set(5, 0, Uint8Array.of(1)), moved('arrived', 1, 5), moved('left', 3, 5, MOVE + 1))
@@ -150,7 +150,7 @@ test('changes at a third shard wait for the first, although the slot did not cha
   expect(await scene.reported()).toEqual([5, 4, 6])
 })
 
-test('a watch of one key stays with the source if the move is undone, and leaves it if not', async () => {
+test('a watch of one key stays at the source shard if a move is rolled back, and follows a completed move', async () => {
   const scene = await Scene.ready({ key: 'k' })
   void scene.loop()
   scene.send(1, set(1), moved('left', 2, 1))
@@ -164,8 +164,8 @@ test('a watch of one key stays with the source if the move is undone, and leaves
 })
 
 test.each([
-  ['after it has told its departure is no gap', true, [1, 2]],
-  ['before it has told its departure is a gap', false, ['gap']],
+  ['after it has reported that its slots left causes no gap', true, [1, 2]],
+  ['before it has reported that its slots left causes a gap', false, ['gap']],
 ])('a shard that retires %s', async (_, hasDelivered, reported) => {
   const scene = await Scene.ready({ prefix: '' })
   void scene.loop()
@@ -177,7 +177,7 @@ test.each([
   expect([await scene.reported(), scene.open.has(2)]).toEqual([reported, false])
 })
 
-test('a start drops the changes of a slot that another shard already has, and waits for a slot that is on its way', async () => {
+test('a starting watch drops changes of a slot that another shard already owns, and waits for a slot in transit', async () => {
   const twice = new Scene({ prefix: '' })
   void twice.loop()
   const rounds = (scene: Scene, atFirst: boolean, atSecond: boolean): void => {
@@ -198,7 +198,7 @@ test('a start drops the changes of a slot that another shard already has, and wa
   expect([await nowhere.reported(), nowhere.isReady]).toEqual([[], false])
 })
 
-test('a stream asks for no more while its loop does not read, and a gap is reported only when the watch is ready again', async () => {
+test('a watch fetches no more changes while its consumer does not read, and reports a gap only after it resumes', async () => {
   const scene = await Scene.ready({ key: 'k' })
   scene.send(1, set(1, limits.valueBytes), set(2, limits.valueBytes))
   scene.end(1, 'more')
@@ -212,7 +212,7 @@ test('a stream asks for no more while its loop does not read, and a gap is repor
   expect(await scene.reported()).toEqual([1, 2, 'gap'])
 })
 
-test('a cursor of another cluster leads to a gap', async () => {
+test('a watch with a cursor of another cluster reports a gap', async () => {
   const { cursor } = (await Scene.ready({ key: 'k' })).watch
   expect(new Scene({ key: 'k' }, { cursor }).open.get(1)?.spec.origin.type).toBe('after')
   const other = new Scene({ key: 'k' }, { cursor }, 'another')
@@ -225,7 +225,7 @@ test.each([
   ['full', 'OVERLOADED'],
   ['MIXED_VERSIONS', 'MIXED_VERSIONS'],
   ['NOT_ALLOWED', 'NOT_ALLOWED'],
-] as const)('a new watch that is refused as %s fails with %s', async (why, code) => {
+] as const)('a new watch that the node refuses with the reason %s fails with %s', async (why, code) => {
   const scene = new Scene({ key: 'k' })
   for (let tries = 0; tries < 100 && scene.open.size > 0; tries += 1) {
     scene.end(1, why)
@@ -235,7 +235,7 @@ test.each([
   await expect(scene.loop()).rejects.toMatchObject({ code })
 })
 
-test('a gap at one shard waits until the transact of another is reported whole', async () => {
+test('a gap at one shard is reported only after all changes of another shard’s transaction', async () => {
   const scene = await Scene.ready({ prefix: '' })
   scene.send(1, set(1), set(2, 0, Uint8Array.of(1)))
   expect((await scene.watch.next()).value).toMatchObject({ version: 1 })
@@ -246,7 +246,7 @@ test('a gap at one shard waits until the transact of another is reported whole',
   expect(await scene.reported()).toEqual([2, 'gap'])
 })
 
-test('`current` waits for a stream that is behind the page, and no older change follows it', async () => {
+test('the `current` event waits for a stream that lags behind the scanned page, and no older change follows it', async () => {
   const scene = new Scene({ prefix: '' }, { current: true })
   scene.beginAll()
   scene.pageVersion = 5

@@ -129,8 +129,8 @@ const command = fc.oneof(
 const isSameMoment = (one: unknown, other: unknown): boolean =>
   typeof one === 'number' && typeof other === 'number' && other > 1e8 && Math.abs(one - other) === 1
 
-describe('a Redis client', () => {
-  it(`is answered as by redis-server, whatever it sends (seed ${SEED})`, async (context) => {
+describe('Redis clients', () => {
+  it(`the Redis port answers random commands as redis-server does (seed ${SEED})`, async (context) => {
     skipWithout(context, redisPackage)
     const answers = async (
       redis: Redis | undefined,
@@ -157,7 +157,7 @@ describe('a Redis client', () => {
     )
   })
 
-  it('and one of Quorate see the same values', async () => {
+  it('a Redis client and a Quorate client see the same values', async () => {
     await Promise.all([
       cache.set('shared', { a: 1 }),
       cache.set('digits', '7'),
@@ -173,7 +173,7 @@ describe('a Redis client', () => {
     ])
   })
 
-  it('changes a text that others change at the same time', async () => {
+  it('concurrent APPENDs from several clients all apply', async () => {
     await ours?.del('log')
     const others = Array.from({ length: 5 }, () => new Redis(`redis://${server.address}`))
     const appended = others.flatMap((one) => Array.from({ length: 20 }, () => one.append('log', 'x')))
@@ -183,7 +183,7 @@ describe('a Redis client', () => {
     expect(await ours?.strlen('log')).toBe(100)
   })
 
-  it('changes several keys at one moment, if nobody has changed what it watches', async () => {
+  it('MULTI with WATCH changes several keys atomically, unless a watched key has changed', async () => {
     const other = new Redis(`redis://${server.address}`)
     await ours?.mset({ '{t}from': 10, '{t}to': 0 })
     const move = async (): Promise<boolean> => {
@@ -217,7 +217,7 @@ describe('a Redis client', () => {
     other.disconnect()
   })
 
-  it('goes through all keys once, in pages, and only through those of its database', async () => {
+  it('SCAN returns each key once, page by page, and only the keys of the selected database', async () => {
     await ours?.flushall()
     const names = Array.from({ length: 50 }, (_, at) => `key:${at}`)
     await Promise.all(names.map((name) => ours?.set(name, 1)))
@@ -231,7 +231,7 @@ describe('a Redis client', () => {
     expect(found.toSorted()).toEqual(names.toSorted())
   })
 
-  it('uses locks and limits of well-known packages, which send scripts', async () => {
+  it('well-known lock and rate-limit packages that send scripts work on the Redis port', async () => {
     const outcomes = async (redis: Redis | undefined): Promise<unknown> => {
       if (redis === undefined) return null
       await redis.flushall()

@@ -35,20 +35,20 @@ it.each([
   ['v11', 'first b'],
   ['v11', 'v12'],
   ['v13', 'v12'],
-])('%s and %s are one moment', (a, b) => {
+])('the backup checker accepts the values %s and %s as one snapshot', (a, b) => {
   expect(judge(a, b)).toEqual([])
 })
 
-it('a copy that has a write and lacks an earlier one of the same shard is found', () => {
+it('the backup checker reports a backup that has a write but lacks an earlier write of the same shard', () => {
   expect(judge('v13', 'first b')).toEqual(['shard 1 has version 13 but is missing version 12'])
   expect(judge('first a', 'v12')).toEqual(['shard 1 has version 12 but is missing version 11'])
 })
 
-it('two shards may show different moments', () => {
+it('the backup checker allows two shards to be copied at different times', () => {
   expect(judge('v13', 'first b', 2)).toEqual([])
 })
 
-it('a key that is missing, or has the value of another, is found', () => {
+it('the backup checker reports a key that is missing or has the value of another key', () => {
   expect(judge(undefined, 'first b')).toEqual(['a has the unexpected value undefined'])
   expect(judge('first b', 'first b')).toEqual(['a has the unexpected value first b'])
 })

@@ -16,7 +16,7 @@ const removal = (
   key: new TextEncoder().encode(name),
 })
 
-test('each eviction is one operation of the system, however many replicas report it; expiries are none', () => {
+test('each eviction becomes one operation of the history, however many replicas report it, and expiries are ignored', () => {
   let now = 10
   const evictions = new Evictions(() => now)
   evictions.reported(1, [removal('evicted', 'a', 5, 7), removal('expired', 'b', 6, 8)])
@@ -30,14 +30,14 @@ test('each eviction is one operation of the system, however many replicas report
   expect(evictions.violations).toEqual([])
 })
 
-test('replicas that removed different entries at one version are found', () => {
+test('the eviction checker reports replicas that removed different entries at the same version', () => {
   const evictions = new Evictions(() => 0)
   evictions.reported(1, [removal('evicted', 'a', 5, 7)])
   evictions.reported(1, [removal('evicted', 'a', 6, 7)])
   expect(evictions.violations).toHaveLength(1)
 })
 
-test('the eviction of a key that no client used is found', () => {
+test('the eviction checker reports the eviction of a key that no client used', () => {
   const evictions = new Evictions(() => 0)
   evictions.reported(1, [removal('evicted', 'a', 5, 7), removal('evicted', 'b', 6, 8)])
   evictions.checkKeys([{ key: 'a' }])

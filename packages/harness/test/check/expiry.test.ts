@@ -55,18 +55,18 @@ const first = set('a', 5, 100, 50, [0, 1])
 const second = set('b', 7, 120, null, [6, 7])
 
 const sound: Record<string, Operation[]> = {
-  'a persist that found nothing to change, behind a read at the newest version': [
+  'a persist that changed nothing, after a read at the newest version': [
     second,
     forever('b', 7, [7, 130], [8, 9]),
     persist(7, [7, 140], [10, 11]),
     forever('b', 7, [7, 150], [12, 13]),
   ],
-  'a persist that found nothing to change, behind a read of what a set of unknown outcome wrote': [
+  'a persist that changed nothing, after a read of the value of an unknown set': [
     operation('set', [0, null], { argument: 'b' }),
     forever('b', 7, [7, 130], [8, 9]),
     persist(7, [7, 140], [10, 11]),
   ],
-  'a persist that took its version, and a read called before it and evaluated behind it': [
+  'a persist with its own version, and a read that was called before it but evaluated after it': [
     first,
     forever('a', 6, [6, 110], [2, 6]),
     persist(6, [6, 105], [3, 5]),
@@ -77,12 +77,12 @@ const sound: Record<string, Operation[]> = {
     gone([5, 150], [4, 5]),
     gone([9, 170], [6, 7]),
   ],
-  'reads at one version whose t crosses the order of their calls': [
+  'reads at one version whose log times are not in the order of their calls': [
     first,
     gone([5, 150], [2, 9]),
     get('a', 5, 150, [5, 149], [4, 5]),
   ],
-  'touch, persist and overwriting': [
+  'a touch, a persist and an overwrite': [
     first,
     touch(6, [6, 110], 80, [2, 3]),
     get('a', 6, 190, [6, 160], [4, 5]),
@@ -92,64 +92,68 @@ const sound: Record<string, Operation[]> = {
     set('b', 10, 901, 5, [12, 13]),
     gone([10, 906], [14, 15], 'touch'),
   ],
-  'a touch of unknown outcome that ended it early': [first, unknownTouch, gone([6, 110], [2, 3])],
-  'a touch of unknown outcome that kept it': [first, unknownTouch, get('a', 6, 400, [6, 300], [2, 3])],
-  'rule 23: a value gone before its deadline by an eviction that was reported': [
+  'a touch of unknown outcome that made the key expire early': [first, unknownTouch, gone([6, 110], [2, 3])],
+  'a touch of unknown outcome that kept the key alive': [
+    first,
+    unknownTouch,
+    get('a', 6, 400, [6, 300], [2, 3]),
+  ],
+  'a value that a reported eviction removed before its deadline (rule 23)': [
     first,
     evict(5, 6, 3),
     gone([6, 110], [2, 4]),
     set('b', 7, 120, 50, [6, 7]),
   ],
-  'an eviction of what a set of unknown outcome wrote': [
+  'an eviction of a value that a set of unknown outcome wrote': [
     operation('set', [0, null], { argument: 'b' }),
     evict(7, 8, 3),
     gone([8, 130], [2, 4]),
   ],
-  'nothing at all': [gone([1, 1], [0, 1])],
+  'an empty history': [gone([1, 1], [0, 1])],
 }
 
 const unsound: Record<string, Operation[]> = {
   'a value shown at its deadline': [first, get('a', 5, 150, [5, 150], [2, 3])],
-  'H8: a value that comes back, in real time': [
+  'an expired value that comes back in real time (H8)': [
     first,
     gone([5, 150], [2, 3]),
     get('a', 5, 150, [5, 149], [4, 5]),
   ],
-  'H8: a value that comes back, with a later deadline': [
+  'an expired value that comes back with a later deadline (H8)': [
     first,
     gone([5, 150], [2, 3]),
     get('a', 5, 190, [5, 160], [4, 5]),
   ],
-  'H7: a value gone before its deadline': [first, gone([5, 149], [2, 3])],
-  'a value gone that has no deadline': [second, gone([9, 9_000], [8, 9])],
-  'another deadline than that of its write': [first, get('a', 5, 151, [5, 120], [2, 3])],
-  'another value than that of its write': [first, get('z', 5, 150, [5, 120], [2, 3])],
-  'a deadline that changed without a version': [first, persist(5, [5, 120], [2, 3])],
-  'a touch of what had expired': [first, touch(6, [6, 150], 80, [2, 3])],
-  'an entry that had been replaced': [first, second, get('a', 5, 150, [8, 130], [8, 9])],
-  'an entry that nobody wrote': [get('a', 5, 150, [5, 120], [2, 3])],
-  'rule 23: a value gone, and an eviction of another version': [
+  'a value that disappears before its deadline (H7)': [first, gone([5, 149], [2, 3])],
+  'a value that disappears although it has no deadline': [second, gone([9, 9_000], [8, 9])],
+  'a deadline that differs from the written deadline': [first, get('a', 5, 151, [5, 120], [2, 3])],
+  'a value that differs from the written value': [first, get('z', 5, 150, [5, 120], [2, 3])],
+  'a deadline that changed without a new version': [first, persist(5, [5, 120], [2, 3])],
+  'a touch of an expired entry': [first, touch(6, [6, 150], 80, [2, 3])],
+  'a read of an entry that had been replaced': [first, second, get('a', 5, 150, [8, 130], [8, 9])],
+  'an entry that no client wrote': [get('a', 5, 150, [5, 120], [2, 3])],
+  'a missing value if only another version was evicted (rule 23)': [
     first,
     evict(4, 6, 3),
     gone([6, 110], [2, 4]),
   ],
   'an eviction that removes a newer write': [first, second, evict(5, 8, 9)],
-  'a value that is shown behind its eviction': [first, evict(5, 6, 3), get('a', 5, 150, [7, 120], [4, 5])],
+  'a value that is read after its eviction': [first, evict(5, 6, 3), get('a', 5, 150, [7, 120], [4, 5])],
   'two writes at one version': [first, set('b', 5, 120, null, [2, 3])],
   'an answer without a position': [{ ...first, position: null }],
-  'a value gone, and only a later unknown operation to explain it': [
+  'a missing value that only a later unknown operation could explain': [
     first,
     { ...unknownTouch, callMs: 50 },
     gone([5, 149], [2, 3]),
   ],
 }
 
-describe('the checker of expiry', () => {
-  it.each(Object.entries(sound))('takes %s', (_, history) => {
+describe('expiry histories', () => {
+  it.each(Object.entries(sound))('the expiry checker accepts %s', (_, history) => {
     expect(checkExpiry(history)).toEqual([])
   })
 
-  it.each(Object.entries(unsound))('finds %s', (_, history) => {
+  it.each(Object.entries(unsound))('the expiry checker reports %s', (_, history) => {
     expect(checkExpiry(history)).not.toEqual([])
   })
 })

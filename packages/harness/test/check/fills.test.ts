@@ -59,21 +59,21 @@ const unknown = (operation: FillOperation): FillOperation => ({
 
 const messages = (...history: FillOperation[]): string[] => checkFills(history).map(({ message }) => message)
 
-describe('of a key that is filled', () => {
-  it('a miss, a lease, the loaded value and its end are in order', () => {
+describe('fill histories', () => {
+  it('the fill checker accepts a miss, a lease, the loaded value and its expiry in that order', () => {
     const filled = [miss(1, 0), hold(2, 1), keep(30, 2, 1, 50), show(40, 2, 2, 80)]
     expect(messages(...filled, miss(80, 2), hold(81, 3), del(90, 4), miss(91, 4))).toEqual([])
     expect(messages(...filled, evict(3, 2), miss(60, 3))).toEqual([])
   })
 
-  it('a value that is gone without a reason is lost', () => {
+  it('the fill checker reports a value that disappears before its deadline without a reason', () => {
     const kept = [hold(2, 1), keep(30, 2, 1, 50)]
     expect(messages(...kept, miss(79, 2))).toEqual(['version 2 is gone at 79, before its deadline 80'])
     expect(messages(...kept, unknown(del(60, 3)), miss(79, 3))).toEqual([])
     expect(messages(...kept, unknown({ ...del(60, 3), expectedVersion: 1 }), miss(79, 3))).toHaveLength(1)
   })
 
-  it('a deletion of unknown outcome explains one loss and not two', () => {
+  it('the fill checker lets a deletion of unknown outcome explain only one lost value', () => {
     const lost = unknown(del(0, 1))
     expect(messages(lost, put(1, 1), miss(2, 2))).toEqual([])
     expect(messages(lost, put(1, 1), miss(2, 2), put(3, 3), miss(4, 4))).toEqual([
@@ -82,7 +82,7 @@ describe('of a key that is filled', () => {
     expect(messages(lost, lost, put(1, 1), miss(2, 2), put(3, 3), miss(4, 4))).toEqual([])
   })
 
-  it('a write whose condition holds does not lose, and nothing is deleted that is not there', () => {
+  it('the fill checker reports a failed write whose condition held, and the deletion of a missing entry', () => {
     const late = at(2, 1, { f: 'cas', argument: 9, expectedVersion: 1, seen: { value: 1, version: 1 } })
     expect(messages(put(1, 1), late)).toEqual(['a conditional set failed although its condition held'])
     expect(messages(put(1, 1), { ...late, expectedVersion: 4 })).toEqual([])
@@ -92,13 +92,13 @@ describe('of a key that is filled', () => {
     expect(messages(unknown(put(0, 1)), del(1, 2))).toEqual([])
   })
 
-  it('a version belongs to one write, and a value to one version', () => {
+  it('the fill checker reports two writes with one version, and one value with two versions', () => {
     expect(messages(put(1, 1), put(2, 1))).toEqual(['two writes have the same version'])
     const twice = [unknown({ ...put(0, 1), argument: 7 }), show(1, 1, 1), put(3, 3), show(4, 5, 5)]
     expect(messages(...twice)).toEqual(['value 7 has two versions'])
   })
 
-  it('two leases at one time are one too many, and one after the other is right', () => {
+  it('the fill checker reports overlapping leases, and accepts consecutive leases', () => {
     expect(messages(hold(2, 1), hold(100, 2, 1))).toEqual(['two callers hold the lease at the same time'])
     expect(messages(hold(2, 1), hold(101, 2, 1, 101))).toEqual([])
     // The former leader's time was ahead of the next one's.
@@ -106,20 +106,20 @@ describe('of a key that is filled', () => {
     expect(messages(hold(2, 1), evict(2, 1), hold(50, 3))).toEqual([])
   })
 
-  it('nobody loads what is there', () => {
+  it('the fill checker reports a load of a key that already has a value', () => {
     expect(messages(hold(2, 1), keep(30, 2, 1), hold(40, 3, 2))).toEqual([
       'a load started although the key has a value',
     ])
   })
 
-  it('what a late loader brings is not kept', () => {
+  it('the fill checker reports a value that a loader stored after it had lost its lease', () => {
     expect(messages(hold(2, 1), hold(101, 2, 1, 101), keep(110, 3, 1))).toEqual([
       'found version 1, expected version 2',
     ])
     expect(messages(hold(2, 1), del(10, 2), keep(20, 3, 1))).toEqual(['found version 1, expected no entry'])
   })
 
-  it('a value that nobody is known to have kept is explained only by whoever may have', () => {
+  it('the fill checker accepts an unacknowledged value only if a write of unknown outcome could have stored it', () => {
     const seen = [hold(2, 1), show(40, 2, 2)]
     expect(messages(...seen)).toEqual(['found version 2, expected version 1'])
     expect(messages(...seen, unknown(keep(30, 2, 1)))).toEqual([])

@@ -10,15 +10,15 @@ const enough: RunSize = {
   durableWrites: 10,
 }
 
-describe('a run that did too little', () => {
-  it('is none that did enough', () => expect(checkFloor(enough)).toEqual([]))
+describe('the minimum size of a run', () => {
+  it('a run that reaches every minimum passes', () => expect(checkFloor(enough)).toEqual([]))
 
-  it('is judged in proportion to its length, but never without a fault', () => {
+  it('the minimums scale with the length of the run, but always require one fault', () => {
     expect(floorFor(60)).toEqual(runFloor)
     expect(floorFor(6)).toMatchObject({ simulatedSeconds: 6, completedOperations: 30, effectiveFaults: 1 })
   })
 
-  it.each(Object.keys(enough) as (keyof RunSize)[])('fails for its %s', (name) => {
+  it.each(Object.keys(enough) as (keyof RunSize)[])('a run fails if its %s is below the minimum', (name) => {
     const little = { ...enough, [name]: enough[name] - 1 }
     expect(checkFloor(little).map(({ message }) => message)).toEqual([
       `the run did too little: ${name} is ${little[name]}, expected at least ${enough[name]}`,

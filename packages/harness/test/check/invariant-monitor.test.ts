@@ -37,8 +37,8 @@ function append(from: number, term: number, index: number, text: string, entryTe
   }
 }
 
-describe('on the wire', () => {
-  it('a replica votes for one candidate in a term, however often and late it says so', () => {
+describe('Raft messages', () => {
+  it('the monitor reports a replica that votes for two candidates in one term, but not a repeated vote', () => {
     const rules = new RaftSafetyChecker()
     for (const one of [vote(1, 2), vote(1, 2), vote(3, 2), vote(1, 3, { term: 4 })]) rules.observe(one)
     for (const one of [vote(1, 3, { preVote: true }), vote(1, 3, { granted: false })]) rules.observe(one)
@@ -47,7 +47,7 @@ describe('on the wire', () => {
     expect(messages(rules)).toEqual(['one vote per term violated: group/term/voter 1/3/1 has both 2 and 3'])
   })
 
-  it('one replica leads in a term', () => {
+  it('the monitor reports two leaders in one term', () => {
     const rules = new RaftSafetyChecker()
     for (const one of [append(1, 3, 1, 'a'), append(2, 4, 2, 'b'), append(1, 3, 1, 'a')]) rules.observe(one)
     expect(messages(rules)).toEqual([])
@@ -55,7 +55,7 @@ describe('on the wire', () => {
     expect(messages(rules)).toEqual([expect.stringContaining('election safety')])
   })
 
-  it('there is one entry at an index and term, whoever sends it', () => {
+  it('the monitor reports two different log entries with the same index and term', () => {
     const rules = new RaftSafetyChecker()
     for (const one of [append(1, 3, 1, 'a'), append(2, 4, 1, 'a', 3), append(2, 4, 1, 'b')])
       rules.observe(one)
@@ -127,7 +127,7 @@ function after(status: NodeStatus, sound = true): string[] {
   return progress.violations.map(({ message }) => message)
 }
 
-describe('a replica', () => {
+describe('replica state', () => {
   it.each([
     ['firstIndex', { firstIndex: 4 }],
     ['commitIndex', { commitIndex: 17 }],
@@ -135,11 +135,11 @@ describe('a replica', () => {
     ['term', { term: 2 }],
     ['durableTerm', { durableTerm: 1 }],
     ['checkpointIndex', { checkpointIndex: 9 }],
-  ])('never takes its %s back', (name, changed) => {
+  ])('the monitor reports a replica whose %s decreases', (name, changed) => {
     expect(after(node(changed))).toEqual([expect.stringContaining(`${name} went back`)])
   })
 
-  it('may know less after a restart, also a term that was not synced, but nothing older than was durable', () => {
+  it('the monitor lets a restarted replica lose volatile state and an unsynced term, but no durable state', () => {
     const restarted = { boot: 2 }
     const less = { firstIndex: 1, commitIndex: 12, appliedIndex: 11, term: 2 }
     expect(after(node(less, restarted))).toEqual([])
@@ -150,19 +150,19 @@ describe('a replica', () => {
   })
 
   it.each([{ checkpointIndex: 18 }, { appliedIndex: 19 }, { commitIndex: 21 }, { durableIndex: 21 }])(
-    'keeps its indexes in order: %j',
+    'the monitor reports a replica whose indexes are out of order: %j',
     (changed) => {
       expect(after(node(changed))).toEqual([expect.stringContaining('out of order')])
     },
   )
 
-  it('that an invariant stopped is reported, unless its directory was damaged', () => {
+  it('the monitor reports a replica that an invariant has stopped, unless its directory was damaged', () => {
     const stopped = node({ state: 'stopped', reason: 'TWO_LEADERS' })
     expect(after(stopped)).toEqual([expect.stringContaining('TWO_LEADERS')])
     expect(after(stopped, false)).toEqual([])
   })
 
-  it('that leads in a later term holds what was committed before', () => {
+  it('the monitor reports a leader of a later term that lacks committed entries', () => {
     const other = { id: 'n2', dirId: 'b' }
     const short = { role: 'leader', lastIndex: 17, durableIndex: 17, commitIndex: 12, appliedIndex: 12 }
     expect(after(node({ ...short, term: 4 }, other))).toEqual([expect.stringContaining('18 was committed')])
@@ -170,7 +170,7 @@ describe('a replica', () => {
   })
 })
 
-describe('an acknowledged write', () => {
+describe('durability of acknowledged writes', () => {
   const bytes = (text: string) => new TextEncoder().encode(text)
   const write: Operation = {
     process: 'c1',
@@ -194,17 +194,17 @@ describe('an acknowledged write', () => {
     return { judged: durable.checkedWrites, violations: durable.violations.map(({ message }) => message) }
   }
 
-  it('is on the disks of a quorum, whatever stands around it', () => {
+  it('the monitor finds a write on the disks of a quorum, whatever bytes surround it', () => {
     const both = judge(write, ['n1', '\u0001key-1\u00a5c1.23456'], ['n2', 'c1.22c1.23'])
     expect(both).toEqual({ judged: 1, violations: [] })
   })
 
-  it('is reported when too few disks hold it, and one disk twice is one', () => {
+  it('the monitor reports a write that too few disks hold, and counts each disk once', () => {
     const one = judge(write, ['n1', 'c1.23'], ['n1', 'c1.23'], ['n2', 'c1.22 c11.23'])
     expect(one.violations).toEqual(['c1.23 was acknowledged while durable on n1, but the quorum is 2'])
   })
 
-  it('of a loyal client is looked for, too; a value that names no writer is not', () => {
+  it('the monitor checks the writes of a client that is bound to one node, and skips values that name no writer', () => {
     const loyal = { ...write, argument: 'c8-at-n1.2.5' }
     expect(judge(loyal, ['n1', 'c8-at-n1.2.5'], ['n2', 'c8-at-n1.2.5'])).toEqual({
       judged: 1,
@@ -214,18 +214,18 @@ describe('an acknowledged write', () => {
     expect(judge({ ...write, argument: 'c1' }).judged).toBe(0)
   })
 
-  it('alone is looked for: not what failed, is unknown, or changed nothing', () => {
+  it('the monitor skips writes that failed, have an unknown outcome or changed nothing', () => {
     for (const type of ['fail', 'info'] as const) expect(judge({ ...write, type }).judged).toBe(0)
     expect(judge({ ...write, f: 'cas', applied: false }).judged).toBe(0)
     expect(judge({ ...write, f: 'get', argument: null }).judged).toBe(0)
   })
 })
 
-describe('a slot that moves', () => {
+describe('slot ownership', () => {
   const owned = (epoch: number, lastMove = epoch) => ({ state: 'owned' as const, move: 0, epoch, lastMove })
   const gone = (epoch: number, move: number) => ({ state: 'gone' as const, move, epoch, lastMove: move })
 
-  it('may seem to have two owners, as a replica is late, and may come back', () => {
+  it('the monitor accepts a lagging replica that still shows the old owner, and a slot that moves back', () => {
     const owners = new SlotOwners()
     owners.observe(1, 5, owned(3))
     owners.observe(2, 5, owned(9))
@@ -238,7 +238,7 @@ describe('a slot that moves', () => {
     expect(owners.moved).toBe(2)
   })
 
-  it('is not served again by its source if its target has accepted it', () => {
+  it('the monitor reports a slot that its source serves again after the target has accepted it', () => {
     for (const isFirst of [true, false]) {
       const owners = new SlotOwners()
       if (isFirst) owners.observe(1, 5, owned(3, 9))
@@ -248,7 +248,7 @@ describe('a slot that moves', () => {
     }
   })
 
-  it('has one owner in an epoch', () => {
+  it('the monitor reports a slot with two owners in one epoch', () => {
     const owners = new SlotOwners()
     owners.observe(1, 5, owned(3))
     owners.observe(2, 5, gone(3, 9))

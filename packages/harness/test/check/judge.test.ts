@@ -73,7 +73,7 @@ const unknown = (f: OperationKind, argument: string | number | null, call: numbe
 const legal: Record<string, Operation[]> = {
   'a write and a read of it': [set('a', 1, 0, 1), get('a', 1, 1, 2, 3)],
   'a read that overlaps the write and misses it': [set('a', 5, 0, 10), get(null, null, 4, 1, 2)],
-  'a conditional set, one that lost, a deletion': [
+  'a successful conditional set, a failed conditional set and a deletion': [
     cas('a', 0, 1, 0, 1),
     lost(0, { value: 'a', version: 1 }, 1, 2, 3),
     cas('b', 1, 2, 4, 5),
@@ -87,7 +87,7 @@ const legal: Record<string, Operation[]> = {
     unknown('del', null, 2),
     get(null, null, 2, 5, 6),
   ],
-  'increments with unknown ones between': [
+  'increments with unknown increments between them': [
     incr(1, 1, 0, 1),
     unknown('incr', 1, 2),
     unknown('incr', 1, 2),
@@ -95,26 +95,26 @@ const legal: Record<string, Operation[]> = {
     unknown('incr', 1, 7),
     get(4, 9, 9, 8, 9),
   ],
-  'an unknown conditional set whose own version a later one expects': [
+  'an unknown conditional set whose version a later conditional set expects': [
     set('a', 1, 0, 1),
     operation('cas', [2, null], { argument: 'u', expectedVersion: 1 }),
     get('u', 2, 2, 5, 6),
     cas('c', 2, 3, 7, 8),
   ],
-  'rule 23: a miss behind an eviction that was reported': [
+  'a miss after a reported eviction (rule 23)': [
     set('a', 1, 0, 1),
     evict(1, 2, 3),
     get(null, null, 2, 2, 4),
     cas('b', 0, 3, 5, 6),
   ],
-  'an eviction of what an unknown set wrote and nobody saw': [
+  'an eviction of an unread value that an unknown set wrote': [
     set('a', 1, 0, 1),
     unknown('set', 'u', 2),
     evict(2, 3, 4),
     get(null, null, 3, 5, 6),
   ],
-  'a counter that counts anew behind its eviction': [incr(1, 1, 0, 1), evict(1, 2, 3), incr(1, 3, 4, 5)],
-  'a higher epoch behind a lower one': [
+  'a counter that restarts after its eviction': [incr(1, 1, 0, 1), evict(1, 2, 3), incr(1, 3, 4, 5)],
+  'a higher epoch after a lower epoch': [
     set('a', 3, 0, 1),
     { ...set('b', 4, 2, 3), ...at(4, 2) },
     { ...get('b', 4, 4, 5, 6), ...at(4, 2) },
@@ -127,38 +127,38 @@ const legal: Record<string, Operation[]> = {
 }
 
 const illegal: Record<string, Operation[]> = {
-  'rule 25: a version that goes back when the slot moves': [
+  'a version that decreases when the slot moves (rule 25)': [
     set('a', 3, 0, 1),
     { ...set('b', 2, 2, 3), ...at(2, 2) },
     { ...get('b', 2, 4, 5, 6), ...at(4, 2) },
   ],
-  'a page of a scan that shows what was replaced before it was asked for': [
+  'a scan page with a value that was replaced before the request': [
     { ...set('a', 3, 0, 1), ...at(3, 2) },
     { ...set('b', 4, 2, 3), ...at(4, 2) },
     { ...get('a', 3, 3, 5, 6), ...at(3, 3), inPage: true },
   ],
-  'a stale read: an older version is answered after the newer write returned': [
+  'a read of an older version after the newer write has returned': [
     set('a', 1, 0, 1),
     set('b', 2, 2, 3),
     get('a', 1, 1, 4, 5),
   ],
-  'rule 23: an eviction that removes a newer write than was chosen': [
+  'an eviction that removes a newer version than it chose (rule 23)': [
     set('a', 1, 0, 1),
     set('b', 2, 2, 3),
     evict(1, 3, 4),
     get(null, null, 3, 5, 6),
   ],
-  'a miss that was called before the eviction and stands before it': [
+  'a miss that was both called and positioned before the eviction': [
     set('a', 1, 0, 1),
     get(null, null, 1, 2, 3),
     evict(1, 2, 4),
   ],
-  'a value found by who asked behind the report of its eviction': [
+  'a value returned by a read that began after its eviction was reported': [
     set('a', 1, 0, 1),
     evict(1, 3, 4),
     get('a', 1, 2, 5, 6),
   ],
-  'an eviction of what nobody wrote': [evict(1, 2, 3)],
+  'an eviction of an entry that no client wrote': [evict(1, 2, 3)],
   'a stale value at a new position': [set('a', 1, 0, 1), set('b', 2, 2, 3), get('a', 1, 2, 4, 5)],
   'a lost write': [set('a', 1, 0, 1), get(null, null, 2, 2, 3)],
   'a lost write that was overwritten by a shorter log (the version is used twice)': [
@@ -170,13 +170,13 @@ const illegal: Record<string, Operation[]> = {
   'a counter under the version of an earlier value': [incr(1, 1, 0, 1), incr(2, 2, 2, 3), get(2, 1, 2, 4, 5)],
   'a double increment seen by a read': [incr(1, 1, 0, 1), get(2, 2, 2, 2, 3)],
   'an increment that vanished': [incr(1, 1, 0, 1), incr(2, 2, 2, 3), incr(2, 3, 4, 5)],
-  'reads going back': [
+  'reads that go back to an older value': [
     set('a', 1, 0, 1),
     { ...set('b', 2, 2, 20), process: 'c2' },
     get('b', 2, 2, 4, 5),
     get('a', 1, 1, 6, 7),
   ],
-  'a fail that took effect': [
+  'a failed operation that took effect': [
     set('a', 1, 0, 1),
     operation('set', [2, 3], { type: 'fail', argument: 'f', applied: false }),
     get('f', 2, 2, 4, 5),
@@ -186,7 +186,7 @@ const illegal: Record<string, Operation[]> = {
     set('b', 2, 2, 3),
     cas('c', 1, 3, 4, 5),
   ],
-  'a conditional set that lost although its condition held': [
+  'a conditional set that failed although its condition held': [
     set('a', 1, 0, 1),
     lost(1, { value: 'a', version: 1 }, 1, 2, 3),
   ],
@@ -206,19 +206,19 @@ const illegal: Record<string, Operation[]> = {
     incr(3, 3, 3, 4),
     incr(5, 5, 5, 6),
   ],
-  'a value out of nowhere': [get('ghost', 1, 1, 0, 1)],
+  'a value that no client wrote': [get('ghost', 1, 1, 0, 1)],
   'a value that every read shows under a version that is not its own': [
     set('a', 4, 0, 1),
     get('a', 3, 4, 2, 3),
     get('a', 3, 4, 4, 5),
   ],
-  'a write that tells another version than it took': [{ ...set('a', 4, 0, 1), ...at(5) }],
+  'a write that returns a different version than it was given': [{ ...set('a', 4, 0, 1), ...at(5) }],
   'a write whose position contradicts real time': [set('b', 5, 0, 1), set('a', 4, 2, 3)],
   'an answer without a position': [operation('get', [0, 1], { seen: nothing })],
 }
 
-describe('the judge of a history', () => {
-  it('leaves lines and a page for each model, and the lines are judged alike', () => {
+describe('checking a history', () => {
+  it('a history is saved as JSON lines and a page for each model, and the saved lines get the same verdict', () => {
     const directory = mkdtempSync(path.join(tmpdir(), 'judge-'))
     const history = [
       ...(illegal['a lost write'] ?? []),
@@ -241,42 +241,45 @@ describe('the judge of a history', () => {
   })
 
   for (const [name, history] of Object.entries(legal))
-    it(`accepts ${name}`, () => expect(judgeHistory(history)).toEqual([]))
+    it(`the history checker accepts ${name}`, () => expect(judgeHistory(history)).toEqual([]))
   for (const [name, history] of Object.entries(illegal))
-    it(`finds ${name}`, () => expect(judgeHistory(history)).toHaveLength(1))
-  it('judges each key by itself', () =>
+    it(`the history checker reports ${name}`, () => expect(judgeHistory(history)).toHaveLength(1))
+  it('the history checker checks each key separately', () =>
     expect(judgeHistory([set('a', 1, 0, 1), { ...get(null, null, 1, 2, 3), key: 'other' }])).toEqual([]))
 })
 
-describe('the counter checker', () => {
+describe('counters', () => {
   const history = [incr(1, 1, 0, 1), incr(2, 2, 2, 3), unknown('incr', 1, 4)]
   const verdict = (final: number | null) => checkCounters(totalCounters(history, new Map([['k', final]])))
-  it('accepts acknowledged plus those unknown that took effect', () => {
+  it('the counter checker accepts the acknowledged increments plus any increments of unknown outcome', () => {
     expect(verdict(2)).toEqual([])
     expect(verdict(3)).toEqual([])
   })
-  it('finds a lost increment', () => expect(verdict(1)).toHaveLength(1))
-  it('finds a double increment', () => expect(verdict(4)).toHaveLength(1))
-  it('finds a counter that could not be read', () => expect(verdict(null)).toHaveLength(1))
+  it('the counter checker reports a lost increment', () => expect(verdict(1)).toHaveLength(1))
+  it('the counter checker reports a double increment', () => expect(verdict(4)).toHaveLength(1))
+  it('the counter checker reports a counter that could not be read', () =>
+    expect(verdict(null)).toHaveLength(1))
 })
 
-describe('the presence checker', () => {
+describe('final values', () => {
   const verdict = (seen: Seen, ...history: Operation[]) => checkPresence(history, new Map([['k', seen]]))
-  it('accepts the newest acknowledged write', () =>
+  it('the presence checker accepts the newest acknowledged write', () =>
     expect(verdict({ value: 'b', version: 2 }, set('a', 1, 0, 1), set('b', 2, 2, 3))).toEqual([]))
-  it('accepts a newest deletion', () => expect(verdict(nothing, set('a', 1, 0, 1), del(2, 2, 3))).toEqual([]))
-  it('finds a lost write', () => expect(verdict(nothing, set('a', 1, 0, 1))).toHaveLength(1))
-  it('accepts a write that is gone by an eviction, and one that was read before it went', () => {
+  it('the presence checker accepts a missing key if the newest write is a deletion', () =>
+    expect(verdict(nothing, set('a', 1, 0, 1), del(2, 2, 3))).toEqual([]))
+  it('the presence checker reports a lost write', () =>
+    expect(verdict(nothing, set('a', 1, 0, 1))).toHaveLength(1))
+  it('the presence checker accepts an evicted write, whether the final read misses it or still shows it', () => {
     expect(verdict(nothing, set('a', 1, 0, 1), evict(1, 2, 3))).toEqual([])
     expect(verdict({ value: 'a', version: 1 }, set('a', 1, 0, 1), evict(1, 2, 3))).toEqual([])
   })
-  it('finds a write that is gone behind an eviction of an older one', () =>
+  it('the presence checker reports a missing write if only an older write was evicted', () =>
     expect(verdict(nothing, set('a', 1, 0, 1), evict(1, 2, 3), set('b', 3, 4, 5))).toHaveLength(1))
-  it('finds an older value', () =>
+  it('the presence checker reports an outdated value', () =>
     expect(verdict({ value: 'a', version: 1 }, set('a', 1, 0, 1), set('b', 2, 2, 3))).toHaveLength(1))
-  it('finds a deletion undone', () =>
+  it('the presence checker reports a deleted value that has come back', () =>
     expect(verdict({ value: 'a', version: 1 }, set('a', 1, 0, 1), del(2, 2, 3))).toHaveLength(1))
-  it('finds a key that could not be read', () =>
+  it('the presence checker reports a key that could not be read', () =>
     expect(checkPresence([set('a', 1, 0, 1)], new Map())).toHaveLength(1))
 })
 
@@ -284,7 +287,7 @@ describe('answers without versions and positions', () => {
   const bare = (f: 'get' | 'set', value: string, call: number, end: number): Operation =>
     operation(f, [call, end], { argument: f === 'set' ? value : null, seen: { value, version: null } })
 
-  it('are judged by their values', () => {
+  it('the linearizability checker judges answers without versions by their values', () => {
     const sound = [
       bare('set', 'a', 0, 1),
       bare('get', 'a', 2, 3),

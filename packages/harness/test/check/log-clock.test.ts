@@ -27,11 +27,11 @@ function answer(t: number): Operation {
 const messages = (...operations: Operation[]): string[] =>
   checkLogClock(operations, wallMsAt).map(({ message }) => message)
 
-it('the log clock may be seconds ahead of the right time, and behind it by any time', () => {
+it('the log clock checker allows a clock that is up to a minute ahead, or behind by any amount', () => {
   expect(messages(answer(1_000_020 + 60_000), answer(7))).toEqual([])
 })
 
-it('H7: a log clock that a wrong clock has pulled ahead is found, once', () => {
+it('H7: the log clock checker reports a clock that is far ahead, and does so once', () => {
   expect(messages(answer(1_000_020 + 90_000), answer(1_000_020 + 3_600_000), answer(1_000_020))).toEqual([
     'the log clock is 3600000 ms ahead of the true time',
   ])

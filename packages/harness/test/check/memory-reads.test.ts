@@ -56,42 +56,42 @@ describe.each([
   ['a register', 'key-0', judgeHistory],
   ['a key that expires', 'brief-0', judgeHistory],
   ['a key that is filled', 'fill-0', checkFills],
-])('a read from memory of %s', (_, key, judge) => {
+])('near-cache reads of %s', (_, key, judge) => {
   const isLegal = (...rest: Operation[]): boolean => judge([write(key, 1, 0), ...rest]).length === 0
   const old = fromMemory(key, 1, 1, 30)
 
-  it('may follow answers that know of later writes to other keys', () => {
+  it('a near-cache read may follow answers that reflect later writes to other keys', () => {
     expect(isLegal(read(key, 1, 9, 10), old)).toBe(true)
   })
 
-  it('may show the old value while a write waits, but not after the write has ended', () => {
+  it('a near-cache read may return the old value during a write, but not after the write has returned', () => {
     expect(isLegal(write(key, 5, 10, 40), old)).toBe(true)
     expect(isLegal(write(key, 5, 10, 20), old)).toBe(false)
   })
 
-  it('may not show the old value after anybody has seen the new one', () => {
+  it('a near-cache read may not return the old value after any read has returned the new value', () => {
     expect(isLegal(write(key, 5, 10, 40), read(key, 5, 5, 20), old)).toBe(false)
     expect(isLegal(write(key, 5, 10, 40), fromMemory(key, 5, 5, 20), old)).toBe(false)
   })
 
-  it('may show an evicted entry, but not after anybody has seen that it is gone', () => {
+  it('a near-cache read may return an evicted entry, but not after any read has missed that entry', () => {
     expect(isLegal(eviction(key, 1, 5, 10), old, read(key, 0, 5, 40))).toBe(true)
     expect(isLegal(eviction(key, 1, 5, 10), read(key, 0, 5, 20), old)).toBe(false)
   })
 
-  it('may not show an old miss', () => {
+  it('a near-cache read may not return an outdated miss', () => {
     expect(isLegal(fromMemory(key, 0, 0, 30))).toBe(false)
   })
 })
 
-it('a read from memory may not show an entry that somebody has seen expired, whatever time it estimates', () => {
+it('a near-cache read may not return an entry that another read saw as expired, whatever time it estimates', () => {
   const brief = { ...write('brief-0', 1, 0), ttl: 100 }
   const old = { ...fromMemory('brief-0', 1, 1, 30, 90), expiresAt: 100 }
   expect(judgeHistory([brief, old, read('brief-0', 0, 4, 40, 100)])).toEqual([])
   expect(judgeHistory([brief, read('brief-0', 0, 4, 20, 100), old])).not.toEqual([])
 })
 
-it('a read from memory may estimate a later time than that of a miss which still waits at the barrier after an eviction', () => {
+it('a near-cache hit may estimate a later time than the miss of an evicted key whose answer is still held back', () => {
   const before = [{ ...write('brief-0', 1, 0), ttl: 1_000 }, eviction('brief-0', 1, 5, 10)]
   const old = { ...fromMemory('brief-0', 1, 1, 30, 35), expiresAt: 1_000 }
   const miss = read('brief-0', 0, 5, 20, 21)
@@ -102,14 +102,14 @@ it('a read from memory may estimate a later time than that of a miss which still
   expect(judgeHistory([...before, { ...miss, returnMs: 40 }, late])).not.toEqual([])
 })
 
-it('a stale read from memory is as young as the last answer with its version, and no younger', () => {
+it('the age of a stale near-cache read counts from the last answer with the same version', () => {
   const stale: Operation = { ...fromMemory('key-0', 1, 1, 100), how: 'stale', age: 10 }
   const before = [write('key-0', 1, 0), read('key-0', 1, 9, 10)]
   expect(judgeHistory([...before, stale])).toEqual([])
   expect(judgeHistory([...before, write('key-0', 12, 20), stale])).toMatchObject([{ checker: 'staleness' }])
 })
 
-it('nobody sees one account of a transfer changed, and afterwards the other one unchanged', () => {
+it("the bank checker reports a read of one account's old value after a read of the other account's new value", () => {
   const transfer = { keys: ['a', 'b'], lastVersion: 6, returnMs: 40 }
   const found = (...reads: Operation[]): number => checkBank(reads, [transfer]).length
   expect(found(fromMemory('b', 0, 0, 10), read('a', 5, 6, 20))).toBe(0)
@@ -119,7 +119,7 @@ it('nobody sees one account of a transfer changed, and afterwards the other one 
   expect(found(fromMemory('c', 0, 0, 50))).toBe(0)
 })
 
-it('near caches matter from a third of the lease reads and 20 waits on', () => {
+it('a near-cache run needs a third of its lease reads from memory, and 20 barrier waits', () => {
   expect(checkNearFloor({ lease: 300, fromMemory: 100 }, 20)).toEqual([])
   expect(checkNearFloor({ lease: 301, fromMemory: 100 }, 20)).toHaveLength(1)
   expect(checkNearFloor({ lease: 300, fromMemory: 100 }, 19)).toHaveLength(1)

@@ -28,18 +28,18 @@ const view = (drained: readonly string[], change: Partial<ClusterView> = {}): Cl
 const move = { group: 1, nodes: ['n2'], why: 'balance' } as unknown as MoveView
 
 it.each<[string, readonly string[], ClusterView, NodeStatus[], readonly string[]]>([
-  ['all copies are there', [], view([]), statuses(['n1', 'n2', 'n3']), []],
+  ['all copies exist', [], view([]), statuses(['n1', 'n2', 'n3']), []],
   ['a change is open', ['is in progress'], view([], { underWay: [move] }), statuses(['n1', 'n2', 'n3']), []],
   ['a move is planned', ['is pending'], view([], { next: [move] }), statuses(['n1', 'n2', 'n3']), []],
   ['one copy is missing', ['has 2 copies'], view([]), statuses(['n1', 'n2']), []],
   ['one copy is damaged', ['has 2 copies'], view([]), statuses(['n1', 'n2', 'n3'], ['n3']), []],
-  ['one is too many', ['4 copies instead of 3'], view([]), statuses(NODES), []],
-  ['five are wanted of four nodes', [], view([], { copies: 5 }), statuses(['n1', 'n2', 'n3']), []],
+  ['there is one copy too many', ['4 copies instead of 3'], view([]), statuses(NODES), []],
+  ['five copies are wanted on four nodes', [], view([], { copies: 5 }), statuses(['n1', 'n2', 'n3']), []],
   ['a drained node is not empty', ['still on n3'], view(['n3']), statuses(['n1', 'n2', 'n3']), []],
-  ['nobody else can take it', [], view(['n3', 'n4']), statuses(['n1', 'n2', 'n3']), []],
+  ['no other node can take a drained copy', [], view(['n3', 'n4']), statuses(['n1', 'n2', 'n3']), []],
   ['the only other node is broken', [], view(['n3']), statuses(['n1', 'n2', 'n3']), ['n4']],
   ['a copy is on a broken node', [], view([]), statuses(['n1', 'n2', 'n4'], ['n4']), ['n3', 'n4']],
-])('%s: %j', (_, expected, plan, found, broken) => {
+])('when %s, the placement problems are %j', (_, expected, plan, found, broken) => {
   const problems = placementProblems(plan, found, new Set(broken))
   expect(problems).toEqual(expected.map((part) => expect.stringContaining(part)))
 })

@@ -35,33 +35,33 @@ const there = (callMs: number): Operation => operation('get', 3, [callMs, callMs
 const messages = (...history: Operation[]): string[] =>
   checkRealTimeTtls(history).map(({ message }) => message)
 
-describe('a key with a time to live', () => {
-  it('may be gone when it is over, or half a second before', () => {
+describe('time to live in real time', () => {
+  it('the TTL checker lets a key expire up to half a second early', () => {
     expect(messages(set(2_000), gone(2_500))).toEqual([])
     expect(messages(set(2_000), gone(2_400))).toEqual(['the key expired 89 ms too early'])
   })
 
-  it('may be there a little longer, but no hour', () => {
+  it('the TTL checker lets a key outlive its TTL by at most a minute', () => {
     expect(messages(set(2_000), there(63_000))).toEqual([])
     expect(messages(set(2_000), there(63_200))).toEqual([
       'the key still existed 60100 ms after its TTL ran out',
     ])
   })
 
-  it('may be there for a stale read, as far as its age explains it', () => {
+  it("the TTL checker lets a stale read show an expired key only as far as the read's age explains", () => {
     const stale = (age: number | null): Operation => ({ ...there(63_200), how: 'stale', age })
     expect(messages(set(2_000), stale(null), stale(200))).toEqual([])
     expect(messages(set(2_000), stale(50))).toEqual(['the key still existed 60050 ms after its TTL ran out'])
   })
 
-  it('lives by the newest deadline that was set before the read', () => {
+  it('the TTL checker uses the newest deadline that was set before the read', () => {
     const touch = operation('touch', 4, [1_500, 1_600], { ttl: 5_000, seen: { value: null, version: 4 } })
     expect(messages(set(2_000), touch, gone(3_000, 4))).toHaveLength(1)
     expect(messages(set(2_000), touch, gone(3_000, 3))).toEqual([])
     expect(messages(set(), gone(3_000))).toEqual([])
   })
 
-  it('is not judged where an operation of unknown outcome may explain it', () => {
+  it('the TTL checker accepts an early miss that an operation of unknown outcome may explain', () => {
     const lost: Operation = { ...set(1), type: 'info', returnMs: null, position: null }
     expect(messages(set(2_000), lost, gone(1_500))).toEqual([])
     expect(messages(set(2_000), { ...lost, callMs: 9_000 }, gone(1_500))).toHaveLength(1)

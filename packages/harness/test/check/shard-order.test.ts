@@ -23,17 +23,17 @@ function answer(key: string, version: number, callMs: number, rest: Partial<Oper
 
 const found = (...operations: Operation[]): number => checkShardOrder(operations).length
 
-it('D4: an answer that does not know of an earlier one of its shard is found, whatever their keys', () => {
+it('D4: the checker reports an answer with an older shard version than an earlier answer, even for another key', () => {
   expect(found(answer('a', 7, 0), answer('b', 7, 20), answer('a', 9, 40))).toBe(0)
   expect(found(answer('b', 6, 20), answer('a', 7, 0))).toBe(1)
 })
 
-it('a read from memory may know less, but later answers may not know less than it', () => {
+it('a near-cache read may have an older shard version, but a later answer may not be older than that read', () => {
   expect(found(answer('a', 7, 0), answer('b', 6, 20, { isFromMemory: true }))).toBe(0)
   expect(found(answer('a', 7, 0, { isFromMemory: true }), answer('b', 6, 20))).toBe(1)
 })
 
-it('answers that overlap, of other shards, and stale ones may know less', () => {
+it('concurrent answers, answers of other shards and stale reads may have an older shard version', () => {
   expect(found(answer('a', 7, 0), answer('b', 6, 10))).toBe(0)
   expect(found(answer('a', 7, 0), answer('b', 6, 20, { shard: 2 }))).toBe(0)
   expect(found(answer('a', 7, 0), answer('b', 6, 20, { how: 'stale' }))).toBe(0)

@@ -42,7 +42,7 @@ const evict = (version: number) =>
 const unknown = () => operation({ type: 'info', applied: false, returnMs: null })
 
 const sound: Record<string, () => Operation[]> = {
-  'a window, its end, and the next one': () => [
+  'a window, its expiry, and the next window': () => [
     incr(1, 5, 1_000),
     incr(2, 7, 1_050),
     get(2, 7, 1_099, 1_100),
@@ -50,8 +50,12 @@ const sound: Record<string, () => Operation[]> = {
     incr(1, 9, 1_120),
   ],
   'a window that an eviction ended early': () => [incr(1, 5, 1_000), evict(6), incr(1, 8, 1_050)],
-  'one more, by somebody who never heard of it': () => [incr(1, 5, 1_000), unknown(), incr(3, 9, 1_050)],
-  'a window begun by somebody who never heard of it': () => [
+  'an extra count from an increment of unknown outcome': () => [
+    incr(1, 5, 1_000),
+    unknown(),
+    incr(3, 9, 1_050),
+  ],
+  'a window that an increment of unknown outcome began': () => [
     incr(1, 5, 1_000),
     unknown(),
     incr(2, 9, 1_150),
@@ -61,35 +65,38 @@ const sound: Record<string, () => Operation[]> = {
 }
 
 const wrong: Record<string, readonly [message: string, () => Operation[]]> = {
-  'a count without an end': ['no expiry time', () => [incr(1, 5, 1_000), get(1, 5, 1_010)]],
-  'a count that takes another end': ['expires at', () => [incr(1, 5, 1_000), get(1, 5, 1_010, 1_105)]],
-  'a count that is there behind its end': [
+  'a counter without a deadline': ['no expiry time', () => [incr(1, 5, 1_000), get(1, 5, 1_010)]],
+  'a counter whose deadline changes': ['expires at', () => [incr(1, 5, 1_000), get(1, 5, 1_010, 1_105)]],
+  'a counter that exists after its deadline': [
     'out-of-range expiry time',
     () => [incr(1, 5, 1_000), get(1, 5, 1_100, 1_100)],
   ],
-  'a count that goes on behind its window': [
+  'a count that continues after its window': [
     'above the number of increments',
     () => [incr(1, 5, 1_000), incr(2, 7, 1_100)],
   ],
   'a count that was lost': ['was reset', () => [incr(1, 5, 1_000), incr(1, 7, 1_050)]],
-  'a count that is gone early': ['was reset', () => [incr(1, 5, 1_000), get(null, 5, 1_050)]],
-  'one that counted twice': ['above the number of increments', () => [incr(1, 5, 1_000), incr(3, 7, 1_050)]],
-  'one of unknown outcome that counted twice': [
+  'a counter that disappears early': ['was reset', () => [incr(1, 5, 1_000), get(null, 5, 1_050)]],
+  'an increment that counted twice': [
+    'above the number of increments',
+    () => [incr(1, 5, 1_000), incr(3, 7, 1_050)],
+  ],
+  'an increment of unknown outcome that counted twice': [
     'above the number of increments',
     () => [incr(1, 5, 1_000), unknown(), incr(3, 9, 1_050), incr(5, 12, 1_060)],
   ],
-  'two that took one number': [
+  'two increments that returned the same number': [
     'the count is 2',
     () => [incr(1, 5, 1_000), incr(2, 7, 1_050), incr(2, 8, 1_060)],
   ],
 }
 
 describe('counts within windows', () => {
-  it.each(Object.keys(sound))('lets pass: %s', (name) => {
+  it.each(Object.keys(sound))('the window checker accepts %s', (name) => {
     expect(checkWindows(sound[name]?.() ?? [], TTL)).toEqual([])
   })
 
-  it.each(Object.keys(wrong))('finds %s', (name) => {
+  it.each(Object.keys(wrong))('the window checker reports %s', (name) => {
     const [message, history] = wrong[name] ?? ['', () => []]
     const [violation] = checkWindows(history(), TTL)
     expect(violation?.message).toContain(message)

@@ -5,7 +5,7 @@ import { planCells } from '../../src/command/cells.ts'
 const names = (prefix: string) =>
   fc.integer({ min: 1, max: 12 }).map((count) => Array.from({ length: count }, (_, at) => `${prefix}${at}`))
 
-it('each workload meets two nemeses, and each nemesis two workloads, none twice', () => {
+it('the matrix pairs each workload with two nemeses and each nemesis with two workloads, and repeats no pair', () => {
   fc.assert(
     fc.property(names('w'), names('n'), (workloads, nemeses) => {
       const cells = planCells(workloads, nemeses)

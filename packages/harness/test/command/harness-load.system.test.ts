@@ -6,12 +6,16 @@ import { INSTALL_MS_MAX } from '../support/skip.ts'
 beforeAll(installPrograms, INSTALL_MS_MAX)
 
 const cells: readonly Cell[] = [
-  ['replicas and slots that move, beside large values', 'large', 'members,slots'],
+  ['replica and slot moves with large values', 'large', 'members,slots'],
   ['more clients than can be served', 'overload', 'pause'],
 ]
 
-describe('a cluster of real processes keeps its promises under', () => {
-  it.for(cells)('%s', { timeout: TIMEOUT_MS }, async ([, workload, nemesis], context) => {
-    await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
-  })
+describe('real processes under load', () => {
+  it.for(cells)(
+    'a cluster of real processes keeps its guarantees under %s',
+    { timeout: TIMEOUT_MS },
+    async ([, workload, nemesis], context) => {
+      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
+    },
+  )
 })

@@ -13,28 +13,40 @@ beforeAll(installPrograms, INSTALL_MS_MAX)
 
 /** Each nemesis and each workload is in one of these, or in harness-load.system.test.ts. */
 const cells: readonly Cell[] = [
-  ['nodes that are killed or stand still (D2)', 'register,counter,windows,combined', 'crash,pause'],
-  ['all nodes killed at once (A2)', 'mixed', 'outage'],
-  ['a node that missed the compacted log (C11, C16)', 'cas,scan', 'away'],
-  ['networks that are cut', 'set,readers', 'partition'],
-  ['networks that are slow, narrow and lose packets', 'fills', 'delay,loss,resets,bandwidth'],
-  ['power that is lost, on one machine, some or all (G5, D9)', 'register,counter', 'power-loss'],
-  ['disks that are full, slow or fail', 'cas', 'full-disk,slow-sync,failing-sync'],
-  ['disks that rot or are wiped', 'register', 'bit-rot,wipe'],
-  ['clocks that are wrong', 'deadlines', 'clock'],
-  ['a workload and a nemesis of one’s own', `${examples}/tickets.mjs`, `${examples}/stutter.mjs`],
+  ['killed and paused nodes (D2)', 'register,counter,windows,combined', 'crash,pause'],
+  ['a kill of all nodes at once (A2)', 'mixed', 'outage'],
+  ['an outage of one node while the log is compacted (C11, C16)', 'cas,scan', 'away'],
+  ['network partitions', 'set,readers', 'partition'],
+  ['network delay, limited bandwidth and packet loss', 'fills', 'delay,loss,resets,bandwidth'],
+  ['power loss on one, some or all machines (G5, D9)', 'register,counter', 'power-loss'],
+  ['full, slow and failing disks', 'cas', 'full-disk,slow-sync,failing-sync'],
+  ['bit rot and wiped disks', 'register', 'bit-rot,wipe'],
+  ['wrong clocks', 'deadlines', 'clock'],
+  ['a custom workload and a custom nemesis', `${examples}/tickets.mjs`, `${examples}/stutter.mjs`],
 ]
 
-describe('a cluster of real processes keeps its promises under', () => {
-  it.concurrent.for(cells)('%s', { timeout: TIMEOUT_MS }, async ([, workload, nemesis], context) => {
-    await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
-  })
+describe('real processes under faults', () => {
+  it.concurrent.for(cells)(
+    'a cluster of real processes keeps its guarantees under %s',
+    { timeout: TIMEOUT_MS },
+    async ([, workload, nemesis], context) => {
+      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
+    },
+  )
 
-  it.concurrent('loss of power, alone (B11)', { timeout: TIMEOUT_MS }, async (context) => {
-    await run(context, 'ok', '--nodes', '1', '--workload', 'register', '--nemesis', 'power-loss')
-  })
+  it.concurrent(
+    'a single node keeps its guarantees under power loss (B11)',
+    { timeout: TIMEOUT_MS },
+    async (context) => {
+      await run(context, 'ok', '--nodes', '1', '--workload', 'register', '--nemesis', 'power-loss')
+    },
+  )
 
-  it.concurrent('no syncs: what is lost is found', { timeout: TIMEOUT_MS }, async (context) => {
-    await run(context, 'illegal', '--system', 'quorate-unsynced', '--nemesis', 'power-loss')
-  })
+  it.concurrent(
+    'the harness finds lost writes after a power loss if the nodes do not sync',
+    { timeout: TIMEOUT_MS },
+    async (context) => {
+      await run(context, 'illegal', '--system', 'quorate-unsynced', '--nemesis', 'power-loss')
+    },
+  )
 })

@@ -43,7 +43,7 @@ afterAll(async () => {
   removeWorkDirectory(directory)
 })
 
-test('locks and watches are refused while a node is of 02fa112, whichever node leads', async () => {
+test('locks and watches are refused while a node runs release 02fa112, whichever node leads', async () => {
   const refusal = { code: 'MIXED_VERSIONS' }
   for (const leader of ['n3', 'n1']) {
     await gatherLeaders(leader)
@@ -52,7 +52,7 @@ test('locks and watches are refused while a node is of 02fa112, whichever node l
   }
 })
 
-test('another limit of bytes waits until the last node is upgraded, and then keeps older ones out', async () => {
+test('a new size limit is refused until the last node is upgraded, and then keeps older nodes out', async () => {
   // What the release knows, too, is there meanwhile.
   expect((await cache.admin.pause()).paused).toBe(true)
   await cache.transact([{ op: 'set', key: 'both know it', value: 1 }])
@@ -79,7 +79,7 @@ test('another limit of bytes waits until the last node is upgraded, and then kee
   expect(await cache.get('while it is outside')).toBe(1)
 }, 240_000)
 
-test('locks, watches and near caches go on while the lead passes between the last release and today', async () => {
+test('locks, watches and near caches keep working while leadership moves between the last release and this build', async () => {
   await restart(unpackRelease(lastRelease, path.join(directory, 'last')).launcher)
   await cluster.waitUntilServed(TIMEOUT_MS)
   const near = await connect(cluster.endpoints, {
@@ -106,7 +106,7 @@ test('locks, watches and near caches go on while the lead passes between the las
   }
 }, 180_000)
 
-test('rate limits are refused beside a node of 66dfe779, whichever node leads, and work after its upgrade', async () => {
+test('rate limits are refused while a node runs release 66dfe779, whichever node leads, and work after its upgrade', async () => {
   const limit = (): Promise<unknown> => cache.limit('{rate}', { max: 2, window: '1h' })
   for (const leader of ['n1', 'n3']) {
     await gatherLeaders(leader)
@@ -120,7 +120,7 @@ test('rate limits are refused beside a node of 66dfe779, whichever node leads, a
   await expect.poll(() => limit().catch(() => null), { timeout: TIMEOUT_MS }).toMatchObject({ remaining: 1 })
 }, 180_000)
 
-test('a node of 507e88b that is upgraded beside others of it stays outside, and can go back', async () => {
+test('an upgraded node cannot join nodes of release 507e88b, and rejoins them after a downgrade', async () => {
   const place = path.join(directory, 'first')
   const first = unpackRelease('507e88b', path.join(place, 'release')).launcher
   const older = await QuorateCluster.open({ nodes: 3, shards: 1, directory: place, launcher: first })

@@ -29,7 +29,7 @@ const releases = readdirSync(released, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
 
-describe.each(releases)('what %s left', (release) => {
+describe.each(releases)('data directories of release %s', (release) => {
   const data = path.join(released, release, 'data')
   const made = JSON.parse(readFileSync(path.join(data, 'made.json'), 'utf8')) as Record<string, Made>
   const clusters = Object.entries(made)
@@ -51,52 +51,58 @@ describe.each(releases)('what %s left', (release) => {
     return left
   }
 
-  test.each(clusters)('%s: every entry comes out as it was', async (name, { versions }) => {
-    const contents = (await import(path.join(data, 'contents.mjs'))) as Contents
-    const cluster = await opened(name, 20 * SECOND)
-    const cache = await cluster.open()
-    const byCodec = { json: await cluster.open({ codec: 'json' }), raw: await cluster.open({ codec: 'raw' }) }
-    expect(contents.entries.length).toBeGreaterThan(60)
-    for (const [index, { key, value, codec, over }] of contents.entries.entries()) {
-      const entry = await (codec === undefined ? cache : byCodec[codec]).getEntry(key)
-      const [version, expiresAt] = versions[index] ?? []
-      const expected = over === true ? entry?.value : value
-      expect(isDeepStrictEqual(entry?.value, expected), String(key)).toBe(true)
-      expect([entry?.version, entry?.expiresAt ?? 0], String(key)).toEqual([version, expiresAt])
-    }
-    expect(await cache.getMany(contents.gone)).toEqual(new Map())
-    // Besides the entries there are only the keys of adapters and counters.
-    const keys = new Set(contents.entries.map(({ key }) => Buffer.from(key).toString('hex')))
-    const others: string[] = []
-    for await (const { key } of byCodec.raw.scan(new Uint8Array()))
-      if (!keys.delete(Buffer.from(key).toString('hex'))) others.push(Buffer.from(key).toString())
-    expect(keys).toEqual(new Set())
-    expect(others.filter((key) => !key.startsWith('called')).toSorted()).toEqual(
-      [
-        contents.counted.key,
-        'keyv/generation/users',
-        'keyv:users:ada',
-        'keyv:users:grace',
-        contents.loaded.key,
-        `session:${contents.adapters.session.id}`,
-        'unstorage:users:ada',
-        ...laterKeys(contents),
-      ].toSorted(),
-    )
-    // A bounded cluster keeps its limit, and the other one has none. Entries that may not be evicted are counted.
-    const shards = cluster.nodes.flatMap((node) => node.status().shards).filter(({ group }) => group > 0)
-    const bytesMax = shards.reduce((sum, shard) => sum + shard.bytesMax, 0)
-    expect(bytesMax).toBe(shards.length * (contents.shardBytesMax[name] ?? -1))
-    expect(shards.every(({ pinnedBytes }) => pinnedBytes > 0)).toBe(true)
-    await checkCounted(cache, contents)
-    await checkAdapters(cache, contents)
-    await checkSince(cache, contents)
-    await checkLocks(cache, contents)
-    await checkFollowed(cluster, contents)
-    await checkRedis(cluster, contents)
-  })
+  test.each(clusters)(
+    'every entry of the stored cluster "%s" is read back unchanged',
+    async (name, { versions }) => {
+      const contents = (await import(path.join(data, 'contents.mjs'))) as Contents
+      const cluster = await opened(name, 20 * SECOND)
+      const cache = await cluster.open()
+      const byCodec = {
+        json: await cluster.open({ codec: 'json' }),
+        raw: await cluster.open({ codec: 'raw' }),
+      }
+      expect(contents.entries.length).toBeGreaterThan(60)
+      for (const [index, { key, value, codec, over }] of contents.entries.entries()) {
+        const entry = await (codec === undefined ? cache : byCodec[codec]).getEntry(key)
+        const [version, expiresAt] = versions[index] ?? []
+        const expected = over === true ? entry?.value : value
+        expect(isDeepStrictEqual(entry?.value, expected), String(key)).toBe(true)
+        expect([entry?.version, entry?.expiresAt ?? 0], String(key)).toEqual([version, expiresAt])
+      }
+      expect(await cache.getMany(contents.gone)).toEqual(new Map())
+      // Besides the entries there are only the keys of adapters and counters.
+      const keys = new Set(contents.entries.map(({ key }) => Buffer.from(key).toString('hex')))
+      const others: string[] = []
+      for await (const { key } of byCodec.raw.scan(new Uint8Array()))
+        if (!keys.delete(Buffer.from(key).toString('hex'))) others.push(Buffer.from(key).toString())
+      expect(keys).toEqual(new Set())
+      expect(others.filter((key) => !key.startsWith('called')).toSorted()).toEqual(
+        [
+          contents.counted.key,
+          'keyv/generation/users',
+          'keyv:users:ada',
+          'keyv:users:grace',
+          contents.loaded.key,
+          `session:${contents.adapters.session.id}`,
+          'unstorage:users:ada',
+          ...laterKeys(contents),
+        ].toSorted(),
+      )
+      // A bounded cluster keeps its limit, and the other one has none. Entries that may not be evicted are counted.
+      const shards = cluster.nodes.flatMap((node) => node.status().shards).filter(({ group }) => group > 0)
+      const bytesMax = shards.reduce((sum, shard) => sum + shard.bytesMax, 0)
+      expect(bytesMax).toBe(shards.length * (contents.shardBytesMax[name] ?? -1))
+      expect(shards.every(({ pinnedBytes }) => pinnedBytes > 0)).toBe(true)
+      await checkCounted(cache, contents)
+      await checkAdapters(cache, contents)
+      await checkSince(cache, contents)
+      await checkLocks(cache, contents)
+      await checkFollowed(cluster, contents)
+      await checkRedis(cluster, contents)
+    },
+  )
 
-  test('terms and votes are those that were given', async () => {
+  test('the stored terms and votes are read back unchanged', async () => {
     for (const [name, { nodes }] of clusters) {
       const directory = mkdtempSync(path.join(tmpdir(), 'quorate-left-'))
       for (const node of unpack(archivesOf(name), directory)) {
@@ -126,7 +132,7 @@ describe.each(releases)('what %s left', (release) => {
   })
 
   test.each(['early', 'late'] as const)(
-    'a call that a client repeats gets the answer of then, and is not done again (%s)',
+    'a repeated request gets its original answer, and is not applied again (%s)',
     async (when) => {
       const frames = made['alone']?.frames[when] ?? []
       const cluster = await opened('alone', 20 * SECOND)
@@ -144,7 +150,7 @@ describe.each(releases)('what %s left', (release) => {
     },
   )
 
-  test('years later what had to end is over, the rest goes on, and no old call is done', async () => {
+  test('five years later, expired entries are gone, other entries remain, and no old request is applied', async () => {
     const contents = (await import(path.join(data, 'contents.mjs'))) as Contents
     const cluster = await opened('alone', 5 * YEAR)
     const cache = await cluster.open()

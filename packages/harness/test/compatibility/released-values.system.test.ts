@@ -61,7 +61,7 @@ function readWith(release: PackedRelease, stored: readonly string[]): { read: st
 }
 
 test.each(packedReleases)(
-  'the client of %s never reads another value, and its values keep their bytes',
+  "the client of %s decodes today's values correctly or refuses them, and writes the same bytes",
   (release) => {
     const msgpack = resolveCodec('msgpack')
     const stored = [...plain, ...readable, ...unreadable].map((value) =>

@@ -60,12 +60,12 @@ describe.each(releases.map(({ name }) => name))('%s', (release) => {
   })
   afterAll(() => stop())
 
-  test.each(programs)('%s still works', { timeout: MS_MAX }, async (program) => {
+  test.each(programs)('the released program %s still works', { timeout: MS_MAX }, async (program) => {
     const env = { ...environment, QUORATE_ENDPOINTS: endpoints }
     await run(process.execPath, [path.join(folder, program)], { env })
   })
 
-  test('a program in TypeScript still compiles', async () => {
+  test('the released TypeScript program still compiles', async () => {
     const compilerOptions = {
       target: 'es2023',
       module: 'nodenext',

@@ -11,7 +11,7 @@ test.each([
   // The oldest release that can run beside today's nodes.
   { from: '02fa112', steps: 'n1,n1,n1,n2,n3' },
 ])(
-  'a cluster of $from is upgraded in part, goes back, and is upgraded, while clients of all versions work',
+  'a cluster of $from is partly upgraded, rolled back and fully upgraded, while clients of all versions work',
   async ({ from, steps }) => {
     const out = makeWorkDirectory('upgrade')
     const flags = ['--from', from, '--steps', steps, '--clients', '8', '--out', out]

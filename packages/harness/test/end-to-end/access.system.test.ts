@@ -119,7 +119,7 @@ describe('a cluster with TLS and tokens', () => {
     connect(node.endpoint, { tls: { ca }, ...(token === undefined ? {} : { token }), ...more })
   const codeOf = (error: QuorateError): string => error.code
 
-  it('allows each caller exactly what its token permits, whatever else it requests at the same time', async () => {
+  it('each caller may do exactly what its token permits, even with other requests in flight', async () => {
     const node = await closed()
     const first = await opened(node, 'first')
     const seen: Record<string, string> = {}
@@ -140,7 +140,7 @@ describe('a cluster with TLS and tokens', () => {
     await first.close()
   })
 
-  it('lets nobody in without a token that is valid, and ends what is open when one is revoked', async () => {
+  it('a node refuses clients without a valid token, and revoking a token closes its connections', async () => {
     const node = await closed()
     const first = await opened(node, 'first')
     const cache = await opened(node, await first.admin.createToken('web', { rights: ['read'] }), {
@@ -158,7 +158,7 @@ describe('a cluster with TLS and tokens', () => {
     await Promise.all([cache, first].map((one) => one.close()))
   })
 
-  it('takes a token as it stands in a file, with its line end', async () => {
+  it('the client accepts a token with the byte-order mark and line ending of its file', async () => {
     const node = await closed()
     for (const token of ['first\n', '\uFEFFfirst\r\n']) {
       const cache = await opened(node, token)
@@ -167,7 +167,7 @@ describe('a cluster with TLS and tokens', () => {
     }
   })
 
-  it('tells a client of a lost cluster that it is another cluster, although it does not know the client’s token', async () => {
+  it('a client of a lost cluster gets WRONG_CLUSTER from the new cluster, although its token is unknown there', async () => {
     const lost = await closed()
     const first = await opened(lost, 'first')
     const cache = await opened(lost, await first.admin.createToken('web', { rights: ['read'] }))
@@ -184,7 +184,7 @@ describe('a cluster with TLS and tokens', () => {
     await cache.close()
   })
 
-  it('lets nobody use the session of another token, whose answers and whose next writes are in it', async () => {
+  it('a client cannot use a session that another token opened', async () => {
     const node = await closed()
     const first = await opened(node, 'first')
     const tokens = ['owner', 'thief'].map((name) =>
@@ -201,7 +201,7 @@ describe('a cluster with TLS and tokens', () => {
     await Promise.all([cache, first, reader].map((one) => one.close()))
   })
 
-  it('is not believed by clients that know another authority, and tells those without TLS what it speaks', async () => {
+  it('connecting fails with a clear error if the client trusts another CA or does not use TLS', async () => {
     const node = await closed()
     const untrustedAuthority = await createAuthority({ name: 'test', days: 1 })
     const plain = node.endpoint.replace('quorates', 'quorate')
@@ -211,7 +211,7 @@ describe('a cluster with TLS and tokens', () => {
     await expect(connect(plain, { token: 'first', timeout: 500 })).rejects.toThrow('speaks TLS only')
   })
 
-  it('takes in no node whose certificate is not its own', async () => {
+  it('a node cannot join with a certificate that was issued for another node', async () => {
     const node = await closed()
     const join = [node.peerAddress]
     await closed('n2', { join, tls: { ...(await certified('n9')), ca } })
@@ -224,7 +224,7 @@ describe('a cluster with TLS and tokens', () => {
   })
 })
 
-it('from plain connections to TLS and back, node by node, while clients with a token write', async () => {
+it('a cluster switches to TLS and back node by node, without losing a write of its clients', async () => {
   const names = ['n1', 'n2', 'n3']
   const ports = await freePorts(6)
   const address = (at: number): string => `127.0.0.1:${ports[at]}`

@@ -44,7 +44,7 @@ function slotsOf(cluster: SimulatedCluster, group: number): number {
   return replicas.find(({ role }) => role === 'leader')?.slots ?? 0
 }
 
-it('while a quarter of all slots goes to a new shard, no operation fails or happens twice, and none needs a new connection', async () => {
+it('while a quarter of the slots move to a new shard, no operation fails, applies twice or needs a new connection', async () => {
   const world = new World(SEED, new Trace(), (host) => host.startsWith('n'))
   const { time } = world
   const settings = { balanceLeadersMs: 0 }

@@ -14,8 +14,8 @@ const COMMANDS_MAX = 40
 /** After this time a failure is reported as it is, and not shrunk further: a busy machine would take too long. */
 const TIME_LIMIT_MS = 45_000
 
-describe('a client of a cluster that crashes and is cut apart', () => {
-  it('sees what a single copy would show, in some order of what ran at the same time', async () => {
+describe('a cluster under crashes and partitions', () => {
+  it('clients see a linearizable history under any sequence of crashes and partitions', async () => {
     const { replayPath, ...parameters } = replay
     const commands = fc.commands(clusterCommands, {
       maxCommands: COMMANDS_MAX,
@@ -39,7 +39,7 @@ describe('a client of a cluster that crashes and is cut apart', () => {
   })
 })
 
-it('an operation that ends when nothing else happens any more is seen to end', async () => {
+it('the test cluster notices that an operation has ended even if no later event occurs', async () => {
   const cluster = new Cluster(0)
   await cluster.start()
   for (const { name } of cluster.nodes.machines) cluster.nodes.crashNode(name, { powerLoss: false })
@@ -73,14 +73,14 @@ describe('the model', () => {
   }
   const lost = { type: 'info', applied: false, seen: null } as const
 
-  it('takes any order of what ran at the same time, and no other', () => {
+  it('the model accepts any order of concurrent operations, and rejects other orders', () => {
     explained([set('a'), get(null)], [get('a')])
     explained([get('a'), set('a')], [get('a')])
     expect(() => explained([set('a')], [get(null)])).toThrow('no order explains')
     expect(() => explained([set('a')], [get('a', 2)])).toThrow('no order explains')
   })
 
-  it('lets an operation of unknown outcome happen late, once, or never; one that failed never', () => {
+  it('the model lets an unknown operation apply late, once or never, and never applies a failed operation', () => {
     explained([set('a')], [set('b', lost)], [get('a')], [get('b', 2)])
     explained([set('a')], [set('b', lost)], [get('a')], [get('a')])
     expect(() => explained([set('a')], [set('b', lost)], [get('b', 2)], [get('a')])).toThrow(

@@ -5,13 +5,13 @@ import { DrainScenario } from '../../src/simulation/drain.ts'
 
 const SHARDS = 8
 
-describe('while shards move off a node, which then dies at once', () => {
+describe('draining a node that is killed right afterwards', () => {
   it.each([
-    ['one of three hosts changes', ['n2', 'n3', 'n4'], BACKOFF_MS_MIN],
+    ['one of three replicas moves', ['n2', 'n3', 'n4'], BACKOFF_MS_MIN],
     // All members but the new one go, and it is elected only after a silence.
-    ['no host stays', ['n4'], 1_000],
+    ['all replicas move', ['n4'], 1_000],
   ])(
-    'and %s, no operation fails or waits for a map',
+    'if %s during a drain, no operation fails or waits for a map',
     async (_, nodes, slowestMs) => {
       const drain = new DrainScenario(SHARDS, 1)
       await drain.start()

@@ -32,7 +32,7 @@ async function clientOf(node: QuorateNode, options: ConnectOptions = {}): Promis
   return cache
 }
 
-test('writes, reads and invalidations use no socket, and a client that loops lets a write reach the disk', async () => {
+test('a client of an embedded node uses no socket, and its busy read loop does not starve a write', async () => {
   const node = await started()
   const writer = await clientOf(node)
   const reader = await clientOf(node, { nearCacheBytes: 2 ** 20, consistency: 'lease' })
@@ -49,7 +49,7 @@ test('writes, reads and invalidations use no socket, and a client that loops let
   expect(write).not.toHaveBeenCalled()
 })
 
-test('tokens are checked, and a revoked token ends its connection', async () => {
+test('an embedded node checks tokens, and revoking a token closes its connection', async () => {
   const node = await started({ tokens: { admin: 'secret-of-the-administrator' } })
   await expect(clientOf(node)).rejects.toMatchObject({ code: 'NOT_ALLOWED' })
   const { admin } = await clientOf(node, { token: 'secret-of-the-administrator' })
@@ -60,7 +60,7 @@ test('tokens are checked, and a revoked token ends its connection', async () => 
   await expect(reader.get('key')).rejects.toMatchObject({ code: 'NOT_ALLOWED' })
 })
 
-test('a worker thread reaches the node, and a client notices when the node stops', async () => {
+test('a worker thread can reach an embedded node, and a client notices when the node stops', async () => {
   const node = await started()
   const cache = await clientOf(node)
   const program = `const { workerData: { client, endpoint } } = require('node:worker_threads')

@@ -73,7 +73,7 @@ function launch(options: object): Application {
   return application
 }
 
-it('three processes of an application are a cluster, which goes on without one of them and takes it back', async () => {
+it('three embedded nodes form a cluster that survives the kill and restart of one process', async () => {
   const ports = await freePorts(6)
   const address = (at: number): string => `127.0.0.1:${ports[at]}`
   const names = ['n1', 'n2', 'n3']
@@ -98,7 +98,7 @@ it('three processes of an application are a cluster, which goes on without one o
   expect(await third?.count()).toBe(6)
 })
 
-it('a node alone is a durable cache of its process, at whatever port', async () => {
+it('a single embedded node keeps its data across a stop and a kill, on any port', async () => {
   const options = { name: 'n1', dataDirectory: path.join(directory, 'alone') }
   const first = launch(options)
   expect(await first.count()).toBe(1)

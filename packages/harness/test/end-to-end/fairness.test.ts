@@ -23,7 +23,7 @@ async function flood(near: NearWorld, { cache }: Program, key: string): Promise<
   return { done: Promise.all(writes) }
 }
 
-test('a light client does not slow down one that has a thousand small writes in flight', async () => {
+test('a light client does not slow down a client that has a thousand small writes in flight', async () => {
   const { near, greedy, first } = await start()
   const light = await near.program()
   await near.wait(light.cache.get(first))
@@ -36,7 +36,7 @@ test('a light client does not slow down one that has a thousand small writes in 
   expect(await near.time(Promise.all(writes))).toBeLessThan(PROMPT_MS)
 })
 
-test('a write does not wait for the queue of a greedy client, even if that client has to forget the key', async () => {
+test("a write does not wait for a greedy client's queue, even if it must invalidate that client's near cache", async () => {
   const { near, greedy, first } = await start()
   const writer = await near.program()
   await near.wait(writer.cache.set(first, 'old'))

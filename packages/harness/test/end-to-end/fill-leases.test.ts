@@ -73,19 +73,22 @@ class Loaders {
   }
 }
 
-describe('of all callers in many processes who miss one key', () => {
-  it.each(crowds)('H9: one loads, though its leader loses power meanwhile (%j)', async (crowd) => {
-    const loaders = new Loaders(crowd)
-    await loaders.requestMissingKey(10_000)
-    const leader = loaders.nodes.leaders().find(({ group }) => group === 1)?.leader ?? 'n1'
-    loaders.nodes.crashNode(leader, { powerLoss: true })
-    await loaders.until('all have it', () => loaders.values.length === crowd.clients * crowd.callersOfEach)
-    expect(loaders.loads).toHaveLength(1)
-    expect(new Set(loaders.values).size).toBe(1)
-  })
+describe('callers in many processes that miss one key', () => {
+  it.each(crowds)(
+    'H9: only one caller loads, even if the leader loses power during the load (%j)',
+    async (crowd) => {
+      const loaders = new Loaders(crowd)
+      await loaders.requestMissingKey(10_000)
+      const leader = loaders.nodes.leaders().find(({ group }) => group === 1)?.leader ?? 'n1'
+      loaders.nodes.crashNode(leader, { powerLoss: true })
+      await loaders.until('all have it', () => loaders.values.length === crowd.clients * crowd.callersOfEach)
+      expect(loaders.loads).toHaveLength(1)
+      expect(new Set(loaders.values).size).toBe(1)
+    },
+  )
 
   it.each(crowds)(
-    'H10: exactly one more loads if the process of the first one is killed (%j)',
+    'H10: exactly one more caller loads if the process of the first loader is killed (%j)',
     async (crowd) => {
       const loaders = new Loaders(crowd)
       await loaders.requestMissingKey(1_000)
@@ -105,7 +108,7 @@ describe('of all callers in many processes who miss one key', () => {
     },
   )
 
-  it('without a lease of their own, the others wait for a small part of their timeout if the first one is killed', async () => {
+  it('with the default lease, the other callers wait only a fraction of their timeout if the loader is killed', async () => {
     const loaders = new Loaders({ seed: 4, clients: 8, callersOfEach: 25 })
     await loaders.requestMissingKey()
     await loaders.world.pass(LOAD_MS / 2)

@@ -18,7 +18,7 @@ async function fullShard() {
   return world
 }
 
-test('locks have a reserve; beyond it `lock` fails, a hand-over works, and `lead` waits for room', async () => {
+test('when the space reserved for locks is full, `lock` fails, a hand-over still works, and `lead` waits', async () => {
   const { near, other, lock } = await fullShard()
   const taken: Lock[] = []
   const refusals = new Set<string>()

@@ -27,12 +27,12 @@ const shellWithWorker = `sh -c 'worker; see shell goes on'`
 
 const compared: readonly Situation[] = [
   {
-    name: 'the exit code is the one of the command, and the lock is free at once',
+    name: 'the exit code is the command’s exit code, and the lock is free at once',
     text: `${LOCK} sh -c 'look; exit 9'; see $?; look`,
     seen: ['held', '9', 'free'],
   },
   {
-    name: 'a command that kills itself gives 128 and the signal',
+    name: 'a command that kills itself gives exit code 128 plus the signal number',
     text: `${LOCK} sh -c 'kill -9 $$'; see $?; look`,
     seen: ['137', 'free'],
   },
@@ -51,18 +51,18 @@ const compared: readonly Situation[] = [
     seen: ['141', 'free'],
   },
   {
-    name: 'an output that takes nothing does not change the exit code',
+    name: 'an unwritable output does not change the exit code',
     needs: linux,
     text: `${LOCK} true > /dev/full; see $?`,
     seen: ['0'],
   },
   {
-    name: 'a background process keeps the lock, but neither the wrapper nor its output',
+    name: 'a background process keeps the lock, but the wrapper exits and its output closes',
     text: `out=$(${LOCK} sh -c 'worker > /dev/null 2>&1 & exit 3' 2>&1); see $?; look; touch go; freed`,
     seen: ['3', 'held', 'worker ends', 'free'],
   },
   {
-    name: 'so does a process in a session of its own, with another environment',
+    name: 'a process in its own session and with another environment also keeps the lock',
     needs: linux,
     text: `${LOCK} sh -c 'env -i PATH="$PATH" SEEN="$SEEN" setsid worker & await begun'; see $?; look; touch go; freed`,
     seen: ['0', 'held', 'worker ends', 'free'],
@@ -75,7 +75,7 @@ const compared: readonly Situation[] = [
     withFlock: ['free', 'worker ends', 'free'],
   },
   {
-    name: 'a descriptor that the background process has closed is closed',
+    name: 'a descriptor that the background process has closed is not held open',
     needs: linux,
     text: `out=$(${LOCK} bash -c 'echo high >&30; worker 30>&- &' 30>&1 > /dev/null); see $out; look; touch go; freed`,
     seen: ['high', 'held', 'worker ends', 'free'],
@@ -86,13 +86,13 @@ const compared: readonly Situation[] = [
     seen: ['held', '0', 'free', 'worker ends'],
   },
   {
-    name: 'a command that is missing or cannot be run',
+    name: 'a command that is missing or cannot be run gives an error exit code',
     text: `${LOCK} ./no-such-command; see $?; ${LOCK} ./main; see $?; look`,
     seen: ['127', '126', 'free'],
     withFlock: ['69', '69', 'free'],
   },
   {
-    name: 'a held lock, without waiting and with a timeout',
+    name: 'a held lock makes the wrapper fail, either at once or after its timeout',
     text: `ask hold; "\${BRIEFLY[@]}" see ran & "\${TRY[@]}" see ran; see $?; wait $!; see $?`,
     seen: ['75', '75'],
     withFlock: ['1', '1'],
@@ -129,7 +129,7 @@ const compared: readonly Situation[] = [
     seen: ['worker got TERM', 'worker ends', 'free'],
   },
   {
-    name: 'under nohup from bash neither does SIGHUP to the wrapper alone',
+    name: 'under nohup from bash, SIGHUP to the wrapper alone does not reach the job',
     text: `nohup ${LOCK} worker & await begun; kill -HUP $!; kill -TERM -$!; await signalled; touch go; freed`,
     seen: ['worker got TERM', 'worker ends', 'free'],
   },
@@ -192,7 +192,7 @@ const own: readonly Situation[] = [
     seen: ['worker got INT', 'worker got TERM', 'worker ends'],
   })),
   {
-    name: 'BusyBox tells a hang-up from SIGHUP to the wrapper',
+    name: 'with BusyBox, a hang-up is distinguished from SIGHUP to the wrapper',
     busybox: true,
     needs: { busybox: 'busybox' },
     text: `${LOCK} worker & await begun; kill -HUP -$!; kill -TERM $!; await signalled; rm signalled; see next
@@ -283,7 +283,7 @@ describe.concurrent('quorate lock', { timeout: INSTALL_MS_MAX }, () => {
 
 describe.concurrent('flock', { timeout: INSTALL_MS_MAX }, () => {
   for (const [index, situation] of compared.entries())
-    test(`${situation.withFlock === undefined ? 'agrees' : 'differs'}: ${situation.name}`, async (context) => {
+    test(`flock ${situation.withFlock === undefined ? 'agrees with' : 'differs from'} quorate lock: ${situation.name}`, async (context) => {
       skipWithout(context, { 'util-linux': 'flock' })
       skipWithout(context, packagesOf(situation))
       const seen = await runScript(root, situation, flockLocker(path.join(root, `lock-${index}`)))

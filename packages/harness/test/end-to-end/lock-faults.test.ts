@@ -6,18 +6,18 @@ import { faultFreeWorld, holding, NAME, programIn, queue, timeUntilEnd, TTL } fr
 /** Less than any frame takes. */
 const INSTANT_MS = 0.01
 
-test('clocks that are four times too slow do no harm', async () => {
+test("locks stay exclusive if a holder's clock runs four times too slowly", async () => {
   expect(await holdWithSlowClock(1 / 4)).toEqual([])
 })
 
-test('a control: the checker finds two holders if the clocks are slower', async () => {
+test('as a control, the checker finds two lock holders if the clock runs five times too slowly', async () => {
   expect((await holdWithSlowClock(1 / 5)).map(({ message }) => message)).toEqual([
     expect.stringContaining('had received no abort event'),
     expect.stringContaining('was not aborted'),
   ])
 })
 
-test('a holder counts from the request, not from an answer that has waited', async () => {
+test('a lock holder times its lease from the renewal request, not from a delayed answer', async () => {
   const { near, holder, lock } = await holding()
   // The first renewal has just left.
   await near.pass(TTL / 12 + INSTANT_MS)
@@ -33,7 +33,7 @@ test('a holder counts from the request, not from an answer that has waited', asy
   await near.wait(lock.release())
 })
 
-test('a jump of the log clock ends no lock', async () => {
+test('a jump of the log clock does not expire a lock', async () => {
   const { near, other, lock } = await holding({})
   const wait = await queue(near, other)
   for (const { process } of near.cluster.machines) process.skew({ rate: 1, wallOffsetMs: 3_600_000 })
@@ -43,7 +43,7 @@ test('a jump of the log clock ends no lock', async () => {
   expect([lock.signal.aborted, wait.lock]).toEqual([false, null])
 })
 
-test('a program that hears of its grant too late waits for another turn', async () => {
+test('a client that learns of its lock grant after the grant has expired queues again', async () => {
   const near = await faultFreeWorld()
   const [late, other] = [await programIn(near), await programIn(near)]
   await near.wait(late.cache.lock(NAME, () => {}))
@@ -59,7 +59,7 @@ test('a program that hears of its grant too late waits for another turn', async 
   expect(await near.wait(taken)).toBe((wait.lock?.token ?? 0) + 1)
 })
 
-test('work under two locks knows right after a pause that the outer lock is lost', async () => {
+test('work under two nested locks sees right after a sleep that the outer lock is lost', async () => {
   const { near, holder, lock } = await holding()
   const seen = holder.cache.lock('inner', { ttl: 10 * TTL, signal: lock.signal }, ({ signal }) => {
     holder.process.skew({ rate: 1, wallOffsetMs: TTL })

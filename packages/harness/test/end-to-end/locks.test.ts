@@ -22,8 +22,8 @@ const never = (): Promise<never> => new Promise(() => {})
 const untilAborted = ({ signal }: LockContext): Promise<unknown> =>
   new Promise((resolve) => signal.addEventListener('abort', resolve))
 
-describe('a holder', () => {
-  test('has the version of the entry as its token, so that a write can check it', async () => {
+describe('lock holders', () => {
+  test("the fencing token is the version of the lock's entry, so a transaction can check it", async () => {
     const { near, other, lock } = await holding()
     const write = (token: number): Promise<unknown> =>
       near.wait(
@@ -52,7 +52,7 @@ describe('a holder', () => {
     expect(await write(lock.token)).toMatchObject({ applied: false })
   })
 
-  test('that stands still knows of the loss before any timer fires, and the lock lasts for its ttl', async () => {
+  test('a paused holder sees its signal aborted before any timer fires, and the lock lasts for its ttl', async () => {
     const { near, holder, other, lock } = await holding()
     const wait = await queue(near, other)
     holder.process.pause()
@@ -67,28 +67,31 @@ describe('a holder', () => {
     expect((await near.wait(other.cache.getEntry(NAME)))?.version).toBe(wait.lock?.token)
   })
 
-  test('whose machine has slept loses the lock by the wall clock', async () => {
+  test('a holder whose machine has slept sees by the wall clock that its lock is lost', async () => {
     const { near, holder, lock } = await holding()
     holder.process.skew({ rate: 1, wallOffsetMs: TTL })
     expect(lock.signal.aborted).toBe(true)
     await near.wait(lock.release())
   })
 
-  test.each(['del', 'set'] as const)('loses the lock to a %s by hand, and its call rejects', async (op) => {
-    const near = await faultFreeWorld()
-    const [holder, other] = [await programIn(near), await programIn(near)]
-    const ended = holder.cache.lock(NAME, { ttl: TTL }, untilAborted).catch((error: unknown) => error)
-    await near.pass(500)
-    const wait = await queue(near, other)
-    await near.wait<unknown>(op === 'del' ? other.cache.del(NAME) : other.cache.set(NAME, 'mine'))
-    expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
-    expect(wait).toMatchObject(op === 'del' ? { error: null } : { error: { code: 'NOT_A_LOCK' } })
-    expect(await near.time(ended)).toBeLessThan(TTL / 12)
-    expect(await ended).toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' })
-    await near.wait(other.cache.del(NAME))
-  })
+  test.each(['del', 'set'] as const)(
+    "a manual %s of the lock's key takes the lock from its holder, whose call rejects",
+    async (op) => {
+      const near = await faultFreeWorld()
+      const [holder, other] = [await programIn(near), await programIn(near)]
+      const ended = holder.cache.lock(NAME, { ttl: TTL }, untilAborted).catch((error: unknown) => error)
+      await near.pass(500)
+      const wait = await queue(near, other)
+      await near.wait<unknown>(op === 'del' ? other.cache.del(NAME) : other.cache.set(NAME, 'mine'))
+      expect(await timeUntilEnd(near, wait)).toBeLessThan(PROMPT_MS)
+      expect(wait).toMatchObject(op === 'del' ? { error: null } : { error: { code: 'NOT_A_LOCK' } })
+      expect(await near.time(ended)).toBeLessThan(TTL / 12)
+      expect(await ended).toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' })
+      await near.wait(other.cache.del(NAME))
+    },
+  )
 
-  test('gives the lock back if its work throws, and when its client closes', async () => {
+  test('a holder releases the lock if its work throws or its client closes', async () => {
     const near = await faultFreeWorld()
     const [holder, other] = [await programIn(near), await programIn(near)]
     const failing = holder.cache.lock(NAME, () => Promise.reject(new Error('no luck')))
@@ -103,7 +106,7 @@ describe('a holder', () => {
 })
 
 describe('waiters', () => {
-  test('cost no log entry while they wait, longer than any operation may, and one for each hand-over', async () => {
+  test('waiters cause no log entry while they wait beyond the longest timeout, and one entry for each hand-over', async () => {
     const { near, holder, other, lock } = await holding()
     const served = await lineUp(near, [other, holder, other, other])
     const before = logIndex(near)
@@ -114,7 +117,7 @@ describe('waiters', () => {
     expect([logIndex(near), served]).toEqual([before + 5, [0, 1, 2, 3]])
   })
 
-  test('that ask again and again pass the lock on in about the time of a write', async () => {
+  test('waiters that keep requesting a lock pass it on in about the time of one write', async () => {
     const { near, holder, other, lock } = await holding()
     const repeat = async (rounds: number, step: () => Promise<unknown>): Promise<void> => {
       for (let round = 0; round < rounds; round += 1) await step()
@@ -128,7 +131,7 @@ describe('waiters', () => {
     expect(ms).toBeLessThan(2 * writesMs)
   })
 
-  test('leave the queue at once by a timeout, an abort or the end of their program', async () => {
+  test('a waiter leaves the queue at once on a timeout, an abort or the death of its process', async () => {
     const { near, other, lock } = await holding()
     const dying = await programIn(near)
     const stop = new AbortController()
@@ -153,7 +156,7 @@ describe('waiters', () => {
     ])
   })
 
-  test('that stand still miss their turns together, and keep their places', async () => {
+  test('paused waiters are all skipped after one shared delay, and keep their places in the queue', async () => {
     const { near, holder, other, lock } = await holding()
     const frozen = [
       await programIn(near),
@@ -175,7 +178,7 @@ describe('waiters', () => {
   })
 })
 
-test('a watcher sees each holder, and whether a lock was released or has expired', async () => {
+test('a watch of a lock reports each holder, and whether the lock was released or has expired', async () => {
   const { near, holder, other, lock } = await holding()
   const watch = other.cache.watch({ key: NAME })
   await near.wait(watch.ready)
@@ -191,7 +194,7 @@ test('a watcher sees each holder, and whether a lock was released or has expired
   ])
 })
 
-test('a lock that a restore has written expires', async () => {
+test('a lock that a restore has written expires after its ttl', async () => {
   const { near, other, lock } = await holding()
   await near.wait(lock.release())
   const value = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: 'dead' })
@@ -200,11 +203,11 @@ test('a lock that a restore has written expires', async () => {
   expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
 })
 
-describe('a lock and its queue', () => {
+describe('locks under faults', () => {
   const changes: Record<string, (near: NearWorld) => unknown> = {
     'the crash of the leader': (near) => near.cluster.crashNode(near.leader().name, { powerLoss: true }),
-    'a leader that stands still': (near) => near.leader().process.pause(),
-    'a hand-over of the lead': (near) => near.leader().transferLeadership([1]),
+    'a paused leader': (near) => near.leader().process.pause(),
+    'a leadership transfer': (near) => near.leader().transferLeadership([1]),
     'a move of the slot, and back': async (near) => {
       await moveLock(near)
       // The first shard hears of no renewal meanwhile.
@@ -213,7 +216,7 @@ describe('a lock and its queue', () => {
     },
   }
 
-  test.each(Object.keys(changes))('outlast %s', async (change) => {
+  test.each(Object.keys(changes))('a lock and the order of its waiters survive %s', async (change) => {
     const { near, other, lock } = await holding({ shards: change.includes('slot') ? 2 : 1 })
     const third = await programIn(near)
     const served = await lineUp(near, [other, third, third, other, third])
@@ -225,7 +228,7 @@ describe('a lock and its queue', () => {
     expect(served).toEqual([0, 1, 2, 3, 4])
   })
 
-  test('begin a whole ttl at a new leader', async () => {
+  test('a new leader gives a held lock a full ttl again', async () => {
     const { near, holder, other } = await holding({})
     const wait = await queue(near, other)
     holder.process.kill()
@@ -236,7 +239,7 @@ describe('a lock and its queue', () => {
     expect(waitedMs).toBeLessThan(TTL + 500)
   })
 
-  test('end after a restart of all nodes although nobody asks for the lock', async () => {
+  test('the lock of a dead holder expires after a restart of all nodes, even if no client requests it', async () => {
     const { near, holder, other } = await holding({})
     // Until the lock is in a checkpoint, so that no node applies it again.
     await near.pass(11_000)
@@ -259,7 +262,7 @@ test('a lock is granted only when no near cache shows it as free (rule 28)', asy
   expect(await near.time(holder.cache.lock(NAME))).toBeGreaterThan(400)
 })
 
-test('lead runs the work again after a lost lead, and ends with its signal or an error of the work', async () => {
+test('`lead` reruns its work after losing the lock, and ends when its signal aborts or its work throws', async () => {
   const near = await faultFreeWorld()
   const [one, other] = [await programIn(near), await programIn(near)]
   const stop = new AbortController()
@@ -282,7 +285,7 @@ test('lead runs the work again after a lost lead, and ends with its signal or an
   expect([tokens.length, await near.wait(other.cache.get(NAME))]).toEqual([2, undefined])
 })
 
-test('invalid arguments are refused before anything is sent', async () => {
+test('`lock` refuses invalid arguments before anything is sent', async () => {
   const { cache } = await programIn(await faultFreeWorld())
   const invalid = [
     { ttl: 999 },

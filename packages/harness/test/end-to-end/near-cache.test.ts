@@ -17,7 +17,7 @@ async function remembering(
   return { near, reader, writer }
 }
 
-test('a remembered key is read from memory until it is written, and the write hardly waits', async () => {
+test('a cached key is read from the near cache until it is written, and the write hardly waits', async () => {
   const { near, reader, writer } = await remembering('k')
   for (let second = 0; second < 3; second += 1) {
     await near.pass(1_000)
@@ -35,7 +35,7 @@ test('a remembered key is read from memory until it is written, and the write ha
   expect(near.figures().reads).toBeGreaterThan(2)
 })
 
-test('a program that stands still delays what it remembers once, and nothing else', async () => {
+test('a paused client delays only the first write to its cached keys, and no write to other keys', async () => {
   const { near, reader, writer } = await remembering('k', 'also')
   const other = await near.program()
   reader.process.pause()
@@ -56,7 +56,7 @@ test('a program that stands still delays what it remembers once, and nothing els
   expect(await near.wait(Promise.all(late))).toEqual(['new', 'new'])
 })
 
-test('a program that stood still gets all its unchanged keys back with one read', async () => {
+test('after a pause, one read makes all unchanged keys of a near cache valid again', async () => {
   const { near, reader, writer } = await remembering('a', 'b', 'c')
   reader.process.pause()
   await near.pass(2_000)
@@ -68,7 +68,7 @@ test('a program that stood still gets all its unchanged keys back with one read'
   expect(await near.read(reader, 'c')).toEqual(['new', 'node'])
 })
 
-test('a program that closes its client delays nobody, and one that is killed delays a write once', async () => {
+test('a closed near-cache client delays no write, and a killed client delays a write once', async () => {
   const { near, reader, writer } = await remembering('k')
   await near.wait(reader.cache.close())
   expect(await near.time(writer.cache.set('k', 'new'))).toBeLessThan(PROMPT_MS)
@@ -81,7 +81,7 @@ test('a program that closes its client delays nobody, and one that is killed del
   expect(waited).toBeLessThanOrEqual(limits.nearWaitMs + PROMPT_MS)
 })
 
-test('a new connection releases the holder of a broken one', async () => {
+test('a client that reconnects releases the grants of its broken connection, so writes do not wait', async () => {
   const { near, reader, writer } = await remembering('k')
   near.world.hub.cut((from, to) => from === reader.process.name || to === reader.process.name)
   await near.pass(5)
@@ -89,7 +89,7 @@ test('a new connection releases the holder of a broken one', async () => {
   expect(await near.time(writer.cache.set('k', 'new'))).toBeLessThan(PROMPT_MS)
 })
 
-test('nobody sees one key of a transaction while a near cache has the old value of another', async () => {
+test('no client sees one key of a transaction while a near cache has the old value of another key', async () => {
   const { near, reader, writer } = await remembering('{t}a')
   const other = await near.program()
   await near.wait(writer.cache.transact([{ op: 'set', key: '{t}b', value: 'old' }]))
@@ -102,7 +102,7 @@ test('nobody sees one key of a transaction while a near cache has the old value 
   await near.wait(done)
 })
 
-test('after the death of a leader old entries are read at once, and changes wait for its holders', async () => {
+test("after a leader crash, old entries are readable at once, and writes wait for the old leader's grants", async () => {
   const { near, writer } = await remembering('k', 'quiet')
   const other = await near.program()
   await near.pass(1_000)
@@ -113,7 +113,7 @@ test('after the death of a leader old entries are read at once, and changes wait
   expect(await write).toBeGreaterThan(limits.nearWaitMs - PROMPT_MS)
 })
 
-test('after a hand-over nothing waits, and nothing old is read', async () => {
+test('after a leadership transfer, a write does not wait, and the near cache returns no old value', async () => {
   const { near, reader, writer } = await remembering('k')
   const former = near.leader()
   former.transferLeadership([1])
@@ -123,7 +123,7 @@ test('after a hand-over nothing waits, and nothing old is read', async () => {
   await near.remember(reader, 'k')
 })
 
-test('when no program has read for a while, a new leader does not wait', async () => {
+test('a new leader does not delay writes if no near cache has been used for a while', async () => {
   const { near, writer } = await remembering('k')
   await near.pass(25_000)
   expect(near.figures().holders).toBe(0)
@@ -132,7 +132,7 @@ test('when no program has read for a while, a new leader does not wait', async (
   expect(await near.time(writer.cache.set('k', 'new'))).toBeLessThan(3 * PROMPT_MS)
 })
 
-test('the time to live of a remembered entry runs down, and the entry ends with it', async () => {
+test('the time to live of a near-cache entry counts down, and the copy expires with the entry', async () => {
   const { near, reader, writer } = await remembering('k')
   await near.wait(writer.cache.set('short', 'value', { ttl: 2_000 }))
   await near.remember(reader, 'short')
@@ -145,7 +145,7 @@ test('the time to live of a remembered entry runs down, and the entry ends with 
   expect(await near.read(reader, 'short')).toEqual([undefined, 'node'])
 })
 
-test('a node leaves out a value whose version the client has, for every kind of read', async () => {
+test('a node omits a value whose version the client already has, for every read consistency', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program({ nearCacheBytes: 1_000_000, codec: 'raw' })
   let received = 0
@@ -166,7 +166,7 @@ test('a node leaves out a value whose version the client has, for every kind of 
   }
 })
 
-test('each reader gets a value of its own, unless the keyspace is frozen', async () => {
+test('each near-cache reader gets its own copy of a value, unless the keyspace is frozen', async () => {
   const { near, reader, writer } = await remembering('k')
   const user = { name: 'Ada', roles: [{ name: 'admin' }] }
   await near.wait(
@@ -190,7 +190,7 @@ test('each reader gets a value of its own, unless the keyspace is frozen', async
   expect(reader.events.at(-1)?.attempts).toBe(1)
 })
 
-test('getOrSet takes a hit from memory, and loads again after a deletion', async () => {
+test('getOrSet serves a hit from the near cache, and loads again after a deletion', async () => {
   const { near, reader, writer } = await remembering('k')
   let loads = 0
   const page = (): Promise<number> => near.wait(reader.cache.getOrSet('page', () => (loads += 1)))
@@ -202,7 +202,7 @@ test('getOrSet takes a hit from memory, and loads again after a deletion', async
   expect(await page()).toBe(2)
 })
 
-test('a counter that its reader keeps writing is seldom remembered', async () => {
+test('a counter that its reader keeps writing causes few near-cache invalidations', async () => {
   const { near, reader } = await remembering('k')
   const before = near.figures().recalls
   for (let count = 1; count <= 300; count += 1) {

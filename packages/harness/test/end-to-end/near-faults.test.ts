@@ -41,7 +41,7 @@ async function change(near: NearWorld, wanted: PlanChange): Promise<void> {
   expect(await near.wait(answer)).toMatchObject({ ok: true })
 }
 
-test('a deposed leader that is cut off together with its reader renews nothing', async () => {
+test("a deposed leader that is partitioned together with its reader does not renew the reader's grants", async () => {
   const { near, reader, writer } = await scene('k')
   const former = near.leader().name
   near.cutOff(former, reader.process.name)
@@ -51,7 +51,7 @@ test('a deposed leader that is cut off together with its reader renews nothing',
   expect(remembers(reader, 'k')).toBe(false)
 })
 
-test('a hand-over that a reader does not hear of leaves the wait to the next leader', async () => {
+test("if a reader misses a leadership transfer, the new leader waits for the reader's grant to expire", async () => {
   const { near, reader, writer } = await scene('k')
   const former = near.leader()
   await near.wait(reader.cache.get('fresh'))
@@ -63,7 +63,7 @@ test('a hand-over that a reader does not hear of leaves the wait to the next lea
   expect(remembers(reader, 'k')).toBe(false)
 })
 
-test('a slot moves only when no near cache has its keys', async () => {
+test('a write after a slot move waits until no near cache holds the old value', async () => {
   const { near, reader, writer } = await scene('k', { shards: 2 })
   const slot = slotOf(Buffer.from('k'))
   const to = reader.events.at(-1)?.group === 1 ? 2 : 1
@@ -77,7 +77,7 @@ test('a slot moves only when no near cache has its keys', async () => {
   expect(remembers(reader, 'k')).toBe(false)
 })
 
-test('a read misses an expired entry only when a slow reader has lost it', async () => {
+test('a read reports an entry as expired only after an unreachable near cache has dropped the entry', async () => {
   const { near, reader, writer } = await scene('k', {}, 3_000)
   const entry = await near.wait(writer.cache.getEntry('k'))
   await near.pass((entry?.ttl ?? 0) - 200)
@@ -89,7 +89,7 @@ test('a read misses an expired entry only when a slow reader has lost it', async
   expect(remembers(reader, 'k')).toBe(false)
 })
 
-test('eviction spares a remembered key, and takes such keys when there are no others', async () => {
+test('eviction spares keys in near caches, and evicts such keys only if no other keys are left', async () => {
   const { near, reader, writer } = await scene('k', { maxBytes: 200_000 })
   const value = 'x'.repeat(10_000)
   for (let at = 0; at < 35; at += 1) await near.wait(writer.cache.set(`cold${at}`, value))
@@ -105,7 +105,7 @@ test('eviction spares a remembered key, and takes such keys when there are no ot
   expect([...(await near.wait(reader.cache.getMany(keys))).keys()]).toEqual([...left.keys()])
 })
 
-test('the mark outlasts a checkpoint and a restart of all nodes', async () => {
+test('a shard still waits for old near-cache grants after a checkpoint and a restart of all nodes', async () => {
   const { near, reader, writer } = await scene('k')
   for (let second = 0; second < 12; second += 1) {
     await near.pass(1_000)

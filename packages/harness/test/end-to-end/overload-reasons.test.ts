@@ -22,14 +22,14 @@ async function failuresOf(operations: Promise<unknown>[]): Promise<QuorateError[
   return ends.flatMap((end) => (end.status === 'rejected' ? [end.reason as QuorateError] : []))
 }
 
-test('every reason has a count before it has occurred', () => {
+test('the metrics list every overload reason with a count of 0 before it occurs', () => {
   for (const machine of near.cluster.machines)
     expect(machine.metrics()?.overloads).toEqual(
       Object.fromEntries(Object.keys(overloadReasons).map((reason) => [reason, 0])),
     )
 })
 
-test('a write with evict: false beyond its tenth names the reason and the remedy', async () => {
+test('a write with evict: false beyond a tenth of the size limit fails with the reason and the remedy', async () => {
   const pin = (key: string) => program.cache.set(key, new Uint8Array(900_000), { evict: false, timeout: 100 })
   await near.wait(pin('fits'))
   expect(await failuresOf([pin('too much')])).toMatchObject([
@@ -45,14 +45,14 @@ test('a write with evict: false beyond its tenth names the reason and the remedy
   expect(counted('protected_entries')).toBeGreaterThan(0)
 })
 
-test('a read of too many large values is counted, and succeeds in parts', async () => {
+test('a read of too many large values is counted as read_too_large, and succeeds in parts', async () => {
   const keys = ['a', 'b', 'c', 'd', 'e']
   for (const key of keys) await near.wait(program.cache.set(key, new Uint8Array(1_000_000)))
   expect((await near.wait(program.cache.getMany(keys))).size).toBe(5)
   expect(counted('read_too_large')).toBe(1)
 })
 
-test('a client that has waited too long in the fair queue gets that reason', async () => {
+test('a client that has waited too long in the fair queue is refused with the reason fair_share', async () => {
   // Without a size limit, as eviction would refuse these writes first.
   near = await NearWorld.start()
   program = await near.program()

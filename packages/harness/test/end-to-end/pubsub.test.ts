@@ -51,7 +51,7 @@ const notify = (near: NearWorld, node: string): Promise<void> =>
 const others = (near: NearWorld): string[] =>
   near.cluster.machines.map(({ name }) => name).filter((name) => name !== near.leader().name)
 
-test('a message reaches the subscribers of all nodes before its publisher is answered, and each is counted', async () => {
+test('a message reaches the subscribers on all nodes before PUBLISH returns, and the reply counts them all', async () => {
   const near = await NearWorld.start()
   const subscribers = [
     await subscribe(near, open(near, 'n1'), 'news'),
@@ -71,7 +71,7 @@ test('a message reaches the subscribers of all nodes before its publisher is ans
 })
 
 test.each([1])(
-  'seed %i: lost, repeated and overtaken frames change nothing for subscribers',
+  'subscribers get each message once and in order despite lost, duplicated and reordered frames (seed %i)',
   async (seed) => {
     const near = await NearWorld.start({ seed })
     const publisher = open(near, 'n1')
@@ -90,7 +90,7 @@ test.each([1])(
   },
 )
 
-test('a node that is cut off delays a publisher only until its link breaks, and reports its subscriptions afterwards', async () => {
+test('a partitioned node delays a publisher only until its link breaks, and resends its subscriptions afterwards', async () => {
   const near = await NearWorld.start()
   const subscriber = await subscribe(near, open(near, 'n3'), 'old')
   const publisher = open(near, 'n1')
@@ -107,7 +107,7 @@ test('a node that is cut off delays a publisher only until its link breaks, and 
   expect(subscriber.received.at(-1)).toBe('again')
 })
 
-test('the first message of a restarted node arrives, its old subscribers are forgotten, and it learns the setting', async () => {
+test('a restarted node delivers its first message, loses its old subscribers, and learns the notification setting', async () => {
   const near = await NearWorld.start()
   const subscriber = await subscribe(near, open(near, 'n1'), 'news')
   await subscribe(near, open(near, 'n2'), 'news')
@@ -122,7 +122,7 @@ test('the first message of a restarted node arrives, its old subscribers are for
   expect(await near.wait(publisher.client.events())).toBe(parseKeyspaceEvents('EA'))
 })
 
-test('the leader reports each change once, whichever node was configured, also across a change of leader', async () => {
+test('the leader notifies each change once, whichever node got the setting, even across a change of leader', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const [one = '', other = ''] = others(near)
@@ -139,7 +139,7 @@ test('the leader reports each change once, whichever node was configured, also a
   expect(received).toEqual(['loaded', 'last', 'unheard'])
 })
 
-test('a notification waits until a silent near cache has given up the old value, and later ones wait behind it', async () => {
+test('a notification waits until a silent near cache has dropped the old value, and later notifications wait too', async () => {
   const near = await NearWorld.start()
   const [reader, writer] = [await near.reader(), await near.program()]
   await near.wait(writer.cache.set('k', 'old'))

@@ -24,7 +24,7 @@ const wrongCluster = expect.objectContaining({
   hint: expect.stringContaining('restart the program or connect again'),
 })
 
-test('every waiter and every call fails, nothing reaches the new cluster, and the old one may come back', async () => {
+test('if the cluster is rebuilt, all waiters and calls fail, and the client works again if the old cluster returns', async () => {
   const near = await NearWorld.start()
   const { machines } = near.cluster
   const program = await near.reader()

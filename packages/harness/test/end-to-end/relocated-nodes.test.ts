@@ -48,8 +48,8 @@ class Relocated {
 describe.each([
   ['refuse', false],
   ['are silent', true],
-] as const)('where the addresses that a client knows %s, all but one', (_, isSilent) => {
-  it('one that runs goes on within the time of one operation', async () => {
+] as const)('all but one of the known addresses %s', (_, isSilent) => {
+  it('a running client recovers within one operation after the nodes have moved to new addresses', async () => {
     const relocated = new Relocated()
     await relocated.served()
     const client = createSimulatedClient('c1', relocated.world, relocated.cluster)
@@ -61,7 +61,7 @@ describe.each([
     expect(known?.toSorted()).toEqual(['pn1', 'pn2', 'pn3'].map(clientAddressOf))
   })
 
-  it('one that begins connects', async () => {
+  it('a new client connects after the nodes have moved to new addresses', async () => {
     const relocated = new Relocated()
     await relocated.served()
     await relocated.relocate(isSilent)

@@ -25,7 +25,7 @@ test('a near cache serves a tagged entry without a request, until its tag is inv
   await readUntilInMemory(load, 'new')
 })
 
-test('a watch emits fresh entries in order, and its cursor does not pass an entry that is being checked', async () => {
+test('a watch emits valid tagged entries in order, and its cursor does not pass an entry that is being checked', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const all = { prefix: '' }

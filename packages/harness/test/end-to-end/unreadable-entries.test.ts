@@ -26,7 +26,7 @@ async function mixed(prefix: string) {
   return { space, spoil, skipped, onUnreadable }
 }
 
-test('a watch reports an unreadable current entry and goes on, but ends at such a change, which its cursor skips', async () => {
+test('a watch skips an unreadable current entry with an error event, but fails at an unreadable change', async () => {
   const { space, spoil } = await mixed('{current}')
   const errors: unknown[] = []
   const stop = program.cache.on('error', ({ error }) => errors.push(error))
@@ -48,14 +48,14 @@ test('a watch reports an unreadable current entry and goes on, but ends at such 
   ])
 })
 
-test('a watch of one key fails at its unreadable value, and does not say that the key is missing', async () => {
+test('a watch of one key fails on an unreadable value instead of reporting the key as missing', async () => {
   const { space } = await mixed('{one}')
   await expect(near.wait(space.watch({ key: 'b' }, { current: true }).next())).rejects.toMatchObject({
     code: 'VALUE_INVALID',
   })
 })
 
-test('a watch calls onUnreadable in place of the event, after the loop has had the events before it', async () => {
+test('a watch calls onUnreadable instead of emitting an event, after the consumer has received the earlier events', async () => {
   const { space, spoil } = await mixed('{changes}')
   const calls: [code: string, eventsBefore: number][] = []
   const onUnreadable = ({ code }: QuorateError): void => void calls.push([code, listener.events.length])
@@ -87,7 +87,7 @@ test('onUnreadable is not called again after it has ended the watch', async () =
   expect(keys).toEqual(['a'])
 })
 
-test('a scan with onUnreadable leaves such entries out, and its limit does not count them', async () => {
+test('a scan with onUnreadable skips unreadable entries, and does not count them towards its limit', async () => {
   const { space, skipped, onUnreadable } = await mixed('{scan}')
   const keysOf = async (limit?: number): Promise<string[]> => {
     const keys: string[] = []
@@ -102,7 +102,7 @@ test('a scan with onUnreadable leaves such entries out, and its limit does not c
   expect(await near.wait(keysOf(2))).toEqual(['a', 'c'])
 })
 
-test('getMany names the key, or with onUnreadable returns the others', async () => {
+test('getMany fails with the name of an unreadable key, or with onUnreadable returns the other keys', async () => {
   const { space, skipped, onUnreadable } = await mixed('many:')
   await expect(near.wait(space.getMany(['a', 'b', 'c']))).rejects.toMatchObject({
     code: 'VALUE_INVALID',
@@ -113,7 +113,7 @@ test('getMany names the key, or with onUnreadable returns the others', async () 
   expect(skipped).toEqual([['VALUE_INVALID', 'b']])
 })
 
-test('with current, a key that is set and deleted between ready and the loop shows only in its result', async () => {
+test('a watch with current omits a key that is set and deleted between ready and the start of iteration', async () => {
   const space = program.cache.keyspace('{ready}')
   const watch = space.watch({ prefix: '' }, { current: true })
   await near.wait(watch.ready)

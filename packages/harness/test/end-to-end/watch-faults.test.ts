@@ -25,7 +25,7 @@ async function expectValues(
   expect(listener.values).toEqual(values)
 }
 
-test('the next leader delivers to a cursor the changes that it applied as a follower', async () => {
+test('a new leader delivers the changes that it applied as a follower to a watch that resumes from a cursor', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const { watch } = await listen(near, cache.watch({ key: 'k' }))
@@ -37,7 +37,7 @@ test('the next leader delivers to a cursor the changes that it applied as a foll
   await expectLines(near, new Listener(cache.watch({ key: 'k' }, { cursor: watch.cursor })), ['k=1'])
 })
 
-test('no change is lost or repeated when the leader crashes, is cut off, or all nodes restart', async () => {
+test('a watch loses and repeats no change when the leader crashes or is partitioned, or all nodes restart', async () => {
   const near = await NearWorld.start()
   const [writer, program] = [await near.program(), await near.program()]
   const listener = await listen(near, program.cache.watch({ prefix: 'w:' }))
@@ -63,7 +63,7 @@ test('no change is lost or repeated when the leader crashes, is cut off, or all 
   await expectValues(near, listener, { ...written, 'w:b': [1] })
 })
 
-test('watches follow slots to a new shard and back, also from a cursor and when they begin meanwhile', async () => {
+test('watches follow slots to a new shard and back, even if they resume from a cursor or start during the move', async () => {
   const near = await NearWorld.start({ shards: 2 })
   const [writer, program] = [await near.program(), await near.program()]
   const all = await listen(near, program.cache.watch({ prefix: 'w:' }))
@@ -104,7 +104,7 @@ test('watches follow slots to a new shard and back, also from a cursor and when 
   }
 })
 
-test('a watch of one key gets no gap at a shard that nobody has watched', async () => {
+test('a watch of one key resumes without a gap after its slot has moved to a shard that had no watchers', async () => {
   const near = await NearWorld.start({ shards: 2 })
   const program = await near.program()
   const first = await listen(near, program.cache.watch({ key: 'k' }))
@@ -118,7 +118,7 @@ test('a watch of one key gets no gap at a shard that nobody has watched', async 
   ])
 })
 
-test('a change is not reported while a near cache has the old value, by its leader or by the next', async () => {
+test('neither the old nor the new leader reports a change while a near cache has the old value', async () => {
   const near = await NearWorld.start()
   const [reader, writer, program] = [await near.reader(), await near.program(), await near.program()]
   const listener = await listen(near, program.cache.watch({ key: 'k' }))

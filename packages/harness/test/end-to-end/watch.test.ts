@@ -16,8 +16,8 @@ beforeAll(async () => {
 const set = (key: string, value: unknown, ttl?: number): Promise<unknown> =>
   near.wait(writer.cache.set(key, value, { ttl }))
 
-describe('a watch', () => {
-  test('of a key reports its changes with their versions, and none of a longer key', async () => {
+describe('watch events', () => {
+  test('a watch of one key reports its changes with their versions, and ignores longer keys', async () => {
     const one = await listen(near, program.cache.watch({ key: 'k' }))
     const { version } = await near.wait(writer.cache.set('k', 1, { ttl: 60_000 }))
     await set('k2', 0)
@@ -28,7 +28,7 @@ describe('a watch', () => {
     expect(one.events[0]).toMatchObject({ version, ttl: expect.closeTo(60_000, -3) })
   })
 
-  test('reports a longer time to live only if asked to, and a shorter one always', async () => {
+  test('a watch reports a longer time to live only with the renewals option, and a shorter time to live always', async () => {
     const plain = await listen(near, program.cache.watch({ prefix: 'ttl:' }))
     const all = await listen(near, program.cache.watch({ prefix: 'ttl:' }, { renewals: true }))
     await set('ttl:a', 1, 50_000)
@@ -40,7 +40,7 @@ describe('a watch', () => {
     await expectLines(near, plain, ['ttl:a=1', 'ttl:a=1', 'ttl:a=2'])
   })
 
-  test('shows no placeholder of getOrSet, whether the loader finds a value or none', async () => {
+  test('a watch hides the fill lease of getOrSet, whether or not the loader finds a value', async () => {
     const listener = await listen(near, program.cache.watch({ key: 'filled' }))
     await near.wait(writer.cache.getOrSet('filled', () => undefined))
     await near.wait(writer.cache.getOrSet('filled', () => 'loaded'))
@@ -48,7 +48,7 @@ describe('a watch', () => {
     await expectLines(near, listener, ['filled=loaded', 'filled deleted'])
   })
 
-  test('of a keyspace reports keys without the prefix, by the codec of the keyspace', async () => {
+  test("a watch of a keyspace reports keys without the prefix, and decodes values with the keyspace's codec", async () => {
     const space = program.cache.keyspace('space:', { codec: 'json' })
     const listener = await listen(near, space.watch({ prefix: '' }))
     await near.wait(writer.cache.keyspace('spac', { codec: 'json' }).set('e:', 'outside'))
@@ -56,7 +56,7 @@ describe('a watch', () => {
     await expectLines(near, listener, ['a=text'])
   })
 
-  test('ends without an error at its signal and at close, and leaves no stream', async () => {
+  test('a watch ends without an error on abort and on close, and leaves no stream open', async () => {
     const own = await near.program()
     const abort = new AbortController()
     const aborted = await listen(near, own.cache.watch({ prefix: 'end:' }, { signal: abort.signal }))
@@ -71,15 +71,15 @@ describe('a watch', () => {
   })
 
   test.each([['user:'], [{}], [{ key: 'a', prefix: 'a' }], [{ key: 7 }], [null]])(
-    'refuses the target %j',
+    'watch refuses the target %j',
     (target) => {
       expect(() => program.cache.watch(target as never)).toThrow('watch takes either { prefix } or { key }')
     },
   )
 })
 
-describe('a cursor', () => {
-  test('lets another program go on after any change, also within a transact', async () => {
+describe('cursors', () => {
+  test('a cursor lets another client resume after any change, even within a transaction', async () => {
     const first = await listen(near, program.cache.watch({ prefix: 'c:' }))
     await near.wait(
       writer.cache.transact(['a', 'b', 'c'].map((name) => ({ op: 'set', key: `c:{t}${name}`, value: 1 }))),
@@ -93,7 +93,7 @@ describe('a cursor', () => {
     await expectLines(near, resumed(first.watch.cursor), ['c:{t}a deleted'])
   })
 
-  test('is refused if it is damaged or of another prefix', async () => {
+  test('a cursor is refused if it is damaged or belongs to another key or prefix', async () => {
     const { watch } = await listen(near, program.cache.watch({ prefix: 'd:' }))
     const { cursor } = watch
     expect(() => program.cache.watch({ prefix: 'd:' }, { cursor: cursor.replace('-', '-1') })).toThrow(
@@ -102,7 +102,7 @@ describe('a cursor', () => {
     expect(() => program.cache.watch({ key: 'd:' }, { cursor })).toThrow('another key or prefix')
   })
 
-  test('advances while only other keys change', async () => {
+  test('a cursor advances even if only unwatched keys change', async () => {
     const { watch } = await listen(near, program.cache.watch({ prefix: 'quiet:' }))
     const before = watch.cursor
     await set('loud', 1)
@@ -112,7 +112,7 @@ describe('a cursor', () => {
 })
 
 describe('current entries', () => {
-  test('and changes join without a hole or a repetition, while the keys change', async () => {
+  test('a watch with current joins entries and changes without a gap or duplicate while the keys change', async () => {
     // More than a page in one slot, so that changes fall on both sides of a page's end.
     const still = Array.from({ length: 1_100 }, (_, at) => [`s:{t}${at}`, 0] as const)
     await near.wait(writer.cache.setMany(still))
@@ -133,7 +133,7 @@ describe('current entries', () => {
     expect(still.filter(([key]) => values[key]?.length !== 1)).toEqual([])
   })
 
-  test('of one key are that key alone, and a cursor from before `current` leads to a gap', async () => {
+  test('a watch of one key with current lists only that key, and a cursor from before `current` gives a gap', async () => {
     await set('{one}k', 1)
     await set('{one}k2', 2)
     await expectLines(near, new Listener(program.cache.watch({ key: '{one}' }, { current: true })), [

@@ -24,7 +24,7 @@ describe.each(columns.map((column) => [column.name, column] as const))('%s', (_,
   for (const row of rows) {
     const limit = limitOf(column, row)
     const outcome = limit?.outcome ?? column.outcome
-    test(`${row.name}: ${outcome}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
+    test(`${row.name} has the outcome "${outcome}" after ${column.name}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
       const isCited = limit === undefined || wordsOf(limit.page).includes(limit.sentence)
       expect(isCited, `the manual says: ${limit?.sentence}`).toBe(true)
       expect(row.outcomes).toHaveProperty(outcome)
@@ -37,28 +37,31 @@ describe.each(columns.map((column) => [column.name, column] as const))('%s', (_,
 test.each([
   ['restore', 'quorate.bak'],
   ['import', 'entries.jsonl'],
-])('Keyv finds its entries, and no cleared one, after %s of a file of 66dfe779', async (command, file) => {
-  const scenario = new Scenario([])
-  onTestFinished(() => scenario.close())
-  const app = await scenario.start()
-  await app.quorate(command, path.join(import.meta.dirname, '../released/66dfe779/files', file))
-  const keyv = new Keyv({ store: new QuorateKeyv(app.cache), namespace: 'kept', throwOnErrors: true })
-  expect(await keyv.getMany(['ada', 'grace'])).toEqual([{ name: 'Ada' }, undefined])
-})
+])(
+  'after %s of a file from release 66dfe779, Keyv finds its entries but no cleared entry',
+  async (command, file) => {
+    const scenario = new Scenario([])
+    onTestFinished(() => scenario.close())
+    const app = await scenario.start()
+    await app.quorate(command, path.join(import.meta.dirname, '../released/66dfe779/files', file))
+    const keyv = new Keyv({ store: new QuorateKeyv(app.cache), namespace: 'kept', throwOnErrors: true })
+    expect(await keyv.getMany(['ada', 'grace'])).toEqual([{ name: 'Ada' }, undefined])
+  },
+)
 
-test('every recipe of the manual has a row', () => {
+test('every recipe of the manual has a row in the feature table', () => {
   const names = rows.map(({ name }) => name).filter((name) => name.startsWith('recipe '))
   expect(names).toEqual(recipeTitles().map((title) => `recipe "${title}"`))
 })
 
-test('no prefix of a row covers another row, which would hide a key that a filter misses', () => {
+test("no row's prefix covers another row, because that would hide a key that a filter misses", () => {
   const covering = rows.filter((row) =>
     rows.some((other) => other !== row && other.prefix.startsWith(row.prefix)),
   )
   expect(covering.map(({ name }) => name)).toEqual([])
 })
 
-test('every limit is about some cell', () => {
+test('every documented limit applies to at least one cell of the feature table', () => {
   const used = new Set(columns.flatMap((column) => rows.map((row) => limitOf(column, row))))
   expect(limits.filter((limit) => !used.has(limit))).toEqual([])
 })

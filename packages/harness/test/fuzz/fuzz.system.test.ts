@@ -28,7 +28,7 @@ it.each([
   ['backup', 25],
   ['jsonl', 25],
   ['csv', 25],
-])('%s: %d inputs are accepted, or refused as documented', async (target, last) => {
+])('the %s parser accepts each of %d fuzzed inputs, or refuses it as documented', async (target, last) => {
   const module = new URL('../../dist/fuzz/targets.js', import.meta.url).href
   const { inputs, refused, findings } = await fuzz({ ...job, module, target, last })
   expect(findings).toEqual([])
@@ -46,7 +46,7 @@ it.each([
   ['throwing', {}, 'TypeError'],
   ['silent', { elapsedMs: 1_000 }, 'got no answer within 1000 ms'],
 ])(
-  'a %s parser is reported with the number of its input, and the run goes on',
+  'the fuzzer reports a %s parser with the number of the input, and continues',
   async (target, caps, reason) => {
     const module = new URL('faulty-parsers.mjs', import.meta.url).href
     const result = await fuzz({ ...job, module, target, last: 3, caps: { ...defaultCaps, ...caps } })
@@ -57,7 +57,7 @@ it.each([
   },
 )
 
-it('the named run repeats one input, and prints its figures', async () => {
+it('`run fuzz --input` repeats one input, and prints its figures', async () => {
   const { code, output } = await runBuilt(
     'main-harness',
     ...'run fuzz --target csv --seed 1 --input 1'.split(' '),

@@ -71,13 +71,13 @@ const node = createNode({ name: 'n1', dataDirectory: process.argv[1] + '.data' }
 node.start().then(use).then(() => node.stop())
 `
 
-test('the program of the README prints what it says there', async () => {
+test('the example program of the README prints the documented output', async () => {
   const program = fromReadme('js').replace(/quorate:\/\/[\d.:,]+/, `quorate://${cluster.endpoints.join(',')}`)
   expect(program).toContain(cluster.endpoints[0])
   expect(await run(project, 'first.mjs', program)).toBe("{ name: 'Ada' }\n")
 })
 
-test('npx runs the command, which says its version and the commit that it was built from', async () => {
+test('`npx quorate --version` prints the version and the commit of the build', async () => {
   const describe = ['describe', '--always', '--dirty', '--abbrev=7', '--exclude=*']
   const commit = existsSync(path.join(checkout, '.git'))
     ? `+${await runIn(checkout, 'git', ...describe)}`
@@ -85,7 +85,7 @@ test('npx runs the command, which says its version and the commit that it was bu
   expect(await runIn(project, 'npx', 'quorate', '--version')).toBe(`${buildVersion}${commit}`)
 })
 
-test('a program can require it, and has what another one imports', async () => {
+test('require and import of the package give the same working client', async () => {
   const program = `const { connect, QuorateError } = require('quorate')
     ${overNetwork()}
     console.log(require('quorate/package.json').name)
@@ -93,7 +93,7 @@ test('a program can require it, and has what another one imports', async () => {
   expect(await run(project, 'require.cjs', program)).toBe(`quorate\ntrue\n${used}`)
 })
 
-test('where nothing can require an ES module, as in Jest, it is CommonJS', async () => {
+test('the package loads as CommonJS if require cannot load ES modules, as in Jest', async () => {
   const program = `const { connect, QuorateError } = require('quorate')
     const { createNode } = require('quorate/node')
     ${embedded}`
@@ -124,7 +124,7 @@ test('a node that cannot load LevelDB names the module, and does not blame its d
   )
 })
 
-test('errors of every entry are instances of the one class', async () => {
+test('errors from every entry point of the package are instances of the same QuorateError class', async () => {
   for (const name of ['express-session', 'keyv', 'unstorage'])
     symlinkSync(path.join(checkout, 'node_modules', name), path.join(project, 'node_modules', name))
   const program = `import { connect, QuorateError } from 'quorate'
@@ -144,38 +144,41 @@ test('errors of every entry are instances of the one class', async () => {
   expect(await run(project, 'adapters.mjs', program)).toBe('KEY_INVALID KEY_INVALID KEY_INVALID\n')
 })
 
-test.each(['esm', 'cjs'] as const)('esbuild makes one file of a program, as %s', async (format) => {
-  const lonely = mkdtempSync(path.join(directory, 'lonely-'))
-  const bundle = async (folder: string, program: string): Promise<string> => {
-    const outfile = path.join(folder, `bundle.${format === 'esm' ? 'mjs' : 'cjs'}`)
-    await build({
-      stdin: { contents: program, resolveDir: project },
-      outfile,
-      format,
-      bundle: true,
-      platform: 'node',
-      external: ['classic-level'],
-      logLevel: 'silent',
-    })
-    return runIn(folder, process.execPath, outfile)
-  }
-  const client = `import { connect, QuorateError } from 'quorate'\n${overNetwork()}\nuse()`
-  expect(await bundle(lonely, client)).toBe(used)
-  const node = `import { connect, QuorateError } from 'quorate'\nimport { createNode } from 'quorate/node'\n${embedded}`
-  expect(await bundle(project, node)).toBe(used)
-})
+test.each(['esm', 'cjs'] as const)(
+  'esbuild bundles a program that uses the package into one %s file',
+  async (format) => {
+    const lonely = mkdtempSync(path.join(directory, 'lonely-'))
+    const bundle = async (folder: string, program: string): Promise<string> => {
+      const outfile = path.join(folder, `bundle.${format === 'esm' ? 'mjs' : 'cjs'}`)
+      await build({
+        stdin: { contents: program, resolveDir: project },
+        outfile,
+        format,
+        bundle: true,
+        platform: 'node',
+        external: ['classic-level'],
+        logLevel: 'silent',
+      })
+      return runIn(folder, process.execPath, outfile)
+    }
+    const client = `import { connect, QuorateError } from 'quorate'\n${overNetwork()}\nuse()`
+    expect(await bundle(lonely, client)).toBe(used)
+    const node = `import { connect, QuorateError } from 'quorate'\nimport { createNode } from 'quorate/node'\n${embedded}`
+    expect(await bundle(project, node)).toBe(used)
+  },
+)
 
 test.each([
   ['5.9', 'packages/harness/node_modules/typescript-5/lib/tsc.js'],
   ['of this workspace', 'node_modules/typescript/bin/tsc'],
-])('TypeScript %s finds its types, without those of Node', async (version, compiler) => {
+])('TypeScript %s resolves the types of the package without @types/node', async (version, compiler) => {
   // Without this flag most of the time goes into the libraries of TypeScript itself.
   const projects = writeTypeProjects(path.join(project, 'types'), { types: [], skipDefaultLibCheck: true })
   const known = version === '5.9' ? projects : projects.filter((name) => !name.endsWith('node10'))
   await runIn(project, process.execPath, path.join(checkout, compiler), '-b', ...known)
 })
 
-test('it has no sources, tests or maps, and nothing in it leads out of it', () => {
+test('the package contains no sources, tests or source maps, and no relative reference leaves it', () => {
   const files = filesOf(installed)
   expect(files.filter((file) => /(?<!\.d)\.ts$|\.map$|\b(?:src|test)\b.*(?<!\.md)$/.test(file))).toEqual([])
   const leads = referencesOf(installed, files)
@@ -187,7 +190,7 @@ test('it has no sources, tests or maps, and nothing in it leads out of it', () =
   expect(relative.filter((lead) => !isInside(installed, lead) && !isLinkToSource(lead))).toEqual([])
 })
 
-test('it needs what it imports and nothing else, in the versions that the workspace is tested with', () => {
+test('the package depends on exactly the modules that it imports, in the versions of the workspace', () => {
   const manifest = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8')) as {
     readonly dependencies: Record<string, string>
     readonly peerDependencies: Record<string, string>

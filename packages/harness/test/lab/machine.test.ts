@@ -36,7 +36,7 @@ function openMachine(): Machine {
   return machine
 }
 
-test('what runs beside a node stands still, goes on and ends with it', async () => {
+test('a companion process of a node is paused, resumed and killed together with the node', async () => {
   const machine = openMachine()
   machine.install({ ...lasting, beside: lasting })
   machine.start()

@@ -40,7 +40,7 @@ const packets = fc.array(
   { minLength: 1, maxLength: 50 },
 )
 
-test('everything arrives in order, after the delay and within the jitter', () => {
+test('the delay queue delivers all packets in order, after the delay and within the jitter', () => {
   fc.assert(
     fc.property(
       packets,
@@ -59,7 +59,7 @@ test('everything arrives in order, after the delay and within the jitter', () =>
   )
 })
 
-test('a narrow link passes no more bytes than it has room for', () => {
+test('a link with limited bandwidth delivers no faster than its limit', () => {
   fc.assert(
     fc.property(packets, fc.integer({ min: 1, max: 100 }), (sent, bytesPerMs) => {
       const arrived = send({ bytesPerSecond: bytesPerMs * 1_000 }, 1, sent)
@@ -73,7 +73,7 @@ test('a narrow link passes no more bytes than it has room for', () => {
   )
 })
 
-test('a full queue says so, and is empty after a flush', () => {
+test('the delay queue reports when it is full, and a flush delivers all its packets', () => {
   const arrived: string[] = []
   const queue = new DelayQueue<string>({
     shaping: { bytesPerSecond: 1_000 },

@@ -49,26 +49,29 @@ async function met(impaired: FaultHandle): Promise<string> {
   }
 }
 
-test.runIf(isLinux)('what a cut link has held back arrives in order when it is healed', async () => {
-  expect(await echo('before')).toBe('before')
-  const cutBack = await network.impair([back], { cut: 'drop' })
-  const cutThere = await network.impair([there], { cut: 'drop' })
-  socket.write('during, ')
-  expect(await met(cutThere)).toBe('8 bytes held back')
-  expect(await cutBack.evidence()).toBeNull()
-  const answer = once(socket, 'data')
-  for (const cut of [cutBack, cutThere]) await cut.end()
-  expect(String((await answer)[0])).toBe('during, ')
-  expect(await echo('after')).toBe('after')
-})
+test.runIf(isLinux)(
+  'the bytes that a cut link has held back arrive in order when the link heals',
+  async () => {
+    expect(await echo('before')).toBe('before')
+    const cutBack = await network.impair([back], { cut: 'drop' })
+    const cutThere = await network.impair([there], { cut: 'drop' })
+    socket.write('during, ')
+    expect(await met(cutThere)).toBe('8 bytes held back')
+    expect(await cutBack.evidence()).toBeNull()
+    const answer = once(socket, 'data')
+    for (const cut of [cutBack, cutThere]) await cut.end()
+    expect(String((await answer)[0])).toBe('during, ')
+    expect(await echo('after')).toBe('after')
+  },
+)
 
-test.runIf(isLinux)('links of others are not hurt', async () => {
+test.runIf(isLinux)('cutting one link does not affect other links', async () => {
   const other = await network.impair([{ from: 'n3', to: 'n2' }], { cut: 'reject' })
   expect(await echo('hello')).toBe('hello')
   expect(await other.evidence()).toBeNull()
 })
 
-test.runIf(isLinux)('a rejected link resets its connections', async () => {
+test.runIf(isLinux)('a link that is cut with reject resets its connections', async () => {
   expect(await echo('before')).toBe('before')
   const failed = once(socket, 'error')
   const cut = await network.impair([there], { cut: 'reject' })
@@ -76,7 +79,7 @@ test.runIf(isLinux)('a rejected link resets its connections', async () => {
   expect(await cut.evidence()).toBe('1 connections reset')
 })
 
-test.runIf(isLinux)('a slow link takes its time both ways', async () => {
+test.runIf(isLinux)('a slow link delays traffic in both directions', async () => {
   const impairment: Impairment = { delayMs: 30 }
   const slow = await network.impair([there, back], impairment)
   const fromMs = performance.now()
@@ -85,7 +88,7 @@ test.runIf(isLinux)('a slow link takes its time both ways', async () => {
   expect(await slow.evidence()).toMatch(/^messages took up to \d+ ms$/)
 })
 
-test('the table of sockets names the one between two ports', () => {
+test("inodeOf finds the socket between two ports in the kernel's socket table", () => {
   const table = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
    0: 0100007F:1B59 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 1121 1 0000 100 0 0 10 0
    1: 0100007F:D431 0100007F:1B59 01 00000000:00000000 00:00000000 00000000  1000        0 4711 1 0000 20 4 30 10 -1`

@@ -34,8 +34,8 @@ function mutant(name: string): Mutant {
   return { name, breaks: 'B1', file: 'a/b.ts', original: 'one', replacement: 'two', tests: [], short: false }
 }
 
-describe('files of mutants', () => {
-  it('hold a name, what is broken, a file, and a text with its replacement, blank lines included', () => {
+describe('mutant files', () => {
+  it('parseMutants reads the name, broken rule, file, original and replacement, including blank lines', () => {
     expect(parseMutants('here.txt', text)).toEqual([
       {
         name: 'a vote is forgotten',
@@ -65,19 +65,19 @@ describe('files of mutants', () => {
     ['with an unknown field', text.replace('breaks: A3', 'breaks: A3\nby: somebody')],
     ['with a field twice', text.replace('breaks: A3', 'breaks: A3\nbreaks: more')],
     ['that changes nothing', text.replace('cut(2)', 'cut(1)')],
-  ])('a mutant %s is refused with its place', (_what, broken) => {
+  ])('parseMutants refuses a mutant %s, and names the file', (_what, broken) => {
     expect(() => parseMutants('here.txt', broken)).toThrow('here.txt')
   })
 })
 
-describe('a patch', () => {
+describe('patches', () => {
   const real = {
     ...mutant('m'),
     file: 'harness/src/mutation/mutant-file.ts',
     original: 'export function whyNotApplicable(',
   }
 
-  it('fits if its text occurs once', () => {
+  it('a patch applies if its original text occurs exactly once', () => {
     expect(whyNotApplicable(packages, real)).toBeNull()
   })
 
@@ -86,7 +86,7 @@ describe('a patch', () => {
     [{ original: 'export function' }, 'more than once'],
     [{ tests: ['raft/test/no-such.test.ts'] }, 'does not exist'],
     [{ file: 'raft/src/no-such.ts' }, 'does not exist'],
-  ])('does not fit with %j', (change, complaint) => {
+  ])('a patch with %j does not apply', (change, complaint) => {
     expect(whyNotApplicable(packages, { ...real, ...change })).toContain(complaint)
   })
 })
@@ -96,7 +96,7 @@ describe('the trials of a mutant', () => {
   const damage = 'storage/test/log/damage.test.ts'
   const ofStorage = { ...mutant('m'), file: 'storage/src/index.ts', tests: [quorum, terms] }
 
-  it('are the test that found it last, the files that it names, the unit tests of its package, and the seeds', () => {
+  it("a mutant is tried against its last failing test, its named files, its package's unit tests, and seeds", () => {
     const last = [{ layer: 'property', by: `${quorum}: a: b` }] as const
     const trials = [...trialsOf(packages, ofStorage, last, { named: false, seeds: [7] })]
     expect(trials).toEqual([
@@ -110,7 +110,7 @@ describe('the trials of a mutant', () => {
     expect(JSON.stringify(trials)).not.toContain('.system.')
   })
 
-  it('are only of the files that it names with --named; one that imports fast-check through another file is a property', () => {
+  it('--named tries only the named files, and a file that imports fast-check indirectly counts as a property test', () => {
     const files = ['protocol/test/frames.test.ts']
     const last = [{ layer: 'scripted', by: `${damage}: a` }] as const
     expect([...trialsOf(packages, { ...ofStorage, tests: files }, last, { named: true, seeds: [] })]).toEqual(
@@ -118,7 +118,7 @@ describe('the trials of a mutant', () => {
     )
   })
 
-  it('are repeated without a mutant as they ran: whole files whole, single tests by their names, each seed once', () => {
+  it('joinTrials merges whole files, merges single tests by name, and keeps each seed once', () => {
     const trials = [
       { seed: 1 },
       { files: ['a'] },
@@ -140,13 +140,13 @@ describe('the table of mutants', () => {
     ['n', []],
   ])
 
-  it('is read as it was written, with an empty row for a mutant that survives', () => {
+  it('the table of mutants is read back as written, with an empty row for a surviving mutant', () => {
     const written = writeTable([mutant('m'), mutant('n')], table)
     expect(readTable(written)).toEqual(table)
     expect(JSON.parse(written)).toEqual({ m: { scripted: 'a | b $&', simulator: 'seed 1: c' }, n: {} })
   })
 
-  it('loses the rows of mutants that are gone', () => {
+  it('writing the table drops the rows of mutants that no longer exist', () => {
     expect([...readTable(writeTable([mutant('n'), mutant('new')], table)).keys()]).toEqual(['n'])
   })
 
@@ -155,11 +155,11 @@ describe('the table of mutants', () => {
     ['{ "m": "scripted" }', '"m" in the table of mutants is not an object'],
     ['{ "m": { "luck": "a" } }', 'has the unknown layer luck'],
     ['{ "m": { "scripted": "" } }', 'names no test or seed for scripted'],
-  ])('%s is refused', (json, complaint) => {
+  ])('readTable refuses %s', (json, complaint) => {
     expect(() => readTable(json)).toThrow(complaint)
   })
 
-  it('is stale while a mutant has no row or survives, or a row has no mutant', () => {
+  it('the table is stale if a mutant has no row or survives, or if a row has no mutant', () => {
     const found = new Map([['m', findings]])
     expect(staleRows(found, [mutant('m')])).toEqual([])
     expect(staleRows(found, [mutant('n')])).toHaveLength(2)

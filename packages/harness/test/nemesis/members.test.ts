@@ -49,7 +49,7 @@ class FakeCluster {
 const refusal = (outcome: 'not-done' | 'unknown'): QuorateError =>
   new QuorateError('NO_LEADER', outcome, 'no')
 
-it('a node that hosts replicas is emptied, and let in again', async () => {
+it('the drain fault empties a node that hosts replicas, and healing undrains the node', async () => {
   const cluster = new FakeCluster()
   expect(await drain.strike(cluster.context, { node: 'n2' })).toBeNull()
   const fault = await drain.strike(cluster.context, { node: 'n1' })
@@ -61,7 +61,7 @@ it('a node that hosts replicas is emptied, and let in again', async () => {
   expect(cluster).toMatchObject({ drained: null, connections: 0 })
 })
 
-it('a refused change is no fault, and one whose answer was lost may be', async () => {
+it('a refused drain does not count as a fault, but a drain with an unknown outcome does', async () => {
   const cluster = new FakeCluster()
   cluster.refusals.push(refusal('not-done'))
   expect(await drain.strike(cluster.context, { node: 'n1' })).toBeNull()

@@ -36,20 +36,20 @@ async function strikes(name: string, count: number, lacking?: Ability): Promise<
   return descriptions
 }
 
-it('has one fault of each name, and each name on the command line once', () => {
+it('fault names are unique, and the command line lists each name once', () => {
   expect(new Set(faults.map(({ name }) => name)).size).toBe(faults.length)
   const names = nemesesAndFaults.map(({ name }) => name)
   expect(new Set(names).size).toBe(names.length)
   expect(names).toEqual(expect.arrayContaining(faults.map(({ name }) => name)))
 })
 
-it('keeps the names that commands and pages use', () => {
+it('the nemesis names that commands and documents use still exist', () => {
   const used = `crash outage away pause partition loss resets delay bandwidth power-loss full-disk failing-sync slow-sync bit-rot clock
     members slots wipe`
   expect(nemeses.map(({ name }) => name)).toEqual(expect.arrayContaining(used.split(/\s+/)))
 })
 
-it('has faults under one name only if a run has to offer and to expect the same of each', () => {
+it('faults share a nemesis name only if they have the same requirements and expectations', () => {
   for (const nemesis of nemeses) {
     const { name, family, needs, sparesMajority, destroysData, proofMsMax } = nemesis
     const members = faults.filter(
@@ -63,7 +63,7 @@ it('has faults under one name only if a run has to offer and to expect the same 
   }
 })
 
-it('takes the power of all machines every second time, from the first on', async () => {
+it('the power-loss nemesis hits all machines on every second injection, starting with the first', async () => {
   const descriptions = await strikes('power-loss', 20)
   expect(descriptions.map((what) => what === 'power loss of n1, n2, n3, n4, n5')).toEqual(
     descriptions.map((_, at) => at % 2 === 0),
@@ -71,7 +71,7 @@ it('takes the power of all machines every second time, from the first on', async
   expect(descriptions.some((what) => what.endsWith('right after a crash'))).toBe(true)
 })
 
-it('leaves out a fault that the lab cannot have', async () => {
+it('a nemesis skips a fault that the lab cannot inject', async () => {
   const hitsClients = (what: string): boolean => what.startsWith('clients')
   expect((await strikes('partition', 60)).some(hitsClients)).toBe(true)
   expect((await strikes('partition', 60, 'client-links')).some(hitsClients)).toBe(false)

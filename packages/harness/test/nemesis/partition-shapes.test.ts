@@ -37,8 +37,8 @@ async function cutBy(
   return cut
 }
 
-describe('the shapes of a partition', () => {
-  test('name each link once, between places that exist, and cut at least one', async () => {
+describe('partition shapes', () => {
+  test('every partition shape cuts at least one link, and names each link once, between existing endpoints', async () => {
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 9 }), fc.nat(), async (count, seed) => {
         const cuts = await Promise.all(shapes.map((shape) => cutBy(shape, count, {}, seed)))
@@ -56,7 +56,7 @@ describe('the shapes of a partition', () => {
     )
   })
 
-  test('cut two machines or more off from the others, and up to half of them', async () => {
+  test('partition-halves splits the machines into two groups of at least two machines', async () => {
     for (let count = 4; count <= 9; count++) {
       const sizes = reached(count, (await cutBy('partition-halves', count)) ?? []).map(({ length }) => length)
       expect(Math.min(...sizes)).toBeGreaterThan(1)
@@ -64,7 +64,7 @@ describe('the shapes of a partition', () => {
     }
   })
 
-  test('let two halves meet in one machine only', async () => {
+  test('partition-bridge leaves exactly one machine that reaches both halves', async () => {
     for (let count = 3; count <= 9; count++) {
       const groups = reached(count, (await cutBy('partition-bridge', count)) ?? [])
       const [bridge, ...more] = names(count).filter((_, at) => groups[at]?.length === count)
@@ -78,7 +78,7 @@ describe('the shapes of a partition', () => {
     }
   })
 
-  test('show each machine of a ring another majority', async () => {
+  test('partition-ring lets each machine reach a different majority', async () => {
     for (let count = 4; count <= 9; count++) {
       const groups = reached(count, (await cutBy('partition-ring', count)) ?? [])
       for (const group of groups) expect(group.length * 2).toBeGreaterThan(count)
@@ -86,7 +86,7 @@ describe('the shapes of a partition', () => {
     }
   })
 
-  test('cut one way only where a machine is deaf or mute', async () => {
+  test('partition-deaf and partition-one-way cut links in one direction only', async () => {
     expect((await cutBy('partition-deaf', 3, { node: 'n1' }))?.map(textOf)).toEqual(['n2>n1', 'n3>n1'])
     expect((await cutBy('partition-one-way', 3, { node: 'n1' }))?.map(textOf)).toEqual(['n1>n2', 'n1>n3'])
   })

@@ -14,13 +14,13 @@ async function given(...ends: readonly string[]): Promise<{ isTaken: boolean; ti
   return { isTaken: await submitChange(context as unknown as FaultContext, {}), times }
 }
 
-test('an order with an unknown outcome is given until it is taken', async () => {
+test('a plan change with an unknown outcome is retried until it is accepted', async () => {
   expect(await given('done')).toEqual({ isTaken: true, times: 1 })
   expect(await given('unknown', 'done')).toEqual({ isTaken: true, times: 2 })
   // The refusal is about the second one, and the first may have been taken.
   expect(await given('unknown', 'not-done', 'done')).toEqual({ isTaken: true, times: 3 })
 })
 
-test('an order that is refused at once changed nothing', async () => {
+test('a plan change that is refused at the first attempt is not retried, and counts as not accepted', async () => {
   expect(await given('not-done')).toEqual({ isTaken: false, times: 1 })
 })

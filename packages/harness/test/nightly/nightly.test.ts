@@ -16,8 +16,8 @@ function firstJobs(count, only?) {
   return jobs
 }
 
-describe('the jobs', () => {
-  it('are all mutants, every named run but the foreign suite, and seeds that never repeat', () => {
+describe('planned jobs', () => {
+  it('the nightly jobs cover the mutants, every named run except the foreign suites, and seeds that never repeat', () => {
     const jobs = firstJobs(100)
     const names = new Set(jobs.map(({ name }) => name))
     expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual([
@@ -30,12 +30,12 @@ describe('the jobs', () => {
     expect(jobs.find(({ name }) => name === 'kill').args).toEqual(['run', 'kill', '--seed', '500'])
   })
 
-  it('have names of their own, and each is the first for some seed', () => {
+  it('the nightly jobs have unique names, and each job comes first for some seed', () => {
     const { length } = plannedJobs(0, runs)
     expect(new Set(Array.from({ length }, (_, seed) => plannedJobs(seed, runs)[0].name)).size).toBe(length)
   })
 
-  it('end after the selected ones, unless seeds are selected', () => {
+  it('the job list ends after the selected jobs, unless the seeds job is selected', () => {
     expect(firstJobs(5, ['mutants']).map(({ name }) => name)).toEqual(['mutants'])
     expect(firstJobs(4, ['mutants', 'seeds']).map(({ name }) => name)).toEqual([
       'seeds',
@@ -45,7 +45,7 @@ describe('the jobs', () => {
     ])
   })
 
-  it('lengthen a repetition by a variable that its test file reads', () => {
+  it('each repetition job sets an environment variable that its test file reads', () => {
     const repetitions = plannedJobs(1, runs).filter(
       ({ script, args }) => script === 'test' && args.length === 3,
     )
@@ -61,7 +61,7 @@ describe('the jobs', () => {
   })
 })
 
-describe('a job', () => {
+describe('running a job', () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-nightly-'))
   const scripts = { exit: 'node exit.mjs', hang: 'node -e "setTimeout(() => {}, 600000)"' }
   writeFileSync(path.join(directory, 'package.json'), JSON.stringify({ scripts }))
@@ -75,7 +75,7 @@ describe('a job', () => {
     ['0', 'passed'],
     ['1', 'failed'],
     ['77', 'unavailable'],
-  ])('that exits with %s has %s, and its output is kept', async ([code, outcome]) => {
+  ])('a job that exits with %s has the outcome %s, and its output is kept', async ([code, outcome]) => {
     const logFile = path.join(directory, `${code}.log`)
     const job = { name: 'exit', script: 'exit', args: [code], environment: { SEED: 7 } }
     expect(await runJob(job, { directory, logFile, remainingMs: 60_000 })).toBe(outcome)
@@ -86,7 +86,7 @@ describe('a job', () => {
     { outcome: 'interrupted', remainingMs: 50 },
     { outcome: 'hung', remainingMs: 60_000, jobMsMax: 50 },
   ])(
-    'that does not end is $outcome, depending on the limit that stops it',
+    'a job that never ends has the outcome $outcome, depending on which time limit stops it',
     async ({ outcome, ...limits }) => {
       const logFile = path.join(directory, `${outcome}.log`)
       expect(
@@ -104,7 +104,7 @@ describe('the summary', () => {
     logFile: `${name}.log`,
   })
 
-  it('says how to repeat a failure, and which jobs did not run', () => {
+  it('the nightly summary shows how to repeat a failure, and which jobs did not run', () => {
     const results = [
       result('a', 'passed'),
       result('b', 'failed'),
@@ -127,7 +127,7 @@ describe('the summary', () => {
     [['passed', 'interrupted'], true],
     [['passed', 'hung'], false],
     [['interrupted'], false],
-  ])('of %j is ok: %s', (outcomes, isOk) => {
+  ])('a nightly run with the outcomes %j is ok: %s', (outcomes, isOk) => {
     expect(
       summarize(
         outcomes.map((outcome) => result(outcome, outcome)),

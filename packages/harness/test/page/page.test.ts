@@ -66,7 +66,7 @@ function textOf(page: string): string {
     .replaceAll(/\s+/g, ' ')
 }
 
-test('operations are counted by kind and by the time of their call, errors by their code', () => {
+test('the report page counts operations by outcome and call time, and errors by code', () => {
   const page = formatPage({ ...nothing, lengthMs: 20_000 }, [
     operation({ callMs: 100, returnMs: 110 }),
     operation({ callMs: 200, returnMs: 230 }),
@@ -83,7 +83,7 @@ test('operations are counted by kind and by the time of their call, errors by th
   )
 })
 
-test('each fault is a band, and a row with its proof or why it has none', () => {
+test('the report page shows each fault as a band, and as a row with its proof or the reason for having none', () => {
   const faults = [fault({}), fault({ proof: null, recoveryMs: null }), fault({ problem: 'n1 did not start' })]
   const page = formatPage({ ...nothing, nemeses: ['crash'], faults }, [])
   expect(page.match(/<g class="fault"><title>crash \(n1\)/g)).toHaveLength(3)
@@ -98,7 +98,7 @@ test('each fault is a band, and a row with its proof or why it has none', () => 
     expect(textOf(page)).toContain(text)
 })
 
-test('a reign ends when the machine leads nothing, and goes on while others change', () => {
+test('a leadership bar ends when its machine leads no group, and continues while other machines change', () => {
   const leading = (machine: string, group: string, term: number) => ({ machine, group, term })
   const leaders = [
     { atMs: 0, leading: [leading('n1', '1', 3), leading('n1', '2', 4), leading('n2', '3', 1)] },
@@ -114,7 +114,7 @@ test('a reign ends when the machine leads nothing, and goes on while others chan
   ])
 })
 
-test('times read well at every length', () => {
+test('durations from microseconds to hours are formatted in readable units', () => {
   expect(
     [0, 0.4213, 9.96, 874.2, 999.7, 3_940, 59_960, 725_000, 7_300_000].map((ms) =>
       formatDuration(ms).replaceAll('\u{A0}', ' '),
@@ -123,13 +123,13 @@ test('times read well at every length', () => {
   expect([formatTimestamp(59_960), formatTimestamp(67_440.12, 4)]).toEqual(['60.0\u{A0}s', '67.4401\u{A0}s'])
 })
 
-test('the command that repeats a run survives a shell', () => {
+test('the command that reproduces a run is quoted for the shell', () => {
   expect(reproduceCommand({ workload: 'register,cas', system: "./it's mine.mjs", seed: 7 })).toBe(
     String.raw`npx quorate-harness run --workload register,cas --system './it'\''s mine.mjs' --seed 7`,
   )
 })
 
-test('each verdict says what it means, also without faults and operations', () => {
+test('the report page explains each verdict, even for a run without faults and operations', () => {
   const meanings = {
     ok: /No faults were injected/,
     illegal: /Clients saw results that a correct store cannot return/,
@@ -144,7 +144,7 @@ test('each verdict says what it means, also without faults and operations', () =
   }
 })
 
-test('a finding shows its operations, and marks the one without a place', () => {
+test('a finding shows its operations, and marks the operation that cannot be linearized', () => {
   const write = operation({ f: 'set', argument: 'new', applied: true, callMs: 1_000, returnMs: 1_010 })
   const read = operation({
     process: 'register-2',
@@ -177,7 +177,7 @@ test('a finding shows its operations, and marks the one without a place', () => 
   expect(page).not.toContain('elsewhere')
 })
 
-test('the page needs nothing else, and text of users stays text', () => {
+test('the report page loads no external resource, and escapes text from users', () => {
   const strange = operation({
     process: hostile,
     key: hostile,
@@ -212,7 +212,7 @@ test('the page needs nothing else, and text of users stays text', () => {
   expect(page).toContain("default-src 'none'")
 })
 
-test('the page of a matrix counts what is not ok, and links to each run that ended', () => {
+test('the matrix page counts the runs that are not ok, and links to each finished run', () => {
   const row = { workload: hostile, nemesis: 'crash', directory: 'a "b', result: nothing }
   const page = formatMatrix([row, { ...row, directory: 'c', result: null }], 4)
   expect(textOf(page)).toMatch(/1 of 2 runs failed.* ok 0 0 0 .* did not finish/)
@@ -239,7 +239,7 @@ const seed: TracedSeed = {
   messages: [],
 }
 
-test('the page of a seed has the faults of the whole run, and the messages before the run knew, all as text', () => {
+test('the page of a seed shows all faults and the messages just before the violation, with HTML escaped', () => {
   const page = formatSeedPage(
     {
       ...seed,
@@ -269,7 +269,7 @@ test('the page of a seed has the faults of the whole run, and the messages befor
     expect(page).not.toContain(hidden)
 })
 
-test('the page of a seed marks the operation without a place, and has only the messages of its shard', () => {
+test("the page of a seed marks the operation that cannot be linearized, and shows only its shard's messages", () => {
   const read = operation({ callMs: 5_000, returnMs: 5_010, shard: 2 })
   const violation = { checker: 'linearizability', message: 'wrong', operations: [read], suspects: [read] }
   const messages = [message(4_000, 1, 'of another shard'), message(4_000, 2, 'vote? t3')]

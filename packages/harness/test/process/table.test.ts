@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { formatTable } from '../../src/process/table.ts'
 
-test('a column is as wide as its widest cell, with words to the left and figures to the right', () => {
+test('a table column is as wide as its widest cell, with text aligned left and numbers aligned right', () => {
   const rows = [
     ['long', '1,024', 'ok'],
     ['x', '-', 'illegal'],

@@ -67,7 +67,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-it('with a token in the place of the password, for the keys of that token, until it is revoked', async () => {
+it("a Redis client uses a token as its password, for that token's keys, until the token is revoked", async () => {
   const token = await admin.admin.createToken('web', { rights: ['read', 'write'], prefixes: ['web:'] })
   const client = redis({ password: token })
   expect(await client.set('web:1', 'one')).toBe('OK')
@@ -79,7 +79,7 @@ it('with a token in the place of the password, for the keys of that token, until
   client.disconnect()
 })
 
-it('not without a token, nor with a wrong one', async () => {
+it('a Redis client without a token gets NOAUTH, and with a wrong token gets WRONGPASS', async () => {
   const keeper = await admin.admin.createToken('keeper', { rights: ['read'] })
   for (const [password, refusal] of [
     [undefined, 'NOAUTH'],
@@ -97,7 +97,7 @@ it('not without a token, nor with a wrong one', async () => {
   known.disconnect()
 })
 
-it('not with long commands before they have said who they are', async () => {
+it('a Redis client cannot send long commands before it authenticates', async () => {
   const socket = dial({ host: '127.0.0.1', port: redisPort, ca: authority.cert })
   socket.write('*2\r\n$3\r\nget\r\n$1\r\na\r\n*3\r\n$3\r\nset\r\n$1\r\na\r\n$100000\r\n')
   const answers = await text(socket)
@@ -108,7 +108,7 @@ it('not with long commands before they have said who they are', async () => {
   ])
 })
 
-it('not without TLS, and not if they know another authority', async () => {
+it('a Redis client cannot connect without TLS, or if it trusts another CA', async () => {
   const untrustedAuthority = await createAuthority({ name: 'test', days: 1 })
   for (const ca of [untrustedAuthority.cert, null]) {
     const client = redis({ ca })

@@ -25,7 +25,7 @@ describe.each([
   ['alone', () => new Redis(server.port, '127.0.0.1')],
   ['in cluster mode', () => new Cluster([{ host: '127.0.0.1', port: server.port }])],
 ] as const)('ioredis %s', (_, open) => {
-  it('reads, writes and changes keys together', async () => {
+  it('ioredis reads, writes and runs a transaction', async () => {
     const redis = open()
     await redis.set('{i}a', 'one', 'PX', 60_000)
     expect(await redis.get('{i}a')).toBe('one')
@@ -44,7 +44,7 @@ describe.each([
   ['alone', () => createClient({ url: `redis://${server.address}` })],
   ['in cluster mode', () => createCluster({ rootNodes: [{ url: `redis://${server.address}` }] })],
 ] as const)('node-redis %s', (_, open) => {
-  it('reads, writes and changes keys together', async () => {
+  it('node-redis reads, writes and runs a transaction', async () => {
     const redis = open()
     await redis.connect()
     await redis.set('{r}a', 'one', { expiration: { type: 'PX', value: 60_000 } })
@@ -56,7 +56,7 @@ describe.each([
 })
 
 it(
-  'redis-cli follows slots',
+  'redis-cli works in cluster mode',
   async (context) => {
     skipWithout(context, { 'redis-tools': 'redis-cli' })
     const type = async (...words: readonly string[]): Promise<string> =>
@@ -70,7 +70,7 @@ it(
   INSTALL_MS_MAX,
 )
 
-it('connect-redis keeps sessions', async () => {
+it('connect-redis stores, touches, lists and destroys sessions', async () => {
   const client = createClient({ url: `redis://${server.address}` })
   await client.connect()
   const store = new RedisStore({ client, prefix: 'session:' })

@@ -31,7 +31,7 @@ async function loadingOf(
   return { end, loaded }
 }
 
-it('a transaction depends on what was watched, whatever it begins with', async () => {
+it('EXEC aborts after a watched key has changed, even if the transaction starts with a keyless command', async () => {
   await redis.set('stock', 10)
   await redis.watch('stock')
   await other.set('stock', 3)
@@ -39,7 +39,7 @@ it('a transaction depends on what was watched, whatever it begins with', async (
   expect(await redis.get('stock')).toBe('3')
 })
 
-it('only what a command is about changes: not the kind of a value, nor when it expires, nor whether it is evicted', async () => {
+it('a Redis command keeps the type, deadline and evict flag of an entry, unless its job is to change them', async () => {
   const value = { a: 1 }
   await cache.set('o', value, { ttl: 50_000, evict: false })
   const end = async (): Promise<number> => (await cache.getEntry('o'))?.expiresAt ?? 0
@@ -64,7 +64,7 @@ it('only what a command is about changes: not the kind of a value, nor when it e
   expect((await cache.getEntry('window'))?.expiresAt).toBe(windowEnd)
 })
 
-it('SET with IFEQ writes only over the same text', async () => {
+it('SET with IFEQ writes only if the current value matches', async () => {
   expect(await redis.call('set', 'k', 'new', 'IFEQ', 'old')).toBe(null)
   await redis.set('k', 'old')
   expect(await redis.call('set', 'k', 'new', 'ifeq', 'other')).toBe(null)
@@ -78,7 +78,7 @@ it.each([
   ['DEL in a transaction', async () => await redis.multi().del('page').exec()],
   ['GETDEL in a transaction', async () => await redis.multi().getdel('page').exec()],
   ['FLUSHALL', async () => await redis.flushall()],
-])('what was loaded before %s is not kept after it', async (_, remove) => {
+])('a value whose load began before %s is not stored afterwards', async (_, remove) => {
   const { end, loaded } = await loadingOf('page')
   await remove()
   end('old')
@@ -86,7 +86,7 @@ it.each([
   expect(await redis.get('page')).toBe(null)
 })
 
-it('a transaction does not wait for what somebody is loading', async () => {
+it('a Redis transaction does not wait for a key that getOrSet is loading', async () => {
   const { end, loaded } = await loadingOf('{l}a')
   await redis.watch('{l}a')
   expect(await redis.multi().set('{l}b', 1).exec()).toEqual([[null, 'OK']])
@@ -100,7 +100,7 @@ it('a transaction does not wait for what somebody is loading', async () => {
   expect(await redis.get('{l}a')).toBe('2')
 })
 
-it('answers that are too long together are refused, and end nothing else', async () => {
+it('EXEC fails if its replies exceed 64 MiB in total, and the connection stays usable', async () => {
   await redis.set('big', 'x'.repeat(1_000_000))
   const all = redis.multi()
   for (let at = 0; at < 80; at += 1) all.get('big')
@@ -108,7 +108,7 @@ it('answers that are too long together are refused, and end nothing else', async
   expect(await redis.strlen('big')).toBe(1_000_000)
 })
 
-it('a message may be larger than a value', async () => {
+it('a published message may be larger than a value, up to 3 MiB', async () => {
   const subscriber = new Redis(server.port)
   await subscriber.subscribe('documents')
   const received = once(subscriber, 'message')
@@ -120,7 +120,7 @@ it('a message may be larger than a value', async () => {
   subscriber.disconnect()
 })
 
-it('a port that closes answers what it has begun', async () => {
+it('a Redis port that is closing still answers the commands that it has started', async () => {
   const own = await startTestServer()
   const client = new Redis(own.port, { retryStrategy: () => null })
   await client.set('n', 0)
@@ -131,7 +131,7 @@ it('a port that closes answers what it has begun', async () => {
   expect(await Promise.all(counts)).toEqual(Array.from({ length: 10 }, (_, at) => at + 1))
 })
 
-it('an error says that nothing was done only where that is so', async () => {
+it('a command or transaction that is refused for an oversized key or value changes nothing', async () => {
   await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('must not exceed 1048571 bytes')
   expect(await redis.exists('one')).toBe(0)
   await expect(redis.multi().incr('count').set('other', TOO_LARGE).exec()).rejects.toThrow('EXECABORT')
@@ -141,7 +141,7 @@ it('an error says that nothing was done only where that is so', async () => {
   expect(await redis.exists('kept')).toBe(1)
 })
 
-it('all replies arrive, also before a command that is too long and after the client has half-closed', async () => {
+it('all earlier replies arrive before a protocol error, and after the client has half-closed its socket', async () => {
   expect(await answersTo('SET h 1\r\nGET h\r\n')).toBe('+OK\r\n$1\r\n1\r\n')
   const long = `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$6000000\r\n${'x'.repeat(6_000_000)}\r\n`
   expect(await answersTo(`INCR n\r\n${long}INCR n\r\n`)).toMatch(/^:1\r\n-ERR Protocol error: [^\r]*\r\n$/)
@@ -149,7 +149,7 @@ it('all replies arrive, also before a command that is too long and after the cli
   expect(await redis.get('n')).toBe('1')
 })
 
-it('a client hears of its commands what it wants, and can end others', async () => {
+it('CLIENT REPLY suppresses replies, and CLIENT KILL closes another connection', async () => {
   const sent = [
     'CLIENT REPLY SKIP',
     'INCR s',

@@ -51,8 +51,8 @@ beforeEach(async () => {
 })
 afterAll(() => server.close())
 
-describe('a transaction', () => {
-  it(`that only reads shows no state that never was, while others write and delete (seed ${SEED})`, async () => {
+describe('transactions', () => {
+  it(`a read-only transaction shows a state that really existed, while others write and delete (seed ${SEED})`, async () => {
     // One key is always there. In front of a read of this key the writer moves it to another place, so that a transaction which reads at
     // several moments finds nothing at all, even if it reads everything twice.
     const states: string[] = []
@@ -85,7 +85,7 @@ describe('a transaction', () => {
     }
   })
 
-  it(`takes place if nobody has changed what it watches, and else never (seed ${SEED})`, async () => {
+  it(`a transaction commits if and only if no client has changed its watched keys (seed ${SEED})`, async () => {
     const [watched, changed, unwatched] = ['{w}watched', '{w}changed', '{w}other']
     for (let round = 0; round < TRANSACTIONS / 6; round += 1) {
       let isThere = random.next() < 0.5
@@ -111,7 +111,7 @@ describe('a transaction', () => {
   })
 })
 
-it('a watched key that was missing is missing for everybody, and nothing is left of the watch', async () => {
+it('a watched missing key stays missing for all clients, and can be created again after UNWATCH', async () => {
   await redis.watch('{l}lock', '{l}page')
   expect(await other.exists('{l}lock')).toBe(0)
   expect(await other.dbsize()).toBe(0)
@@ -126,7 +126,7 @@ it('a watched key that was missing is missing for everybody, and nothing is left
   await expect.poll(() => cache.set('{l}lock', 'theirs', { ifAbsent: true })).toMatchObject({ applied: true })
 })
 
-it('a transaction that only reads comes to its end while others write its key all the time', async () => {
+it('a read-only transaction finishes even if other clients write its keys continuously', async () => {
   const over = new AbortController()
   const write = async (): Promise<void> => {
     while (!over.signal.aborted)
@@ -146,7 +146,7 @@ it.each([
   [2_100, 'there'],
   [2_100, 'missing'],
 ])(
-  'MGET of %i keys of a busy slot shows two of them at one moment, while the others are %s',
+  'MGET of %i keys of a busy slot reads a pair of keys atomically, while the other keys are %s',
   async (count, others) => {
     const keys = Array.from({ length: count }, (_, at) => `{m}${at}`)
     const pair = [keys[0] ?? '', keys.at(-1) ?? '']

@@ -24,7 +24,7 @@ async function fill(): Promise<void> {
     )
 }
 
-it('a lock stays where pages are evicted, also after it was prolonged', async () => {
+it('a Redis lock survives the eviction of cached values, even after the lock was extended', async () => {
   await redis.set('{a}nx', 'me', 'PX', 600_000, 'NX')
   await redis.setnx('{a}setnx', 'me')
   await redis.getset('{a}setnx', 'me again')
@@ -47,7 +47,7 @@ it('a lock stays where pages are evicted, also after it was prolonged', async ()
   expect(await redis.exists('cached')).toBe(0)
 })
 
-it('more locks than there is room for are refused with the name of the limit', async () => {
+it('Redis locks beyond their reserved space are refused with an error that names the limit', async () => {
   const locks = Array.from({ length: 2_000 }, (_, at) =>
     redis.set(`${'lock'.repeat(250)}:${at}`, 'x'.repeat(100), 'PX', 600_000, 'NX'),
   )
@@ -60,7 +60,7 @@ it('more locks than there is room for are refused with the name of the limit', a
   expect(await redis.set('page', PAGE)).toBe('OK')
 })
 
-it('a lock is given back by its holder alone', async () => {
+it('the unlock script, DELIFEQ and DELEX release a Redis lock only for its holder', async () => {
   await redis.set('lock', 'me', 'PX', 600_000, 'NX')
   expect(await redis.eval(UNLOCK, 1, 'lock', 'other')).toBe(0)
   expect(await redis.call('DELIFEQ', 'lock', 'other')).toBe(0)
@@ -93,7 +93,7 @@ it.each([
   await lock.release()
 })
 
-it('DEL breaks a native lock that it names', async () => {
+it('DEL with the name of a native lock releases that lock', async () => {
   const lock = await cache.lock('stuck')
   expect(await redis.del('stuck')).toBe(1)
   await (await cache.lock('stuck', { timeout: 0 })).release()

@@ -13,7 +13,7 @@ afterAll(async () => {
   await server.close()
 })
 
-it('a pinned database has one slot and its own keys, and says that it is never evicted', async () => {
+it('a pinned database has one slot and separate keys, and reports the policy noeviction', async () => {
   await expect(redis.msetnx('a', 1, 'b', 2)).rejects.toThrow(/^CROSSSLOT .* 16 to 31/)
   await queues.multi().msetnx('a', 1, '{x}b', 2).rpush('q', 'job').exec()
   await redis.flushdb()
@@ -26,7 +26,7 @@ it('a pinned database has one slot and its own keys, and says that it is never e
   await expect(redis.call('select', 32)).rejects.toThrow('out of range')
 })
 
-it('a notification names a pinned database, and the key without its prefix', async () => {
+it('a keyspace notification for a pinned database names the database, and the key without its internal prefix', async () => {
   const subscriber = redis.duplicate()
   onTestFinished(() => subscriber.disconnect())
   await redis.config('SET', 'notify-keyspace-events', 'E$')
@@ -35,7 +35,7 @@ it('a notification names a pinned database, and the key without its prefix', asy
   expect(message).toEqual(['__keyevent@16__:set', 'a'])
 })
 
-it('the native paths treat a collection as Redis does', async () => {
+it('GET, INCR, DEL and other basic commands treat a key that holds a collection as Redis does', async () => {
   await redis.hset('h', 'f', 1)
   await expect(redis.get('h')).rejects.toThrow(/^WRONGTYPE/)
   await expect(redis.incr('h')).rejects.toThrow(/^WRONGTYPE/)
@@ -49,7 +49,7 @@ it('the native paths treat a collection as Redis does', async () => {
   expect(await Promise.all(replies)).toEqual([[null, null], 1, 0, 1, 1])
 })
 
-it('a pop over several slots takes the first key with an element, and waits for any', async () => {
+it('a blocking pop over several slots takes the first non-empty key, and otherwise waits for any of the keys', async () => {
   await Promise.all([redis.rpush('b', 1), redis.rpush('c', 2)])
   expect(await redis.blpop('a', 'c', 'b', 0)).toEqual(['c', '2'])
   const popped = other.blmpop(0, 2, 'a', 'c', 'LEFT', 'COUNT', 5)
@@ -58,7 +58,7 @@ it('a pop over several slots takes the first key with an element, and waits for 
   expect(await popped).toEqual(['c', ['3', '4']])
 })
 
-it('a reply that is too long for a leader takes the fallback for strings, and changes nothing in a collection', async () => {
+it('a script whose reply is too long for the leader falls back for strings, and fails unapplied for a collection', async () => {
   const script = (write: string): string =>
     `redis.call('${write}', KEYS[1], 1) return string.rep(ARGV[1], 5000)`
   const kilobyte = 'x'.repeat(1_000)

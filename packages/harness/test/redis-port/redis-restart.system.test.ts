@@ -93,7 +93,7 @@ async function nodeRedis() {
 it.each([
   ['ioredis', ioredis],
   ['node-redis', nodeRedis],
-])('%s finds each key once, before and after it has learned that a node is back', async (_, open) => {
+])('%s lists each key once, both before and after it has learned that a node is back', async (_, open) => {
   const client = await open()
   const writeAll = () => Promise.all(KEYS.map(client.set))
   const expectAllKeys = async () => expect((await client.keys()).toSorted()).toEqual(KEYS.toSorted())

@@ -12,7 +12,7 @@ afterAll(async () => {
   await server.close()
 })
 
-it('keys of clients with other codecs are listed, counted, read, copied and deleted', async () => {
+it('a Redis client can list, count, read, copy and delete keys that were written with other codecs', async () => {
   const session = { cookie: { path: '/' }, user: 'é' }
   const bytes = Uint8Array.of(0xc1, 0xff, 0x00)
   await Promise.all([json.set('{v}session', session), raw.set('{v}raw', bytes), redis.set('{v}text', 'one')])

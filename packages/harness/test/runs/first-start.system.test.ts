@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { runBuilt } from '../support/run-built.ts'
 
-it('of two processes that open a blank directory at the same moment one gets it, also from different containers', async () => {
+it('only one of two processes that open an empty directory at once gets it, even from different containers', async () => {
   const { code, output } = await runBuilt('main-harness', 'run', 'open-race', '--rounds', '12')
   expect(output).toContain('verdict: ok')
   // Outside of CI plain processes are enough: they find each other by the names of processes too.

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { runBuilt } from '../support/run-built.ts'
 import { skipIfLacking } from '../support/skip.ts'
 
-test('of two nodes on each of three machines, as the template unit starts them, every shard is served when one machine dies', async (context) => {
+test('with two nodes on each of three machines, every shard is served after one machine dies', async (context) => {
   const ended = await runBuilt('main-harness', 'run', 'machines', '--shards', '3')
   skipIfLacking(context, ended)
   const { code, output } = ended

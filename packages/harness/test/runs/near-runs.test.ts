@@ -9,7 +9,7 @@ const step = (f: Step['f'], value: string, call: number, end = call + 1): Step =
   return: end,
 })
 
-it('an old value is legal during a write; after the write, the shortest history has three operations', () => {
+it('an old value is legal during a write, and after the write gives a counterexample of three operations', () => {
   const [first, second, stale] = [step('set', 'old', 0), step('set', 'new', 10, 20), step('get', 'old', 21)]
   const legal = [first, step('get', 'old', 5), step('get', 'old', 15), second, step('get', 'new', 30)]
   expect(checkSteps(legal)).toEqual({ verdict: 'ok', shortest: [] })

@@ -6,7 +6,7 @@ import { skipIfLacking } from '../support/skip.ts'
 const TIMEOUT_MS = 180_000
 
 test(
-  'each fault of the network does to a link what it says',
+  'each network fault has its documented effect on a real link',
   async (context) => {
     const ended = await runBuilt('main-harness', 'run', 'network')
     skipIfLacking(context, ended)

@@ -9,7 +9,7 @@ import { runs } from '../../src/runs/runs.ts'
 
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
-it('the guide has a row for each named run, and each npm script starts a run that exists', () => {
+it('the harness guide has a row for each named run, and each npm script starts a run that exists', () => {
   const names = runs.filter((run) => run.forwardsArguments !== true).map(({ name }) => name)
   const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
     ([, name]) => name,
@@ -32,11 +32,11 @@ function parse(...given: string[]): Record<string, string | number | boolean | u
   return command.parse(given, { from: 'user' }).opts()
 }
 
-it('flags that are not given have their defaults', () => {
+it('omitted flags of a named run have their defaults', () => {
   expect(parse()).toEqual({ shards: 8, killEvery: 0, grow: false })
 })
 
-it('the command that repeats a run has its flags, but for the directory of its results', () => {
+it('the command that reproduces a named run has all its flags except --out', () => {
   expect(reproduceCommand(parse('--kill-every', '0.5', '--grow', '--out', 'results'), 'elastic')).toBe(
     'npx quorate-harness run elastic --shards 8 --kill-every 0.5 --grow',
   )
@@ -47,6 +47,6 @@ it.each([
   ['--shards', '1.5'],
   ['--kill-every', 'often'],
   ['--kill-every', '-1'],
-])('%s %s is refused', (flag, value) => {
+])('a named run refuses %s %s', (flag, value) => {
   expect(() => parse(flag, value)).toThrow(/is invalid/)
 })

@@ -127,8 +127,8 @@ function refusal(text: string): Pick<ScheduleError, 'code' | 'line'> | null {
   }
 }
 
-describe('a schedule', () => {
-  it('is read back as it was printed, whatever faults it has', () => {
+describe('schedules', () => {
+  it('any schedule is parsed back as it was printed', () => {
     fc.assert(
       fc.property(schedules, (faults) => {
         expect(parseSchedule(formatSchedule(faults))).toEqual(faults)
@@ -136,18 +136,18 @@ describe('a schedule', () => {
     )
   })
 
-  it('keeps its kinds, as the simulator can have each of them', () => {
+  it('the simulator supports every kind of fault that schedules use', () => {
     const simulated = table.filter((one) => whyNotSimulated(one) === null)
     expect(simulated.map((one) => one.name)).toEqual(expect.arrayContaining(allKinds))
   })
 
-  it('may leave out an argument that has a default, and is printed without it', () => {
+  it('a schedule may omit an argument that has a default, and is printed without that argument', () => {
     const text = '1.000 partition-one node=n1 for=5\n'
     expect(parseSchedule(text)[0]?.arguments).toEqual({ node: 'n1', for: 5, reject: false, flap: [] })
     expect(formatSchedule(parseSchedule(text))).toBe(text)
   })
 
-  it('never fails with anything but a ScheduleError, whatever the text', () => {
+  it('parsing any text either succeeds or throws a ScheduleError', () => {
     const word = fc.oneof(
       fc.constantFrom(
         ...allKinds,
@@ -169,7 +169,7 @@ describe('a schedule', () => {
     )
   })
 
-  it('may have comments, empty lines, and arguments in any order', () => {
+  it('a schedule may have comments, empty lines, and arguments in any order', () => {
     const text = '# of seed 7\n\n  1.5 pause for=20 node=n1\r\n2 cut nodes=n1,n2\n'
     expect(parseSchedule(text)).toEqual([
       { atMs: 1_500, kind: 'pause', arguments: { node: 'n1', for: 20 } },
@@ -194,24 +194,24 @@ describe('a schedule', () => {
     ['1 wipe node=n1 for=5 back=1 power=true', 'BAD_ARGUMENT'],
     ['9 cut nodes=n1,n2\n1 cut nodes=n1,n2', 'NOT_ASCENDING'],
     ['1 partition-one node=n1 for=5000\n2 slow-link from=n1 to=n2 for=1 extra=1', 'OVERLAP'],
-  ])('is refused by line and reason: %s', (text, code) => {
+  ])('an invalid schedule is refused with its line and reason: %s', (text, code) => {
     expect(refusal(`# heading\n${text}`)).toEqual({ code, line: text.includes('\n') ? 3 : 2 })
   })
 
-  it('lets faults of unlike families overlap, and one begin when the last of its family ends', () => {
+  it('faults of different families may overlap, and a fault may start when the last fault of its family ends', () => {
     const text = '1 pause node=n1 for=5000\n2 cut nodes=n1,n2\n6 pause node=n2 for=1\n'
     expect(parseSchedule(text)).toHaveLength(3)
   })
 
-  it('prints a fault as kind and arguments', () => {
+  it('a fault is printed as its kind followed by its arguments', () => {
     expect(
       formatFault({ kind: 'members', arguments: { group: 2, nodes: ['n1', 'n3'], withdraw: null, for: 9 } }),
     ).toBe('members group=2 nodes=n1,n3 for=9 withdraw=never')
   })
 })
 
-describe('the values of arguments', () => {
-  it('have one way to be written', () => {
+describe('argument values', () => {
+  it('each argument value has only one accepted spelling', () => {
     expect(['-0', '--1', '1e3', '+1', ' 1', ''].map((text) => offset.parse(text))).toEqual(
       Array.from({ length: 6 }, () => undefined),
     )

@@ -13,7 +13,7 @@ import type { SeedResult } from '../../src/simulation/run-seed.ts'
 const RUNS_MAX = 1_000
 
 describe('shrinking a failing run', () => {
-  it('leaves exactly the faults that are needed, whichever they are', async () => {
+  it('shrinking keeps exactly the faults that the failure needs', async () => {
     await fc.assert(
       fc.asyncProperty(fc.uniqueArray(fc.nat(40), { maxLength: 20 }), fc.nat(), async (numbers, mask) => {
         const faults = numbers.toSorted((left, right) => left - right)
@@ -25,7 +25,7 @@ describe('shrinking a failing run', () => {
     )
   })
 
-  it('stops when it has had its runs, with a schedule that fails', async () => {
+  it('shrinking stops at its limit of runs, with a schedule that still fails', async () => {
     const faults = Array.from({ length: 30 }, (_, at) => at)
     const tried: (readonly number[])[] = []
     const { faults: left, runs } = await shrinkFaults(
@@ -87,7 +87,7 @@ function resultOf(given: SeedResult['schedule'], violations: readonly Violation[
 }
 
 describe('a failing seed', () => {
-  it('leaves a schedule that fails for the same reason, and a picture of that run', async () => {
+  it('shrinking a failing seed writes a schedule that fails for the same reason, and a page of that run', async () => {
     const out = mkdtempSync(path.join(os.tmpdir(), 'quorate-shrink-'))
     // The crash breaks the run; without the pause it fails for another reason.
     const judge = ({ schedule: text = '' }: SeedJob): SeedResult => {
@@ -121,7 +121,7 @@ describe('a failing seed', () => {
 })
 
 describe('the flags of the simulator', () => {
-  it('all stand in the command that replays a seed', () => {
+  it('the command that replays a seed includes all simulator flags', () => {
     const flags = '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --workload a,b --seed 7'
     const { common } = parseSimArguments(flags.split(' '))
     expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
@@ -134,7 +134,7 @@ describe('the flags of the simulator', () => {
     ['--seeds 1..3 --print-schedule', '--print-schedule requires'],
     ['--shrink 0', 'positive integer'],
     ['--seeds 3..1', 'such as 1..300'],
-  ])('refuse what makes no sense: %s', (flags, reason) => {
+  ])('the simulator refuses the flags "%s"', (flags, reason) => {
     expect(() => parseSimArguments(flags.split(' ').filter((flag) => flag !== ''))).toThrow(reason)
   })
 })

@@ -46,7 +46,7 @@ function resultOf(seed: number): SeedResult {
   return result
 }
 
-it('three seeds of a simulated cluster keep every promise, twice with equal traces', async () => {
+it('three seeds of a simulated cluster keep every guarantee, and give equal traces when they are run twice', async () => {
   const { code, output } = await runBuilt('main-sim', '--seeds', '1..3', '--jobs', '2', '--twice', ...time)
   expect(output).toContain('verdict: ok')
   expect(output).toContain('3 seeds twice: equal traces')
@@ -54,26 +54,26 @@ it('three seeds of a simulated cluster keep every promise, twice with equal trac
 })
 
 it.each([58, 59])(
-  'operators change the plan all the time, and the cluster comes to rest as it says (seed %i)',
+  'the cluster converges to its plan after operators have changed the plan repeatedly (seed %i)',
   (seed) => {
     expect(resultOf(seed).faults['plan']).toBeGreaterThanOrEqual(3)
   },
 )
 
-it('a workload of one’s own runs in the simulator as it is written for real processes', () => {
+it('a custom workload for real processes runs unchanged in the simulator', () => {
   expect(resultOf(58).workloads['tickets']).toBeGreaterThan(100)
 })
 
-it('clients with near caches and holders of locks keep every promise while they stand still', () => {
+it('near caches and locks keep every guarantee while their clients are paused', () => {
   expect(resultOf(1001).barrierWaits).toBeGreaterThanOrEqual(20)
   expect(resultOf(1001).workloads['locks']).toBeGreaterThan(0)
 })
 
-it('slots move between shards that come and go all the time, and two seeds keep every promise', () => {
+it('two seeds keep every guarantee while slots move and shards are added and removed', () => {
   expect(resultOf(2).slotsMoved + resultOf(3).slotsMoved).toBeGreaterThanOrEqual(10)
 })
 
-it('slots that are ordered to a shard before it is founded do not keep it from being founded', async () => {
+it("a slot move to a shard that is not initialized yet does not block that shard's initialization", async () => {
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-sim-'))
   const file = path.join(directory, 'early.schedule')
   const change = { shards: { do: 'move', to: 1, slots: [229, 882, 4_292, 4_755, 5_715] }, maxPauseMs: 300 }
@@ -88,7 +88,7 @@ it('slots that are ordered to a shard before it is founded do not keep it from b
   await rm(directory, { recursive: true })
 })
 
-it('a seed prints its schedule and a readable run, and is the same under that schedule', async () => {
+it('a seed prints its schedule and a readable run, and replaying that schedule gives the same trace', async () => {
   const { traceHash, schedule } = resultOf(6)
   const text = formatSchedule(schedule)
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-schedule-'))
@@ -113,12 +113,12 @@ it('a seed prints its schedule and a readable run, and is the same under that sc
 })
 
 // A wiped node must not come back under its old identity (A11).
-it('a wiped node comes back as another one, while groups change and single connections are silent', () => {
+it('a seed with wiped nodes, membership changes and silent connections keeps every guarantee', () => {
   const { faults } = resultOf(1270)
   for (const kind of ['wipe', 'members', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
 })
 
-it('an old copy of a directory halts before it is believed, while groups change and links clog', () => {
+it('a seed with old copies of directories, membership changes and clogged links keeps every guarantee', () => {
   const { faults } = resultOf(576)
   for (const kind of ['old-copy', 'members', 'swizzle', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
 })

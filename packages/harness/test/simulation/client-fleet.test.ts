@@ -53,14 +53,14 @@ const emptyRead: Operation = {
   returnMs: 3,
 }
 
-it('a judge that fails does not take the findings of another one with it', async () => {
+it('a workload checker that throws does not discard the violations of another checker', async () => {
   const found: Violation = { checker: 'windows', message: 'counted twice', operations: [] }
   const fleet = await stoppedFleet({ combined: unanswered, windows: async () => [found] })
   await expect(fleet.judge()).rejects.toThrow('no node answers')
   expect(fleet.violations()).toEqual([found])
 })
 
-it('a lost write is found without the last reads', async () => {
+it('a lost write is reported even if the final reads fail', async () => {
   const fleet = await stoppedFleet({ combined: unanswered })
   await expect(fleet.judge()).rejects.toThrow('no node answers')
   fleet.histories.get('combined')?.push(write)

@@ -28,15 +28,25 @@ const isWhole = (found: readonly NodeStatus[], damagedMachine?: string): boolean
 }
 
 it.each<[string, boolean, NodeStatus[], string | undefined]>([
-  ['all are there', true, statuses(['n1', 'n2', 'n3'], ['n1', 'n2', 'n3']), undefined],
-  ['one is behind', false, statuses(['n1', 'n2', 'n3'], ['n1', 'n2', 'n3'], 'n3'), undefined],
-  ['one is away', false, statuses(['n1', 'n2', 'n3'], ['n2', 'n3']), undefined],
-  ['one is damaged', true, statuses(['n1', 'n2', 'n3'], ['n2', 'n3']), 'n1'],
-  ['another one is away too', false, statuses(['n1', 'n2', 'n3', 'n4', 'n5'], ['n2', 'n3', 'n4']), 'n1'],
-  ['one was wiped', true, statuses(['was-1', 'n2', 'n3'], ['n2', 'n3']), 'n1'],
+  ['all replicas are up to date', true, statuses(['n1', 'n2', 'n3'], ['n1', 'n2', 'n3']), undefined],
+  ['one replica is behind', false, statuses(['n1', 'n2', 'n3'], ['n1', 'n2', 'n3'], 'n3'), undefined],
+  ['one replica is down', false, statuses(['n1', 'n2', 'n3'], ['n2', 'n3']), undefined],
+  ['one replica is damaged', true, statuses(['n1', 'n2', 'n3'], ['n2', 'n3']), 'n1'],
+  [
+    'one replica is damaged and another is down',
+    false,
+    statuses(['n1', 'n2', 'n3', 'n4', 'n5'], ['n2', 'n3', 'n4']),
+    'n1',
+  ],
+  ['one replica was wiped', true, statuses(['was-1', 'n2', 'n3'], ['n2', 'n3']), 'n1'],
   // Seed 1600 found this case.
-  ['it was wiped, then damaged', true, statuses(['was-1', 'n2', 'n3', 'n4', 'n1'], ['n3', 'n2', 'n4']), 'n1'],
-  ['both were a majority', false, statuses(['was-1', 'n2', 'n1'], ['n2']), 'n1'],
-])('%s: %s', (_, whole, found, damaged) => {
+  [
+    'a node was wiped and then damaged',
+    true,
+    statuses(['was-1', 'n2', 'n3', 'n4', 'n1'], ['n3', 'n2', 'n4']),
+    'n1',
+  ],
+  ['the wiped and the damaged replica were a majority', false, statuses(['was-1', 'n2', 'n1'], ['n2']), 'n1'],
+])('when %s, the group counts as converged: %s', (_, whole, found, damaged) => {
   expect(isWhole(found, damaged)).toBe(whole)
 })

@@ -70,24 +70,27 @@ function errorOf(use: () => unknown): unknown {
   }
 }
 
-describe('during a simulation', () => {
-  it('everything that is guarded is tried here', () => {
+describe('simulation guards', () => {
+  it('every guarded function has a test case in this file', () => {
     expect(Object.keys(forbidden).toSorted()).toEqual(guarded.toSorted())
   })
 
-  it.each(Object.entries(forbidden))('%s throws, is reported, and works again afterwards', (_, uses) => {
-    for (const use of uses) {
-      const reported: string[] = []
-      const remove = installGuards(({ message }) => reported.push(message))
-      const error = errorOf(use)
-      remove()
-      expect(String(error)).toContain('inside a simulation')
-      expect(reported).toHaveLength(1)
-      expect(use).not.toThrow()
-    }
-  })
+  it.each(Object.entries(forbidden))(
+    '%s throws and is reported inside a simulation, and works again afterwards',
+    (_, uses) => {
+      for (const use of uses) {
+        const reported: string[] = []
+        const remove = installGuards(({ message }) => reported.push(message))
+        const error = errorOf(use)
+        remove()
+        expect(String(error)).toContain('inside a simulation')
+        expect(reported).toHaveLength(1)
+        expect(use).not.toThrow()
+      }
+    },
+  )
 
-  it('virtual time goes on', async () => {
+  it('virtual time still advances while the guards are installed', async () => {
     const remove = installGuards()
     try {
       const time = new VirtualTime(new Trace())
@@ -100,7 +103,7 @@ describe('during a simulation', () => {
   })
 })
 
-it('a history that needs a search is judged while the guards are installed', () => {
+it('the linearizability search works while the guards are installed', () => {
   const call = {
     process: 'c1',
     f: 'get',

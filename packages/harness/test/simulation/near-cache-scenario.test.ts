@@ -3,11 +3,11 @@ import { expect, it } from 'vitest'
 import { judgeHistory } from '../../src/check/judge.ts'
 import { NearCacheScenario, readWithSlowClock } from '../../src/simulation/near-cache-scenario.ts'
 
-it('clocks that are four times too slow do no harm', async () => {
+it("near-cache reads stay linearizable if the reader's clock runs four times too slowly", async () => {
   expect(await readWithSlowClock(1 / 4)).toEqual([])
 })
 
-it('a control: slower clocks are illegal, and the evidence ends with the old value from memory', async () => {
+it('as a control, a clock five times too slow gives a violation that ends with the old value from memory', async () => {
   const [violation, ...others] = await readWithSlowClock(1 / 5)
   expect(others).toEqual([])
   expect(violation?.checker).toBe('linearizability')
@@ -17,7 +17,7 @@ it('a control: slower clocks are illegal, and the evidence ends with the old val
 })
 
 it.each([{ how: 'lease' }, { how: 'stale', maxAge: 200 }] as const)(
-  'a $how read right after a sleep does not come from memory',
+  'a $how read right after the machine has slept does not come from the near cache',
   async (read) => {
     const scene = await NearCacheScenario.start()
     await scene.warmCache('old')

@@ -13,8 +13,8 @@ function start() {
   return { trace, time, process: new SimulatedProcess('n1', time) }
 }
 
-describe('a simulated process', () => {
-  it('runs the end of a turn at the same instant, behind what was ready', async () => {
+describe('simulated processes', () => {
+  it('an end-of-turn callback runs at the same instant, after the timers that were due', async () => {
     const { time, process } = start()
     const seen: string[] = []
     process.timers.after(5, () => {
@@ -26,7 +26,7 @@ describe('a simulated process', () => {
     expect(seen).toEqual(['first', 'second', 'turn 5'])
   })
 
-  it('fires no timer that was cancelled, and none of a process that was killed', async () => {
+  it('neither a cancelled timer nor a timer of a killed process fires', async () => {
     const { time, process } = start()
     const seen: string[] = []
     process.timers.after(5, () => seen.push('cancelled')).cancel()
@@ -36,7 +36,7 @@ describe('a simulated process', () => {
     expect(seen).toEqual([])
   })
 
-  it('holds the events of a paused process until it goes on', async () => {
+  it('a paused process gets its events when it resumes', async () => {
     const { time, process } = start()
     const seen: number[] = []
     process.timers.after(5, () => seen.push(time.nowMs))
@@ -49,7 +49,7 @@ describe('a simulated process', () => {
     expect(seen).toEqual([50, 50])
   })
 
-  it('gives one that stood still what each connection brought in its order, and the connections in any', async () => {
+  it('a resumed process gets the frames of each connection in order, and the connections in random order', async () => {
     const orders = new Set<string>()
     for (let seed = 1; seed <= 20; seed += 1) {
       const { time, process } = start()
@@ -71,7 +71,7 @@ describe('a simulated process', () => {
     expect([...orders].toSorted()).toEqual(['12ab', 'ab12'])
   })
 
-  it('lets a clock run faster and never back', async () => {
+  it('a simulated monotonic clock can change its rate, but never goes back', async () => {
     const { time, process } = start()
     await time.run(100)
     process.skew({ rate: 2, wallOffsetMs: -5_000 })
@@ -90,13 +90,13 @@ describe('the trace', () => {
     await time.run(100)
     return trace.digest()
   }
-  it('is the same for the same events and another for others', async () => {
+  it('the trace hash is equal for equal events, and differs for different events', async () => {
     expect(await hashOf(3)).toBe(await hashOf(3))
     expect(await hashOf(3)).not.toBe(await hashOf(4))
   })
 })
 
-describe('a simulated network', () => {
+describe('the simulated network', () => {
   function pair() {
     const world = new World(1, new Trace(), (host) => host.startsWith('n'))
     const [left, right] = ['n1', 'n2'].map((name) => new SimulatedProcess(name, world.time))
@@ -125,7 +125,7 @@ describe('a simulated network', () => {
     return { world, left, right, send, received, kept }
   }
 
-  it('delivers in order and overwrites what a receiver keeps', async () => {
+  it('the network delivers frames in order, and overwrites a buffer that the receiver keeps', async () => {
     const { world, send, received, kept } = await connected()
     for (const text of ['hello', 'one', 'two']) send(text)
     await world.pass(100)
@@ -133,7 +133,7 @@ describe('a simulated network', () => {
     expect(kept[0]?.[0]).toBe(0xdb)
   })
 
-  it('holds frames while the direction is severed and delivers them when it heals', async () => {
+  it('the network holds frames while a link is cut, and delivers them when the link heals', async () => {
     const { world, send, received } = await connected()
     const cut = world.impair([{ from: 'n1', to: 'n2' }], { cut: 'drop' })
     send('hello')
@@ -145,7 +145,7 @@ describe('a simulated network', () => {
     expect(received).toEqual(['hello'])
   })
 
-  it('keeps a link severed until the last fault that cuts it has ended', async () => {
+  it('a link stays cut until the last fault that cuts it has ended', async () => {
     const { world, send, received } = await connected()
     const [first, second] = [1, 2].map(() => world.impair([{ from: 'n1', to: 'n2' }], { cut: 'drop' }))
     send('hello')
@@ -157,7 +157,7 @@ describe('a simulated network', () => {
     expect(received).toEqual(['hello'])
   })
 
-  it('delays frames on a slow link, and proves nothing of a link that carried none', async () => {
+  it('a slow link delays frames, and a link that carried no frames gives no evidence of the fault', async () => {
     const { world, send, received } = await connected()
     const slow = world.impair([{ from: 'n1', to: 'n2' }], { delayMs: 300 })
     const back = world.impair([{ from: 'n2', to: 'n1' }], { delayMs: 300 })
@@ -172,7 +172,7 @@ describe('a simulated network', () => {
     ])
   })
 
-  it('loses and repeats frames between nodes in a storm, but never the one that opens a connection', async () => {
+  it('a lossy network drops and duplicates frames between nodes, but never the first frame of a connection', async () => {
     const { world, send, received } = await connected()
     world.conditions.profile = { delayMsMean: 1, loss: 0.5, duplication: 0.5, overtakingMs: 5 }
     send('hello')
@@ -183,7 +183,7 @@ describe('a simulated network', () => {
     expect(new Set(received).size).toBeLessThan(received.length)
   })
 
-  it('gives a paused receiver its frames when it goes on', async () => {
+  it('a paused receiver gets its frames when it resumes', async () => {
     const { world, right, send, received } = await connected()
     right.pause()
     send('hello')
@@ -195,8 +195,8 @@ describe('a simulated network', () => {
   })
 })
 
-describe('seeded chance', () => {
-  it('gives every stream of a seed its own sequence, the same each time', () => {
+describe('seeded randomness', () => {
+  it('each random stream of a seed has its own reproducible sequence', () => {
     const draw = (stream: string) =>
       Array.from({ length: 4 }, new SeededRandom(7, stream).next.bind(new SeededRandom(7, stream)))
     expect(draw('a')).toEqual(draw('a'))
@@ -205,7 +205,7 @@ describe('seeded chance', () => {
 })
 
 describe('a node that is cut off', () => {
-  it('takes every other client along; the others, and who knows a single node, see what they saw', () => {
+  it('isolating a node also partitions every second client, except clients that know only one node', () => {
     const world = new World(1, new Trace(), (host) => host.startsWith('n'))
     const { conditions } = world
     world.impair(bothWays(across(['n1'], ['n2', 'n3'])), { cut: 'drop' })

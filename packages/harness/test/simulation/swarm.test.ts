@@ -6,7 +6,7 @@ import { transfers } from '../../src/workload/transfers.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
 
-it('with operators every cluster heals and has a spare node, and all else is as without them', () => {
+it('plan changes add self-healing and a spare node to a simulated run, and change nothing else', () => {
   for (const seed of SEEDS) {
     const plain = planRun(seed)
     const { operatorPauseMsMean, spares, settings, ...rest } = planRun(seed, { plans: true })
@@ -17,7 +17,7 @@ it('with operators every cluster heals and has a spare node, and all else is as 
   }
 })
 
-it('near caches change nothing else of a plan, and some seeds have them unasked', () => {
+it('near caches change nothing else in a simulated run, and some seeds enable them by default', () => {
   const hasNear = (seed: number): boolean => planRun(seed).clientFaultPauseMsMean !== undefined
   for (const seed of SEEDS.filter((one) => !hasNear(one))) {
     const { clientFaultPauseMsMean, ...rest } = planRun(seed, { near: true })
@@ -33,7 +33,7 @@ it('near caches change nothing else of a plan, and some seeds have them unasked'
 const mixOf = (seed: number, overrides?: RunOverrides): string[] =>
   drawWorkloads(seed, planRun(seed, overrides), overrides).map(({ workload }) => workload.name)
 
-it('every seed has `combined`, and draws its own mix of the workloads that do something else', () => {
+it('every seed runs `combined`, plus its own random mix of the other workloads', () => {
   for (const seed of SEEDS) expect(mixOf(seed)[0]).toBe('combined')
   const drawn = new Set(SEEDS.flatMap((seed) => mixOf(seed)))
   expect([...drawn]).toEqual(expect.arrayContaining(['fills', 'windows', 'set', 'transfers']))
@@ -41,7 +41,7 @@ it('every seed has `combined`, and draws its own mix of the workloads that do so
   expect(new Set(SEEDS.map((seed) => mixOf(seed).join())).size).toBeGreaterThan(4)
 })
 
-it('a cluster that evicts has fills if it was asked for, and no workload that cannot judge evictions', () => {
+it('a run with --cache includes the fills workload, and no workload that cannot check evictions', () => {
   for (const seed of SEEDS) {
     expect(planRun(seed, { cache: true }).maxBytes).toBeGreaterThan(0)
     expect(mixOf(seed, { cache: true })).toContain('fills')
@@ -49,7 +49,7 @@ it('a cluster that evicts has fills if it was asked for, and no workload that ca
   }
 })
 
-it('a workload that is asked for runs once in every seed, on a cluster that keeps everything if it needs one', () => {
+it('a requested workload runs once in every seed, without eviction if the workload requires that', () => {
   const overrides = { workloads: [transfers] }
   for (const seed of SEEDS) {
     expect(planRun(seed, overrides).maxBytes).toBe(0)
@@ -57,7 +57,7 @@ it('a workload that is asked for runs once in every seed, on a cluster that keep
   }
 })
 
-it('a module takes the place of a drawn workload of the same name', () => {
+it('a workload from a module replaces a randomly drawn workload of the same name', () => {
   const copy = { ...fills }
   const overrides = { cache: true, workloads: [copy] }
   const named = drawWorkloads(1, planRun(1, overrides), overrides).filter(

@@ -19,7 +19,7 @@ const SCHEDULE = `
   6 drain node=n1 for=3000
   9 disks-full nodes=n1,n2 for=1500 restart=no`
 
-it('each takes effect, and the cluster serves afterwards', async () => {
+it('each fault takes effect in the simulated lab, and the cluster serves requests afterwards', async () => {
   const world = new World(1, new Trace(), (host) => host.startsWith('n'))
   const options = { nodes: 3, spares: 1, shards: 2, settings: {}, maxBytes: 0, removed: () => {} }
   const cluster = new SimulatedCluster(world, options)

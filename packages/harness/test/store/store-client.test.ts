@@ -21,7 +21,7 @@ function failing(error: Error): StoreClient {
   return { get: fail, set: fail, del: fail, incr: fail }
 }
 
-test('a write that fails has an unknown outcome, unless the store refused it', async () => {
+test('a failed write has an unknown outcome, unless the store refused it', async () => {
   const client = workloadClient({
     ...failing(new Error('timed out')),
     del: () => Promise.reject(new Error('too many')),
@@ -31,17 +31,17 @@ test('a write that fails has an unknown outcome, unless the store refused it', a
   expect(await client.execute(plan('del'))).toMatchObject({ type: 'fail', error: 'too many' })
 })
 
-test('a read that fails has changed nothing', async () => {
+test('a failed read is recorded as having no effect', async () => {
   const client = workloadClient(failing(new Error('timed out')))
   expect(await client.execute(plan('get'))).toMatchObject({ type: 'fail', seen: null })
 })
 
-test('an operation that the client does not have is no outcome', async () => {
+test('an operation that the store client does not implement throws instead of being recorded', async () => {
   const client = workloadClient(failing(new Error('timed out')))
   await expect(client.execute(plan('cas', 'a'))).rejects.toThrow('the client does not implement cas')
 })
 
-test('answers become what a workload judges', async () => {
+test('the answers of a store client are converted to the outcomes that workloads check', async () => {
   const client = workloadClient({
     get: async () => ({ text: '"there"', version: 5 }),
     set: async () => 7,
@@ -63,7 +63,7 @@ test('answers become what a workload judges', async () => {
   ])
 })
 
-test('a client without increments adds by conditional sets', async () => {
+test('a store client without incr increments through conditional sets', async () => {
   const versions = [3, 4]
   const client: StoreClient = {
     ...failing(new Error('no answer')),
@@ -105,14 +105,14 @@ async function outcomeOf(listener: RequestListener | null): Promise<string> {
   return (await client.execute(plan('set', 'a'))).type
 }
 
-test('a request was not done if nobody listened, or the store says so', async () => {
+test('a request counts as failed if no server listens, or if the store refuses it', async () => {
   const refuse: RequestListener = (_, response) =>
     response.writeHead(429).end('{"error":"too many requests"}')
   expect(await outcomeOf(refuse)).toBe('fail')
   expect(await outcomeOf(null)).toBe('fail')
 })
 
-test('a request may have been done if its connection breaks, or the store gave up waiting', async () => {
+test('a request has an unknown outcome if its connection breaks, or if the store times out', async () => {
   expect(await outcomeOf((request) => request.socket.destroy())).toBe('info')
   const giveUp: RequestListener = (_, response) =>
     response.writeHead(503).end('{"error":"request timed out"}')

@@ -9,7 +9,7 @@ import { LeaderPoller } from '../../src/trial/leader-poller.ts'
 
 const TAKES_MS = 700
 
-it('a leader is timestamped by the response, not by the request', async () => {
+it('a leader sample carries the time of the response, not of the request', async () => {
   let now = 100
   const leading = [{ machine: 'n1', group: '1', term: 2 }]
   const leaders = vi.fn<NonNullable<Store['leaders']>>(async () => {
@@ -21,7 +21,7 @@ it('a leader is timestamped by the response, not by the request', async () => {
   expect(await watch.end()).toEqual([{ atMs: 100 + TAKES_MS, leading }])
 })
 
-it('a fault is dated from when it began to strike', async () => {
+it('a fault record starts at the time when the injection began', async () => {
   let now = 100
   const lab = { machines: [] } as unknown as RealLab
   const nemesis: Nemesis = {

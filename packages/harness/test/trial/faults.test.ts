@@ -13,22 +13,25 @@ const refused = async (): Promise<never> => {
 it.each([
   ['proved', { proof: refused, heal: async () => {} }, null],
   ['healed', { proof: async () => 'seen', heal: refused }, 'seen'],
-])('goes on behind a fault that cannot be %s, and says why', async (_, fault, proof) => {
-  const nemesis: Nemesis = {
-    name: 'broken',
-    about: 'fails',
-    lastsMs: [0, 0],
-    strike: async () => ({ what: 'struck', machines: [], ...fault }),
-  }
-  const faults = new TrialFaultRunner({
-    lab: { machines: [] } as unknown as RealLab,
-    store: {} as Store,
-    nemeses: [nemesis],
-    random: createSeededRandom(1),
-    now: () => 0,
-    untilServed: async () => 0,
-    progress: () => {},
-  })
-  await faults.run(1)
-  expect(faults.records).toMatchObject([{ proof, problem: 'no answer' }])
-})
+])(
+  'the fault runner continues after a fault that cannot be %s, and records the reason',
+  async (_, fault, proof) => {
+    const nemesis: Nemesis = {
+      name: 'broken',
+      about: 'fails',
+      lastsMs: [0, 0],
+      strike: async () => ({ what: 'struck', machines: [], ...fault }),
+    }
+    const faults = new TrialFaultRunner({
+      lab: { machines: [] } as unknown as RealLab,
+      store: {} as Store,
+      nemeses: [nemesis],
+      random: createSeededRandom(1),
+      now: () => 0,
+      untilServed: async () => 0,
+      progress: () => {},
+    })
+    await faults.run(1)
+    expect(faults.records).toMatchObject([{ proof, problem: 'no answer' }])
+  },
+)

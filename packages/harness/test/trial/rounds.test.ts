@@ -15,7 +15,7 @@ function strike(rounds: NemesisRounds, count: number): (readonly Nemesis[])[] {
   })
 }
 
-it('gives each nemesis its turn, however many there are', () => {
+it('the rounds give every nemesis a turn, however many nemeses there are', () => {
   const rounds = new NemesisRounds(nemeses, createSeededRandom(SEED))
   const needed = rounds.missing
   expect(needed).toBe(Math.ceil(nemeses.length / CONCURRENT_FAULTS_MAX))
@@ -23,7 +23,7 @@ it('gives each nemesis its turn, however many there are', () => {
   expect(rounds.missing).toBe(0)
 })
 
-it('lets a nemesis that could not strike be one of the next round', () => {
+it('a nemesis that could not inject its fault is drawn again in the next round', () => {
   const [late, ...others] = nemeses
   const rounds = new NemesisRounds(nemeses, createSeededRandom(SEED))
   for (const nemesis of others) rounds.recordInjection(nemesis)
@@ -32,13 +32,13 @@ it('lets a nemesis that could not strike be one of the next round', () => {
   expect(rounds.missing).toBe(1)
 })
 
-it('never lets two destroy data in one round', () => {
+it('a round never has two nemeses that destroy data', () => {
   const drawn = strike(new NemesisRounds(nemeses, createSeededRandom(SEED)), 200)
   const destroyers = drawn.map((round) => round.filter(({ destroysData }) => destroysData === true).length)
   expect(Math.max(...destroyers)).toBe(1)
 })
 
-it('lets few nemeses strike in every round', () => {
+it('every round has all nemeses if they fit into one round', () => {
   const few = nemeses.filter(({ destroysData }) => destroysData !== true).slice(0, CONCURRENT_FAULTS_MAX)
   const drawn = strike(new NemesisRounds(few, createSeededRandom(SEED)), 5)
   expect(drawn.map((round) => new Set(round))).toEqual(drawn.map(() => new Set(few)))

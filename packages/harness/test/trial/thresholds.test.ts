@@ -23,30 +23,30 @@ const good: ThresholdInputs = {
   isAlwaysServed: true,
 }
 
-it('a run that served, was hurt and recovered passes', () => {
+it('a run that served operations, suffered faults and recovered passes the thresholds', () => {
   expect(checkThresholds(good)).toEqual([])
 })
 
 const bad: readonly (readonly [what: string, changed: Partial<ThresholdInputs>, by: string])[] = [
   ['served nothing before the faults', { rates: { before: 0, during: 0, after: 400 } }, 'rate'],
   ['hardly serves after healing', { rates: { before: 400, during: 300, after: 50 } }, 'rate'],
-  ['was not hurt by each nemesis', { nemeses: ['crash', 'pause'] }, 'proof'],
+  ['did not get a fault from each nemesis', { nemeses: ['crash', 'pause'] }, 'proof'],
   ['has a fault without effect', { faults: [{ ...fault, proof: null }] }, 'proof'],
   ['could not heal a fault', { faults: [{ ...fault, problem: 'it stays' }] }, 'proof'],
   ['recovered too slowly', { faults: [{ ...fault, recoveryMs: 3_001 }] }, 'recovery'],
-  ['lost an outcome though a majority was there', { unknown: 1 }, 'outcome'],
+  ['has an unknown outcome although a majority was available', { unknown: 1 }, 'outcome'],
 ]
 
-it.each(bad)('a run that %s fails', (_, changed, by) => {
+it.each(bad)('a run fails the thresholds if it %s', (_, changed, by) => {
   expect(checkThresholds({ ...good, ...changed }).map((finding) => finding.by)).toEqual([by])
 })
 
-it('what the load alone costs is no part of a recovery', () => {
+it('the latency that the load alone causes does not count towards the recovery time', () => {
   const faults = [{ ...fault, recoveryMs: 5_000 }]
   expect(checkThresholds({ ...good, faults, waitMs: 2_000 })).toEqual([])
   expect(checkThresholds({ ...good, faults, waitMs: 1_999 })).toHaveLength(1)
 })
 
-it('outcomes may be unknown where faults may hurt a majority', () => {
+it('unknown outcomes are allowed if the faults may affect a majority', () => {
   expect(checkThresholds({ ...good, unknown: 9, isAlwaysServed: false })).toEqual([])
 })

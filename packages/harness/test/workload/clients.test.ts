@@ -35,7 +35,7 @@ function open(step: Step, options: ClientsOptions = {}) {
   return { time, seen, group, outcomes }
 }
 
-it('stop waits for the operation under way, and not for the pause behind it', async () => {
+it('stopping a client group waits for the operation in flight, but not for the think time after it', async () => {
   const { time, seen, group, outcomes } = open(get, { thinkMs: 60_000, workers: 2 })
   await group.start()
   await time.until(group.stop())
@@ -44,7 +44,7 @@ it('stop waits for the operation under way, and not for the pause behind it', as
   expect(seen.closed).toEqual(['c-1'])
 })
 
-it('a client that crashes leaves its operation unknown, reports nothing later, and is replaced', async () => {
+it('a crashed client leaves its operation unknown, records nothing afterwards, and is replaced', async () => {
   const { time, seen, group, outcomes } = open((worker) => {
     if (worker.name === 'c-1') worker.crashAfter(ANSWER_MS / 2)
     return get(worker)
@@ -57,7 +57,7 @@ it('a client that crashes leaves its operation unknown, reports nothing later, a
   expect(group.history[0]).toMatchObject({ callMs: 0, returnMs: null, error: 'CLIENT_CRASHED' })
 })
 
-it('no client crashes once the group is stopped, as stop would wait for it for ever', async () => {
+it('no client crashes after its group was stopped, because stop would wait for that client forever', async () => {
   const { time, seen, group } = open((worker) => {
     worker.crashAfter(ANSWER_MS / 2)
     return get(worker)
@@ -67,7 +67,7 @@ it('no client crashes once the group is stopped, as stop would wait for it for e
   expect(seen.crashed).toEqual([])
 })
 
-it('a client that finds no node does not hold up the start, and tries again', async () => {
+it('a client that cannot connect does not block the start of its group, and retries', async () => {
   const { time, seen, group, outcomes } = open(get)
   seen.isReachable = false
   await group.start()
@@ -78,7 +78,7 @@ it('a client that finds no node does not hold up the start, and tries again', as
   expect(outcomes()).toEqual(['c-1 fail'])
 })
 
-it('what a step throws is reported at once, and again by stop', async () => {
+it('an error that a workload step throws is reported at once, and stop rejects with it too', async () => {
   const mistake = new Error('a mistake')
   const { time, seen, group } = open(() => {
     throw mistake
@@ -89,7 +89,7 @@ it('what a step throws is reported at once, and again by stop', async () => {
   await expect(group.stop()).rejects.toBe(mistake)
 })
 
-it('the operations of the last client are part of the history', async () => {
+it('the history includes the operations of the client that makes the final reads', async () => {
   const { time, seen, group, outcomes } = open(get, { count: 0 })
   await time.until(group.once(get))
   expect(outcomes()).toEqual(['c-0 fail'])

@@ -10,7 +10,7 @@ const at = (atMs: number, machine: string, term: number): LeadersSample => ({
 const fault = { fromMs: 5_000, toMs: 6_000 } as FaultRecord
 const none: LeadersSample = { atMs: 2_000, leading: [] }
 
-it('an election counts if it comes behind the start of the load and before any fault', () => {
+it('findElections counts the elections between the start of the load and the first fault', () => {
   const leaders = [at(0, 'n1', 3), at(1_000, 'n2', 4), none, at(3_000, 'n1', 5), at(5_500, 'n3', 6)]
   const found = (faults: readonly FaultRecord[], term: number): number =>
     findElections({ faults, leaders }, at(0, 'n1', term).leading).length
@@ -19,7 +19,7 @@ it('an election counts if it comes behind the start of the load and before any f
   expect(found([fault], 4)).toBe(1)
 })
 
-it('a leader that stays, or one of old that still believes in itself, is no election', () => {
+it('findElections ignores a leader that stays, and a deposed leader with an older term', () => {
   const leaders = [at(0, 'n1', 3), none, at(3_000, 'n1', 3), at(4_000, 'n2', 2)]
   expect(findElections({ faults: [], leaders }, at(0, 'n1', 3).leading)).toEqual([])
 })

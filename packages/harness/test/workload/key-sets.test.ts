@@ -5,7 +5,7 @@ import { KeySets } from '../../src/workload/key-sets.ts'
 const MINUTE_MS = 60_000
 
 it.each([1, 40])(
-  'gives clients new keys each %i minutes if slowed down by as much, and keeps the old ones',
+  'clients get new keys every %i minutes under the same slowdown factor, and the old keys stay listed',
   (slowdown) => {
     let nowMs = 5
     const shape = {

@@ -23,21 +23,25 @@ test.each([
   [['a was popped by a refused call'], [at(0, 'a')], [at(2, 'a', 'fail')]],
   [['a was overtaken'], [at(0, 'a'), at(2, 'b')], [at(4, 'b'), at(6, 'a')]],
   [['a was overtaken'], [at(0, 'a')], [at(2, ''), at(4, 'a')]],
-])('the checker of queues finds %j', (problems, pushes, pops) => {
+])('the queue checker reports the problems %j', (problems, pushes, pops) => {
   expect(checkQueue('q', pushes, pops).map(({ message }) => message)).toEqual(
     problems.map((one) => `q: ${one}`),
   )
 })
 
-test('programs keep every promise under faults, eviction and slot moves', { timeout: 120_000 }, async () => {
-  const { violations, slotsMoved, evictions } = await runSeed(3, {
-    workloads: [scripts, queues],
-    seconds: 3,
-    cache: true,
-    shards: 2,
-    slotMoves: true,
-  })
-  expect(violations).toEqual([])
-  expect(slotsMoved).toBeGreaterThan(0)
-  expect(evictions).toBeGreaterThan(0)
-})
+test(
+  'scripts and queues keep their guarantees under faults, eviction and slot moves',
+  { timeout: 120_000 },
+  async () => {
+    const { violations, slotsMoved, evictions } = await runSeed(3, {
+      workloads: [scripts, queues],
+      seconds: 3,
+      cache: true,
+      shards: 2,
+      slotMoves: true,
+    })
+    expect(violations).toEqual([])
+    expect(slotsMoved).toBeGreaterThan(0)
+    expect(evictions).toBeGreaterThan(0)
+  },
+)

@@ -15,7 +15,7 @@ test.each([
   { kind: 'all', tag: 'a', violations: 1 },
   { kind: 'all', tag: 'a', isNested: true, violations: 0 },
 ] as const)(
-  'an old value with the tag a is judged after an invalidation: %j',
+  'the tag checker judges a read of an old value with the tag a after an invalidation: %j',
   ({ kind, tag, read, isNested, violations }) => {
     const checker = new TagChecker(['a', 'b'])
     const old = checker.load(['a'])
@@ -25,7 +25,7 @@ test.each([
   },
 )
 
-test('a read that overlaps the invalidation may return the old value, and its own load is no hit', () => {
+test('a read that overlaps an invalidation may return the old value, and its own load does not count as a hit', () => {
   const checker = new TagChecker(['a'])
   const old = checker.load(['a'])
   const acknowledge = checker.commit(['a'], 'hard')

@@ -56,15 +56,15 @@ function past(): Bug {
 }
 
 const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
-  ['register', 'acknowledges writes that it forgets', sometimes('set', forget)],
+  ['register', 'loses acknowledged writes', sometimes('set', forget)],
   [
     'cas',
-    'lets a conditional set win whose condition does not hold',
+    'applies a conditional set whose condition is false',
     sometimes('cas', (planned, _, store) => store.execute({ ...planned, f: 'set' })),
   ],
   [
     'counter',
-    'adds twice what was said once',
+    'applies an increment twice',
     sometimes('incr', (_, rightly) => {
       rightly()
       return rightly()
@@ -72,13 +72,13 @@ const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
   ],
   [
     'deadlines',
-    'lets keys live longer than was said',
+    'keeps keys beyond their time to live',
     sometimes('set', (planned, _, store) => store.execute({ ...planned, ttl: (planned.ttl ?? 0) + 100 })),
   ],
-  ['readers', 'shows what was replaced', sometimes('get', past())],
+  ['readers', 'returns overwritten values', sometimes('get', past())],
   [
     'windows',
-    'begins the window anew with each increment',
+    'restarts the window with each increment',
     sometimes('incr', ({ key, ttl }, rightly, store) => {
       const outcome = rightly()
       const entry = store.entries.get(key)
@@ -90,14 +90,14 @@ const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
   ['set', 'leaves elements out of scans', { hides: (key) => key.endsWith('7') }],
   // One key alone may be deleted whenever a scan comes by.
   ['scan', 'leaves keys out of scans', { hides: (key) => key.startsWith('key-') }],
-  ['watch', 'keeps one change in a hundred from its watchers', { mutes: (version) => version % 100 === 0 }],
+  ['watch', 'hides one change in a hundred from its watchers', { mutes: (version) => version % 100 === 0 }],
   ['transfers', 'applies a part of a transaction', { tears: (key) => key.endsWith('3') }],
-  ['fills', 'lets two load at a time', { ignoresLeases: true }],
-  ['locks', 'takes a lock from a holder that it has not told', { takesLocksAfterMs: 100 }],
-  ['locks', 'forgets those who wait', { forgetsWaiters: true }],
+  ['fills', 'lets two callers load at once', { ignoresLeases: true }],
+  ['locks', 'takes a lock from its holder without notice', { takesLocksAfterMs: 100 }],
+  ['locks', 'forgets waiters', { forgetsWaiters: true }],
   [
     'large',
-    'cuts long values',
+    'truncates long values',
     {
       execute: (planned, rightly) => {
         const outcome = rightly()
@@ -109,15 +109,15 @@ const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
   ],
   [
     'overload',
-    'carries out what it refuses',
+    'applies writes that it has refused',
     sometimes('set', (_, rightly) => {
       rightly()
       return refuse()
     }),
   ],
-  ['mixed', 'acknowledges deletions that it forgets', sometimes('del', forget)],
-  ['combined', 'shows what was replaced', sometimes('get', past())],
-  ['combined', 'tells no positions', { execute: (_, rightly) => ({ ...rightly(), position: null }) }],
+  ['mixed', 'loses acknowledged deletions', sometimes('del', forget)],
+  ['combined', 'returns overwritten values', sometimes('get', past())],
+  ['combined', 'reports no positions', { execute: (_, rightly) => ({ ...rightly(), position: null }) }],
 ]
 
 function named(name: string): Workload {
@@ -159,21 +159,21 @@ const names = workloads
   .map(({ name }) => name)
   .filter((name) => !['tags', 'scripts', 'queues'].includes(name))
 
-it('each workload has a store that it finds', () => {
+it('each workload has a test with a broken store', () => {
   expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))
 })
 
-it.each(names)('%s passes a right store', async (name) => {
+it.each(names)('the workload %s accepts a correct store', async (name) => {
   // A store that refuses nothing was not overloaded.
   const bugs = name === 'overload' ? sometimes('set', refuse) : {}
   expect(await findings(named(name), bugs)).toEqual([])
 })
 
-it.each(broken)('%s finds a store that %s', async (name, _, bugs) => {
+it.each(broken)('the workload %s detects a store that %s', async (name, _, bugs) => {
   expect(await findings(named(name), bugs)).not.toEqual([])
 })
 
-it('the workload that the guide shows passes a right store, and finds one that forgets', async () => {
+it('the example workload of the guide accepts a correct store, and detects a store that loses writes', async () => {
   const guide = readFileSync(new URL('../../../../docs/contributing/harness.md', import.meta.url), 'utf8')
   const [, code = ''] = /```js\n(export const workload.*?)```/s.exec(guide) ?? []
   const { workload } = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {

@@ -90,20 +90,20 @@ const [briefX, renewal] = [set(A, 'x', 1, true), set(A, 'x', 2, true)]
 
 type Case = [what: string, history: Operation[], streams: Stream[], finals?: Operation[]]
 
-describe('a right store may report', () => {
+describe('legal streams', () => {
   it.each<Case>([
     ['every change', three, [stream([x, y, z])], [read(A, 'z', 3, 99), read(C, null, null, 99)]],
     ['only the watched key', three, [stream([y], { keys: [B] })]],
     ['a gap in place of changes', three, [stream([x, gap(21), z])]],
-    ['nothing that was called before `ready`', three, [stream([z], { readyMs: 21 })]],
-    ['no more after the watcher has left', three, [stream([x], { isOpen: false })]],
-    ['the rest after a cursor', three, [stream([x, resumed, y, z])]],
+    ['no change that was called before `ready`', three, [stream([z], { readyMs: 21 })]],
+    ['no further changes after the watcher has left', three, [stream([x], { isOpen: false })]],
+    ['the remaining changes after a cursor', three, [stream([x, resumed, y, z])]],
     ['slots in any order', transaction, [stream([c, ta, tb])]],
     ['the rest of a transaction after a cursor', transaction, [stream([ta, resumed, c, tb])]],
     ['entries in any order', three, [stream([z, y, current(40)], late)]],
     ['an entry again after a gap', three, [stream([z, y, current(40), gap(50), y, z, current(60)], late)]],
     [
-      'no entry that has expired, and its end later',
+      'an expired entry omitted, and its expiry reported later',
       [write('set', A, 'x', 1, brief)],
       [stream([current(40), gone(A, 5, 'expired')], late)],
     ],
@@ -113,14 +113,14 @@ describe('a right store may report', () => {
       [stream([current(40)], late)],
     ],
     ['an unknown write', [write('set', A, 'x', 1, unknown)], [stream([x]), stream([x])]],
-    ['nothing of an unknown write', [write('set', A, 'x', 1, unknown)], [stream([]), stream([])]],
+    ['no event for an unknown write', [write('set', A, 'x', 1, unknown)], [stream([]), stream([])]],
     [
       'an unknown `incr` and `del`',
       [write('incr', A, 1, 1, unknown), write('del', A, null, 2, unknown)],
       [stream([set(A, 1, 1), gone(A, 2)])],
     ],
     [
-      'a renewal to those who ask',
+      'a renewal that the watcher asked for',
       renewed,
       [stream([briefX]), stream([briefX, renewal], { hasRenewals: true })],
     ],
@@ -140,12 +140,12 @@ describe('a right store may report', () => {
       [...three, read(A, 'x', 1, 34.5)],
       [stream([x, y, z])],
     ],
-  ])('%s', (_, history, streams, finals = []) => {
+  ])('the watch checker accepts a stream with %s', (_, history, streams, finals = []) => {
     expect(judge(history, streams, finals)).toEqual([])
   })
 })
 
-describe('the checker finds', () => {
+describe('illegal streams', () => {
   it.each<[expected: string, ...Case]>([
     ['nobody had written', 'an invented value', [], [stream([x])]],
     ['nobody had written', 'a value before its write', [write('set', A, 'x', 9, unknown)], [stream([x])]],
@@ -170,7 +170,7 @@ describe('the checker finds', () => {
     ],
     [
       'was gone since',
-      'two ends of one entry',
+      'two removals of one entry',
       renewed,
       [stream([briefX, gone(A, 3, 'expired'), gone(A, 4, 'expired')])],
     ],
@@ -217,7 +217,7 @@ describe('the checker finds', () => {
     ],
     [
       'last saw x',
-      'an expiry that is never told',
+      'an expiry that is never reported',
       [write('set', A, 'x', 1, brief)],
       [stream([briefX])],
       [read(A, null, null, 999)],
@@ -249,11 +249,11 @@ describe('the checker finds', () => {
     ['a read is older', 'a miss after an event', [...three, read(A, null, null, 16)], [stream([x, y, z])]],
     [
       'a read is older',
-      'a value after its end',
+      'a value after its removal',
       [write('set', A, 'x', 1), write('del', A, null, 2), read(A, 'x', 1, 26)],
       [stream([x, gone(A, 2)])],
     ],
-  ])('"%s" for %s', (expected, _, history, streams, finals = []) => {
+  ])('the watch checker reports "%s" for %s', (expected, _, history, streams, finals = []) => {
     expect(judge(history, streams, finals)).toContainEqual(expect.stringContaining(expected))
   })
 })
@@ -266,16 +266,16 @@ describe('gaps', () => {
   const leaders = [led(1, 1, 1), led(2, 1, 1), led(2), led(2, 3, 1), led(2, 1, 2)]
   const faults = [{} as FaultRecord]
 
-  it('do not count where the watcher has stopped within a scan', () => {
+  it('a gap does not count if the watcher resumed from a cursor inside its initial scan', () => {
     expect(countGaps(stream([y, resumed, gap(50), y, resumed, gap(60)], late))).toBe(0)
     expect(countGaps(stream([y, gap(50), y, current(55), z, resumed, gap(60)], late))).toBe(2)
   })
 
-  it('count against the new terms of shards, not of the meta group or of a deposed leader', () => {
+  it('leader changes count the new terms of shards, but not the meta group or a deposed leader', () => {
     expect(countLeaderChanges(leaders)).toBe(2)
   })
 
-  it('are fewer than one for each watcher and change of leader, and none without a fault', () => {
+  it('a run must have fewer than one gap per watcher and leader change, and no gap without a fault', () => {
     expect(tooManyGaps(99, 50, { faults, leaders })).toBeNull()
     expect(tooManyGaps(100, 50, { faults, leaders })).toContain(
       '100 gaps for 50 watchers and 2 leader changes',

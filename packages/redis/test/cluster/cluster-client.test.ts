@@ -23,7 +23,7 @@ function useOwnSlots(client: ClusterClient, layout: Topology, count = 20): Clust
   return client
 }
 
-it('a client that sends any key to this node is never redirected', () => {
+it('a client that does not route by slot is never redirected', () => {
   const client = new ClusterClient()
   for (const layout of [whole, reduced, whole]) {
     expect(client.redirect(6_000, layout, 0)).toBe(null)
@@ -32,7 +32,7 @@ it('a client that sends any key to this node is never redirected', () => {
   expect(useOwnSlots(new ClusterClient(), layoutOf(true), 100).redirect(6_000, whole, 0)).toBe(null)
 })
 
-it('a client that routes by slot is redirected for one slot, until it can have reloaded them all', () => {
+it('a client that routes by slot is redirected for only one slot until it has had time to reload the slot map', () => {
   const client = useOwnSlots(new ClusterClient(), reduced)
   const redirect = (slot: number, now: number) => client.redirect(slot, whole, now)?.text
   const moved = 'MOVED 11000 n3:7460'
@@ -44,7 +44,7 @@ it('a client that routes by slot is redirected for one slot, until it can have r
   expect([redirect(BORROWED, 1_000), redirect(BORROWED, 60_000)]).toEqual([undefined, moved])
 })
 
-it('a client whose first key went astray is redirected after it has routed many others', () => {
+it('a client whose first key was misrouted is redirected once it has routed many other keys correctly', () => {
   const client = new ClusterClient()
   client.redirect(BORROWED, whole, 0)
   expect(useOwnSlots(client, reduced, 40).redirect(BORROWED, whole, 0)?.text).toMatch(/^MOVED/)
@@ -53,15 +53,15 @@ it('a client whose first key went astray is redirected after it has routed many 
 it.each([
   ['is redirected', (client: ClusterClient) => client.redirect(BORROWED, whole, 0)],
   ['asks for the slots', (client: ClusterClient) => client.learned(whole)],
-  ['keeps to the slots of this node', (client: ClusterClient) => useOwnSlots(client, whole)],
-])('a client is told of the keys of a node that is back, until it %s', (_, learn) => {
+  ['uses only the slots of this node', (client: ClusterClient) => useOwnSlots(client, whole)],
+])('a node keeps listing the keys of a returned node for a client until the client %s', (_, learn) => {
   const client = useOwnSlots(new ClusterClient(), reduced)
   expect(slotsIn(client.listedRanges(whole))).toBe(8_192)
   learn(client)
   expect(slotsIn(client.listedRanges(whole))).toBe(5_461)
 })
 
-it('a client that turns to this node is not sent back to one that may just have died', () => {
+it('a client that fails over to this node is not redirected at once to a node that may just have died', () => {
   const client = useOwnSlots(new ClusterClient(), whole)
   const isRedirectedAt = (now: number) => client.redirect(BORROWED, whole, now) !== null
   expect([0, 1_500, 2_000].map(isRedirectedAt)).toEqual([false, false, true])

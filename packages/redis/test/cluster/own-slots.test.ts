@@ -33,7 +33,7 @@ async function scanned({ send }: ReturnType<typeof modelClient>): Promise<string
 }
 
 it.each([[[true, true, true]], [[true, false, true, true]]])(
-  'all nodes together show each key once, also while one is away: %j',
+  'KEYS and SCAN over all nodes list each key once, even while a node is down: %j',
   async (present) => {
     const { nodes } = nodesOf(present)
     const listed = await Promise.all(nodes.map(({ send }) => send('keys', '*')))

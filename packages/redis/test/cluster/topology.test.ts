@@ -52,16 +52,16 @@ function reported(part: string, layout: Topology): string {
 const sum = (runs: readonly SlotRange[]): number =>
   runs.reduce((all, { first, last }) => all + last - first + 1, 0)
 
-describe('a client in cluster mode', () => {
+describe('cluster mode', () => {
   it.each([
     ['SLOTS', 300],
     ['SHARDS', 800],
     ['NODES', 400],
-  ])('is told CLUSTER %s of three nodes in %i bytes', (part, bytesMax) => {
+  ])('CLUSTER %s for three nodes takes fewer than %i bytes', (part, bytesMax) => {
     expect(reported(part, layoutsOf(1).of(mapOf(3))).length).toBeLessThan(bytesMax)
   })
 
-  it('is told the same by all nodes, and again, whoever leads the shards and wherever their slots are', () => {
+  it('all nodes give the same CLUSTER SLOTS reply, regardless of shard leaders and slot moves', () => {
     const map = mapOf(3)
     const moved = mapOf(3, { epoch: 2, slots: new Uint32Array(SLOTS).fill(1) })
     const answers = [1, 2, 3].flatMap((own) =>
@@ -72,7 +72,7 @@ describe('a client in cluster mode', () => {
     expect(layouts.of(map)).toBe(layouts.of(map))
   })
 
-  it('sees only the slots of a node that is away at others, until that is back', () => {
+  it('only the slots of an unreachable node are reassigned, and only until the node returns', () => {
     const away = new Set<string>()
     const layouts = layoutsOf(1, away)
     const map = mapOf(3)
@@ -89,14 +89,14 @@ describe('a client in cluster mode', () => {
     expect(layouts.of(map)).toEqual(before)
   })
 
-  it('is not sent to nodes that leave or host no shard', () => {
+  it('nodes that are leaving or host no shard get no slots', () => {
     const map = mapOf(3)
     const groups = map.groups.map((group) => ({ ...group, replicas: group.replicas.slice(0, 2) }))
     const { endpoints } = layoutsOf(3).of({ ...map, groups, leaving: [map.nodes[0]?.dirId ?? ''] })
     expect(endpoints.map(({ ranges }) => sum(ranges))).toEqual([0, SLOTS, 0])
   })
 
-  it('is told one place for a node that came back with an empty directory', () => {
+  it('a node that came back with an empty directory is listed once', () => {
     const map = mapOf(3)
     const fresh = { ...map.nodes[1], dirId: 'f'.repeat(32) } as ShardMap['nodes'][number]
     const groups = map.groups.map((group) => ({
@@ -112,7 +112,7 @@ describe('a client in cluster mode', () => {
   })
 })
 
-it('each slot is at one node that is there, and stays at its own as long as that is there', () => {
+it('each slot is assigned to one available node, and stays at its home node while that node is available', () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 40 }), (present) => {
       const assignments = assignSlots(present)

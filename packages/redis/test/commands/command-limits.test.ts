@@ -8,7 +8,7 @@ const open = () => modelClient(new ModelStore())
 const many = <Item>(length: number, make: (index: number) => Item): Item[] =>
   Array.from({ length }, (_, index) => make(index))
 
-it('a script cannot fill the memory with short writes of long values', async () => {
+it('a script cannot exhaust memory with short commands that create long values', async () => {
   const { send } = open()
   const script = (count: number): string =>
     `for i = 1, ${count} do redis.call('setrange', '{a}' .. i, 1000000, 'x') end`
@@ -16,14 +16,14 @@ it('a script cannot fill the memory with short writes of long values', async () 
   expect(await send('eval', script(2), '0')).toBe(null)
 })
 
-it('a script cannot go through one long value for minutes', async () => {
+it('a script that keeps reading one long value is stopped by the work limit', async () => {
   const { send } = open()
   await send('set', 'a', '\xff'.repeat(1_000_000))
   const script = `for i = 1, 40000 do redis.call('getbit', KEYS[1], 0) end`
   expect(await send('eval', script, '1', 'a')).toContain('ms of work')
 })
 
-it('the replies of a MULTI are bounded also for commands without keys', async () => {
+it('the replies of a MULTI are bounded even for commands without keys', async () => {
   const { send, multi } = open()
   await send('client', 'setname', 'x'.repeat(1_000_000))
   const names = (await multi(...many(68, () => ['client', 'getname']), ['select', '1'])) as string[]
@@ -48,13 +48,13 @@ it.each([
   ['COMMAND INFO', ['command', 'info', ...many(1_001, () => 'get')], 'at most 1000 names'],
   ['INFO', ['info', ...many(1_001, () => 'server')], 'at most 1000 names'],
   ['WATCH', ['watch', ...many(10_001, String)], 'at most 10000 keys'],
-])('%s names its limit', async (_, command, limit) => {
+])('an oversized %s is refused with an error that states the limit', async (_, command, limit) => {
   const { send } = open()
   await send('setrange', '{a}1', '1000000', 'x')
   expect(await send(command)).toContain(limit)
 })
 
-it('BITOP takes more sources than a function takes arguments', async () => {
+it('BITOP accepts more source keys than a JavaScript function accepts arguments', async () => {
   const { send } = open()
   await send('set', '{a}1', 'abc')
   expect(await send(['bitop', 'xor', '{a}2', ...many(150_001, () => '{a}1')])).toBe(3)
@@ -85,7 +85,7 @@ it('BITFIELD reads and writes exactly the bits of its field', async () => {
   )
 })
 
-it('BITOP combines its sources as if the shorter ones ended with zeros', async () => {
+it('BITOP pads shorter sources with zeros', async () => {
   const operations = {
     and: (one: number, other: number) => one & other,
     or: (one: number, other: number) => one | other,
@@ -106,7 +106,7 @@ it('BITOP combines its sources as if the shorter ones ended with zeros', async (
   )
 })
 
-it('a short name is found in any letter case, and not with a zero byte beside it', async () => {
+it('a short command name matches in any letter case, but not with an added zero byte', async () => {
   const { send } = open()
   for (const name of ['get', 'GET', 'Get']) expect(await send(name, 'a')).toBe(null)
   for (const name of ['get\0', '\0get', '']) expect(await send(name, 'a')).toMatch(/^-ERR unknown command/)

@@ -49,7 +49,7 @@ async function sendRequest(context: Context, ...words: readonly string[]): Promi
 }
 
 describe('INFO', () => {
-  it('has the lines that clients and exporters look for', async () => {
+  it('INFO has the fields that clients and exporters read', async () => {
     const text = await sendRequest(contextOf(), 'INFO')
     for (const line of ['role:master', 'cluster_enabled:1', 'redis_mode:standalone', 'connected_clients:3'])
       expect(text).toContain(`${line}\r\n`)
@@ -57,14 +57,14 @@ describe('INFO', () => {
     expect(text).toContain('maxmemory_policy:noeviction\r\n')
   })
 
-  it('reports one section, and in cluster mode the keys of the own slots', async () => {
+  it("INFO returns a single requested section, and in cluster mode counts only the keys of the node's slots", async () => {
     expect(await sendRequest(contextOf({ isCluster: true }), 'info', 'keyspace')).toBe(
       '$45\r\n# Keyspace\r\ndb0:keys=50,expires=0,avg_ttl=0\r\n\r\n',
     )
   })
 })
 
-it('COMMAND reports where the keys of each command are', async () => {
+it('COMMAND reports the key positions of each command', async () => {
   const context = contextOf()
   const all = await executeCommand(requestOf([Buffer.from('COMMAND')]), context)
   const places = new Map(
@@ -83,7 +83,7 @@ it('COMMAND reports where the keys of each command are', async () => {
   )
 })
 
-it('CLIENT names connections in the form that libraries read', async () => {
+it('CLIENT describes connections in the format that client libraries parse', async () => {
   const context = contextOf()
   expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'a b')).toMatch(
     /^-ERR Client names cannot contain spaces/,
@@ -97,7 +97,7 @@ it('CLIENT names connections in the form that libraries read', async () => {
   expect(await sendRequest(context, 'CLIENT', 'LIST')).toBe(line)
 })
 
-it('in cluster mode the numbers of subscribers add up over the nodes', async () => {
+it('in cluster mode, the subscriber counts of all nodes add up to the total', async () => {
   const counts = async (isCluster: boolean, part: string): Promise<unknown> =>
     (await sendRequest(contextOf({ isCluster }), 'PUBSUB', part, 'bar', 'foo')).match(/:\d/g)
   expect(await counts(false, 'NUMSUB')).toEqual([':3', ':3'])
@@ -107,7 +107,7 @@ it('in cluster mode the numbers of subscribers add up over the nodes', async () 
   expect(await counts(true, 'SHARDNUMSUB')).toEqual([':3', ':0'])
 })
 
-it('StackExchange.Redis takes a server for a cluster only at the port for those', async () => {
+it('StackExchange.Redis is told of a cluster only on the cluster-mode port', async () => {
   for (const isCluster of [false, true]) {
     const context = contextOf({ isCluster })
     await sendRequest(context, 'CLIENT', 'SETINFO', 'lib-name', 'SE.Redis')
@@ -117,23 +117,23 @@ it('StackExchange.Redis takes a server for a cluster only at the port for those'
   }
 })
 
-it('a client that wants client-side caching learns that there is none, and what to do', async () => {
+it('CLIENT TRACKING fails with an error that names the alternatives', async () => {
   expect(await sendRequest(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
     /^-ERR .*does not support client-side caching.*clientSideCache.*near cache/,
   )
 })
 
-describe('a client that looks for a sentinel', () => {
-  it('hears how many others there are', async () => {
+describe('Sentinel', () => {
+  it('SENTINEL MASTER reports the number of other sentinels', async () => {
     const reply = await sendRequest(contextOf({ masters: ['cache'] }), 'SENTINEL', 'master', 'cache')
     expect(reply).toContain('num-other-sentinels\r\n$1\r\n1\r\n')
   })
 
-  it('finds none where no name was given', async () => {
+  it('SENTINEL is an unknown command if no master name is configured', async () => {
     expect(await sendRequest(contextOf(), 'SENTINEL', 'masters')).toMatch(/^-ERR unknown command/)
   })
 
-  it('is sent to the node that answers, for the names that were given', async () => {
+  it('SENTINEL names the answering node as the master, for the configured names only', async () => {
     const context = contextOf({ masters: ['cache'] })
     const where = ['SENTINEL', 'get-master-addr-by-name'] as const
     expect(await sendRequest(context, ...where, 'cache')).toBe('*2\r\n$2\r\nn1\r\n$4\r\n7450\r\n')

@@ -78,7 +78,7 @@ const troubles = fc.record({
   }),
 })
 
-test('through lost messages, new leaders, refusals and slot moves, the commands of a key keep their order', async () => {
+test('the commands of a key keep their order despite lost messages, new leaders, refusals and slot moves', async () => {
   const seen = { failures: 0, series: 0, moves: 0 }
   const plans = fc.array(step, { minLength: 8, maxLength: 28 })
   const property = fc.asyncProperty(fc.integer(), plans, troubles, async (seed, plan, trouble) => {
@@ -145,7 +145,7 @@ async function quietPort() {
   return { ...port, cluster, sendRequest, sections }
 }
 
-test('writes of one key share a commit, its reads share a read, and replies share a write to the socket', async () => {
+test('pipelined writes of one key share a commit, its reads share a request, and replies share a socket write', async () => {
   const { sendRequest, sections, cluster, writes } = await quietPort()
   const replies = await sendRequest(
     'SET a 5 EX 9',
@@ -165,7 +165,7 @@ test('writes of one key share a commit, its reads share a read, and replies shar
   expect(writes[0]).toMatch(/^\+OK\r\n:1\r\n:6\r\n:6/)
 })
 
-test('INCR counts digits that another client has written as a string, before the commands behind it', async () => {
+test('INCR increments a number that another client stored as a string, before the later pipelined commands run', async () => {
   const { sendRequest, cache, cluster } = await quietPort()
   await cluster.time.until(cache.set('a', '41'))
   expect(await sendRequest('INCR a', 'INCR a', 'SET a 7', 'INCR a')).toEqual([':42', ':43', '+OK', ':8'])
@@ -178,7 +178,7 @@ test('INCR counts digits that another client has written as a string, before the
   ])
 })
 
-test('a full disk refuses the SET of a pipeline, and not the DEL beside it', async () => {
+test('on a full disk, the SET of a pipeline is refused, but the DELs around it succeed', async () => {
   const { sendRequest, cluster } = await quietPort()
   cluster.script = (requested) =>
     requested.type === 'write' &&
@@ -197,7 +197,7 @@ test.each([
   ['SET a 1', 'SET a 2'],
   ['MSET a 1 {a}b 1', 'MSET a 2 {a}b 2'],
 ])(
-  '%s with an unknown outcome is not applied after %s, also by a leader whose clock is behind',
+  '%s with an unknown outcome is not applied after %s, even by a leader whose clock is behind',
   async (first, second) => {
     const { cluster, cache, send, answers } = await quietPort()
     const { time, logTime } = cluster
@@ -226,7 +226,7 @@ test.each([
   },
 )
 
-test('a long pipeline on one key leaves in series that fit a section', async () => {
+test('a long pipeline on one key is sent in batches of at most 128 commands, and fewer for large values', async () => {
   const { sendRequest, cluster } = await quietPort()
   const counts = Array.from({ length: 2_000 }, (_, at) => `:${at + 1}`)
   expect(await sendRequest(...counts.map(() => 'INCR a'))).toEqual(counts)
@@ -236,7 +236,7 @@ test('a long pipeline on one key leaves in series that fit a section', async () 
   expect(Math.max(...sectionsIn(cluster).map(({ length }) => length))).toBe(4)
 })
 
-test('a connection that is held back stops reading only beyond a bound, and loses nothing', async () => {
+test('a throttled connection stops reading only when its buffer limit is reached, and loses no command', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const held = { isHeld: true, resume: (): void => undefined }
   const { socket, send, answers } = await connectFake(cluster, {

@@ -33,7 +33,7 @@ async function through(
   return replies
 }
 
-it('keeps the order of each key and slot, lets others pass, and lets nothing pass a command about more', async () => {
+it('the pipeline keeps the order within each key and slot, and no command overtakes a command of wider scope', async () => {
   const command = fc.record({ key: fc.option(fc.constantFrom('a', 'b', 'c', 0, 0, 1)), turns: fc.nat(4) })
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 12 }), async (commands) => {
@@ -67,7 +67,7 @@ it('keeps the order of each key and slot, lets others pass, and lets nothing pas
   )
 })
 
-it('executes fewer at a time where answers are long', async () => {
+it('the pipeline runs fewer commands at a time if their replies are large', async () => {
   const mostWith = async (replyBytes: number, commands: number): Promise<number> => {
     let [underWay, most] = [0, 0]
     const run = async (): Promise<number> => {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { inBatches } from '../../src/keyspace/batches.ts'
 
-it('begins a part when the one before it has ended, and leaves nothing out', async () => {
+it('inBatches starts a batch only after the previous batch has ended, and processes every item', async () => {
   const all = Array.from({ length: 70_000 }, (_, at) => at)
   let [underWay, most] = [0, 0]
   const results = await inBatches(all, async (some) => {

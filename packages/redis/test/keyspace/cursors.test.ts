@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { OpenScans } from '../../src/keyspace/cursors.ts'
 
-it('goes on only for who began it, in the database in which it began', () => {
+it('a scan cursor resumes only once, and only for the same owner and database', () => {
   const scans = new OpenScans()
   const [owner, first, second] = [{}, Buffer.from(''), Buffer.from('1')]
   const scan = { next: async () => ({ done: true as const, value: undefined }) }

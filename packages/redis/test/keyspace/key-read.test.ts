@@ -49,7 +49,7 @@ const shown = ({ held }: State, name: string, t: number): number =>
 const canAnswer = ({ clock, held }: State, t: number): boolean =>
   t >= clock && [...held.values()].every((one) => isExpired(one, t) === isExpired(one, clock))
 
-it('looks that count as one moment were one, also of keys that came, went or expired between them', () => {
+it('reads that isConsistentSnapshot accepts match one real state, even if keys were created, deleted or expired', () => {
   const keyRead = fc.record({ key, at: fc.nat(), ahead: fc.nat(3) })
   let proved = 0
   fc.assert(
@@ -95,7 +95,7 @@ it('looks that count as one moment were one, also of keys that came, went or exp
   expect(proved).toBeGreaterThan(500)
 })
 
-it('a missing key that others made and deleted between two looks proves nothing', () => {
+it('a missing key that may have been created and deleted between two reads gives no consistent snapshot', () => {
   const seen = (version: number, at: number): KeyRead => ({
     bytes: 0,
     entry: undefined,

@@ -9,7 +9,7 @@ import { encodeReply } from '../../src/protocol/reply.ts'
 
 const valueOf = (text: Buffer): unknown => decodeStored(storedValueOf(text))
 
-it('any text comes back with the same bytes', () => {
+it('any Redis string comes back with the same bytes', () => {
   const text = fc.oneof(
     fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes)),
     fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
@@ -18,7 +18,7 @@ it('any text comes back with the same bytes', () => {
   fc.assert(fc.property(text, (one) => toRedisString(valueOf(one)).equals(one)))
 })
 
-it('a direct write stores the bytes that the codec makes of the same text', () => {
+it('storedValueOf encodes a Redis string to the same bytes as the codec does', () => {
   for (const length of [0, 1, 31, 32, 255, 256, 65_535, 65_536])
     for (const fill of ['x', 'é', '\uFEFF', 0xff]) {
       const text = Buffer.alloc(length, fill)
@@ -29,7 +29,7 @@ it('a direct write stores the bytes that the codec makes of the same text', () =
   expect(storedValueOf(Buffer.from('-5'))).toEqual({ type: 'integer', integer: -5 })
 })
 
-it('a direct read shows any stored bytes as the codec does', () => {
+it('replyOfStored decodes any stored bytes to the same Redis string as the codec does', () => {
   const text = fc.oneof(
     fc.uint8Array({ maxLength: 40 }),
     fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
@@ -68,11 +68,11 @@ it.each([
   ['9007199254740993', '9007199254740993'],
   ['é', 'é'],
   ['\uFEFFx', '\uFEFFx'],
-])('%j is a value for clients of Quorate, too', (text, value) => {
+])('the Redis string %j is read by Quorate clients as %j', (text, value) => {
   expect(valueOf(Buffer.from(text))).toBe(value)
 })
 
-it('bytes that are no text stay bytes, and other values are JSON', () => {
+it('binary strings stay bytes, and other Quorate values are shown to Redis clients as JSON', () => {
   expect(valueOf(Buffer.from([0xff]))).toEqual(Buffer.of(0xff))
   expect([0.5, true, null, { a: [1] }].map((value) => toRedisString(value).toString())).toEqual([
     '0.5',
@@ -91,12 +91,12 @@ it.each([
   ['a\\*\\[.$', ['a*[.$'], ['ab[.$', 'a*[x$']],
   ['[a\\]]', ['a', ']'], ['\\']],
   ['x[', [], ['x', 'x[']],
-])('the pattern %j', (pattern, matched, others) => {
+])('the glob pattern %j matches exactly the expected keys', (pattern, matched, others) => {
   const matches = matcherOf(Buffer.from(pattern))
   expect([...matched, ...others].filter((key) => matches(Buffer.from(key)))).toEqual(matched)
 })
 
-it('a pattern with many stars is answered at once, and one that is too long is refused', () => {
+it('a pattern with many stars is matched quickly, and an oversized pattern is refused', () => {
   const matches = matcherOf(Buffer.from(`${'a*'.repeat(200)}b`))
   const key = Buffer.alloc(1_024, 'a')
   expect(matches(key)).toBe(false)

@@ -142,7 +142,7 @@ describe.each(places)('%s', (place) => {
     ['a script', pair.map((both) => [['eval', TOTAL, '2', ...both]]), false],
     ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
   ])(
-    '%s shows one moment of each slot, commits it at most once, and never denies a commit',
+    '%s sees one snapshot of each slot, commits each slot at most once, and never denies a commit',
     async (_, sent, isMulti) => {
       await fc.assert(
         fc.asyncProperty(start, sent, events, async (first, commands, happenings) => {

@@ -10,13 +10,13 @@ describe.each(places)('%s', (place) => {
     return { store, ...modelClient(store) }
   }
 
-  it('WAIT in MULTI answers as it does outside', async () => {
+  it('WAIT gives the same reply inside MULTI as outside', async () => {
     const { store, multi } = open()
     Object.assign(store, { shardMap: () => ({ groups: [{ replicas: [1, 2, 3] }] }) })
     expect(await multi(['set', 'a', '1'], ['wait', '1', '0'])).toEqual(['OK', 1])
   })
 
-  it('a MULTI whose watched key has changed leaves the connection as it was', async () => {
+  it("a MULTI whose watched key has changed leaves the connection's name and database unchanged", async () => {
     const { store, send, multi } = open()
     store.write([['{w}a', 1]])
     await send('watch', '{w}a')
@@ -25,7 +25,7 @@ describe.each(places)('%s', (place) => {
     expect([await send('client', 'getname'), await send('get', '{w}a')]).toEqual([null, '2'])
   })
 
-  it('a command in MULTI that needs two slots fails alone', async () => {
+  it('a command in MULTI that needs two slots fails without affecting the other commands', async () => {
     const { store, multi } = open()
     const both = `redis.call('set', KEYS[1], 5) redis.call('set', '{y}b', 5)`
     const crossSlot = expect.stringMatching(/^-CROSSSLOT/)
@@ -39,7 +39,7 @@ describe.each(places)('%s', (place) => {
     expect([store.state, store.commits.length]).toEqual([new Map([['{x}a', 2]]), 1])
   })
 
-  it('KEYS and SCAN in MULTI show the keys at their position', async () => {
+  it('KEYS and SCAN in MULTI list the keys as of their position in the transaction', async () => {
     const { store, multi } = open()
     store.write([['{x}old', 1]])
     const listing = [
@@ -52,13 +52,13 @@ describe.each(places)('%s', (place) => {
     expect(store.commits).toHaveLength(1)
   })
 
-  it('a MULTI with too many commands about all keys between the commands on one slot is refused whole', async () => {
+  it('a MULTI is refused if it has more than 16 commands such as DBSIZE between two commands on the same slot', async () => {
     const { store, multi } = open()
     const reply = await multi(['incr', 'a'], ...Array.from({ length: 17 }, () => ['dbsize']), ['incr', 'a'])
     expect([reply, store.commits]).toEqual([expect.stringMatching(/at most 16 .* nothing was done/), []])
   })
 
-  it('FLUSHDB that fails halfway does not say that nothing was done', async () => {
+  it('a FLUSHDB that fails halfway reports that a part may have been done', async () => {
     const { store, send } = open()
     store.write([
       ['a', 1],
@@ -68,7 +68,7 @@ describe.each(places)('%s', (place) => {
     expect(await send('flushdb')).toMatch(/a part may have been done$/)
   })
 
-  it('DEL of keys of one slot ends while others keep creating and deleting them', async () => {
+  it('DEL of keys of one slot finishes even if other clients keep creating and deleting them', async () => {
     const { store, send } = open()
     let operations = 0
     // The key appears or vanishes after each read of it.
@@ -92,7 +92,7 @@ describe.each(places)('%s', (place) => {
     expect([await send('del', '{x}a', '{x}b'), store.state.size]).toEqual([1, 0])
   })
 
-  it('EVALSHA finds a script that an earlier command of the same MULTI brings, also for another slot', async () => {
+  it('EVALSHA finds a script that an earlier command of the same MULTI loaded, even for another slot', async () => {
     const { send, multi } = open()
     const script = `return redis.call('incr', KEYS[1])`
     const hash = String(await send('script', 'load', script))
@@ -106,7 +106,7 @@ describe.each(places)('%s', (place) => {
     }
   })
 
-  it('scripts from EVAL push out each other, but no script from SCRIPT LOAD', async () => {
+  it('scripts from EVAL evict each other from the script cache, but never a script from SCRIPT LOAD', async () => {
     const { send, multi } = open()
     const loaded = String(await send('script', 'load', 'return "loaded"'))
     await send('eval', 'return 1', '0')
@@ -123,7 +123,7 @@ describe.each(places)('%s', (place) => {
   })
 })
 
-it('below the level of programs, a write of strings goes straight to the fallback', async () => {
+it('if the cluster level is too low for programs, APPEND runs at the Redis port without trying the leader', async () => {
   const store = new ModelStore()
   store.runProgram = () => Promise.reject(new QuorateError('TIMEOUT', 'unknown', 'the leader has died'))
   expect(await modelClient(store, { hasLevel: () => false }).send('append', 'a', 'x')).toBe(1)

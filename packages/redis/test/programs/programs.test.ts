@@ -60,7 +60,7 @@ async function open() {
   return { leader, flow, server, client, redis, blocked }
 }
 
-it('pipelined commands of a slot share programs, and none overtakes a program that is being retried', async () => {
+it('pipelined commands of a slot share programs, and no command overtakes a program that is being retried', async () => {
   const { leader, redis, server } = await open()
   leader.before = async () => {
     if (leader.writes.length === 1) await until(() => server.clients()[0]?.underWay).toBe(4)
@@ -75,7 +75,7 @@ it('pipelined commands of a slot share programs, and none overtakes a program th
   expect(leader.writes).toEqual([['rpush'], ['rpush', 'incr', 'lmove']])
 })
 
-it('a full database refuses only the commands of a shared program that grow it', async () => {
+it('a full database refuses only those commands of a shared program that add data', async () => {
   const { leader, redis } = await open()
   await redis.rpush('q', 'a', 'b')
   leader.before = async (_, names) => (names.includes('rpush') ? 'databaseFull' : 'replied')
@@ -83,7 +83,7 @@ it('a full database refuses only the commands of a shared program that grow it',
   expect(replies?.map(([error, reply]) => error?.message.slice(0, 3) ?? reply)).toEqual(['a', 'OOM', 'b'])
 })
 
-it('idle workers write nothing and hold no share, and a push wakes only the one that has waited longest', async () => {
+it('blocked workers write nothing and use no quota, and a push wakes only the worker that has waited longest', async () => {
   const { leader, flow, client, redis, blocked } = await open()
   const first = client().blpop('q', 0)
   await blocked(1)
@@ -114,7 +114,7 @@ it('a worker whose wait ends while its pop commits still gets the element', asyn
   expect(await popped).toEqual(['q', 'a'])
 })
 
-it('a worker that has left pops nothing, also with many commands behind its pop', async () => {
+it('a disconnected worker pops nothing, even with many commands pipelined after its pop', async () => {
   const { client, redis, blocked } = await open()
   const worker = client()
   await worker.ping()
@@ -128,7 +128,7 @@ it('a worker that has left pops nothing, also with many commands behind its pop'
   expect(await redis.blpop('q', 0)).toEqual(['q', 'a'])
 })
 
-it('a worker that leaves during its first look at the key pops nothing', async () => {
+it('a worker that disconnects during its first check of the key pops nothing', async () => {
   const { leader, server, client, redis } = await open()
   await redis.rpush('q', 'a')
   const worker = client()
@@ -146,7 +146,7 @@ it('a worker that leaves during its first look at the key pops nothing', async (
   expect([await redis.llen('q'), leader.writes]).toEqual([1, [['rpush']]])
 })
 
-it('blocked clients wait through an election, and XREAD $ misses no entry that came between two polls', async () => {
+it('blocked clients keep waiting through an election, and XREAD $ misses no entry added between two polls', async () => {
   const { leader, client, redis, blocked } = await open()
   await redis.xadd('s', '1-1', 'f', 'old')
   const replies = Promise.all([

@@ -33,7 +33,7 @@ const many = <Item>(length: number, item: Item): Item[] => Array.from({ length }
 const doubled = (times: number): string => `local s = 'x' for i = 1, ${times} do s = s .. s end`
 const MEGABYTE = '1'.repeat(1_000_000)
 
-it('a script without an end is refused, and the error names the limit', async () => {
+it('a script with an endless loop is stopped, and the error names the limit', async () => {
   expect(await run('while true do end')).toMatch(/^-ERR .* ms of work/)
 })
 
@@ -42,7 +42,7 @@ it.each([
   ['a million digits and a letter', 'return tonumber(ARGV[1])', [`${MEGABYTE}x`], '$-1\r\n'],
   ['the deepest reply', 'local t={1} for i=1,127 do t={t} end return t', [], `${'*1\r\n'.repeat(128)}:1\r\n`],
   [
-    'a step for each turn',
+    'a loop over 9,997 arguments',
     'local n=0 for a,b in ipairs(ARGV) do n=n+1 end return n',
     many(9_997, 'x'),
     ':9997\r\n',
@@ -53,7 +53,7 @@ it.each([
     ['x'.repeat(1_000)],
     ':400000\r\n',
   ],
-])('%s is within the limits', async (_, script, given, reply) => {
+])('a script with %s stays within the limits', async (_, script, given, reply) => {
   expect(await run(script, given)).toBe(reply)
 })
 
@@ -64,7 +64,7 @@ it.each([
   ['a transaction', [['TIME'], ['MULTI'], ...many(50, ['PING']), ['EXEC'], ['TIME']]],
   ['a pipeline of scripts', [['TIME'], ...many(50, SHORT), ['TIME']]],
   ['a pipeline of commands without keys', [['TIME'], ...many(50, ['PING']), ['TIME']]],
-])('the event loop runs during %s', async (_, commands) => {
+])('the event loop keeps running during %s', async (_, commands) => {
   // Each look at the clock takes a millisecond, and TIME answers with the turns of the event loop.
   let [ms, turns] = [0, 0]
   const countTurn = (): void => {

@@ -55,47 +55,50 @@ async function answerTo(...parts: readonly (string | Buffer)[]): Promise<string>
 
 const SET = 'SET from-page 1\r\nFLUSHALL\r\n'
 
-describe('nothing is executed of', () => {
-  it.each(['POST', 'PUT', 'DELETE', 'SET', 'DEL', 'flushall'])('fetch with the method %s', async (method) => {
-    const reply = await fetch(`http://127.0.0.1:${port}/key`, { method, body: SET })
-    expect([reply.status, await reply.text()]).toEqual([
-      400,
-      'This port uses the Redis protocol, not HTTP.\n',
-    ])
-    expect(requested).toEqual([])
-  })
+describe('requests in other protocols', () => {
+  it.each(['POST', 'PUT', 'DELETE', 'SET', 'DEL', 'flushall'])(
+    'the Redis port answers 400 and executes nothing for a fetch with the method %s',
+    async (method) => {
+      const reply = await fetch(`http://127.0.0.1:${port}/key`, { method, body: SET })
+      expect([reply.status, await reply.text()]).toEqual([
+        400,
+        'This port uses the Redis protocol, not HTTP.\n',
+      ])
+      expect(requested).toEqual([])
+    },
+  )
 
   it.each([
-    ['a request whose first line comes alone', ['SET /key HTTP/1.1\r\n', SET]],
-    ['a request that comes in pieces', ['GET / HT', 'TP/1.1\r', `\n${SET}`]],
-    ['a request in chunks', [`POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1b\r\n`, SET]],
-    ['the beginning of HTTP/2', [`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n`, SET]],
-    ['a handshake of WebSocket', [`GET /key HTTP/1.1\r\nUpgrade: websocket\r\n\r\n${SET}`]],
-    ['a header without its request', [`Host: 127.0.0.1\r\n${SET}`]],
-    ['a method that looks like an array', [`*1 / HTTP/1.1\r\n${SET}`]],
-  ])('%s', async (_, parts) => {
+    ['an HTTP request whose first line arrives alone', ['SET /key HTTP/1.1\r\n', SET]],
+    ['an HTTP request that arrives in pieces', ['GET / HT', 'TP/1.1\r', `\n${SET}`]],
+    ['a chunked HTTP request', [`POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n1b\r\n`, SET]],
+    ['the HTTP/2 preface', [`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n`, SET]],
+    ['a WebSocket handshake', [`GET /key HTTP/1.1\r\nUpgrade: websocket\r\n\r\n${SET}`]],
+    ['an HTTP header without a request line', [`Host: 127.0.0.1\r\n${SET}`]],
+    ['an HTTP request whose method looks like a RESP array', [`*1 / HTTP/1.1\r\n${SET}`]],
+  ])('the Redis port executes no command that is embedded in %s', async (_, parts) => {
     expect(await answerTo(...parts)).toMatch(/^(?:HTTP\/1\.1 400 |-ERR Protocol error)/)
     expect(requested).toEqual([])
   })
 
   it.each([
     // The ticket of a session is of the server that gave it, and is sent again to any address that its name has then.
-    ['TLS with a session that a page chose', Buffer.from(`\u0016\u0003\u0001\u0002\u0000\r\n${SET}`)],
-    ['a question for a relay of calls', Buffer.from(`\u0000\u0001\u0000\u0020\r\n${SET}`)],
-  ])('%s', async (_, bytes) => {
+    ['a TLS session ticket that a web page chose', Buffer.from(`\u0016\u0003\u0001\u0002\u0000\r\n${SET}`)],
+    ['a STUN request', Buffer.from(`\u0000\u0001\u0000\u0020\r\n${SET}`)],
+  ])('the Redis port answers a protocol error and executes nothing for %s', async (_, bytes) => {
     expect(await answerTo(bytes)).toMatch(/^-ERR Protocol error: [^\r]*TLS[^\r]*\r\n$/)
     expect(await answerTo(bytes.subarray(0, 1), bytes.subarray(1))).toMatch(/^-ERR Protocol error/)
     expect(requested).toEqual([])
   })
 
-  it('a client of TLS, which is told so at once', async () => {
+  it('a TLS client fails at once at a Redis port without TLS', async () => {
     const socket = dialSecure({ port, host: '127.0.0.1' })
     const [error] = (await once(socket, 'error')) as [Error]
     expect(error.message).toMatch(/wrong version number|packet length/)
   })
 })
 
-it('a person at a terminal is understood, also with HTTP in a value', async () => {
+it('inline commands work, even if an argument contains HTTP/1.1', async () => {
   expect(await answerTo('ping\r\n', '\r\necho "HTTP/1.1 is old"\n', 'GET a\n', 'QUIT\r\n')).toBe(
     '+PONG\r\n$15\r\nHTTP/1.1 is old\r\n$-1\r\n+OK\r\n',
   )

@@ -46,7 +46,7 @@ const argument = fc.oneof(
 const cuts = fc.array(fc.nat(), { maxLength: 6 })
 
 describe('commands', () => {
-  it('come as a client wrote them, wherever they were cut', () => {
+  it('the parser returns the commands that a client wrote, for any chunking of the bytes', () => {
     const commands = fc.array(fc.array(argument, { maxLength: 5 }), { maxLength: 5 })
     fc.assert(
       fc.property(commands, cuts, (given, at) => {
@@ -57,7 +57,7 @@ describe('commands', () => {
     )
   })
 
-  it('any bytes are read in the same way in one piece and in many', () => {
+  it('the parser gives the same result for any bytes, whether they arrive in one chunk or in many', () => {
     const piece = fc.constantFrom(
       '*',
       '$',
@@ -104,7 +104,7 @@ describe('commands', () => {
     [`*2\r\n$3\r\nget\r\n$${COMMAND_BYTES_MAX}\r\n`, ['Protocol error: invalid bulk length']],
     ['x'.repeat(70_000), ['Protocol error: too big inline request']],
     [`*${'1'.repeat(70_000)}`, ['Protocol error: too big mbulk count string']],
-  ])('typed or broken: %j', (bytes, expected) => {
+  ])('the parser reads the inline or malformed input %j as Redis does', (bytes, expected) => {
     expect(stringsOf(Buffer.from(bytes, 'latin1'))).toEqual(expected)
   })
 
@@ -112,7 +112,7 @@ describe('commands', () => {
     ['*10\r\n$16384\r\n', []],
     ['*11\r\n', ['Protocol error: unauthenticated multibulk length']],
     ['*1\r\n$16385\r\n', ['Protocol error: unauthenticated bulk length']],
-  ])('of a client that has not said who it is: %j', (bytes, expected) => {
+  ])('the parser applies stricter limits to an unauthenticated client: %j', (bytes, expected) => {
     expect(read(Buffer.from(bytes), [], unauthenticatedLimits)).toEqual(expected)
   })
 })
@@ -132,7 +132,7 @@ describe('replies', () => {
   const text = fc.uint8Array({ maxLength: 9 }).map((bytes) => Buffer.from(bytes))
   const plain = fc.oneof(text, fc.maxSafeInteger(), fc.constant(null))
 
-  it('lists, texts, numbers and nothing', () => {
+  it('a Redis client decodes encoded arrays, strings, integers and nulls in RESP2 and RESP3', () => {
     const reply = fc.oneof(
       plain,
       fc.array(fc.oneof(plain, fc.array(plain, { maxLength: 3 })), { maxLength: 4 }),
@@ -149,26 +149,26 @@ describe('replies', () => {
   })
 
   it.each<[string, Reply, unknown, unknown]>([
-    ['a word', OK, 'OK', 'OK'],
-    ['an error of one line', new ErrorReply('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
-    ['yes or no', [true, false], [1, 0], [true, false]],
-    ['a fraction', new DoubleReply('0.5'), Buffer.from('0.5'), 0.5],
-    ['no end', new DoubleReply('-inf'), Buffer.from('-inf'), -Infinity],
-    ['pairs', new MapReply([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
-  ])('%s', (_, reply, two, three) => {
+    ['a status', OK, 'OK', 'OK'],
+    ['an error that contains a line break', new ErrorReply('ERR no\r\n+OK'), 'ERR no  +OK', 'ERR no  +OK'],
+    ['booleans', [true, false], [1, 0], [true, false]],
+    ['a double', new DoubleReply('0.5'), Buffer.from('0.5'), 0.5],
+    ['negative infinity', new DoubleReply('-inf'), Buffer.from('-inf'), -Infinity],
+    ['a map', new MapReply([['proto', 3]]), [Buffer.from('proto'), 3], { proto: 3 }],
+  ])('the reply encoder writes %s correctly in RESP2 and RESP3', (_, reply, two, three) => {
     expect(decoded(encodeReply(reply, 2))).toEqual([two])
     expect(decoded(encodeReply(reply, 3))).toEqual([three])
   })
 })
 
-it('a command may have very many arguments', () => {
+it('a command may have 70,000 arguments', () => {
   const names = Array.from({ length: 70_000 }, (_, at) => `page:${at}`)
   const sent = ['DEL', ...names].map((text) => `$${text.length}\r\n${text}\r\n`)
   const [command] = stringsOf(Buffer.from(`*${sent.length}\r\n${sent.join('')}`))
   expect(command).toEqual(['DEL', ...names])
 })
 
-it('a number that is no 64-bit integer becomes an error, and a large integer keeps all its digits', () => {
+it('a number that is not a 64-bit integer is encoded as an error, and a large integer keeps all its digits', () => {
   for (const number of [Infinity, Number.NaN, 1e21, 0.5, 2 ** 63, 2n ** 63n])
     expect(String(encodeReply([number, 1], 2))).toMatch(
       /^\*2\r\n-ERR [^\r]* is not a 64-bit integer\r\n:1\r\n$/,

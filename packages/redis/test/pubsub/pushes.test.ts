@@ -44,7 +44,7 @@ function open(writer: PushWriter, pace: 'reads' | 'stuck'): Reader {
   return reader
 }
 
-test('when the unread messages of a port pass their bound, the subscribers furthest behind are closed', async () => {
+test('when the unread messages of a port exceed their limit, the subscribers furthest behind are disconnected', async () => {
   // The writer yields after a few milliseconds, so on a real clock the healthy subscriber could fall behind too.
   vi.useFakeTimers({ toFake: ['performance'] })
   onTestFinished(() => void vi.useRealTimers())
@@ -65,7 +65,7 @@ test('when the unread messages of a port pass their bound, the subscribers furth
   expect(healthy.chunks).toHaveLength(10)
 })
 
-test('a message counts once, however many subscribers share it', () => {
+test('a message counts once towards the memory limit, however many subscribers share it', () => {
   const writer = new PushWriter(100_000)
   const readers = Array.from({ length: 100 }, () => open(writer, 'stuck'))
   const message = messageOf(50_000)
@@ -76,7 +76,7 @@ test('a message counts once, however many subscribers share it', () => {
   expect(writer.bytes).toBe(0)
 })
 
-test('a short unread message keeps no more memory than its own', () => {
+test('a short unread message does not keep a larger buffer alive', () => {
   const { queue, chunks } = open(new PushWriter(), 'stuck')
   queue.add(messageOf(1), null, 2)
   queue.write()

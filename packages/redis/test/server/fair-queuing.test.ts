@@ -6,7 +6,7 @@ import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { openRedisServer } from '../../src/server/server.ts'
 
-test('a command waits for its flow, which knows the token and ends with the connection', async () => {
+test('a Redis command waits for its turn in the fair queue, and a closed connection leaves that queue', async () => {
   const flow = {
     heldMs: 7,
     useToken: vi.fn<CommandFlow['useToken']>(),

@@ -45,11 +45,11 @@ async function talk(
 const tls = { credentials: () => ({}), failed: () => undefined }
 
 it.each([
-  ['that says nothing', '', 60_000, {}],
-  ['that never says who it is', 'PING\r\n', 60_000, { allowsAnonymous: () => false }],
-  ['that says nothing where TLS is optional', '', 60_000, { tls: { ...tls, isOptional: true } }],
-  ['that does not begin its handshake', '', 5_000, { tls: { ...tls, isOptional: false } }],
-] as const)('a client %s is cut off', async (_, words, ms, options) => {
+  ['that sends nothing', '', 60_000, {}],
+  ['that never authenticates', 'PING\r\n', 60_000, { allowsAnonymous: () => false }],
+  ['that sends nothing when TLS is optional', '', 60_000, { tls: { ...tls, isOptional: true } }],
+  ['that does not begin its TLS handshake', '', 5_000, { tls: { ...tls, isOptional: false } }],
+] as const)('the Redis port disconnects a client %s', async (_, words, ms, options) => {
   const { socket } = await talk(words, options)
   const closed = once(socket, 'close')
   vi.advanceTimersByTime(ms)
@@ -57,7 +57,7 @@ it.each([
   expect(socket.destroyed).toBe(true)
 })
 
-it('a client that does not end its handshake is cut off', async () => {
+it('the Redis port disconnects a client that does not finish its TLS handshake', async () => {
   let begin = (): void => undefined
   const begun = new Promise<void>((resolve) => (begin = resolve))
   const credentials = (): object => {
@@ -72,7 +72,7 @@ it('a client that does not end its handshake is cut off', async () => {
   expect(socket.destroyed).toBe(true)
 })
 
-it('a client that has asked something may be silent for hours', async () => {
+it('a client that has sent a command may stay idle for hours', async () => {
   const { socket, answer } = await talk('PING\r\n', {})
   expect(answer).toBe('+PONG\r\n')
   vi.advanceTimersByTime(36_000_000)
@@ -80,12 +80,12 @@ it('a client that has asked something may be silent for hours', async () => {
   expect(String((await once(socket, 'data'))[0])).toBe('$5\r\nstill\r\n')
 })
 
-it('a client without TLS is told that it is needed', async () => {
+it('a client without TLS gets an error saying that the port requires TLS', async () => {
   const { answer } = await talk('PING\r\n', { tls: { ...tls, isOptional: false } })
   expect(answer).toBe('-ERR this port requires TLS\r\n')
 })
 
-it('the port reports the connected clients and their request counts', async () => {
+it('the Redis port reports the connected clients and their request counts', async () => {
   const { server, socket } = await talk('PING\r\nAUTH secret\r\n', {})
   socket.write('ECHO again\r\n')
   await vi.waitUntil(() => server.clients()[0]?.done === 3)

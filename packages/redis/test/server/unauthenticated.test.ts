@@ -24,7 +24,7 @@ function socketWith(bytes: string): { readonly socket: Socket; readonly answered
   return { socket: Object.assign(stream, { setNoDelay, setTimeout }) as unknown as Socket, answered }
 }
 
-test('is refused without a request to the node, as its library waits for an answer to each of its first commands', async () => {
+test('an unauthenticated command gets NOAUTH at once, without a request to the node', async () => {
   const { socket, answered } = socketWith('*1\r\n$4\r\nPING\r\n')
   let requests = 0
   const clientPool = {

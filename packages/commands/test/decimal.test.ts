@@ -5,7 +5,7 @@ import { parseDecimal, formatDecimal } from '../src/strings/decimal.ts'
 
 const read = (text: string): bigint => parseDecimal(Buffer.from(text))
 
-it('a number is rounded to 17 places, half away from zero', () => {
+it('a decimal is rounded to 17 places, half away from zero', () => {
   const digits = fc.stringMatching(/^\d{1,25}$/)
   fc.assert(
     fc.property(digits, digits, fc.integer({ min: -60, max: 30 }), (whole, part, exponent) => {
@@ -16,7 +16,7 @@ it('a number is rounded to 17 places, half away from zero', () => {
   )
 })
 
-it('a million digits are read, or refused', () => {
+it('a million decimal places are rounded, and a million integer digits or trailing garbage are refused', () => {
   const digits = '6'.repeat(1_000_000)
   expect(formatDecimal(read(`0.${digits}`))).toBe('0.66666666666666667')
   expect(() => read(digits)).toThrow('NaN or Infinity')

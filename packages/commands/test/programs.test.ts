@@ -23,7 +23,7 @@ it.each([
   ['an uncaught error undoes', `error('no')`, '1', 0],
   ['a returned error keeps', `return redis.error_reply('no')`, '2', 1],
   ['a caught error keeps', `redis.pcall('incrby', 'a', 'x')`, '2', 1],
-  ['a key of another slot undoes', `redis.pcall('get', 'b')`, '1', 0],
+  ['access to a key of another slot undoes', `redis.pcall('get', 'b')`, '1', 0],
 ])('%s the writes and messages of a script', (_, end, value, length) => {
   const script = `redis.call('incr', 'a') redis.call('publish', 'c', 'm') ${end}`
   const { reply, replies } = new MemoryHost().run(
@@ -67,7 +67,7 @@ it('a transaction runs only while its watched keys keep their versions', () => {
   })
 })
 
-it('a runner asks once for the text of a script', () => {
+it('the program runner requests the source of a script only once', () => {
   const host = new MemoryHost()
   const source = bytes(`return redis.call('incr', 'a')`)
   const commands = [
@@ -87,7 +87,7 @@ it('a script belongs to the slot of the first key that it uses', () => {
   expect(reply).toEqual({ type: 'otherSlot', key: bytes('b') })
 })
 
-it('a long transaction yields, and a long pipeline ends early', () => {
+it('a long transaction yields to the event loop, and a long pipeline returns after a part of its commands', () => {
   const commands = Array.from({ length: 10_000 }, () => ['incr', 'a'])
   const transaction = new MemoryHost().run(commands, { isTransaction })
   expect([transaction.replies.at(-1), transaction.yields > 1]).toEqual([10_000, true])
@@ -115,7 +115,7 @@ it.each([
   [`redis.call('set', 'a', ARGV[1]) redis.call('pexpire', 'a', 9)`, '1700', false],
   [`redis.call('set', 'a', 0, 'PX', 9, 'NX') redis.call('incrby', 'a', ARGV[1])`, '5', false],
   [`redis.call('incr', 'a') redis.call('pexpire', 'a', 9)`, '', false],
-])('%s with the argument "%s" makes a lock: %s', (script, argument, pinned) => {
+])('the script %s with the argument "%s" writes a pinned lock entry: %s', (script, argument, pinned) => {
   expect(new MemoryHost().run([['eval', script, '0', argument]]).effects).toMatchObject([{ pinned }])
 })
 
@@ -130,7 +130,7 @@ it('every entry of a pinned database is pinned', () => {
   expect(effects).toMatchObject([{ pinned: true }, { pinned: true }, { pinned: true }])
 })
 
-it('a body survives its encoding, and a truncated one gets an error', () => {
+it('a program is decoded as it was encoded, and a truncated program fails', () => {
   const word = fc.uint8Array().map((array) => Buffer.from(array))
   const bodies = fc.record({
     commands: fc.array(fc.record({ database: fc.nat(31), argv: fc.array(word) })),
@@ -150,7 +150,7 @@ it('a body survives its encoding, and a truncated one gets an error', () => {
   )
 })
 
-it('a refusal names the key that a script has built', () => {
+it('a NOPERM error names the key that the script has built', () => {
   const host = new MemoryHost()
   host.may = () => false
   expect(host.send('eval', "redis.call('get', '{a}' .. 7)", '0')).toMatch(/^-NOPERM .* read the key "\{a\}7"/)

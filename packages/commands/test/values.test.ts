@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { parseInteger } from '../src/values.ts'
 
-it('a string is an integer exactly if a safe integer prints like it', () => {
+it('a string is parsed as an integer if and only if it is the canonical form of a safe integer', () => {
   const nearLimit = fc.bigInt(2n ** 53n - 20n, 2n ** 53n + 20n)
   const texts = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'-0019+ ./:e'.split('')), maxLength: 4 }),

@@ -53,7 +53,7 @@ function checkRows(host: MemoryHost): number {
   return pages.length
 }
 
-it('the size of pages changes no reply, and heads account for every page', () => {
+it('the page size does not affect any reply, and every page belongs to a head', () => {
   const name = fc.nat(59).map((number) => `m${number}`)
   const number = fc.integer({ min: -20, max: 20 }).map(String)
   const parts: Record<string, fc.Arbitrary<string | string[]>> = {
@@ -91,7 +91,7 @@ it('the size of pages changes no reply, and heads account for every page', () =>
   )
 })
 
-it('the stored form stays as it was released', () => {
+it('the stored format of collections is unchanged since its release', () => {
   const host = hostWith()
   host.send('HSET', '{a}h', ...twice(range(20)))
   host.send('SADD', '{a}s', 'b', 'a')
@@ -104,7 +104,7 @@ it('the stored form stays as it was released', () => {
   )
 })
 
-it('a change of one leaf rewrites the head too, and keeps its deadline', () => {
+it("changing one leaf page also rewrites the head, and keeps the collection's deadline", () => {
   const host = hostWith()
   host.send('HSET', '{a}', ...twice(range(200)))
   host.send('PEXPIRE', '{a}', '500')
@@ -118,7 +118,7 @@ it.each([
   ['LTRIM', 'RPUSH', '-3', '-1'],
   ['ZREMRANGEBYRANK', 'ZADD', '1', '-2'],
 ])(
-  '%s of nearly everything writes only the head, and leaves the pages to the collector',
+  '%s of nearly all members writes only the head, and leaves the pages to the garbage collector',
   (remove, add, start, stop) => {
     const host = hostWith()
     host.send(add, '{a}', ...twice(range(1000)))
@@ -131,7 +131,7 @@ it.each([
 )
 
 it.each(['DEL {a}', 'RENAME {a}new {a}', 'COPY {a}new {a} REPLACE', 'SUNIONSTORE {a} {a} {a}new'])(
-  '%s frees few pages at once, and leaves many to the collector',
+  "%s frees a small collection's pages at once, and leaves a large collection's to the garbage collector",
   (command) => {
     const leavesPages = (members: number): boolean => {
       const host = hostWith()
@@ -144,7 +144,7 @@ it.each(['DEL {a}', 'RENAME {a}new {a}', 'COPY {a}new {a} REPLACE', 'SUNIONSTORE
   },
 )
 
-it('a copy has pages of its own, and a renamed collection keeps its pages', () => {
+it('a copied collection gets its own pages, and a renamed collection keeps its pages', () => {
   const host = hostWith()
   host.send('ZADD', '{a}', ...twice(range(50)))
   host.send('PEXPIRE', '{a}', '500')
@@ -168,7 +168,7 @@ it('a collection is readable after a restore has changed its id', () => {
   expect(restored.send('HMGET', '{a}', ...range(50))).toEqual(range(50))
 })
 
-it('a head reaches pages only while their owner record is alive and names its key', () => {
+it("a head can access its pages only while their owner record is alive and names the head's key", () => {
   const host = hostWith()
   host.send('RPUSH', '{a}', ...range(50))
   for (const { name, value } of rowsOf(host)) if (name === '{a}') host.entries.set('{a}other', entryOf(value))
@@ -181,7 +181,7 @@ it('a head reaches pages only while their owner record is alive and names its ke
   expect(host.send('LPOP', '{a}')).toContain('damaged')
 })
 
-it('a scan returns each lasting member once while other members come and go', () => {
+it('SSCAN returns each unchanged member once while other members are added and removed', () => {
   const host = hostWith()
   host.send('SADD', '{a}', ...range(300))
   const seen: string[] = []
@@ -200,14 +200,14 @@ it('a move between lists counts as a removal, so that it works in a full databas
   expect(host.run([['RPOPLPUSH', '{a}', '{a}active']]).removesFirst).toBe(true)
 })
 
-describe('a collection that is only on disk', () => {
+describe('disk fetches', () => {
   const loop = "for i = 0, 499 do redis.call('ZREM', KEYS[1], i) end return 1"
   it.each([
     { fetchesMax: 5, words: ['ZRANGE', '{a}', '0', '-1'] },
     { fetchesMax: 10, words: ['ZREM', '{a}', ...range(1500)] },
     { fetchesMax: 10, words: ['ZREMRANGEBYSCORE', '{a}', '100', '1000'] },
     { fetchesMax: 40, words: ['EVAL', loop, '1', '{a}'] },
-  ])('needs few fetches for $words.0', ({ fetchesMax, words }) => {
+  ])('$words.0 on a collection that is only on disk needs few fetches', ({ fetchesMax, words }) => {
     const disk = hostWith({ pageBytes: 400 })
     disk.send('ZADD', '{a}', ...twice(range(2000)))
     const fetched = new Set<string>()
@@ -234,7 +234,7 @@ describe('limits', () => {
     expect([replies, effects.length]).toEqual([[expect.stringContaining(text)], 0])
   }
 
-  it('the largest members are stored, and larger ones are refused', () => {
+  it('members of the maximum size are stored, and larger members are refused', () => {
     const host = new MemoryHost()
     for (const index of range(9)) expect(host.send('ZADD', '{a}z', '0', index.padStart(262_144, 'x'))).toBe(1)
     expectRefusal(host, ['ZADD', '{a}z', '0', 'x'.repeat(262_145)], 'must not exceed 262144 bytes')
@@ -242,7 +242,7 @@ describe('limits', () => {
     expectRefusal(host, ['HSET', '{a}h', 'small', '2', 'large', 'x'.repeat(1_048_576)], 'smaller than 1 MiB')
   })
 
-  it('a command that would read or work too much is refused', () => {
+  it('a command that would read too many pages or do too much work is refused', () => {
     const host = hostWith()
     host.send('RPUSH', '{a}', ...range(4100).map((index) => index.padEnd(40)))
     expectRefusal(host, ['LREM', '{a}', '0', 'absent'], 'at most 4096 pages')
@@ -260,7 +260,7 @@ describe('limits', () => {
     expect(host.send('RPUSH', 'queue', ...range(500))).toBe(500)
   })
 
-  it('a feature that is left out is named, also in a script', () => {
+  it('the error for an unsupported feature names the feature, even inside a script', () => {
     expectRefusal(
       hostWith(),
       ['EVAL', "return redis.call('PFADD', '{a}', 1)", '0'],

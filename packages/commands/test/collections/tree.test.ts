@@ -73,7 +73,7 @@ function checkShape(tree: Tree, store: MemoryPages): void {
 const pageSizes = fc.constantFrom(24, 64, 100, 300)
 const values = fc.constantFrom(0, 1, 2, 3, 5, 8, 20, 130).map((length) => 'v'.repeat(length))
 
-it('a tree with keys behaves like a sorted array, and leaks no page', () => {
+it('a collection tree with keys behaves like a sorted array, and leaks no page', () => {
   const keys = fc.nat(299).map((number) => (number % 17 === 0 ? '5'.repeat(140) : '') + String(number))
   const changes = fc.uniqueArray(fc.tuple(keys, fc.option(values)), {
     selector: ([key]) => key,
@@ -115,7 +115,7 @@ it('a tree with keys behaves like a sorted array, and leaks no page', () => {
   )
 })
 
-it('a tree without keys behaves like an array', () => {
+it('a collection tree without keys behaves like an array', () => {
   const step = fc.tuple(fc.nat(), fc.array(values, { maxLength: 30, size: 'max' }), fc.nat(), fc.nat(25))
   fc.assert(
     fc.property(pageSizes, fc.array(step, { maxLength: 40, size: 'max' }), (pageBytes, steps) => {
@@ -138,7 +138,7 @@ it('a tree without keys behaves like an array', () => {
   )
 })
 
-it.each(['start', 'end'])('a queue that grows at its %s fills its pages', (side) => {
+it.each(['start', 'end'])('a list that grows at its %s fills its pages completely', (side) => {
   const { store, tree } = emptyTree(1001)
   for (let index = 0; index < 2000; index += 1)
     tree.insert(side === 'start' ? 0 : index, [element('12345678')])
@@ -156,7 +156,7 @@ it('pages merge when most items are removed one by one', () => {
   expect(store.pages.size).toBeLessThanOrEqual(25)
 })
 
-it('keys that are longer than a page keep the height logarithmic', () => {
+it('the height of a tree stays logarithmic even if its keys are longer than a page', () => {
   const { tree } = emptyTree(64)
   for (let index = 0; index < 256; index += 1) {
     const key = Buffer.from(String(index === 0 ? 0 : 999 - index).padStart(100, '0'))
@@ -165,7 +165,7 @@ it('keys that are longer than a page keep the height logarithmic', () => {
   expect(heightOf(tree.root)).toBeLessThanOrEqual(8)
 })
 
-it('a truncated page is reported instead of being read as a shorter one', () => {
+it('a truncated page is reported as unreadable instead of being read as a shorter page', () => {
   const { store, tree } = emptyTree(64)
   tree.insert(
     0,

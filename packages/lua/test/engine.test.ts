@@ -14,18 +14,21 @@ it.each<[string, unknown]>([
   ['{{map = {5}}, {set = {5}}}', [{ map: [1, 5] }, { set: [1] }]],
   ['redis.call("x", 2^53, 1.5, 1e21)', ['x', '9007199254740992', '1.5', '1e+21']],
   ['redis.pcall("x", {})', errorWith('must be strings or integers')],
-])('`return %s` gives the reply of Redis', (expression, expected) => {
+])('`return %s` gives the same reply as in Redis', (expression, expected) => {
   expect(replyOf(`return ${expression}`)).toEqual(expected)
 })
 
-it.each([0, 32, 33, 256, 70_000])('%i bytes of every value pass through a script and a command', (length) => {
-  const bytes = Buffer.from(Array.from({ length }, (_, index) => 255 - index))
-  const text = bytes.toString('latin1')
-  expect(replyOf('return redis.call(KEYS[1], ARGV[1])', { keys: [bytes], args: [bytes] })).toEqual([
-    text,
-    text,
-  ])
-})
+it.each([0, 32, 33, 256, 70_000])(
+  'a binary string of %i bytes passes unchanged through a script and a command',
+  (length) => {
+    const bytes = Buffer.from(Array.from({ length }, (_, index) => 255 - index))
+    const text = bytes.toString('latin1')
+    expect(replyOf('return redis.call(KEYS[1], ARGV[1])', { keys: [bytes], args: [bytes] })).toEqual([
+      text,
+      text,
+    ])
+  },
+)
 
 it.each<[LuaReply, string, string]>([
   [null, 'false', 'null'],
@@ -33,13 +36,13 @@ it.each<[LuaReply, string, string]>([
   [{ double: '1.5' }, '"1.5"', '{"double":1.5}'],
   [{ map: [Buffer.from('a'), 1] }, '["a",1]', '{"map":{"a":1}}'],
   [{ set: [Buffer.from('a')] }, '["a"]', '{"set":{"a":true}}'],
-])('a script sees the reply %j in the protocol that it has chosen', (reply, resp2, resp3) => {
+])('a script sees the reply %j in the RESP version that it has chosen', (reply, resp2, resp3) => {
   const script =
     'local a = redis.call("x") redis.setresp(3) return {cjson.encode(a), cjson.encode(redis.call("x"))}'
   expect(replyOf(script, { call: () => reply })).toEqual([resp2, resp3])
 })
 
-it('only an uncaught error fails a script, and it names the line', () => {
+it('only an uncaught error fails a script, and the error names the line', () => {
   const call = (): LuaReply => ({ error: 'OOM full' })
   const script = '\nredis.call("x")'
   const error = `OOM full script: ${callOf(script).sha}, on @user_script:2.`
@@ -48,7 +51,7 @@ it('only an uncaught error fails a script, and it names the line', () => {
   expect(replyOf('return {pcall(redis.call, "x")}', { call })).toEqual([null, 'OOM full'])
 })
 
-it('an exception from a command passes through pcall, and the engine goes on working', () => {
+it('pcall cannot catch a JavaScript exception from a command, and the engine keeps working afterwards', () => {
   const call = (): never => {
     throw new RangeError('another slot')
   }
@@ -66,12 +69,12 @@ it.each([
   ],
   ['#!lua flags=fast\n', 'ERR Unexpected flag in script shebang: fast'],
   ['#!js\n', 'ERR Unexpected engine in script shebang: #!js'],
-])('checking %j gives %s', (script, error) => {
+])('checking the script %j without running it gives %s', (script, error) => {
   const { sha, source } = callOf(script)
   expect(new LuaEngine().check(sha, source)).toBe(error)
 })
 
-it('a shebang declares flags', () => {
+it('the flags of a script are read from its shebang line', () => {
   expect(scriptFlags(Buffer.from('#!lua flags=no-writes,allow-oom\n'))).toEqual(
     new Set(['no-writes', 'allow-oom']),
   )

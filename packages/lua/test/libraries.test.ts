@@ -24,7 +24,7 @@ it.each<[string, unknown]>([
   ['{struct.unpack("Bc0h", "\\2ab\\254\\255")}', ['ab', -2, 6]],
   ['struct.unpack("bc0", "\\255")', errorWith('data string too short')],
   ['{bit.tobit(2^32 + 2.5), bit.rol(2^31, 1), bit.bxor(1, 2, 7), bit.tohex(255, -3)}', [2, 1, 4, '0FF']],
-])('%s', (expression, expected) => {
+])('the Lua expression %s gives the expected reply', (expression, expected) => {
   expect(replyOf(`return ${expression}`)).toEqual(expected)
 })
 
@@ -46,7 +46,7 @@ it('numbers are printed as the C library prints them', () => {
   )
 })
 
-it('a document survives cjson and cmsgpack', () => {
+it('a document is unchanged after a round trip through cjson and cmsgpack', () => {
   const scalars = fc.oneof(fc.integer(), fc.boolean(), fc.string({ unit: 'binary' }))
   const documents = fc.dictionary(
     fc.string(),
@@ -75,7 +75,7 @@ it('a script can change a JSON document of the largest value size', () => {
   ).toBe(json.length + 1)
 })
 
-it('unpacking goes on when the memory grows under it', () => {
+it('cmsgpack.unpack keeps working when the WebAssembly memory grows during the call', () => {
   // Each byte becomes a table, and together they exceed an instance's first memory.
   const packed = Buffer.concat([Buffer.of(0xdc, 0xff, 0xff), Buffer.alloc(0xff_ff, 0x90)])
   const script =

@@ -26,7 +26,7 @@ it.each([
   expect(replyOf('return 1')).toBe(1)
 })
 
-it('a script can join and return the longest reply, and the most values', () => {
+it('a script can build and return a reply of the maximum size, and of the maximum number of values', () => {
   expect(resultOf('local s = "x" for i = 1, 26 do s = s .. s end return s').reply).toHaveLength(
     scriptLimits.replyBytes,
   )
@@ -42,7 +42,7 @@ it.each([
   [`return {xpcall(function() ${BUSY} error("x", 0) end, function(e) return e .. "!" end)}`, [null, 'x!']],
   [`return {xpcall(function() ${BUSY} return 3 end, error)}`, [1, 3]],
   ['for i = 1, 5e4 do table.sort({3, 1, 2}, function(a, b) return a < b end) end return 1', 1],
-])('`%s` yields, and keeps its result', (script, expected) => {
+])('the script `%s` yields to the event loop, and still returns its result', (script, expected) => {
   expect(resultOf(script).yields).toBeGreaterThan(1)
   expect(replyOf(script)).toEqual(expected)
 })
@@ -52,13 +52,13 @@ it('a script can hold 120 long strings that differ only near their end', () => {
   expect(replyOf(script)).toEqual([null, 1])
 })
 
-it('a yield that is due inside a metamethod waits for its end', () => {
+it('a yield that becomes due inside a metamethod waits until the metamethod returns', () => {
   const script =
     'return setmetatable({}, {__index = function() return pcall(function() for i = 1, 1.5e6 do end end) end}).x'
   expect(resultOf(script)).toEqual({ reply: 1, failed: false, yields: 1 })
 })
 
-it('the work of commands counts, and a slow command is followed by a yield', () => {
+it("the work of commands counts towards a script's budget, and the script yields after a slow command", () => {
   const budget = new WorkBudget()
   const call = (): LuaReply => {
     budget.charge(300_000)
@@ -71,7 +71,7 @@ it('the work of commands counts, and a slow command is followed by a yield', () 
   })
 })
 
-it('suspended and abandoned runs do not disturb each other', () => {
+it('suspended and abandoned script runs do not affect each other', () => {
   const engine = new LuaEngine()
   const start = (name: string) => {
     const run = engine.run(
@@ -85,7 +85,7 @@ it('suspended and abandoned runs do not disturb each other', () => {
   expect([finish(start('c')).reply, finish(first).reply]).toEqual([Buffer.from('c'), Buffer.from('a')])
 })
 
-it('running scripts share the limit of memory, and an abandoned one returns its part', () => {
+it('running scripts share one memory limit, and an abandoned script releases its share', () => {
   const engine = new LuaEngine()
   const args = [Buffer.alloc(80 * 2 ** 20)]
   const start = () => engine.run(callOf('return 1', { args }))

@@ -2,13 +2,13 @@ import { expect, it } from 'vitest'
 import { errorWith, replyOf } from './support.ts'
 
 it.each(['io', 'os', 'debug', 'require', 'dofile', 'loadfile', 'print', 'newproxy'])(
-  'there is no %s',
+  'the sandbox has no global %s',
   (name) => {
     expect(replyOf(`return ${name}`)).toEqual(errorWith(`nonexistent global variable '${name}'`))
   },
 )
 
-it('no table that outlives a script can be changed', () => {
+it('a script cannot change any table that outlives the script', () => {
   const script = `
     local seen, count, changed = {[KEYS] = true, [ARGV] = true}, 0, 0
     local function visit(t)
@@ -28,11 +28,11 @@ it('no table that outlives a script can be changed', () => {
 })
 
 it.each([
-  ['an environment', 'type(redis)', 'setfenv(0, {}) setfenv(1, {})', 'table'],
+  ['the environment', 'type(redis)', 'setfenv(0, {}) setfenv(1, {})', 'table'],
   ['an argument', '#ARGV', 'ARGV[1] = 1', 0],
   ['a setting of cjson', 'cjson.encode(1.25)', 'cjson.encode_number_precision(1)', '1.25'],
-  ['a setting of the collector', 'collectgarbage("setpause", 1)', '', 200],
-])('%s does not reach the next run', (_, observed, change, expected) => {
+  ['a setting of the garbage collector', 'collectgarbage("setpause", 1)', '', 200],
+])('a change to %s does not carry over to the next script run', (_, observed, change, expected) => {
   const script = `local seen = ${observed} ${change} return seen`
   expect([replyOf(script), replyOf(script)]).toEqual([expected, expected])
 })
@@ -44,7 +44,7 @@ it('random numbers differ between runs, unless the runs have the same seed', () 
 })
 
 it.each(['loadstring(code)', 'load(function() local piece = code code = nil return piece end)'])(
-  '%s takes source, but no bytecode',
+  '%s accepts source code, but not bytecode',
   (load) => {
     expect(replyOf(`local code = 'return 4' return ${load}()`)).toBe(4)
     expect(replyOf(`local code = string.dump(function() end) return select(2, ${load})`)).toContain(

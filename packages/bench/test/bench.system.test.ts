@@ -68,7 +68,7 @@ function makeCheckout(checkout: string, used: string): void {
 const positive: unknown = expect.toSatisfy((value: unknown) => typeof value === 'number' && value > 0)
 
 describe('the benchmark', () => {
-  it('measures Quorate beside the ceiling, kills a leader, and says which targets are met', async () => {
+  it('the benchmark measures Quorate and the ceiling, kills a leader, and reports which targets are met', async () => {
     const systems = ['--systems', 'quorate,ceiling', '--lines', 'write-16,read-16']
     const { code, output, lines } = await runBench('compare', ...systems, '--shards', '2', '--kills', '1')
     expect(output).not.toContain('FAILED')
@@ -110,7 +110,7 @@ describe('the benchmark', () => {
     expect(output).toMatch(/against etcd .* not measured/)
   }, 180_000)
 
-  it('measures another build in turns with this one, with its own nodes, client and shards', async () => {
+  it('the benchmark alternates between this build and another build, which uses its own nodes, client and shards', async () => {
     const [checkout, used] = [path.join(directory, 'checkout'), path.join(directory, 'used')]
     makeCheckout(checkout, used)
     const load = ['--lines', 'write-16', '--runs', '2', '--shards', '1', '--against-shards', '2']
@@ -123,7 +123,7 @@ describe('the benchmark', () => {
     expect(output).toMatch(/client, CPU us\/op .* \d+\.\d{3} to \d+\.\d{3}/)
   }, 180_000)
 
-  it('measures Quorate against itself at other sizes, idle shards, a restart and moves of slots', async () => {
+  it('the benchmark measures other cluster sizes, idle shards, a restart and slot moves', async () => {
     const sizes = ['--scale', '--scale-shards', '4', '--scale-keys', '1000']
     const rest = ['--shards', '2', '--idle-shards', '9', '--restart-keys', '500', '--move-keys', '500']
     const { code, output, lines } = await runBench('scale', ...sizes, ...rest)
@@ -143,7 +143,7 @@ describe('the benchmark', () => {
       expect(measured).toContain(line)
   }, 240_000)
 
-  it('measures what a node needs: memory, disk, network, CPU and the time of a restart', async () => {
+  it("the sizing benchmark measures a node's memory, disk, network, CPU and restart time", async () => {
     const point = ['--sizing-points', '100x10000x1', '--sizing-check', '']
     const { code, output, lines } = await runBench('sizing', '--sizing', ...point)
     expect(output).not.toContain('FAILED')

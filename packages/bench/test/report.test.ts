@@ -42,12 +42,12 @@ function measured(system: Measurement['system'], run: number, perSecond: number,
   }
 }
 
-test('filling names every key once', () => {
+test('everyKeyOnce returns every key exactly once', () => {
   const next = everyKeyOnce(3)
   expect([next(), next(), next(), next()]).toEqual(['key-00000000', 'key-00000001', 'key-00000002', null])
 })
 
-test('one seed draws one sequence of keys, and all keys of the range come', () => {
+test('randomKeys gives the same sequence for the same seed, and covers all keys of the range', () => {
   const draw = (seed: number) => {
     const next = randomKeys(10, seed)
     return Array.from({ length: 500 }, () => next())
@@ -70,7 +70,7 @@ test("skewed keys follow Zipf's law, and stay within the range", () => {
   expect(Number(counts.get('key-00000009')) / 50_000).toBeCloseTo(10 ** -0.99 / 5.29, 2)
 })
 
-test('a line names its kind, its clients and the operations that each has in flight', () => {
+test('the name of a benchmark line encodes its kind, its clients and the operations in flight per client', () => {
   const names = ['write-256', 'write-16x64', 'redis-pipeline-8', 'redis-get-50', 'redis-set-50x16']
   const { loadSpecs } = parseBenchOptions(['--lines', names.join()])
   expect(loadSpecs).toEqual([
@@ -83,7 +83,7 @@ test('a line names its kind, its clients and the operations that each has in fli
   expect(loadSpecs.map(lineName)).toEqual(names)
 })
 
-test('runs beside the light client are compared with the runs alone of the same line', () => {
+test('a benchmark run with the light client is compared with the same load without the light client', () => {
   const results = new Results(undefined, {})
   const { loadSpecs } = parseBenchOptions(['--alone-too'])
   for (const [index, work] of loadSpecs.entries()) {
@@ -97,7 +97,7 @@ test('runs beside the light client are compared with the runs alone of the same 
   expect(figures).toEqual([0.95, 0.55, 0.15])
 })
 
-test('the default lines run beside the light client, and measure every target of the Redis port', () => {
+test('the default benchmark loads run with the light client, and measure every target of the Redis port', () => {
   const results = new Results(undefined, {})
   const { loadSpecs, lightClient } = parseBenchOptions([])
   expect([lightClient, parseBenchOptions(['--alone']).lightClient]).toEqual([true, false])
@@ -111,20 +111,20 @@ test('the default lines run beside the light client, and measure every target of
   expect(verdicts).toEqual(['met', 'not met', 'met', 'met', 'met'])
 })
 
-test('a median of two lies between them, and nothing has none', () => {
+test('the median of two numbers is their mean, and the median of no numbers is NaN', () => {
   expect(median([4, 1])).toBe(2.5)
   expect(median([9, 1, 2])).toBe(2)
   expect(median([])).toBeNaN()
 })
 
-test('a ratio is the median over runs that were made together, not the ratio of medians', () => {
+test('a ratio is the median of the ratios of paired runs, not the ratio of the medians', () => {
   const quorate = [measured('quorate', 1, 100), measured('quorate', 2, 20), measured('quorate', 3, 90)]
   const etcd = [measured('etcd', 1, 10), measured('etcd', 2, 2), measured('etcd', 3, 30)]
   expect(pairedRatio(quorate, etcd, ({ perSecond }) => perSecond)).toBe(10)
   expect(pairedRatio(quorate, [], ({ perSecond }) => perSecond)).toBeNull()
 })
 
-test('two builds are compared run by run, with the median, the middle half and the range of the ratios', () => {
+test('two builds are compared run by run, with the median, interquartile range and range of the ratios', () => {
   const results = new Results(undefined, {})
   for (const [index, ratio] of [1.2, 0.9, 1, 1.5, 1.1].entries()) {
     const run = index + 1
@@ -137,7 +137,7 @@ test('two builds are compared run by run, with the median, the middle half and t
   expect(table).not.toContain('NaN')
 })
 
-test('a target is met, not met, or said to be not measured', () => {
+test('a target is reported as met, not met or not measured', () => {
   const results = new Results(undefined, {})
   const [writes] = targets
   if (writes === undefined) throw new Error('no target')
@@ -148,7 +148,7 @@ test('a target is met, not met, or said to be not measured', () => {
   expect(checkGoal(writes, writes.later, results)).toBe('not met')
 })
 
-test('the gap target takes the median first and the p99 then, over all kills and shards', () => {
+test('the downtime target uses the median for its first goal and the p99 for its later goal, over all kills', () => {
   const results = new Results(undefined, {})
   const gap = { system: 'quorate', kind: 'gap', shards: 8, keys: 1 } as const
   results.addScalar({ ...gap, run: 1, gapsMs: [400, 500] })
@@ -159,7 +159,7 @@ test('the gap target takes the median first and the p99 then, over all kills and
   expect(checkGoal(target, target.later, results)).toBe('not met')
 })
 
-test('every measurement is one line of JSON with the settings, there as soon as it is made', () => {
+test('each measurement is written at once as one line of JSON that includes the settings', () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-results-'))
   const file = path.join(directory, 'results.jsonl')
   const results = new Results(file, { seed: 7 })
@@ -173,7 +173,7 @@ test('every measurement is one line of JSON with the settings, there as soon as 
   ])
 })
 
-test('numbers keep three digits, thousands get commas, and nothing is a dash', () => {
+test('numbers keep three significant digits, thousands get commas, and a missing number is a dash', () => {
   expect([0.123456, 12.345, 12_345.6, null, Number.NaN].map(formatNumber)).toEqual([
     '0.123',
     '12.3',
@@ -183,7 +183,7 @@ test('numbers keep three digits, thousands get commas, and nothing is a dash', (
   ])
 })
 
-test('flags that have no sense are refused by name', () => {
+test('an invalid benchmark flag is refused with an error that names the flag', () => {
   for (const flags of [
     ['--lines', 'scan-1'],
     ['--lines', 'write-0'],
@@ -211,7 +211,7 @@ test('--against-shards alone compares this build with itself', () => {
   })
 })
 
-test('--against says whether a directory is no checkout, or one that is not built', () => {
+test('--against reports whether a directory is not a checkout or is a checkout that is not built', () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-checkout-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const parse = () => parseBenchOptions(['--against', directory])
@@ -221,7 +221,7 @@ test('--against says whether a directory is no checkout, or one that is not buil
   expect(parse).toThrow(`${directory} is not built`)
 })
 
-test('a function that calls itself is counted once in what is inclusive', () => {
+test('the profile summary counts a recursive function once in the inclusive time', () => {
   const callFrame = { url: '', lineNumber: 0 }
   const nodes = [
     { id: 1, callFrame: { ...callFrame, functionName: '(root)' }, children: [2, 4] },

@@ -15,7 +15,7 @@ function start(name: 'bench' | 'harness', ...args: string[]) {
   return { status, stdout, stderr }
 }
 
-it('the help and the guide list each named run', () => {
+it('the help and the guide list each named benchmark run', () => {
   const help = start('bench', '--help').stdout
   const guide = read('docs/contributing/performance.md')
   expect(names.filter((name) => !help.includes(`\n  ${name} `))).toEqual([])
@@ -30,7 +30,7 @@ it('each npm script and each alias in the harness starts a run that exists', () 
   }
 })
 
-it('the harness forwards the flags, the output and the exit code', () => {
+it('the harness forwards the flags, the output and the exit code of a benchmark run', () => {
   expect(start('harness', 'run', 'locks', '--help').stdout).toContain('--waiters')
   expect(start('harness', 'run', 'locks', '--waiters', '0')).toEqual({
     status: 2,

@@ -15,7 +15,7 @@ const measured = (point: Point, factor = 1): SizingResult =>
     writeBytes: factor * (200 + 3 * point.valueBytes),
   }) as SizingResult
 
-it('finds the law behind the default points, and shows how far a check is from it without fitting to the check', () => {
+it('the sizing fit finds the formula of the default points, and reports the error at check points it did not fit', () => {
   const table = formulaTable(
     sizingPoints.map((point) => measured(point)),
     sizingChecks.map((point) => measured(point, 2)),
@@ -24,7 +24,7 @@ it('finds the law behind the default points, and shows how far a check is from i
   expect(table).toMatch(/^idle memory, MB +7 +0 % +7 +7 +0 %$/m)
 })
 
-it('gives no term a negative factor, and passes over a measurement of zero', () => {
+it('the sizing fit gives no term a negative factor, and ignores a measurement of zero', () => {
   const [constant, slope] = fit(
     [1, 2, 3].map((term) => [1, term]),
     [11, 10, 0],
@@ -36,6 +36,6 @@ it('gives no term a negative factor, and passes over a measurement of zero', () 
 it.each([
   ['1000x100', 'such as 1000000x100x8'],
   ['1000x100x0', 'an integer of at least 1'],
-])('refuses the point %s', (point, why) => {
+])('--sizing-points refuses the point %s', (point, why) => {
   expect(() => parseBenchOptions(['--sizing', '--sizing-points', point])).toThrow(why)
 })

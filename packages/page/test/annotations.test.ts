@@ -23,7 +23,7 @@ const marks = (before: ClusterOverview, now: ClusterOverview) =>
   annotationsBetween(before, now).map(({ text }) => text)
 const well = cluster('serving')
 
-test('a failover is marked as a node that goes down, an election, and a node that comes up', () => {
+test('the charts mark a failover as a node going down, an election, and the node coming up', () => {
   const killed = cluster('stopped', { leader: null, slots: 0 })
   const elected = cluster('stopped', { leader: 'n2', term: 2 })
   const back = cluster('serving', { leader: 'n2', term: 2 })
@@ -35,7 +35,7 @@ test('a failover is marked as a node that goes down, an election, and a node tha
   ])
 })
 
-test('a move is marked once, also if it ends between two overviews', () => {
+test('the charts mark a move once, even if it starts and ends between two overviews', () => {
   const moving = { ...well, slotMoves: { left: 4, done: 0, moves: [] } }
   const moved = cluster('serving', { slots: 5 })
   expect([marks(well, moving), marks(moving, moved), marks(well, moved)]).toEqual([

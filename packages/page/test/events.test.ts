@@ -10,7 +10,7 @@ const event = (second: number, node: string, code: string, fields: object = {}):
   ...fields,
 })
 
-test('events of all nodes are one list, the newest first, none twice and not too many', () => {
+test('the events of all nodes merge into one bounded list, newest first and without duplicates', () => {
   const [one, two, three] = [event(1, 'n1', 'leads'), event(2, 'n2', 'leads'), event(3, 'n1', 'stopping')]
   const known = mergeEvents([], [{ node: 'n1', events: [one] }])
   const both = mergeEvents(known, [
@@ -27,7 +27,7 @@ test('events of all nodes are one list, the newest first, none twice and not too
   expect([kept.length, kept[0]]).toEqual([EVENTS_MAX, many.at(-1)])
 })
 
-test('events are found by words, and reported as a person would', () => {
+test('events are described in plain words, and can be filtered by words', () => {
   const events = [
     event(1, 'n1', 'leads', { group: 3, term: 2 }),
     event(1, 'n2', 'leads', { group: 0 }),

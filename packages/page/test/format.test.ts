@@ -11,7 +11,7 @@ import {
 import type { ClusterOverview } from '../src/overview.ts'
 import { overview } from './fixtures.ts'
 
-test('numbers are short, and a number that is not known is a dash', () => {
+test('numbers are abbreviated, and an unknown number is shown as a dash', () => {
   expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(formatCount)).toEqual([
     '0',
     '0.5',
@@ -33,7 +33,7 @@ test('numbers are short, and a number that is not known is a dash', () => {
   ])
 })
 
-test('the command of a sentence is what a person can type, and nothing behind it', () => {
+test('adviceOf extracts exactly the command from a sentence of advice', () => {
   const commandOf = (sentence: string) => adviceOf(sentence).command
   expect(commandOf('quorate rebalance resume')).toBe('quorate rebalance resume')
   expect(commandOf('start it again; if it is gone for good: quorate node remove n3')).toBe(
@@ -48,7 +48,7 @@ test('the command of a sentence is what a person can type, and nothing behind it
   expect(adviceOf('wait a moment')).toEqual({ before: 'wait a moment', command: '', after: '' })
 })
 
-test('the time that is left is reported in one unit, and never as nothing', () => {
+test('a remaining time is shown in a single unit, and never rounded down to 0', () => {
   expect([1, 45_000, 600_000, 3 * 3_600_000, 5 * 86_400_000].map(formatDuration)).toEqual([
     '1 s',
     '45 s',
@@ -59,7 +59,7 @@ test('the time that is left is reported in one unit, and never as nothing', () =
   expect(formatDuration(null)).toBe('–')
 })
 
-test('the verdict says whether programs can notice what is wrong', () => {
+test('the verdict counts the problems, and says if some shards are not served', () => {
   const finding = { level: 'wrong', what: 'n1 is silent', means: '', do: '' } as const
   const verdict = (fields: Partial<ClusterOverview>) => verdictOf(overview([], { checks: 23, ...fields }))
   expect(verdict({ findings: [{ ...finding, level: 'advice' }] })).toBe(
@@ -72,7 +72,7 @@ test('the verdict says whether programs can notice what is wrong', () => {
   expect(verdict({ findings: [finding], shards: 0, servedShards: 0 })).toBe('1 thing is wrong')
 })
 
-test('a page whose server is gone says that it shows the past', () => {
+test('if its server stops responding, the dashboard says that its data is old', () => {
   expect(describeFetchError('host:7600 is not responding', undefined)).toBe('host:7600 is not responding')
   expect(
     describeFetchError('host:7600 is not responding', { at: 0, picture: overview([], { servedBy: 'n2' }) }),

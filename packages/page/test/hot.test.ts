@@ -16,7 +16,7 @@ const report = (node: string, fields: Partial<HotReport>): HotReport => ({
   ...fields,
 })
 
-test('counts of several nodes become rates of the cluster, and a prefix is the sum of its shards', () => {
+test('the counts of several nodes become cluster-wide rates, and a prefix is summed over its shards', () => {
   const seen = summarizeHot([
     report('n1', {
       operations: 500,
@@ -50,12 +50,12 @@ test('counts of several nodes become rates of the cluster, and a prefix is the s
   })
 })
 
-test('a node that leads no shard has counted nothing, and is not named', () => {
+test('the hot-key summary omits a node that leads no shard', () => {
   const reports = [report('n1', { shards: [] }), report('n2', { shards: [1, 4] })]
   expect(summarizeHot(reports)).toMatchObject({ nodes: ['n2'], shards: 2 })
 })
 
-test('an empty cluster was looked at as a whole', () => {
+test('the hot-key summary of an empty cluster counts as a complete sample', () => {
   expect(summarizeHot([report('n1', {})])).toMatchObject({ seen: 1, operationsPerSecond: 0, busiestKeys: [] })
 })
 
@@ -68,6 +68,6 @@ test.each([
   ['\0db3\0{3}é', '3', '{3}é'],
   ['\0db16\0{16}0xff', '16', '0xff'],
   ['\0db16\0{17}a', 'all', String.raw`\x00db16\x00{17}a`],
-])('key %# links to a search in its database that has only visible characters', (key, db, match) => {
+])('hot key %# links to a search in its database, with invisible characters escaped', (key, db, match) => {
   expect(searchFor(key)).toEqual({ db, match })
 })

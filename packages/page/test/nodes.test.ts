@@ -12,12 +12,12 @@ const nodes = Array.from({ length: 300 }, (_, index) =>
 )
 const chosen = (text: string) => chooseNodes(nodes, text).map(({ name }) => name)
 
-test('of many nodes those in trouble and the busiest are shown, in the order of their names', () => {
+test('in a large cluster, the dashboard shows the unhealthy and the busiest nodes, sorted by name', () => {
   expect(chosen('').slice(0, 4)).toEqual(['n8', 'n10', 'n291', 'n292'])
   expect(chosen('')).toHaveLength(NODES_MAX)
 })
 
-test('a whole name finds one node, and a part finds several', () => {
+test('a full node name matches one node, and a part of a name matches several nodes', () => {
   expect([chosen('n1'), chosen('99')]).toEqual([['n1'], ['n99', 'n199', 'n299']])
 })
 

@@ -12,12 +12,12 @@ const fetchPage = async (cursor: string): Promise<EntryPage> => ({
   progress: null,
 })
 
-test('short answers are joined into one sorted page', async () => {
+test('the search joins short answers into one sorted page', async () => {
   const { rows, next } = await fillPage(fetchPage, '3', () => true)
   expect([rows.map(({ name }) => name), next]).toEqual([['k1', 'k2', 'k3'], null])
 })
 
-test('a search ends at its limit, or when the user has moved on', async () => {
+test('a search stops at its request limit, or when the user has navigated away', async () => {
   expect((await fillPage(fetchPage, '99', () => true)).scanned).toBe(REQUESTS_MAX)
   expect((await fillPage(fetchPage, '99', () => false)).scanned).toBe(1)
 })

@@ -3,7 +3,7 @@ import { escapeInvisible, formatJson, hexDump, type Token } from '../src/text.ts
 
 const joined = (tokens: readonly Token[]): string => tokens.map(({ text }) => text).join('')
 
-test('direction marks and controls become escapes, and only a value keeps its lines', () => {
+test('direction marks and control characters are escaped, and only values keep their line breaks', () => {
   const text = 'odd:\u202egpj.exe\n\0\u200f\u{e0041}é'
   expect(joined(escapeInvisible(text, false))).toBe('odd:\\u202egpj.exe\\n\\x00\\u200f\\u{e0041}é')
   expect(joined(escapeInvisible(text, true))).toBe('odd:\\u202egpj.exe\n\\x00\\u200f\\u{e0041}é')
@@ -14,7 +14,7 @@ test('JSON is indented as JSON.stringify does it', () => {
   expect(joined(formatJson(JSON.stringify(value)))).toBe(JSON.stringify(value, null, 2))
 })
 
-test('JSON keeps long numbers, may be cut, and stays small when it is deep', () => {
+test('the JSON formatter keeps long numbers, accepts truncated input, and bounds its output for deep nesting', () => {
   expect(joined(formatJson('[12345678901234567890,"cu'))).toBe('[\n  12345678901234567890,\n  "cu')
   expect(joined(formatJson('['.repeat(10_000))).length).toBeLessThan(400_000)
 })

@@ -12,13 +12,13 @@ import { node, overview } from './fixtures.ts'
 
 const reads = ({ readsPerSecond }: NodeOverview) => readsPerSecond
 
-test('the page remembers a bounded time', () => {
+test('the dashboard keeps a bounded number of samples', () => {
   let moments: readonly Sample[] = []
   for (let at = 0; at <= SAMPLES_MAX; at += 1) moments = appendSample(moments, { at, picture: overview([]) })
   expect([moments.length, moments[0]?.at, moments.at(-1)?.at]).toEqual([SAMPLES_MAX, 1, SAMPLES_MAX])
 })
 
-test('a few nodes have a line each, with a gap where a node was away', () => {
+test('in a small cluster each node has its own chart line, with a gap while the node was down', () => {
   const moments = [
     { at: 1, picture: overview([node('n1', { readsPerSecond: 5 })]) },
     { at: 2, picture: overview([node('n1', { readsPerSecond: null }), node('n2', { readsPerSecond: 7 })]) },
@@ -29,7 +29,7 @@ test('a few nodes have a line each, with a gap where a node was away', () => {
   ])
 })
 
-test('many nodes have three lines', () => {
+test('in a large cluster a chart shows only the highest, median and lowest values', () => {
   const nodes = Array.from({ length: 299 }, (_, index) => node(`n${index}`, { readsPerSecond: index }))
   const lines = linesOf(
     [{ at: 1, picture: overview([...nodes, node('x', { readsPerSecond: null })]) }],

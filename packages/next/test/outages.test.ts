@@ -8,7 +8,7 @@ function useFakeTimeouts(): void {
   onTestFinished(() => void vi.useRealTimers())
 }
 
-test('only the first read waits for a silent cluster, and hits resume when it answers', async () => {
+test('only the first read waits for a silent cluster, and hits resume when the cluster answers', async () => {
   useFakeTimeouts()
   const { a } = await openSite({ timeout: '30s' })
   await a.render('/', page('kept'))
@@ -23,7 +23,7 @@ test('only the first read waits for a silent cluster, and hits resume when it an
   await vi.waitFor(async () => expect((await a.read('/'))?.value).toEqual(page('kept')), WAIT_MS)
 })
 
-test('a late write neither holds up its request nor stops hits', async () => {
+test('a hanging write neither blocks its request beyond the timeout nor stops cache hits', async () => {
   useFakeTimeouts()
   const { a } = await openSite({ timeout: '30s' })
   await a.render('/', page('kept'))
@@ -34,7 +34,7 @@ test('a late write neither holds up its request nor stops hits', async () => {
   expect(await a.read('/')).not.toBeNull()
 })
 
-test('a render that began before the process knew a moment is not stored', async () => {
+test('a render is not stored if it began before the process had ever reached the cluster', async () => {
   const { a, keys } = await openSite()
   a.link.intercept = unreachable
   const request = await a.begin('/')
@@ -44,7 +44,7 @@ test('a render that began before the process knew a moment is not stored', async
   expect(await keys('next:page:')).toEqual([])
 })
 
-test('a failed invalidation holds in its own process at once, and is repeated for the others', async () => {
+test('a failed invalidation applies at once in its own process, and is retried for the other processes', async () => {
   const { a, b } = await openSite()
   await a.render('/', page('old'))
   await a.render('/sport', page('old', ['sport']))
@@ -58,7 +58,7 @@ test('a failed invalidation holds in its own process at once, and is repeated fo
   await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
 })
 
-test('too many failed tags become one invalidation of everything', async () => {
+test('too many failed tag invalidations are replaced by one invalidation of everything', async () => {
   const { a, b } = await openSite()
   await a.render('/', page('old'))
   a.link.intercept = unreachable
@@ -68,7 +68,7 @@ test('too many failed tags become one invalidation of everything', async () => {
   await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
 })
 
-test('both handlers share an invalidation, but never one that was sent', async () => {
+test('both handlers share a pending invalidation, but not an invalidation that was already sent', async () => {
   const { a } = await openSite()
   const calls: Promise<void>[] = []
   let sent = 0

@@ -14,7 +14,7 @@ test.each([
   { kind: 'APP_ROUTE', body: Buffer.from([0, 255]), status: 200, headers: { vary: ['a', 'b'] } },
   { kind: 'PAGES', html: 'hi', pageData: { halfAnEmoji: '\ud83d' } },
   null,
-])('another process reads value %# as it was set, until it expires', async (value) => {
+])('another process reads page value %# as it was set, until the value expires', async (value) => {
   const { a, b, cache } = await openSite()
   const cacheControl = { revalidate: 60, expire: 600 }
   await a.render('/', value, { cacheControl })
@@ -28,7 +28,7 @@ test.each([
   ['an empty tag', ''],
   ['a tag with a comma', '_N_T_/a,b'],
   ['a very long tag', 'x'.repeat(5_000)],
-])('%s invalidates its page in every process, and no other page', async (_, tag) => {
+])('revalidating %s invalidates its page in every process, and no other page', async (_, tag) => {
   const { a, b } = await openSite()
   await a.render('/', page('old', ['news', tag]))
   await a.render('/other', page('other'))
@@ -38,7 +38,7 @@ test.each([
   expect(await b.read('/other')).not.toBeNull()
 })
 
-test('a page that is rendered during an invalidation is not kept, but the next one is', async () => {
+test('a page that is rendered during an invalidation is not kept, but the next render is kept', async () => {
   const { a, b } = await openSite()
   const request = await a.begin('/')
   await b.handler.updateTags(['news'])
@@ -49,7 +49,7 @@ test('a page that is rendered during an invalidation is not kept, but the next o
   expect((await b.read('/'))?.value).toEqual(page('new'))
 })
 
-test('a load without a read counts from the start of its request', async () => {
+test('a value that is set without a prior read is checked against invalidations since its request began', async () => {
   const { a, b } = await openSite()
   await a.read('/')
   const request = a.request()
@@ -70,7 +70,7 @@ test('a stale page stays stale if a failed render sets it again', async () => {
   expect(await a.read('/')).toMatchObject({ value: page('old'), cacheControl: { revalidate: 1 } })
 })
 
-test('an invalidation is hard if entries could outlive its expire', async () => {
+test('an invalidation is hard if entries could outlive its expire time, and soft otherwise', async () => {
   const { a } = await openSite({ ttl: '1h' })
   await a.render('/', page('old'))
   await a.handler.updateTags(['news'], { expire: 3_600 })
@@ -79,7 +79,7 @@ test('an invalidation is hard if entries could outlive its expire', async () => 
   expect(await a.read('/')).toBeNull()
 })
 
-test("a fetch entry obeys its own tags and its reader's", async () => {
+test('a fetch entry is invalidated by its own tags and by the soft tags of its reader', async () => {
   const { a, b } = await openSite()
   const forever = 0xff_ff_ff_fe
   await a.render('url', { ...FETCH, revalidate: 60 }, { ...FETCH, tags: ['news'] })
@@ -90,7 +90,7 @@ test("a fetch entry obeys its own tags and its reader's", async () => {
   expect(stale?.lastModified).toBeLessThan(performance.timeOrigin + performance.now() - forever * 1_000)
 })
 
-test('a page or result is stale unless its request has replaced the stale data that it read', async () => {
+test('a page or result built from stale data is stale, unless its request has refreshed that data', async () => {
   const { a, b } = await openSite()
   const [data, context] = [
     { ...FETCH, revalidate: 60 },
@@ -110,7 +110,7 @@ test('a page or result is stale unless its request has replaced the stale data t
   expect(await b.read('/')).toMatchObject({ value: page('new'), cacheControl: undefined })
 })
 
-test('the one handler of all images still stores them after everything was invalidated', async () => {
+test('the shared image handler still stores images after everything was invalidated', async () => {
   const { a, b } = await openSite()
   const image = { kind: 'IMAGE', buffer: Buffer.from('png') }
   const images = await a.begin('logo', image)
@@ -120,7 +120,7 @@ test('the one handler of all images still stores them after everything was inval
   expect((await b.read('logo', image))?.value).toStrictEqual(image)
 })
 
-test('builds and deployments share data but no pages, and prefixes share nothing', async () => {
+test('builds and deployments share fetch data but no pages, and different prefixes share nothing', async () => {
   const { a, cache } = await openSite()
   await a.render('/', page('old'))
   await a.render('url', FETCH, FETCH)
@@ -137,7 +137,7 @@ test('builds and deployments share data but no pages, and prefixes share nothing
   expect(a.errors).toEqual([expect.stringContaining('without the ID of the build')])
 })
 
-test('only an empty shell comes from the build, and without its data', async () => {
+test('only an empty page shell is read from the build output, and without its data', async () => {
   const { a } = await openSite()
   const [key, file] = ['/route-cache/APP_PAGE/1/$/[id]', path.join(a.build, 'server/app/[id]')]
   expect(await a.read(key)).toBeNull()
@@ -151,7 +151,7 @@ test('only an empty shell comes from the build, and without its data', async () 
   expect(await a.read(key)).toBeNull()
 })
 
-test('a large page that compresses well needs no chunks', async () => {
+test('a large page that compresses well is stored without chunks', async () => {
   const { a, b, keys } = await openSite()
   const large = page('<p>news</p>'.repeat(300_000))
   await a.render('/', large)
@@ -159,7 +159,7 @@ test('a large page that compresses well needs no chunks', async () => {
   expect(await keys('next:chunk:')).toEqual([])
 })
 
-test('chunks are joined, are deleted when their page is replaced, and cause a miss if one is lost', async () => {
+test('a chunked page is reassembled, its chunks are deleted when it is replaced, and a lost chunk causes a miss', async () => {
   const { a, b, cache, keys } = await openSite()
   const rscData = incompressible(1_200_000)
   await a.render('/', { ...page('old'), rscData })
@@ -192,7 +192,7 @@ test.each([
         Array.from({ length: 1_000 }, (_, at) => `post:${at}`),
       ),
   ],
-])('a page past a limit removes the old page, and is reported with "%s"', async (reason, create) => {
+])('a page that exceeds a limit removes the old page, and is reported with "%s"', async (reason, create) => {
   const { a } = await openSite()
   await a.render('/huge', page('old'))
   await a.render('/huge', create())
@@ -200,7 +200,7 @@ test.each([
   expect(await a.read('/huge')).toBeNull()
 })
 
-test('wrong arguments are refused at once', async () => {
+test('createCacheHandler throws at once for invalid arguments', async () => {
   const { cache } = await openSite()
   expect(() => createCacheHandler(Promise.resolve(cache) as never)).toThrow('await connect()')
   expect(() => createCacheHandler(cache, { ttl: 0 })).toThrow('ttl must be')

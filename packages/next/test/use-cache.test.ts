@@ -39,7 +39,7 @@ test('a result that fails or expires at once is not stored', async () => {
   expect([await keys('next:function:'), a.errors]).toEqual([[], []])
 })
 
-test("a soft invalidation makes a result stale, and one of the reader's path hides it", async () => {
+test("a soft invalidation makes a result stale, and an invalidation of the reader's path hides the result", async () => {
   const { a, b } = await afterMiss()
   await a.handler.set('key', Promise.resolve(result('old')))
   await a.handler.updateTags(['news'], MAX)
@@ -48,7 +48,7 @@ test("a soft invalidation makes a result stale, and one of the reader's path hid
   expect(await b.handler.get('key', ['_N_T_/a'])).toBeUndefined()
 })
 
-test('a call that overlaps an invalidation is not kept, nor is a later page that joins it', async () => {
+test('a result that overlaps an invalidation is not kept, nor is a later page that includes the result', async () => {
   const { a, b } = await afterMiss()
   const entry = result('old')
   await b.handler.updateTags(['news'])
@@ -58,7 +58,7 @@ test('a call that overlaps an invalidation is not kept, nor is a later page that
   expect([await b.handler.get('key', []), await b.read('/')]).toEqual([undefined, null])
 })
 
-test('a page that joins a hit from before an invalidation is not kept', async () => {
+test('a page is not kept if it includes a hit that was read before an invalidation', async () => {
   const { a, b } = await afterMiss()
   await a.handler.set('key', Promise.resolve(result('old')))
   a.link.intercept = (method, run) => (method === 'moment' ? b.handler.updateTags(['news']).then(run) : run())
@@ -68,7 +68,7 @@ test('a page that joins a hit from before an invalidation is not kept', async ()
   expect(await b.read('/')).toBeNull()
 })
 
-test('a page is kept if it uses a valid result from before its own invalidation', async () => {
+test("a page is kept if it uses a still valid result that is older than an invalidation of the page's tag", async () => {
   const { a, b } = await afterMiss()
   await a.handler.set('key', Promise.resolve(result('menu', ['menu'])))
   await b.handler.updateTags(['news'])

@@ -18,7 +18,7 @@ afterAll(async () => {
   await cluster.stop()
 })
 
-test.each(names)('%s prints what it says, also a second time', async (name) => {
+test.each(names)('the example %s prints its documented output, also when it is run again', async (name) => {
   const file = path.join(directory, name)
   const promised = /\n\/\/ Prints:\n(?<lines>(?:\/\/ .*\n)+)$/.exec(readFileSync(file, 'utf8'))
   const env = { ...process.env, QUORATE_ENDPOINTS: cluster.endpoints.join(',') }
@@ -28,7 +28,7 @@ test.each(names)('%s prints what it says, also a second time', async (name) => {
   }
 })
 
-test('every example is in the table of its page', () => {
+test('the recipes page links to every example', () => {
   const page = readFileSync(path.join(directory, '../guide/recipes.md'), 'utf8')
   expect(names.filter((name) => !page.includes(`](../examples/${name})`))).toEqual([])
 })

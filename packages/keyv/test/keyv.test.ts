@@ -36,7 +36,7 @@ async function entriesOf(keyv: Keyv): Promise<Record<string, unknown>> {
   return Object.fromEntries(found)
 }
 
-describe('a clock that goes wrong', () => {
+describe('wrong clocks', () => {
   const packed: Record<string, Omit<KeyvOptions, 'store'>> = {
     'Keyv’s serializer': {},
     'no serializer': Object.fromEntries([
@@ -59,7 +59,7 @@ describe('a clock that goes wrong', () => {
   }
 
   test.each(Object.keys(packed).flatMap((how) => Object.keys(reads).map((read) => [read, how] as const)))(
-    'of a reader hides nothing from %s and deletes nothing, with %s',
+    "a reader's fast clock neither hides an entry from %s nor deletes it, with %s",
     async (read, how) => {
       const keyv = open(packed[how])
       await run(async () => {
@@ -75,7 +75,7 @@ describe('a clock that goes wrong', () => {
     },
   )
 
-  test('of a reader deletes nothing either where a serializer hides the end from the store', async () => {
+  test("a reader's fast clock deletes nothing, even if a custom serializer hides the expiry from the store", async () => {
     const options = {
       serialize: (data: object) => JSON.stringify(Object.entries(data)),
       deserialize: (text: string) => Object.fromEntries(JSON.parse(text) as [string, unknown][]),
@@ -91,7 +91,7 @@ describe('a clock that goes wrong', () => {
     })
   })
 
-  test('of a reader hides what has seconds to live, and does not delete it', async () => {
+  test("a reader's clock that is seconds ahead hides an entry that expires soon, but does not delete it", async () => {
     await run(async () => {
       const keyv = open()
       await keyv.set('key', 'value', 4_000)
@@ -102,7 +102,7 @@ describe('a clock that goes wrong', () => {
     })
   })
 
-  test('of a reader that is far ahead hides nothing, however short it lives', async () => {
+  test("a reader's clock that is far ahead hides no entry, however short the entry's time to live is", async () => {
     await run(async () => {
       const keyv = open()
       await keyv.set('key', 'value', 4_000)
@@ -113,7 +113,7 @@ describe('a clock that goes wrong', () => {
     })
   })
 
-  test('of a writer takes no time from anybody', async () => {
+  test("a writer's slow clock does not shorten the time to live of an entry", async () => {
     await run(async () => {
       virtual.ahead = -10 * MINUTE
       await open().set('key', 'value', MINUTE)
@@ -126,7 +126,7 @@ describe('a clock that goes wrong', () => {
   })
 })
 
-describe('a time to live', () => {
+describe('time to live', () => {
   test.each([
     -5,
     -0.5,
@@ -140,7 +140,7 @@ describe('a time to live', () => {
 
     Number.NaN,
     undefined,
-  ])('of %s does what it does with Keyv’s own store', async (ttl) => {
+  ])('a time to live of %s has the same effect as in Keyv’s own store', async (ttl) => {
     const [ours, own] = [open(), new Keyv()]
     await run(async () => {
       for (const keyv of [ours, own]) {
@@ -156,7 +156,7 @@ describe('a time to live', () => {
     })
   })
 
-  test('ends without a reader deleting what another one has set since', async () => {
+  test('a reader that finds an expired entry does not delete a newer value from another client', async () => {
     await run(async () => {
       const keyv = open()
       await keyv.set('key', 'old', 1_000)
@@ -170,7 +170,7 @@ describe('a time to live', () => {
     })
   })
 
-  test('lasts to the moment', async () => {
+  test('an entry lasts exactly as long as its time to live', async () => {
     await run(async () => {
       const keyv = open({ ttl: MINUTE })
       await keyv.set('key', 'value')
@@ -182,7 +182,7 @@ describe('a time to live', () => {
   })
 })
 
-describe('what fails is reported', () => {
+describe('errors', () => {
   const reads: Record<string, (keyv: Keyv) => Promise<unknown>> = {
     get: (keyv) => keyv.get('key'),
     getMany: (keyv) => keyv.getMany(['key']),
@@ -194,22 +194,25 @@ describe('what fails is reported', () => {
     delete: (keyv) => keyv.delete('key'),
     clear: (keyv) => keyv.clear(),
   }
-  test.each(Object.keys(reads))('once by %s, which also throws if Keyv is to', async (read) => {
-    const closed = await openVirtualCache()
-    await closed.close()
-    const errors: unknown[] = []
-    const keyvOf = (throwOnErrors: boolean): Keyv => {
-      const keyv = new Keyv({ store: new QuorateKeyv(closed.cache), throwOnErrors })
-      keyv.on('error', (error) => errors.push(error))
-      return keyv
-    }
-    await reads[read]?.(keyvOf(false)).catch(() => undefined)
-    expect(errors).toEqual([expect.objectContaining({ code: 'CLOSED' })])
-    await expect(reads[read]?.(keyvOf(true))).rejects.toMatchObject({ code: 'CLOSED' })
-    expect(errors).toHaveLength(2)
-  })
+  test.each(Object.keys(reads))(
+    'a failed %s emits one error event, and also throws with throwOnErrors',
+    async (read) => {
+      const closed = await openVirtualCache()
+      await closed.close()
+      const errors: unknown[] = []
+      const keyvOf = (throwOnErrors: boolean): Keyv => {
+        const keyv = new Keyv({ store: new QuorateKeyv(closed.cache), throwOnErrors })
+        keyv.on('error', (error) => errors.push(error))
+        return keyv
+      }
+      await reads[read]?.(keyvOf(false)).catch(() => undefined)
+      expect(errors).toEqual([expect.objectContaining({ code: 'CLOSED' })])
+      await expect(reads[read]?.(keyvOf(true))).rejects.toMatchObject({ code: 'CLOSED' })
+      expect(errors).toHaveLength(2)
+    },
+  )
 
-  test('and is no event where nobody listens', async () => {
+  test('a failed read without an error listener only rejects', async () => {
     const closed = await openVirtualCache()
     await closed.close()
     await expect(new QuorateKeyv(closed.cache).get('key')).rejects.toMatchObject({ code: 'CLOSED' })
@@ -233,7 +236,7 @@ describe('namespaces', () => {
     })
   }
 
-  test('are apart, whatever Keyv makes of their keys', async () => {
+  test('namespaces stay separate, whatever keys Keyv builds for them', async () => {
     const keys = ['1', 'pages:1', 'users:1', 'users:users:1', 'apart/5/pages/1', ':1', '0//1']
     const operation = fc.record({
       op: fc.constantFrom('set', 'set', 'set', 'delete', 'clear'),
@@ -265,15 +268,15 @@ describe('namespaces', () => {
   })
 })
 
-describe('what version 0.1.0 has stored', () => {
+describe('data of version 0.1.0', () => {
   const forms: readonly [string, Omit<KeyvOptions, 'store'>, (key: string) => string][] = [
     ['with its namespace', {}, (key) => `keyv:${namespace}:${key}`],
-    ['without it (useKeyPrefix: false)', { useKeyPrefix: false }, (key) => `keyv:${key}`],
-    ['of no namespace', { useKeyPrefix: false, namespace: '' }, (key) => `keyv:${key}`],
+    ['without its namespace (useKeyPrefix: false)', { useKeyPrefix: false }, (key) => `keyv:${key}`],
+    ['with an empty namespace', { useKeyPrefix: false, namespace: '' }, (key) => `keyv:${key}`],
   ]
 
   test.each(forms)(
-    '%s is found, and gone once it is replaced, deleted or cleared',
+    'an entry that 0.1.0 stored %s is found, and is gone once it is replaced, deleted or cleared',
     async (_, options, placeOf) => {
       const { cache } = virtual
       const name = options.namespace ?? namespace
@@ -308,7 +311,7 @@ describe('what version 0.1.0 has stored', () => {
     },
   )
 
-  test('was read as what is stored now can be read', async () => {
+  test('version 0.1.0 can read the format that is stored now', async () => {
     await run(async () => {
       await open().set('key', 'value')
       const { version } = (await virtual.cache.getEntry(`keyv/generation/${namespace}`)) ?? {}
@@ -318,8 +321,8 @@ describe('what version 0.1.0 has stored', () => {
   })
 })
 
-describe('one adapter', () => {
-  test('serves many Keyvs whose keys are apart, and says nothing', async () => {
+describe('a shared adapter', () => {
+  test('one adapter serves many Keyv instances without a warning, and refuses overlapping namespaces', async () => {
     const warn = vi.spyOn(process, 'emitWarning')
     const store = new QuorateKeyv(virtual.cache)
     const keyvs = Array.from({ length: 12 }, (_, at) => new Keyv({ store, namespace: `${namespace}-${at}` }))
@@ -336,14 +339,14 @@ describe('one adapter', () => {
       expect(() => new Keyv({ store, namespace: other })).toThrow('create a separate store')
   })
 
-  test('of no namespace does not serve one that has one', () => {
+  test('an adapter that serves a Keyv without a namespace refuses a Keyv with a namespace', () => {
     const store = new QuorateKeyv(virtual.cache)
     expect(new Keyv({ store, namespace: '' }).namespace).toBeUndefined()
     expect(() => new Keyv({ store, namespace })).toThrow('create a separate store')
   })
 })
 
-test('an evicted generation brings nothing back that was cleared', async () => {
+test('evicting the generation of a namespace does not bring back cleared entries', async () => {
   await run(async () => {
     const keyv = open()
     await keyv.set('old', 1)
@@ -357,7 +360,7 @@ test('an evicted generation brings nothing back that was cleared', async () => {
   })
 })
 
-test('an iterator shows what was not cleared, of its namespace, page after page', async () => {
+test('the iterator returns all uncleared entries of its own namespace, across pages', async () => {
   await run(async () => {
     const keyv = open()
     await keyv.set('cleared', 1)
@@ -369,14 +372,14 @@ test('an iterator shows what was not cleared, of its namespace, page after page'
   })
 })
 
-test('a key that is none is a typed error', async () => {
+test('an invalid key fails with KEY_INVALID', async () => {
   await run(async () => {
     for (const key of ['k'.repeat(1_100), '\ud800'])
       await expect(open().set(key, 1)).rejects.toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })
   })
 })
 
-test('a Keyv may take another namespace', async () => {
+test('a Keyv instance can switch to another namespace', async () => {
   await run(async () => {
     const keyv = open()
     await keyv.set('key', 1)
@@ -388,7 +391,7 @@ test('a Keyv may take another namespace', async () => {
   })
 })
 
-test('setMany answers for each entry, and fails as a whole', async () => {
+test('setMany returns a result for each entry, and returns false for all entries if one fails', async () => {
   await run(async () => {
     const keyv = open({ throwOnErrors: false })
     const entries = [
@@ -413,7 +416,7 @@ function fail(): never {
   throw new Error('the test is wrong')
 }
 
-test('a value that is refused leaves no older one behind, and the program hears of it', async () => {
+test('a refused value throws, and removes the old value of its key', async () => {
   const keyv = open({ throwOnErrors: true })
   await run(async () => {
     await keyv.set('page', 'price: 10', MINUTE)
@@ -425,7 +428,7 @@ test('a value that is refused leaves no older one behind, and the program hears 
   })
 })
 
-test('bytes come back as a Buffer, also where Keyv serializes nothing', async () => {
+test("bytes come back as a Buffer, even if Keyv's serialization is turned off", async () => {
   const keyv = open(
     Object.fromEntries([
       ['serialize', undefined],

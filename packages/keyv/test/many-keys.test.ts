@@ -5,7 +5,7 @@ import { QuorateKeyv } from '../src/index.ts'
 import { mostAtOnce } from './support/max-concurrency.ts'
 import { openVirtualCache } from './support/virtual-cache.ts'
 
-test('setMany, getMany and deleteMany work through their keys in slices', async () => {
+test('setMany, getMany and deleteMany process many keys in slices', async () => {
   const virtual = await openVirtualCache()
   onTestFinished(() => virtual.close())
   const store = new QuorateKeyv(virtual.cache)
@@ -26,7 +26,7 @@ test('setMany, getMany and deleteMany work through their keys in slices', async 
   ])
 })
 
-test('deleteMany deletes the keys of later slices, although a key has failed', async () => {
+test('deleteMany deletes the keys of later slices even if an earlier key has failed', async () => {
   const virtual = await openVirtualCache()
   onTestFinished(() => virtual.close())
   const store = new QuorateKeyv(virtual.cache)

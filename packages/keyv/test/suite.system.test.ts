@@ -29,7 +29,7 @@ keyvIteratorTests(vitest, Keyv, store)
 const keyvOf = (namespace: string): Keyv =>
   new Keyv({ store: store(), namespace, throwOnErrors: true, emitErrors: false })
 
-test('what one process cleared is gone for another at once, and what is set afterwards is there', async () => {
+test('a clear in one process is visible to another process at once, and so are later writes', async () => {
   const one = keyvOf('shared')
   const other = keyvOf('shared')
   for (let round = 0; round < 5; round += 1) {
@@ -47,7 +47,7 @@ test('what one process cleared is gone for another at once, and what is set afte
   }
 })
 
-test('sets that race the first clear are seen or cleared, and never come back', async () => {
+test('sets that race with the first clear are either kept or cleared, and never reappear', async () => {
   const one = keyvOf('race')
   const other = keyvOf('race')
   await Promise.all([one.set('a', 1), other.clear(), one.set('b', 2), other.set('c', 3)])

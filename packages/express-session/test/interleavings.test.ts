@@ -51,7 +51,7 @@ async function writeBack(shop: Shop, cookie: string, work: number, isCopy: boole
   await shop.set(idIn(cookie), written)
 }
 
-test('once somebody has logged out no request brings the session back, not for a moment', async () => {
+test('after a logout, no concurrent request brings the session back, even briefly', async () => {
   const times = { server, at: fc.nat(25), work: fc.nat(25) }
   const use = fc.constantFrom(...Object.keys(uses), 'no use', 'a copy')
   const requests = fc.array(fc.record({ ...times, use }), { minLength: 1, maxLength: 6 })
@@ -111,7 +111,7 @@ class Expected {
   }
 }
 
-test('a session lives for the age of its cookie after its last use, and is not there afterwards', async () => {
+test('a session lives for its cookie’s maxAge after its last use, and is gone afterwards', async () => {
   const use = fc.constantFrom('look', 'change', 'change and save at once', 'no use')
   const request = fc.record({ server, at: fc.nat(6 * AGE_MS), work: fc.nat(1.5 * AGE_MS), use })
   const requests = fc.array(request, { maxLength: 12 })

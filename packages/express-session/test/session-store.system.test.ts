@@ -57,7 +57,7 @@ async function serve(maxAge?: number): Promise<(path: string, cookie?: string) =
   }
 }
 
-test('what one server put into a session the other one has with the next request', async () => {
+test('a session change on one server is visible to another server at the next request', async () => {
   const [one, other] = [await serve(), await serve()]
   const { cookie, text } = await one('/')
   expect(text).toBe('1')
@@ -65,14 +65,14 @@ test('what one server put into a session the other one has with the next request
     expect((await (visits % 2 === 0 ? other : one)('/', cookie)).text).toBe(`${visits}`)
 })
 
-test('a session that was ended is ended for every server', async () => {
+test('a session that one server destroys is gone on every server', async () => {
   const [one, other] = [await serve(), await serve()]
   const { cookie } = await one('/')
   expect((await other('/out', cookie)).text).toBe('out')
   expect((await one('/look', cookie)).text).toBe('0')
 })
 
-test('a session ends with its cookie’s age, and every request prolongs it', async () => {
+test('a session expires after its cookie’s maxAge, and every request extends it', async () => {
   const web = await serve(5_000)
   const { cookie } = await web('/')
   const id = /s%3A([^.]+)/.exec(cookie ?? '')?.[1] ?? ''
@@ -87,7 +87,7 @@ test('a session ends with its cookie’s age, and every request prolongs it', as
   expect((await web('/look', cookie)).text).toBe('0')
 })
 
-test('what cannot be read or kept is an error for express, with its code', async () => {
+test('a session that cannot be read or stored gives express an error with its code', async () => {
   const store = new QuorateSessionStore(cluster.cache)
   const failure = await new Promise((resolve) => store.get('i'.repeat(1_100), resolve))
   expect(failure).toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })

@@ -49,29 +49,29 @@ async function expectLeft(ms: number): Promise<void> {
   expect(entry?.ttl).toBeGreaterThan(ms - 1_000)
 }
 
-describe('a session that has ended', () => {
+describe('ended sessions', () => {
   const over = { cookie: cookieFor(-5), user: 'ada' }
   const ends: readonly [string, () => Promise<unknown>][] = [
     ['destroy', () => shop.destroy('id')],
     ['clear', () => shop.clear()],
-    ['a save with a cookie that is over', () => shop.set('id', over)],
-    ['a touch with such a cookie', () => shop.touch('id', over)],
+    ['a save with an expired cookie', () => shop.set('id', over)],
+    ['a touch with an expired cookie', () => shop.touch('id', over)],
   ]
   const slower: readonly [string, (request: Loaded, data: Data) => Promise<unknown>][] = [
     ['saves it', (request) => shop.answer(request, true)],
     ['touches it', (request) => shop.answer(request, false)],
     [
-      'touches it with another age',
+      'touches it with another maxAge',
       (request) => {
         request.cookie.maxAge = 30 * DAY
         return shop.answer(request, false)
       },
     ],
-    ['sets a copy of what it had read', (_, data) => shop.set('id', { ...data, cart: ['tea'] })],
-    ['touches with such a copy', (_, data) => shop.touch('id', data)],
+    ['sets a copy of the data that it had read', (_, data) => shop.set('id', { ...data, cart: ['tea'] })],
+    ['touches it with a copy of the data that it had read', (_, data) => shop.touch('id', data)],
   ]
   test.each(ends.flatMap(([end, by]) => slower.map(([late, then]) => [end, late, by, then] as const)))(
-    'by %s stays ended where a slower request %s',
+    'a session that was ended by %s stays ended if a slower request %s',
     async (_, __, by, then) => {
       await run(async () => {
         await begin()
@@ -84,23 +84,26 @@ describe('a session that has ended', () => {
   )
 
   const silently: readonly [string, () => Promise<unknown>][] = [
-    ['for hours', () => shop.destroy('id').then(() => virtual.sleep(5 * HOUR))],
-    ['because its time was up', () => virtual.sleep(15 * MINUTE)],
-    ['by a store of an older version', () => virtual.cache.del(`${shop.prefix}id`)],
+    ['was destroyed hours ago', () => shop.destroy('id').then(() => virtual.sleep(5 * HOUR))],
+    ['has expired', () => virtual.sleep(15 * MINUTE)],
+    ['was deleted by an older version of the store', () => virtual.cache.del(`${shop.prefix}id`)],
   ]
-  test.each(silently)('%s stays ended for who had read it here', async (_, end) => {
-    await run(async () => {
-      await begin()
-      const [one, other, data] = [await load(), await load(), await read()]
-      await end()
-      await shop.answer(one, true)
-      await shop.answer(other, false)
-      await shop.set('id', data)
-      expect(await shop.get('id')).toBeNull()
-    })
-  })
+  test.each(silently)(
+    'a session that %s is not revived by requests that had already read it',
+    async (_, end) => {
+      await run(async () => {
+        await begin()
+        const [one, other, data] = [await load(), await load(), await read()]
+        await end()
+        await shop.answer(one, true)
+        await shop.answer(other, false)
+        await shop.set('id', data)
+        expect(await shop.get('id')).toBeNull()
+      })
+    },
+  )
 
-  test('stays ended for the request that had begun it', async () => {
+  test('a destroyed session is not revived by the request that created it', async () => {
     await run(async () => {
       let id = ''
       const cookie = await shop.visit('', async ({ session: begun }) => {
@@ -115,7 +118,7 @@ describe('a session that has ended', () => {
     })
   })
 
-  test('leaves its place to the next one where a shop makes ids that return', async () => {
+  test('a new session can reuse the id of a destroyed session', async () => {
     const own = new Shop(virtual, { prefix: 'own-ids:', genid: () => 'always this' })
     await run(async () => {
       const cookie = await own.visit('', ({ session: begun }) => void (begun.user = 'ada'))
@@ -126,7 +129,7 @@ describe('a session that has ended', () => {
     })
   })
 
-  test('leaves no mark where there was none, and none that is seen', async () => {
+  test('destroy leaves a hidden marker only for a session that existed', async () => {
     await run(async () => {
       for (const id of ['a', 'b', 'c']) await begin(MINUTE, id)
       await shop.destroy('a')
@@ -141,7 +144,7 @@ describe('a session that has ended', () => {
     })
   })
 
-  test('is one of thousands that end together', async () => {
+  test('clear ends thousands of sessions concurrently', async () => {
     const ids = Array.from({ length: 2_500 }, (_, at) => `${at}`)
     await run(async () => {
       await Promise.all(ids.map((id) => begin(MINUTE, id)))
@@ -154,14 +157,14 @@ describe('a session that has ended', () => {
   })
 })
 
-describe('a session lives as its cookie says', () => {
+describe('session lifetime', () => {
   const forms: readonly [string, () => Promise<Data>][] = [
-    ['an object that the store gave', read],
+    ['an object that the store returned', read],
     ['a copy with dates as text', async () => copyOf(await read())],
-    ['an object of express', load],
+    ['an express session object', load],
   ]
 
-  test.each(forms)('where a program writes back %s', async (_, readIt) => {
+  test.each(forms)('a session keeps its deadline if the application writes back %s', async (_, readIt) => {
     await run(async () => {
       await begin()
       await virtual.sleep(5 * MINUTE)
@@ -175,7 +178,7 @@ describe('a session lives as its cookie says', () => {
     })
   })
 
-  test.each(forms)('and is deleted where its time is up in %s', async (_, readIt) => {
+  test.each(forms)('set and touch delete a session if the cookie has expired in %s', async (_, readIt) => {
     for (const write of ['set', 'touch'] as const)
       await run(async () => {
         openShop()
@@ -188,7 +191,7 @@ describe('a session lives as its cookie says', () => {
       })
   })
 
-  test('whatever the clocks of web servers say', async () => {
+  test('a session’s lifetime does not depend on the clocks of the web servers', async () => {
     await run(async () => {
       for (const ahead of [10 * MINUTE, -10 * MINUTE]) {
         virtual.ahead = ahead
@@ -204,7 +207,7 @@ describe('a session lives as its cookie says', () => {
     })
   })
 
-  test('from each request on, and not a moment longer', async () => {
+  test('a session lives for exactly its maxAge after each request', async () => {
     await run(async () => {
       const cookie = await shop.visit('', ({ session: begun }) => void (begun.user = 'ada'))
       for (let visits = 0; visits < 5; visits += 1) {
@@ -216,7 +219,7 @@ describe('a session lives as its cookie says', () => {
     })
   })
 
-  test('for the time of the store where it does not say', async () => {
+  test('a session whose cookie has no expiry gets the ttl of the store', async () => {
     const brief = new Shop(virtual, { prefix: shop.prefix, ttl: '1m' })
     await run(async () => {
       await brief.set('id', { cookie: cookieFor(null) })
@@ -225,7 +228,7 @@ describe('a session lives as its cookie says', () => {
     })
   })
 
-  test('for ten years where it is for ever', async () => {
+  test('a session whose cookie expires in the far future lives for ten years', async () => {
     await run(async () => {
       const cookie = new session.Cookie()
       cookie.expires = new Date('9999-12-31')
@@ -235,8 +238,8 @@ describe('a session lives as its cookie says', () => {
   })
 })
 
-describe('a touch', () => {
-  test('keeps the age that a request has given the cookie, also in requests after it', async () => {
+describe('touch', () => {
+  test('touch keeps the maxAge that a request has given the cookie, also for later requests', async () => {
     const rolling = new Shop(virtual, { prefix: shop.prefix, maxAge: MINUTE, rolling: true })
     await run(async () => {
       const cookie = await rolling.visit('', ({ session: begun }) => void (begun.user = 'ada'))
@@ -250,7 +253,7 @@ describe('a touch', () => {
     })
   })
 
-  test('leaves what others wrote meanwhile, the age of the cookie, too', async () => {
+  test('touch keeps the data and the maxAge that other requests wrote meanwhile', async () => {
     await run(async () => {
       await begin(MINUTE)
       const [slow, quick] = [await load(), await load()]
@@ -270,7 +273,7 @@ describe('a touch', () => {
     })
   })
 
-  test('of many requests at once is one write for each', async () => {
+  test('concurrent touches of one session cost one write each', async () => {
     const { groups } = virtual.cluster
     const writes = (): number => [...groups.values()].reduce((sum, { executed }) => sum + executed.length, 0)
     await run(async () => {
@@ -285,7 +288,7 @@ describe('a touch', () => {
   })
 })
 
-test('a session that requests have prolonged can be saved once the age that it began with is over', async () => {
+test('a session that requests have extended can still be saved after its original maxAge has passed', async () => {
   await run(async () => {
     await begin()
     await virtual.sleep(10 * MINUTE)
@@ -298,14 +301,14 @@ test('a session that requests have prolonged can be saved once the age that it b
   })
 })
 
-test('text that was cut in the middle of a character is kept', async () => {
+test('a session keeps a string that contains a lone surrogate', async () => {
   await run(async () => {
     await shop.set('id', { cookie: cookieFor(MINUTE), user: '\ud83d' })
     expect(await shop.get('id')).toMatchObject({ user: '\ud83d' })
   })
 })
 
-test('what older versions have stored is read, and they read what is stored now', async () => {
+test('sessions that older versions stored are readable, and the stored format is unchanged', async () => {
   const json = virtual.cache.keyspace(shop.prefix, { codec: 'json' })
   await run(async () => {
     const old = {

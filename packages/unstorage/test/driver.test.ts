@@ -44,7 +44,7 @@ test.each([
   ['false', false],
   ['an object', { name: 'Ada', tags: ['x', null] }],
 ])(
-  '%s comes back as it was',
+  'getItem returns %s as it was set',
   inTime(async (_: string, value: StorageValue) => {
     await storage.setItem('folder/item.json', value)
     expect(await storage.getItem('folder:item.json')).toEqual(value)
@@ -55,7 +55,7 @@ test.each([
 )
 
 test(
-  'raw bytes are stored as bytes, in whatever they come',
+  'setItemRaw stores a Uint8Array, a Buffer or an ArrayBuffer as bytes',
   inTime(async () => {
     const bytes = Uint8Array.of(0, 255, 128)
     for (const given of [bytes, Buffer.from(bytes), bytes.buffer]) {
@@ -67,7 +67,7 @@ test(
 )
 
 test(
-  'keys are listed by base and by depth',
+  'getKeys filters keys by base and by depth',
   inTime(async () => {
     for (const key of ['top', 'a:one', 'a:two', 'a:b:three', 'ab:four']) await storage.setItem(key, 1)
     const sorted = async (...args: Parameters<Storage['getKeys']>): Promise<string[]> =>
@@ -80,7 +80,7 @@ test(
 )
 
 test(
-  'clear takes what is below a base, however much that is, and nothing else',
+  'clear removes all items below a base, however many there are, and nothing else',
   inTime(async () => {
     const many = Array.from({ length: 2_300 }, (_, at) => ({ key: `many:${at}`, value: at }))
     await storage.setItems(many)
@@ -97,7 +97,7 @@ test(
 )
 
 test(
-  'a held lock below the base is no item, and outlasts clear',
+  'a held lock below the base is not listed as an item, and survives clear',
   inTime(async () => {
     const lock = { quorateLock: 'ab'.repeat(16), ttl: 10_000, holder: 'worker' }
     await virtual.cache.set('unstorage:jobs:lock', lock)
@@ -111,7 +111,7 @@ test(
 )
 
 test(
-  'many items are set and read at once, in their order, misses as null',
+  'setItems and getItems handle several items, in order and with null for a miss',
   inTime(async () => {
     await storage.setItems<StorageValue>([
       { key: 'b', value: 'two' },
@@ -126,7 +126,7 @@ test(
 )
 
 test(
-  'a ttl is in seconds or a duration, of the item before that of the driver, and the item’s meta reports it',
+  'a ttl is seconds or a duration, the item’s ttl overrides the driver’s, and getMeta reports it',
   inTime(async () => {
     const brief = createStorage({ driver: quorateDriver(virtual.cache, { base: 'brief', ttl: '1h' }) })
     await brief.setItem('long', 1)
@@ -154,7 +154,7 @@ test.each([
   [Number.NaN, 'new', undefined],
   ['60', 'new', 60],
 ])(
-  'after a set with a ttl of %s the item is %s, and never the old one',
+  'after a set with a ttl of %s, getItem returns %s, and never the old value',
   inTime(async (ttl: unknown, value: unknown, left: number | undefined) => {
     const sets = [
       () => storage.setItem('item', 'new', { ttl }),
@@ -172,7 +172,7 @@ test.each([
 )
 
 test(
-  'a base given to the driver itself is above its own keys alone, with or without a colon',
+  'a base that is passed to the driver matches only the keys below it, with or without a trailing colon',
   inTime(async () => {
     const driver = quorateDriver(virtual.cache)
     for (const key of ['a:1', 'a:2', 'ab', 'a']) await storage.setItem(key, 1)
@@ -185,7 +185,7 @@ test(
 )
 
 test(
-  'two bases do not see each other, two storages of one base do; disposing ends neither',
+  'storages share items only if they have the same base, and disposing one storage leaves the others working',
   inTime(async () => {
     const other = createStorage({ driver: quorateDriver(virtual.cache, { base: 'other' }) })
     const same = createStorage({ driver: quorateDriver(virtual.cache) })
@@ -198,7 +198,7 @@ test(
 )
 
 test(
-  'bytes come back as a Buffer, whose texts are those of Node',
+  'getItemRaw returns a Buffer, so String() decodes it as text',
   inTime(async () => {
     await storage.setItemRaw('picture', Buffer.from('PNG'))
     expect(String(await storage.getItemRaw('picture'))).toBe('PNG')
@@ -206,7 +206,7 @@ test(
 )
 
 test(
-  'a value that is refused leaves no older one behind',
+  'a refused value removes the old value of its key',
   inTime(async () => {
     await storage.setItem('page', 'price: 10')
     const grown = 'price: 20'.padEnd(1_100_000)
@@ -216,7 +216,7 @@ test(
 )
 
 test(
-  'what the cluster refuses rejects with its typed error',
+  'an operation that the client refuses rejects with a typed error',
   inTime(async () => {
     await expect(storage.setItem('k'.repeat(1_100), 1)).rejects.toMatchObject({ code: 'KEY_INVALID' })
     await expect(storage.setItem('k', 1, { ttl: 'soon' })).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
@@ -230,7 +230,7 @@ test(
 )
 
 test(
-  'setItems of very many items leaves room for the client’s other operations',
+  'setItems limits its concurrent writes, which leaves room for the client’s other operations',
   inTime(async () => {
     const items = Array.from({ length: 2_100 }, (_, at) => ({ key: `item${at}`, value: at }))
     const [, most] = await mostAtOnce(() => storage.setItems(items))

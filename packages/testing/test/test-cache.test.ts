@@ -15,7 +15,7 @@ async function open(options?: TestCacheOptions): Promise<TestCache> {
 describe.each([
   ['an idle client', false],
   ['a client that holds a lock', true],
-])('for %s', (_, isBusy) => {
+])('with %s', (_, isBusy) => {
   async function openClient(options?: TestCacheOptions): Promise<TestCache> {
     const cache = await open(options)
     if (isBusy) await cache.lock('busy')
@@ -23,7 +23,7 @@ describe.each([
   }
 
   test.each([1, 5_000, 60_500, 30 * DAY_MS, 3_000 * DAY_MS])(
-    'an advance of %i ms expires the entries that are due and no others, also in a near cache',
+    'advanceTime by %i ms expires exactly the entries that are due, also in a near cache',
     async (ms) => {
       const cache = await openClient(NEAR)
       await cache.set('later', 1, { ttl: ms + 20_000 })
@@ -34,7 +34,7 @@ describe.each([
     },
   )
 
-  test('each write counts once, although its session expires or the write is not awaited', async () => {
+  test('each write applies once, even if its session expires or the write runs during advanceTime', async () => {
     const cache = await openClient()
     const other = await cache.connect()
     for (const duration of ['2m', '11m', '7d'] as const) {
@@ -57,7 +57,7 @@ describe.each([
   })
 })
 
-test('a lock stays held for days, and its waiter gets it only after the release', async () => {
+test('a lock stays held when time advances by days, and its waiter gets the lock only after the release', async () => {
   const cache = await open()
   const other = await cache.connect()
   const lock = await cache.lock('job')
@@ -71,7 +71,7 @@ test('a lock stays held for days, and its waiter gets it only after the release'
   expect(granted).toHaveBeenCalledOnce()
 })
 
-test('an operation in flight times out when the advance passes its deadline', async () => {
+test('an operation in flight times out when advanceTime passes its deadline', async () => {
   const cache = await open()
   const failed = vi.fn<(error: unknown) => void>()
   cache.getOrSet('row', () => new Promise(() => {}), { timeout: '60s' }).catch(failed)
@@ -81,7 +81,7 @@ test('an operation in flight times out when the advance passes its deadline', as
   expect(failed).toHaveBeenCalledWith(expect.objectContaining({ code: 'TIMEOUT' }))
 })
 
-test('a watch stays open for days and reports the expiry', async () => {
+test('a watch stays open when time advances by days, and reports an expiry', async () => {
   const cache = await open()
   await cache.set('user:1', 1, { ttl: '6d' })
   const watch = cache.watch({ prefix: 'user:' })
@@ -92,14 +92,14 @@ test('a watch stays open for days and reports the expiry', async () => {
   expect(first).toMatchObject({ value: { type: 'gone', why: 'expired' } })
 })
 
-test('concurrent advances add up, and do not reach another test cache', async () => {
+test('concurrent advanceTime calls add up, and do not affect another test cache', async () => {
   const caches = await Promise.all([open(), open()])
   for (const cache of caches) await cache.set('key', 1, { ttl: '2h' })
   await Promise.all([caches[0].advanceTime('1h'), caches[0].advanceTime('1h')])
   expect(await Promise.all(caches.map((cache) => cache.get('key')))).toEqual([undefined, 1])
 })
 
-test('fake timers neither stop nor move the cache', async () => {
+test('fake timers neither stop nor advance the clock of a test cache', async () => {
   vi.useFakeTimers({ now: 0 })
   onTestFinished(() => void vi.useRealTimers())
   const cache = await open()
@@ -125,7 +125,7 @@ test('close ends every client, even one that is still connecting', async () => {
     await expect(call()).rejects.toMatchObject({ code: 'CLOSED' })
 })
 
-test('a wrong argument is refused with its name', async () => {
+test('the test cache refuses an invalid argument with an error that names the argument', async () => {
   const cache = await open()
   for (const duration of [-1, NaN, Infinity, '60', undefined])
     await expect(cache.advanceTime(duration as never)).rejects.toThrow('the time to advance must be')

@@ -155,7 +155,7 @@ function firedIn(report: string): Record<string, Record<string, string[]>> {
   return found
 }
 
-test('each alert fires for what it is for, and for nothing else', (context) => {
+test('each alert fires in its intended scenario, and in no other scenario', (context) => {
   skipWithout(context, { prometheus: 'promtool' })
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'))
   const file = path.join(directory, 'test.yaml')

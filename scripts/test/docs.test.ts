@@ -32,7 +32,7 @@ const anchorOf = (heading: string): string =>
     .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
     .replaceAll(' ', '-')
 
-test('every relative link of a document leads to a file, and to a heading of it', () => {
+test('every relative link in a document points to an existing file and heading', () => {
   const dead = [...texts]
     .filter(([file]) => file.endsWith('.md'))
     .flatMap(([file, text]) =>
@@ -74,7 +74,7 @@ const pageNames = new Set(
   [...texts.keys()].filter((file) => file.startsWith('docs/')).map((file) => path.basename(file)),
 )
 
-test('every pointer of a comment leads to a page, and to a heading of it', () => {
+test('every reference to a document in a comment points to an existing page and heading', () => {
   const lost = [...texts]
     .filter(([file]) => !file.endsWith('.md') && file !== 'scripts/test/docs.test.ts')
     .flatMap(([file, text]) => lostPointers(text).map((pointer) => `${file}: ${pointer}`))
@@ -92,7 +92,7 @@ test.each([
   ['// (decision 12)', []],
   ['// (decision 9)', ['decision 9']],
   ['// (decision 120)', ['decision 120']],
-])('of %j the pointers %j are lost', (text, lost) => {
+])('in the comment %j, the broken document references are %j', (text, lost) => {
   expect(lostPointers(text)).toEqual(lost)
 })
 
@@ -122,7 +122,7 @@ test('every source file that a document names exists', () => {
   expect(missing).toEqual([])
 })
 
-test('every npm script is named on a page', () => {
+test('every npm script is mentioned in the documentation', () => {
   const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as { scripts: object }
   const pages = [...texts].filter(([file]) => file.endsWith('.md') && file !== 'CHANGELOG.md')
   const isNamed = (name: string): boolean =>
@@ -139,7 +139,7 @@ test('no tracked text file has the markers of a merge conflict', () => {
   expect({ status, stdout, stderr }).toEqual({ status: 1, stdout: '', stderr: '' })
 })
 
-test('every constant in the table of backpressure is in the package that its row names', () => {
+test('every constant in the backpressure table exists in the package that its row names', () => {
   const rows = [...read('internals/backpressure.md').matchAll(/^\|[^|]+\| (`[^|]+) \| ([^|]+) \|/gm)]
   const missing = rows.flatMap(([, constants = '', packages = '']) => {
     const sources = packages.split(', ').flatMap((name) => filesIn(`packages/${name}/src`))

@@ -8,7 +8,7 @@ const ordered = ['cluster', 'protocol', 'raft', 'runtime', 'state-machine', 'sto
 /** Returns the folder of `src` that a file is in, or the file itself if it lies loose. */
 const placeOf = (file: string): string => file.split('/', 1)[0] ?? file
 
-test.each(ordered)('the folders and loose files of %s form no circle', (name) => {
+test.each(ordered)('the folders and top-level files of %s have no import cycle', (name) => {
   const imported = new Map<string, Set<string>>()
   for (const { file, from } of importsOf(name, 'src')) {
     const place = placeOf(file.replaceAll(path.sep, '/'))

@@ -74,11 +74,11 @@ const typesOnly: Record<string, readonly string[]> = {
 const ours = /^@quorate\/([^/]+)(\/.+)?$/
 const names = Object.keys(allowed)
 
-test('the table knows every package there is', () => {
+test('the import table lists every package', () => {
   expect(readdirSync(packages).toSorted()).toEqual(names.toSorted())
 })
 
-test('docs/internals/architecture.md has the same table', () => {
+test('the package table in docs/internals/architecture.md matches the import table', () => {
   const page = readFileSync(path.join(packages, '../docs/internals/architecture.md'), 'utf8')
   const [section = ''] = /^## Packages$.*?^#/ms.exec(page) ?? []
   const namesIn = (text = ''): string[] => text.match(/[\w-]+/g)?.toSorted() ?? []
@@ -94,19 +94,22 @@ test('docs/internals/architecture.md has the same table', () => {
   expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(expected))
 })
 
-test.each(names)('%s imports only what the table allows, by package names alone', (name) => {
-  const wrong = importsOf(name, 'src').filter(({ from, typeOnly }) => {
-    const match = ours.exec(from)
-    if (match === null) return from.startsWith('../') && path.posix.normalize(from).includes('packages')
-    const [, imported = '', deep] = match
-    if (!allowed[name]?.includes(imported)) return true
-    if (deep !== undefined && name !== 'harness') return true
-    return !typeOnly && (typesOnly[name] ?? []).includes(imported)
-  })
-  expect(wrong).toEqual([])
-})
+test.each(names)(
+  '%s imports only the packages that the import table allows, and only by package name',
+  (name) => {
+    const wrong = importsOf(name, 'src').filter(({ from, typeOnly }) => {
+      const match = ours.exec(from)
+      if (match === null) return from.startsWith('../') && path.posix.normalize(from).includes('packages')
+      const [, imported = '', deep] = match
+      if (!allowed[name]?.includes(imported)) return true
+      if (deep !== undefined && name !== 'harness') return true
+      return !typeOnly && (typesOnly[name] ?? []).includes(imported)
+    })
+    expect(wrong).toEqual([])
+  },
+)
 
-test.each(names)('a relative import of %s stays inside its own sources', (name) => {
+test.each(names)('the relative imports of %s stay inside its own sources', (name) => {
   const outside = importsOf(name, 'src').filter(
     ({ file, from }) =>
       from.startsWith('.') &&
@@ -116,7 +119,7 @@ test.each(names)('a relative import of %s stays inside its own sources', (name) 
 })
 
 test.each(names)(
-  'the manifest of %s names what its sources import and nothing that the table forbids',
+  'the manifest of %s lists every package that its sources import, and no package that the table forbids',
   (name) => {
     const manifest = JSON.parse(readFileSync(path.join(packages, name, 'package.json'), 'utf8')) as {
       dependencies?: Record<string, string>
@@ -132,7 +135,7 @@ test.each(names)(
   },
 )
 
-test.each(names)('a deep import in a test of %s is a conformance suite', (name) => {
+test.each(names)('the tests of %s use deep imports only for conformance suites', (name) => {
   const deep = importsOf(name, 'test').filter(({ from }) => {
     const match = ours.exec(from)
     return match?.[2] !== undefined && match[2] !== '/conformance'
@@ -140,7 +143,7 @@ test.each(names)('a deep import in a test of %s is a conformance suite', (name) 
   expect(deep).toEqual([])
 })
 
-test('nothing but the benchmarks imports the harness', () => {
+test('only the bench package imports the harness', () => {
   const importers = names
     .filter((name) => name !== 'harness')
     .filter((name) =>

@@ -60,7 +60,7 @@ const rows = [
 
 const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
 
-test.each(rows)('the row "%s" states the limits of %s', (start, source, names) => {
+test.each(rows)('the row "%s" of the limits table matches the constants in %s', (start, source, names) => {
   const [, , maximum = ''] = (page.split('\n').find((line) => line.startsWith(`| ${start}`)) ?? '').split('|')
   const stated = [...maximum.matchAll(/(\d[\d,]*)(?: ([KMG]iB))?/g)].map(
     ([, digits = '', unit = '']) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1),

@@ -27,18 +27,18 @@ const imports = importsOf('node', 'src')
   .filter(({ from }) => from.startsWith('.'))
   .map(({ file, from }) => [file, path.posix.join(path.posix.dirname(file), from)] as const)
 
-test('every file belongs to a row of the table, and every row has files', () => {
+test('every source file of the node belongs to a row of the folder table, and every row has files', () => {
   expect([...new Set(imports.flat().map(ownerOf))].toSorted()).toEqual(
     [...names, ...base, ...roots].toSorted(),
   )
 })
 
-test('a row allows only lower rows, so there is no cycle', () => {
+test('a row of the folder table may import only lower rows, so there is no cycle', () => {
   for (const [at, { allowed }] of rows.entries())
     expect(allowed.filter((name) => names.indexOf(name) <= at)).toEqual([])
 })
 
-test.each([...names, ...base])('%s imports only what the table allows', (name) => {
+test.each([...names, ...base])('%s imports only the folders that the folder table allows', (name) => {
   const allowed = new Set([name, ...base, ...(rows.find((row) => row.name === name)?.allowed ?? [])])
   expect(imports.filter(([file, to]) => ownerOf(file) === name && !allowed.has(ownerOf(to)))).toEqual([])
 })

@@ -56,19 +56,19 @@ afterAll(() => rmSync(checkout, { recursive: true }))
 
 test.each([
   ['a dry run', ['1.0.0', '--dry-run'], {}, 0, 'npm publish ./release/1.0.0/quorate-1.0.0.tgz'],
-  ['a dry run whose flag npm has taken', ['1.0.0'], { npm_config_dry_run: 'true' }, 0, 'Dry run'],
+  ['a dry run whose flag npm has consumed', ['1.0.0'], { npm_config_dry_run: 'true' }, 0, 'Dry run'],
   ['a mistyped flag', ['1.0.0', '--dryrun'], {}, 2, 'usage'],
   ['a refusal', ['0.9.0'], {}, 1, 'not higher'],
   ['a failed build', ['1.0.0'], { STEP: 'build' }, 1, 'scripts/setup.mjs failed (exit code 3)'],
-  ['a signal that ends no step', ['1.0.0'], { STEP: 'signal' }, 1, 'Stopped by SIGTERM'],
-])('%s changes nothing', (_, args, env, code, text) => {
+  ['a signal that the running step survives', ['1.0.0'], { STEP: 'signal' }, 1, 'Stopped by SIGTERM'],
+])('the release script changes nothing after %s', (_, args, env, code, text) => {
   const before = state()
   const { status, stdout, stderr } = release(args, env)
   expect(stdout + stderr).toContain(text)
   expect([status, state()]).toEqual([code, before])
 })
 
-test('if the last step fails, the files that were built are removed', () => {
+test('the release script removes the built files if its last step fails', () => {
   const before = state()
   const lock = path.join(checkout, '.git/index.lock')
   writeFileSync(lock, '')
@@ -78,7 +78,7 @@ test('if the last step fails, the files that were built are removed', () => {
   expect([status, state()]).toEqual([1, before])
 })
 
-test('a release is one commit without a tag, and a folder whose checksums hold', () => {
+test('a release makes one commit, no tag, and a folder with valid checksums', () => {
   expect(release(['1.0.0'])).toMatchObject({ status: 0, stderr: '' })
   expect(git('log', '--format=%s')).toBe('release: make 1.0.0\nfirst\n')
   expect(git('status', '--porcelain') + git('tag')).toBe('')

@@ -27,9 +27,12 @@ const ready = {
 }
 const withRepository = (given: unknown) => ({ manifest: { ...ready.manifest, repository: given } })
 
-test.each(['0.9.0', '0.10.0', '1.0.0', '0.9.1-dev'])('%s may follow 0.9.0-dev', (version) => {
-  expect(refusalsOf(version, ready)).toEqual([])
-})
+test.each(['0.9.0', '0.10.0', '1.0.0', '0.9.1-dev'])(
+  'version %s may be released after 0.9.0-dev',
+  (version) => {
+    expect(refusalsOf(version, ready)).toEqual([])
+  },
+)
 
 test.each([
   ['v0.9.0', {}, 'is not a version'],
@@ -48,11 +51,11 @@ test.each([
   ['0.9.0', withRepository(''), 'is not set'],
   ['0.9.0', withRepository('git@example.org:owner/name.git'), 'not the https address'],
   ['0.9.0', withRepository('https://me:secret@example.org/owner/name'), 'not the https address'],
-])('%s with %j is refused', (version, state, reason) => {
+])('releasing %s with the state %j is refused', (version, state, reason) => {
   expect(refusalsOf(version, { ...ready, ...state })).toEqual([expect.stringContaining(reason)])
 })
 
-test('a release closes the open section, and the next version opens one above it', () => {
+test('a release closes the open section of the changelog, and the next dev version opens a new section', () => {
   const texts = new Map([
     ['package.json', '{\n  "version": "0.9.0-dev"\n}\n'],
     ['CHANGELOG.md', ready.changelog],
@@ -74,7 +77,7 @@ test('a release closes the open section, and the next version opens one above it
   expect(next.get('docs/guide/client.md')).toContain('quorate:0.9.1-dev. But quorate:0.9.0-dev+02fa112')
 })
 
-test('repository, bugs and homepage come from the one setting, and scripts are not published', () => {
+test('the published manifest derives repository, bugs and homepage from one setting, and omits scripts', () => {
   expect(
     publishedManifest({ name: 'a', scripts: {}, devDependencies: {}, packageManager: 'pnpm@1' }, repository),
   ).toEqual({
@@ -95,7 +98,7 @@ test.each([
     '[a\nb](https://gitlab.com/OWNER/NAME/-/blob/v1.0.0/docs/internals/raft.md#c)',
   ],
   [repository, `a\nb (\`docs/internals/raft.md\` in [the repository](${repository}))`],
-])('a link that leaves the package leads to %s', (address, link) => {
+])('a link that leaves the package is rewritten to point to the repository %s', (address, link) => {
   const release = {
     files: ['docs/guide/client.md', 'docs/internals/raft.md'],
     repository: address,
@@ -118,7 +121,7 @@ function filesIn(name: string): string[] {
     .flatMap((entry) => filesIn(path.posix.join(name, entry)))
 }
 
-test('a release of this checkout leaves the old version in no manifest, and in no name of a package or image', () => {
+test('a release of this checkout replaces the old version in every manifest, package name and image name', () => {
   const watched = files.filter((file) => mayHoldVersion(file) || (isShipped(file) && !file.endsWith('.png')))
   const texts = new Map(watched.map((file) => [file, read(file)]))
   const after = new Map([...texts, ...editsFor('999.0.0', texts, '2027-01-31')])
@@ -127,7 +130,7 @@ test('a release of this checkout leaves the old version in no manifest, and in n
   expect([...after].filter(([, text]) => old.test(text)).map(([file]) => file)).toEqual([])
 })
 
-test('the released pages of this checkout link only to what is released with them', () => {
+test('the shipped pages of this checkout link only to shipped files', () => {
   const shipped = files.filter(isShipped)
   expect(shipped.filter((file) => /internals|contributing|decisions|packages/i.test(file))).toEqual([])
   const goals = shipped

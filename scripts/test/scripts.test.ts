@@ -14,7 +14,7 @@ import {
 
 const root = path.resolve(import.meta.dirname, '../..')
 
-test('the lists of the tiers name existing files of their kind', () => {
+test('the test tiers list only existing files of the right kind', () => {
   const system = [...quickSystemTests, ...virtualSystemTests, ...exclusiveSystemTests]
   const files = [...slowUnitTests, ...system]
   expect(files.filter((file) => !existsSync(path.join(root, pathOf(file))))).toEqual([])
@@ -25,7 +25,7 @@ test.each([
   ['node', 'unit', 'quick', 'slow', 'test/control/slot-moves/reconciliation.test.ts'],
   ['cli', 'system', 'slow', 'quick', 'test/dev/kill-leader.system.test.ts'],
 ] as const)(
-  'a file of %s:%s that the tier %s excludes is in the tier %s',
+  'a test file of %s:%s that the %s tier excludes is in the %s tier',
   (name, kind, usual, other, file) => {
     const { include, exclude } = selectTests(name, kind, usual)
     expect(include).toEqual(selectTests(name, kind, undefined).include)
@@ -34,22 +34,25 @@ test.each([
   },
 )
 
-test.each(['bench', 'harness', 'node'])('each slow test file of %s is in exactly one part', (name) => {
-  const all = readdirSync(path.join(root, 'packages', name, 'test'), {
-    recursive: true,
-    encoding: 'utf8',
-  }).map((file) => `test/${file}`)
-  for (const kind of ['unit', 'system'] as const) {
-    const filesOf = (part?: Part) => {
-      const { include, exclude } = selectTests(name, kind, 'slow', part)
-      const files = include[0]?.includes('*') ? all.filter((file) => file.includes(`.${kind}.`)) : include
-      return files.filter((file) => !exclude.includes(file))
+test.each(['bench', 'harness', 'node'])(
+  'each slow test file of %s is in exactly one part of the slow tier',
+  (name) => {
+    const all = readdirSync(path.join(root, 'packages', name, 'test'), {
+      recursive: true,
+      encoding: 'utf8',
+    }).map((file) => `test/${file}`)
+    for (const kind of ['unit', 'system'] as const) {
+      const filesOf = (part?: Part) => {
+        const { include, exclude } = selectTests(name, kind, 'slow', part)
+        const files = include[0]?.includes('*') ? all.filter((file) => file.includes(`.${kind}.`)) : include
+        return files.filter((file) => !exclude.includes(file))
+      }
+      expect((['background', 'foreground', 'exclusive'] as const).flatMap(filesOf).toSorted()).toEqual(
+        filesOf().toSorted(),
+      )
     }
-    expect((['background', 'foreground', 'exclusive'] as const).flatMap(filesOf).toSorted()).toEqual(
-      filesOf().toSorted(),
-    )
-  }
-})
+  },
+)
 
 test('the scripts that build, check and pack use no `exec`, which the shell of Windows lacks', () => {
   const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))

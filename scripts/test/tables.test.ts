@@ -20,11 +20,11 @@ function pagesIn(folder: string): string[] {
   })
 }
 
-test('each table stands on one page, and each marker names a table', () => {
+test('each generated table appears on exactly one page, and each marker names a table', () => {
   expect(pages.flatMap(({ text }) => blocksOf(text)).toSorted()).toEqual(Object.keys(tables).toSorted())
 })
 
-test('a block without its end is refused, so that `npm run fix` never overwrites the text after it', () => {
+test('a generated block without an end marker is refused, so that `npm run fix` cannot overwrite the text after it', () => {
   const page = '<!-- generated: one -->\n\nProse.\n\n<!-- generated: two -->\n<!-- end -->\n'
   expect(() => withTables('page.md', page, { one: '1', two: '2' })).toThrow(
     'page.md has no line <!-- end -->',
@@ -32,7 +32,7 @@ test('a block without its end is refused, so that `npm run fix` never overwrites
 })
 
 test.for(pages.map(({ file, text }) => [file, text] as const))(
-  'the tables of %s are those of the code; `npm run fix` writes them',
+  'the generated tables of %s match the code (`npm run fix` rewrites them)',
   async ([file, text]) => {
     await expect(withTables(file, text, tables)).toMatchFileSnapshot(path.join(root, file))
   },

@@ -23,18 +23,21 @@ function declares(source: string, name: string): boolean {
   return new RegExp(`^ {2}(?:async |readonly )?${member}(?:[(<]| = \\()`, 'm').test(body)
 }
 
-test('the stops are numbered without gaps, and each has a link', () => {
+test('the stops of the tour are numbered without gaps, and each stop has a link', () => {
   expect(stops.length).toBeGreaterThan(10)
   expect(stops.map(({ number }) => number)).toEqual(stops.map((_, at) => at + 1))
   expect(stops.filter(({ links }) => links.length === 0)).toEqual([])
 })
 
-test.each(stops.flatMap(({ links }) => links))('$label is declared in its file', ({ label, file }) => {
-  const target = path.join(path.dirname(page), file)
-  expect(existsSync(target), `${file} does not exist`).toBe(true)
-  const name = label.replaceAll('`', '')
-  expect(declares(readFileSync(target, 'utf8'), name), `${file} does not declare ${name}`).toBe(true)
-})
+test.each(stops.flatMap(({ links }) => links))(
+  '$label is declared in the file that the tour links to',
+  ({ label, file }) => {
+    const target = path.join(path.dirname(page), file)
+    expect(existsSync(target), `${file} does not exist`).toBe(true)
+    const name = label.replaceAll('`', '')
+    expect(declares(readFileSync(target, 'utf8'), name), `${file} does not declare ${name}`).toBe(true)
+  },
+)
 
 const sample = `import { imported } from './other.ts'
 
@@ -67,6 +70,6 @@ test.each([
   ['Log.read', false],
   ['Reader.read', false],
   ['the log', false],
-])('a sample declares %s: %s', (name, isDeclared) => {
+])('the declaration check finds %s in the sample source: %s', (name, isDeclared) => {
   expect(declares(sample, name)).toBe(isDeclared)
 })

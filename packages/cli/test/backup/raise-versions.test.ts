@@ -37,7 +37,7 @@ test("a restore raises versions above the backup's, even if the new cluster's cl
   for (const group of [1, 2]) expect(versions.get(group)).toBeGreaterThanOrEqual(clock * 1_000 + 7)
 })
 
-test('raising versions covers a shard that is added meanwhile, and skips a shard that is removed', async () => {
+test('a restore also raises the versions of a shard that is added meanwhile, and skips a removed shard', async () => {
   const { cluster, versions } = world(2, (group, change) => {
     const three = shardMap([['n1'], ['n1'], ['n1']])
     if (group === 2) change({ ...three, groups: three.groups.filter((one) => one.group !== 2) })
@@ -47,7 +47,7 @@ test('raising versions covers a shard that is added meanwhile, and skips a shard
   expect(clockNow()).toBe(CLOCK)
 })
 
-test('raising versions times out with an error that names the shard without a leader', async () => {
+test('a restore fails and names the shard if it cannot raise the versions of a shard without a leader', async () => {
   const { cluster } = world(2)
   const request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> =>
     query.type === 'raise' && query.group === 2

@@ -101,7 +101,7 @@ describe('settings', () => {
 })
 
 describe('errors in a settings file', () => {
-  test('an unknown key is refused with its line number and a suggestion', async () => {
+  test('an unknown key in a settings file is refused with its line number and a suggestion', async () => {
     expect(await refused('id: n1\nlistn: 127.0.0.1:1\n')).toBe(
       'error: FILE:2: unknown key listn\nhint: did you mean listen?\n',
     )
@@ -113,7 +113,7 @@ describe('errors in a settings file', () => {
     expect(await refused('constructor: 1\n')).toMatch(/unknown key constructor/)
   })
 
-  test('an invalid value is refused with its line number', async () => {
+  test('an invalid value in a settings file is refused with its line number', async () => {
     for (const [text, words] of [
       ['listen: 127.0.0.1\n', /FILE:1: listen: "127\.0\.0\.1" is not host:port/],
       ['id: n1\nshards: many\n', /FILE:2: shards: Expected an integer from 1 to 1024/],

@@ -150,7 +150,7 @@ describe.each(releases)('data directories of release %s', (release) => {
     },
   )
 
-  test('five years later, expired entries are gone, other entries remain, and no old request is applied', async () => {
+  test('data opened five years later loses only its expired entries, and applies no old request', async () => {
     const contents = (await import(path.join(data, 'contents.mjs'))) as Contents
     const cluster = await opened('alone', 5 * YEAR)
     const cache = await cluster.open()

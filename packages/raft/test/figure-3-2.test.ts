@@ -7,8 +7,8 @@ import { describeWorld, numRuns, run, runsTimeoutMs, scenarios } from './support
 
 vi.setConfig({ testTimeout: runsTimeoutMs })
 
-describe('Figure 3.2, under loss, duplication, reordering, crashes with lost writes, transfers, snapshots, and membership changes', () => {
-  test('election safety, append-only leaders, log matching, leader completeness, state machine safety, no stale read (A1 A3 A5 A18 B1 B3 B4 B6 B9 B11 B12 B13 B17 C8)', () => {
+describe('Figure 3.2, under message loss, duplication, reordering, crashes, transfers, snapshots and membership changes', () => {
+  test('the five safety properties of Raft hold, and no read is stale (A1 A3 A5 A18 B1 B3 B4 B6 B9 B11 B12 B13 B17 C8)', () => {
     const floor = { committed: 0, answered: 0, terms: 0, installations: 0, changes: 0, transfers: 0 }
     fc.assert(
       fc.property(scenarios, (given) => {
@@ -31,7 +31,7 @@ describe('Figure 3.2, under loss, duplication, reordering, crashes with lost wri
     expect(floor.transfers).toBeGreaterThan(numRuns / 2)
   })
 
-  test('once healed, one leader commits, every member applies the same, every read ends (A7 A13 A14 B7 B14 B15 E9 F2)', () => {
+  test('after the faults end, one leader commits, all members converge and every read ends (A7 A13 A14 B7 B14 B15 E9 F2)', () => {
     fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)

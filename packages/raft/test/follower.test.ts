@@ -26,7 +26,7 @@ describe('appends', () => {
     expect(effects.persist?.entries).toEqual([{ index: 3, term: 3, bytes: 1 }])
   })
 
-  test('B2, B4: a late append that the log already holds erases nothing behind it', () => {
+  test('B2, B4: a late append of entries that the log already holds does not erase the entries after them', () => {
     const lone = new SingleReplica({ term: 2, terms: [1, 2, 2, 2] })
     const effects = lone.append(2, [1, 1], [2])
     expect(lone.terms()).toEqual([1, 2, 2, 2])
@@ -34,24 +34,24 @@ describe('appends', () => {
     expect(messages(effects)).toMatchObject([{ type: 'appendAccepted', matchIndex: 2 }])
   })
 
-  test('B3: acknowledges only what the message proves, not its own tail', () => {
+  test('B3: a follower acknowledges only up to the last index of the append, even if its own log is longer', () => {
     const lone = new SingleReplica({ term: 2, terms: [1, 1, 1, 1] })
     expect(messages(lone.append(3, [2, 1], []))).toMatchObject([{ type: 'appendAccepted', matchIndex: 2 }])
   })
 
-  test('commits only what the message proves, though the leader has committed more', () => {
+  test('a follower commits only up to the last index of the append, even if the leader has committed more', () => {
     const lone = new SingleReplica({ term: 2, terms: [1, 1, 1, 1] })
     expect(lone.append(3, [2, 1], [], 4).commitIndex).toBe(2)
   })
 
-  test('B6: the commit index does not go back with an older message', () => {
+  test('B6: an older message does not lower the commit index', () => {
     const lone = new SingleReplica({ term: 1, terms: [1, 1, 1], commitIndex: 3 })
     expect(lone.append(1, [0, 0], [1], 1).commitIndex).toBe(null)
     expect(lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 1 }).commitIndex).toBe(null)
     expect(lone.raft.commitIndex).toBe(3)
   })
 
-  test('B10: an append behind a compacted log is accepted, also one that begins within it', () => {
+  test('B10: a follower accepts an append that starts at or before its compaction point', () => {
     const lone = new SingleReplica({ term: 3, compacted: { index: 10, term: 2 }, terms: [2, 3] })
     expect(messages(lone.append(3, [10, 2], [2]))).toMatchObject([{ type: 'appendAccepted', matchIndex: 11 }])
     expect(messages(lone.append(3, [8, 1], [1, 2, 2, 3, 3]))).toMatchObject([
@@ -61,7 +61,7 @@ describe('appends', () => {
     expect(lone.raft.lastIndex).toBe(13)
   })
 
-  test('a committed entry is never replaced: a leader that contradicts it breaks an invariant', () => {
+  test('a leader that contradicts a committed entry causes a COMMITTED_CONFLICT violation', () => {
     const lone = new SingleReplica({ term: 2, terms: [1, 2], commitIndex: 2 })
     expect(() => lone.append(3, [1, 1], [3])).toThrow('COMMITTED_CONFLICT')
     expect(() => new SingleReplica({ term: 2, terms: [1, 2], commitIndex: 2 }).append(3, [2, 1], [])).toThrow(
@@ -69,7 +69,7 @@ describe('appends', () => {
     )
   })
 
-  test('entries that no leader can have sent change nothing', () => {
+  test('a follower ignores an append whose entries have gaps, falling terms or a future term', () => {
     const lone = new SingleReplica({ term: 3 })
     const entry = (index: number, term: number) => ({ index, term, bytes: 1 })
     for (const entries of [
@@ -91,8 +91,8 @@ describe('appends', () => {
   })
 })
 
-describe('acknowledgements wait for the disk', () => {
-  test('rule 11: what the step wrote is acknowledged behind its own persist', () => {
+describe('acknowledgements and the disk', () => {
+  test('rule 11: a follower acknowledges new entries only after it has persisted them', () => {
     const lone = new SingleReplica({ term: 1 })
     const effects = lone.append(1, [0, 0], [1])
     expect(effects.send).toEqual([])
@@ -103,7 +103,7 @@ describe('acknowledgements wait for the disk', () => {
     expect(lone.raft.durableIndex).toBe(1)
   })
 
-  test('a duplicate of what is not yet durable is acknowledged behind the pending write, too', () => {
+  test('the acknowledgement of a duplicate append also waits for the pending disk write', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1])
     const again = lone.append(1, [0, 0], [1])
@@ -112,7 +112,7 @@ describe('acknowledgements wait for the disk', () => {
     expect(again.sendAfterPersist).toMatchObject([{ message: { matchIndex: 1 } }])
   })
 
-  test('B12: an index is durable when the last persist that wrote it has ended', () => {
+  test('B12: an index becomes durable only when the last persist that wrote it has ended', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1, 1, 1])
     lone.append(2, [1, 1], [2])
@@ -125,25 +125,25 @@ describe('acknowledgements wait for the disk', () => {
     expect([lone.raft.durableIndex, lone.raft.durableTerm]).toEqual([3, 3])
   })
 
-  test('the end of a persist that never began breaks an invariant', () => {
+  test('reporting the end of a persist that never began causes a HOST violation', () => {
     expect(() => new SingleReplica().step({ type: 'persisted', number: 1 })).toThrow('HOST')
   })
 })
 
-describe('what a leader knows to be held here', () => {
-  test('a capped commit index beyond the log proves that acknowledged entries are lost', () => {
+describe('lost acknowledged entries', () => {
+  test("a heartbeat with a commit index beyond the follower's log causes a LOST_ACKNOWLEDGED violation", () => {
     const lone = new SingleReplica({ term: 1, terms: [1, 1] })
     const act = (): unknown => lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 3 })
     expect(act).toThrow(InvariantViolation)
     expect(act).toThrow('LOST_ACKNOWLEDGED')
   })
 
-  test('a disk that holds less than was committed is refused at start', () => {
+  test('a replica refuses to start if its log ends before its commit index or has a term above its current term', () => {
     expect(() => new SingleReplica({ term: 1, terms: [1], commitIndex: 2 })).toThrow('LOST_ACKNOWLEDGED')
     expect(() => new SingleReplica({ term: 1, terms: [2] })).toThrow('LOST_ACKNOWLEDGED')
   })
 
-  test('a term that only a snapshot has recorded may have entries', () => {
+  test('the log may hold entries of a term that only the snapshot has recorded', () => {
     const lone = new SingleReplica({ term: 5, compacted: { index: 100, term: 7 } })
     // The term is recorded already, so only entries are written.
     expect(lone.append(7, [100, 7], [7]).persist).toMatchObject({
@@ -163,7 +163,7 @@ describe('snapshots', () => {
   const configuration = configurationOf([4, 5, 6])
   const snapshot = { type: 'snapshotInstalled', from: 2, configuration } as const
 
-  test('C2, C3: a snapshot above the log replaces it, and what the discarded log said of members', () => {
+  test('C2, C3: a snapshot beyond the end of the log replaces the log and its configurations', () => {
     const lone = new SingleReplica({
       term: 3,
       terms: [1, 1],
@@ -191,7 +191,7 @@ describe('snapshots', () => {
     expect(lone.raft.lastIndex).toBe(2)
   })
 
-  test('a log that holds the last entry of the snapshot keeps what follows: it may be acknowledged', () => {
+  test('a log that holds the last entry of the snapshot keeps the later entries, which may have been acknowledged', () => {
     const lone = new SingleReplica({ term: 3, terms: [1, 1, 1, 1] })
     lone.step({ ...snapshot, index: 2, term: 1 })
     expect([lone.raft.commitIndex, lone.raft.lastIndex, lone.raft.termAt(1), lone.raft.termAt(3)]).toEqual([
@@ -202,7 +202,7 @@ describe('snapshots', () => {
     ])
   })
 
-  test('C8, C15: one at or below the commit index changes nothing and is answered with the commit index', () => {
+  test('C8, C15: a snapshot at or below the commit index changes nothing and is answered with the commit index', () => {
     const lone = new SingleReplica({ term: 3, terms: [1, 1, 1], commitIndex: 3 })
     const effects = lone.step({ ...snapshot, index: 2, term: 1 })
     expect(effects.commitIndex).toBe(null)
@@ -210,7 +210,7 @@ describe('snapshots', () => {
     expect(lone.terms()).toEqual([1, 1, 1])
   })
 
-  test('writes that were under way when it replaced the log make nothing durable or undone', () => {
+  test('a disk write that ends after a snapshot has replaced the log does not change the durable index', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1, 1])
     lone.step({ ...snapshot, index: 9, term: 1 })
@@ -219,7 +219,7 @@ describe('snapshots', () => {
     expect([lone.raft.durableIndex, lone.raft.lastIndex]).toEqual([9, 9])
   })
 
-  test('C17: a snapshot of a higher term is news of that term', () => {
+  test('C17: a follower adopts and persists the higher term of a snapshot', () => {
     const lone = new SingleReplica({ term: 1 })
     expect(lone.step({ ...snapshot, index: 9, term: 4 }).persist?.hardState).toEqual({
       currentTerm: 4,
@@ -227,7 +227,7 @@ describe('snapshots', () => {
     })
   })
 
-  test('C1: term and vote survive compaction and installation', () => {
+  test('C1: the term and the vote survive the installation of a snapshot', () => {
     const lone = new SingleReplica({ term: 3, votedFor: 2, terms: [1, 1] })
     lone.step({ ...snapshot, index: 9, term: 2 })
     expect(lone.raft.currentTerm).toBe(3)
@@ -242,7 +242,7 @@ describe('snapshots', () => {
     expect(messages(other)).toMatchObject([{ granted: false }])
   })
 
-  test('compaction beyond what is applied breaks an invariant', () => {
+  test('compacting beyond the applied index causes a COMPACTED_TOO_FAR violation', () => {
     const lone = new SingleReplica({ term: 1, terms: [1, 1], commitIndex: 1 })
     expect(() => lone.step({ type: 'compacted', index: 2 })).toThrow('COMPACTED_TOO_FAR')
   })

@@ -28,7 +28,7 @@ const replica = (startedAt: number): Raft =>
     },
   })
 
-it('all replicas have one hidden class, and so have their images', () => {
+it('all replicas share one V8 hidden class, and so do their images', () => {
   const [one, other] = [replica(1.5), replica(2.5)]
   expect(haveOneClass(one, other)).toBe(true)
   for (const raft of [one, other]) raft.step({ type: 'tick', now: 5_000.5, draw: 0.25 })

@@ -22,8 +22,8 @@ function watch(raft: Raft): Watched {
   return watched
 }
 
-describe('an image', () => {
-  test('and the inputs that came behind it lead to the same effects and the same state, on every replica', () => {
+describe('the image of a replica', () => {
+  test('replaying later inputs on a replica restored from its image gives the same effects and the same state', () => {
     let replayed = 0
     const roles = new Set<string>()
     fc.assert(
@@ -47,7 +47,7 @@ describe('an image', () => {
     expect(roles).toContain('follower')
   })
 
-  test('is a copy: later steps do not change it', () => {
+  test('later steps of a replica do not change an image that was taken earlier', () => {
     fc.assert(
       fc.property(scenarios, (given) => {
         const world = run(given)

@@ -29,7 +29,7 @@ function settled(past: ConstructorParameters<typeof SingleReplica>[0] = {}): Sin
 const confirm = (lone: SingleReplica, from: number, round: number, term = lone.raft.currentTerm): Effects =>
   lone.step({ type: 'confirmed', from, term, round, sentAt: lone.now })
 
-test('a step that has nothing to say returns the same object, and what another one said stays as it was', () => {
+test('a step without effects returns the shared noEffects object and leaves the effects of earlier steps unchanged', () => {
   const lone = settled()
   const proposed = lone.step({ type: 'propose', bytes: 1 })
   const original = structuredClone(proposed)
@@ -47,7 +47,7 @@ test('a step that has nothing to say returns the same object, and what another o
 })
 
 describe('replication', () => {
-  test('D1: winning appends a no-op, reported, written and sent in the same step (6.4)', () => {
+  test('D1: a new leader appends, persists and sends a no-op in the step in which it wins (6.4)', () => {
     const lone = new SingleReplica({ term: 1 })
     const won = lone.lead()
     expect(won.appended).toEqual([{ index: 1, term: 2, bytes: 0 }])
@@ -55,7 +55,7 @@ describe('replication', () => {
     expect([appendsTo(won, 2), appendsTo(won, 3)]).toEqual([[[1]], [[1]]])
   })
 
-  test('a window admits its first append whatever its size, then up to its bytes and its count', () => {
+  test('the in-flight window admits a first append of any size, and further appends up to its byte and count limits', () => {
     const lone = settled({ limits: { inflightAppends: 2, inflightBytes: 100, appendBytes: 100 } })
     expect(appendsTo(lone.step({ type: 'propose', bytes: 5_000 }), 2)).toEqual([[2]])
     expect(appendsTo(lone.step({ type: 'propose', bytes: 1 }), 2)).toEqual([])
@@ -66,7 +66,7 @@ describe('replication', () => {
     expect(appendsTo(lone.accepted(2, 3), 2)).toEqual([[5, 6]])
   })
 
-  test('B5, B7: late rejections and acceptances move nothing back', () => {
+  test("B5, B7: late rejections and acceptances do not move a follower's progress back", () => {
     const lone = settled()
     for (let count = 0; count < 3; count++) lone.step({ type: 'propose', bytes: 1 })
     lone.accepted(2, 4)
@@ -77,11 +77,11 @@ describe('replication', () => {
     expect(appendsTo(lone.step({ type: 'propose', bytes: 1 }), 2)).toEqual([[5]])
   })
 
-  test('an answer beyond the own log breaks an invariant', () => {
+  test("an acceptance beyond the end of the leader's log causes a PROGRESS_OUT_OF_RANGE violation", () => {
     expect(() => settled().accepted(2, 99)).toThrow('PROGRESS_OUT_OF_RANGE')
   })
 
-  test('a lost append is asked for again after 100 ms, by an empty one', () => {
+  test('the leader probes with an empty append after 100 ms without an answer, and then resends the lost entry', () => {
     const lone = settled()
     lone.step({ type: 'propose', bytes: 1 })
     lone.now += 99
@@ -96,7 +96,7 @@ describe('replication', () => {
     ).toEqual([[2]])
   })
 
-  test('a compacted log is reported once, and appends go on where an answer reconnects', () => {
+  test('the leader asks once for a snapshot for a follower behind the compacted log, and resumes appends when it accepts', () => {
     const lone = settled()
     lone.step({ type: 'propose', bytes: 1 })
     lone.accepted(2, 2)
@@ -113,7 +113,7 @@ describe('replication', () => {
     expect(appendsTo(lone.accepted(3, 2), 3)).toEqual([[3]])
   })
 
-  test('uncommitted bytes are limited, and the first proposal is admitted whatever its size', () => {
+  test('the leader limits its uncommitted bytes, but admits a first proposal of any size', () => {
     const lone = settled({ limits: { uncommittedBytes: 100 } })
     expect(lone.step({ type: 'propose', bytes: 500 }).dropped).toBe(null)
     const full = lone.step({ type: 'propose', bytes: 1 })
@@ -125,14 +125,14 @@ describe('replication', () => {
 })
 
 describe('commitment', () => {
-  test('B11: the leader counts itself only up to what its disk holds', () => {
+  test('B11: the leader counts itself in a quorum only up to its durable index', () => {
     const lone = settled({ configuration: configurationOf([1, 2]) })
     const proposed = lone.step({ type: 'propose', bytes: 1 })
     expect(lone.accepted(2, 2).commitIndex).toBe(null)
     expect(lone.persist(proposed)?.commitIndex).toBe(2)
   })
 
-  test('B11, D10: alone, nothing is committed or read before the own disk has it', () => {
+  test('B11, D10: a sole voter commits nothing and serves no read until its own disk holds the no-op', () => {
     const lone = new SingleReplica({
       term: 3,
       terms: [1, 3],
@@ -160,7 +160,7 @@ describe('commitment', () => {
 })
 
 describe('reads', () => {
-  test('D1: none before an entry of the term is committed; then at that commit index', () => {
+  test('D1: a read waits until an entry of the current term is committed, and then gets that commit index', () => {
     const lone = leader({ terms: [1], term: 1 })
     lone.step({ type: 'read', round: 1, tag: 7 })
     expect(confirm(lone, 2, 1).reads).toEqual([])
@@ -168,7 +168,7 @@ describe('reads', () => {
     expect(lone.accepted(3, 2).reads).toEqual([{ tag: 7, index: 2 }])
   })
 
-  test('D2: a confirmation of an older round, of another term or of a learner is none', () => {
+  test('D2: a confirmation from an older round, another term, a learner or an unknown peer releases no read', () => {
     const lone = settled({ configuration: configurationOf([1, 2, 3], [4]) })
     lone.step({ type: 'read', round: 5, tag: 7 })
     expect(confirm(lone, 2, 4).reads).toEqual([])
@@ -178,7 +178,7 @@ describe('reads', () => {
     expect(confirm(lone, 2, 5).reads).toEqual([{ tag: 7, index: 1 }])
   })
 
-  test('the index is the commit index when the read arrived, and one confirmation releases all that waited for it', () => {
+  test('a read gets the commit index at its arrival, and one confirmation releases all reads of its round', () => {
     const lone = settled()
     lone.step({ type: 'read', round: 1, tag: 1 })
     const proposed = lone.step({ type: 'propose', bytes: 1 })
@@ -194,7 +194,7 @@ describe('reads', () => {
   })
 
   test.each([2, 3, 4, 5, 6, 7])(
-    'D11: of %i voters the leader needs all but a minority of the others',
+    'D11: with %i voters, a read is released only when a majority, including the leader, has confirmed',
     (size) => {
       const ids = Array.from({ length: size }, (_, place) => place + 1)
       const lone = settled({ configuration: configurationOf(ids) })
@@ -205,7 +205,7 @@ describe('reads', () => {
     },
   )
 
-  test('E9: a leader that steps down drops its reads, and a follower takes none', () => {
+  test('E9: a leader that steps down drops its pending reads, and a follower drops new reads and proposals', () => {
     const lone = settled()
     lone.step({ type: 'read', round: 1, tag: 1 })
     expect(lone.receive(2, { type: 'termNotice', term: 9 }).readsDropped).toEqual([1])
@@ -226,7 +226,7 @@ describe('membership changes (4.3)', () => {
   const change = (lone: SingleReplica, voters: number[], learners: number[] = []): Effects =>
     lone.step({ type: 'proposeConfiguration', voters, learners })
 
-  test('F1: none before an entry of the term is committed, none while another one is in flight', () => {
+  test('F1: a membership change is refused until an entry of the term is committed, and while another change is in flight', () => {
     const lone = leader()
     expect(change(lone, [1, 2, 3], [4]).dropped).toBe('changeInFlight')
     lone.accepted(2, 1)
@@ -235,7 +235,7 @@ describe('membership changes (4.3)', () => {
     expect(change(lone, [1, 2, 3], [5]).dropped).toBe('changeInFlight')
   })
 
-  test('F1: of four, two removals by two leaders cannot both be committed: each needs the old majority', () => {
+  test('F1: removing one of four voters needs a majority of the old voters, so two leaders cannot both commit a removal', () => {
     const lone = settled({ configuration: configurationOf([1, 2, 3, 4]) })
     const proposed = change(lone, [1, 2, 3])
     lone.persist(proposed)
@@ -246,16 +246,16 @@ describe('membership changes (4.3)', () => {
   test.each([
     ['no voter', [], []],
     ['an unknown voter', [1, 2, 3, 9], []],
-    ['a member twice', [1, 2, 3], [3]],
-    ['a voter twice', [1, 2, 2], []],
-    ['an id that is none', [1, 2, 3], [0.5]],
-  ])('a change with %s is unsafe', (_, voters, learners) => {
+    ['a voter that is also a learner', [1, 2, 3], [3]],
+    ['a duplicate voter', [1, 2, 2], []],
+    ['a fractional id', [1, 2, 3], [0.5]],
+  ])('a membership change with %s is refused as unsafe', (_, voters, learners) => {
     const lone = settled()
     const effects = change(lone, voters, learners)
     expect([effects.dropped, effects.persist]).toEqual(['unsafeChange', null])
   })
 
-  test('a learner is promoted only when it is caught up and heard', () => {
+  test('a learner is promoted only if it has caught up and has answered recently', () => {
     const lone = settled({ configuration: configurationOf([1, 2, 3], [4]), limits: { inflightBytes: 100 } })
     for (let count = 0; count < 2; count++) {
       lone.persist(lone.step({ type: 'propose', bytes: 80 }))
@@ -270,7 +270,7 @@ describe('membership changes (4.3)', () => {
     expect(change(lone, [1, 2, 3, 4]).dropped).toBe(null)
   })
 
-  test('rule 9: a change that would leave fewer live voters than a quorum is refused (F3)', () => {
+  test('rule 9: a membership change that would leave fewer live voters than a quorum is refused (F3)', () => {
     const lone = settled()
     lone.now += 700
     confirm(lone, 2, 1)
@@ -278,7 +278,7 @@ describe('membership changes (4.3)', () => {
     expect(change(lone, [1, 2]).dropped).toBe(null)
   })
 
-  test('a group of one adds a learner, then makes it a voter', () => {
+  test('a group with one voter can add a learner and then promote it', () => {
     const lone = settled({ configuration: configurationOf([1]) })
     lone.persist(change(lone, [1], [2]))
     confirm(lone, 2, 1)
@@ -295,7 +295,7 @@ describe('membership changes (4.3)', () => {
     expect([left.commitIndex, left.appended[0]?.configuration]).toEqual([3, configurationOf([1, 2])])
   })
 
-  test('a demoted voter is in learnersNext while joint, then a learner', () => {
+  test('a demoted voter is in learnersNext during the joint configuration, and a learner afterwards', () => {
     const lone = settled()
     const joint = change(lone, [1, 2], [3])
     expect(joint.appended[0]?.configuration).toEqual({
@@ -318,7 +318,7 @@ describe('membership changes (4.3)', () => {
     expect(lone.accepted(2, 3).appended).toMatchObject([{ configuration: configurationOf([1, 2]) }])
   })
 
-  test('learners alone are changed without a joint configuration', () => {
+  test('a membership change that affects only learners needs no joint configuration', () => {
     const lone = settled()
     expect(change(lone, [1, 2, 3], [5, 4]).appended[0]?.configuration).toEqual(
       configurationOf([1, 2, 3], [4, 5]),
@@ -329,7 +329,7 @@ describe('membership changes (4.3)', () => {
     ['the old', [4, 5], 2],
     ['the new', [2, 3], 4],
   ])(
-    'rule 6: while joint, a read and the leadership itself also need a majority of %s voters',
+    'rule 6: in a joint configuration, reads and CheckQuorum also need a majority of %s voters',
     (_, one, last) => {
       const lone = settled({ configuration: configurationOf([1, 2, 3], [4, 5]) })
       expect(change(lone, [1, 4, 5]).dropped).toBe(null)
@@ -346,7 +346,7 @@ describe('membership changes (4.3)', () => {
     },
   )
 
-  test('F8: a leader that is no voter does not count itself, neither for commits nor for reads', () => {
+  test('F8: a leader that is not a voter does not count itself for commits or for reads', () => {
     const lone = settled()
     lone.persist(change(lone, [2, 3]))
     lone.accepted(2, 2)
@@ -362,7 +362,7 @@ describe('membership changes (4.3)', () => {
 })
 
 describe('transfers (3.10)', () => {
-  test('D5: proposals and changes are refused until an election timeout has passed', () => {
+  test('D5: during a transfer, the leader refuses proposals and changes until an election timeout has passed', () => {
     const lone = settled()
     expect(messages(lone.step({ type: 'transferLeadership', to: 2 }))).toEqual([
       { type: 'timeoutNow', term: 2 },
@@ -380,7 +380,7 @@ describe('transfers (3.10)', () => {
     expect(lone.step({ type: 'propose', bytes: 1 }).dropped).toBe(null)
   })
 
-  test('a learner, an unknown peer and the leader itself are no targets', () => {
+  test('the leader ignores a transfer to a learner, to an unknown peer or to itself', () => {
     const lone = settled({ configuration: configurationOf([1, 2, 3], [4]) })
     for (const to of [1, 4, 9]) expect(messages(lone.step({ type: 'transferLeadership', to }))).toEqual([])
     expect(lone.step({ type: 'propose', bytes: 1 }).dropped).toBe(null)
@@ -388,7 +388,7 @@ describe('transfers (3.10)', () => {
 })
 
 describe('CheckQuorum (6.2)', () => {
-  test('F10: any answer of the term is contact, also about a snapshot', () => {
+  test('F10: the report that a snapshot was sent counts as contact with that follower', () => {
     const lone = settled({ configuration: configurationOf([1, 2]) })
     lone.step({ type: 'unavailable', peer: 2 })
     lone.now += 500
@@ -400,7 +400,7 @@ describe('CheckQuorum (6.2)', () => {
     expect(lone.step({ type: 'tick' }).status).toEqual({ role: 'follower', currentTerm: 2, leader: null })
   })
 
-  test('a sole voter and confirmations keep the leader; learners do not', () => {
+  test('a sole voter stays leader without any answers, but answers from learners alone do not keep a leader in office', () => {
     const alone = settled({ configuration: configurationOf([1], [2]) })
     alone.now += 9_000
     expect(alone.step({ type: 'tick' }).status).toBe(null)

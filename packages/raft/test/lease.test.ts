@@ -30,8 +30,8 @@ function began(lone: SingleReplica): number | null {
   return until === 0 ? null : until - LEASE_MS
 }
 
-describe('a lease', () => {
-  test('counts from the send of the heartbeat that a quorum has answered, not from the answers (rule 7)', () => {
+describe("the leader's lease", () => {
+  test('a lease starts when the heartbeat that a quorum answered was sent, not when the answers arrive (rule 7)', () => {
     const lone = leader()
     const sentAt = lone.now
     expect([lone.raft.confirmedSentAt(lone.now), lone.raft.leaseUntil(lone.now)]).toEqual([null, 0])
@@ -41,7 +41,7 @@ describe('a lease', () => {
     expect(lone.raft.leaseUntil(lone.now)).toBe(sentAt + LEASE_MS)
   })
 
-  test('D12: answers that overtake one another neither shorten nor lengthen it', () => {
+  test('D12: answers that arrive out of order neither shorten nor lengthen the lease', () => {
     const lone = leader()
     const first = lone.now
     lone.now += 50
@@ -77,7 +77,7 @@ describe('a lease', () => {
       [{}, null],
     ],
   ] as const)(
-    'of %j with %j: the newest send that a majority, the leader included, has answered',
+    'with voters %j, the lease starts at the newest heartbeat that a majority has answered: %j',
     (voters, [sent, expected]) => {
       const lone = leader(configurationOf(voters))
       const base = lone.now
@@ -87,14 +87,14 @@ describe('a lease', () => {
     },
   )
 
-  test('a sole voter always has one: there is nobody else to be elected', () => {
+  test('a sole voter always holds a lease, because no other replica can be elected', () => {
     const lone = leader(configurationOf([1], [2]))
     lone.persist(lone.step({ type: 'propose', bytes: 1 }))
     lone.now += 5_000
     expect(began(lone)).toBe(lone.now)
   })
 
-  test('both halves of a joint configuration have to answer, and learners count for nothing', () => {
+  test('a lease needs answers from both halves of a joint configuration, and learners do not count', () => {
     const lone = leader(configurationOf([1, 2, 3], [4, 5]))
     for (const peer of [2, 4, 5]) confirm(lone, peer, lone.now)
     for (const peer of [4, 5]) lone.accepted(peer, 1)
@@ -108,7 +108,7 @@ describe('a lease', () => {
     expect(began(lone)).toBe(sentAt)
   })
 
-  test('D1: there is none before an entry of the term is committed, nor an age for stale reads', () => {
+  test('D1: a leader has no lease and no confirmed time for stale reads until an entry of its term is committed', () => {
     const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.lead()
     for (const peer of [2, 3]) confirm(lone, peer, lone.now)
@@ -117,14 +117,14 @@ describe('a lease', () => {
     expect(began(lone)).toBe(lone.now)
   })
 
-  test('D2: a confirmation of another term brings none', () => {
+  test('D2: a confirmation from another term gives no lease', () => {
     const lone = leader()
     confirm(lone, 2, lone.now, 1)
     confirm(lone, 3, lone.now, 3)
     expect(began(lone)).toBe(null)
   })
 
-  test('D5: it is void as soon as a transfer begins, and for the rest of the term, whatever becomes of the transfer', () => {
+  test('D5: starting a leadership transfer voids the lease for the rest of the term, even if the transfer fails', () => {
     const lone = leader()
     confirm(lone, 2, lone.now)
     lone.step({ type: 'transferLeadership', to: 3 })
@@ -138,21 +138,21 @@ describe('a lease', () => {
     expect(lone.raft.confirmedSentAt(lone.now)).toBe(lone.now)
   })
 
-  test('a transfer that is refused voids nothing', () => {
+  test('a refused leadership transfer leaves the lease valid', () => {
     const lone = leader(configurationOf([1, 2, 3], [4]))
     confirm(lone, 2, lone.now)
     for (const to of [1, 4, 9]) lone.step({ type: 'transferLeadership', to })
     expect(began(lone)).toBe(lone.now)
   })
 
-  test('it ends with leadership', () => {
+  test('the lease ends when the leader steps down', () => {
     const lone = leader()
     confirm(lone, 2, lone.now)
     lone.step({ type: 'stepDown' })
     expect([lone.raft.leaseUntil(lone.now), lone.raft.confirmedSentAt(lone.now)]).toEqual([0, null])
   })
 
-  test('a leader that is no voter has none: the last voter, restarted, waits for nobody', () => {
+  test('a leader that is not a voter has no lease, because a restarted sole voter would not wait for it to end', () => {
     const lone = leader(configurationOf([1, 2]))
     confirm(lone, 2, lone.now)
     lone.persist(lone.step({ type: 'proposeConfiguration', voters: [2], learners: [] }))
@@ -253,7 +253,7 @@ function play(world: RaftTestCluster, { kind, a, b }: Step): void {
   else perform(world, { kind: kind as Operation['kind'], a, b })
 }
 
-test('while a lease lasts nobody else has one, nor commits, and no read is stale: also with transfers, restarts and joint configurations (6.4, 6.4.1; D2, D5, D12)', () => {
+test('during a lease, no other replica holds a lease or commits, and no read is stale (6.4, 6.4.1; D2, D5, D12)', () => {
   const floor = { leases: 0, contestedLeases: 0, changes: 0, transfers: 0 }
   fc.assert(
     fc.property(

@@ -36,7 +36,7 @@ const action = fc.oneof(
 )
 
 describe('the log index', () => {
-  test('answers like a plain list through appends, truncations (B8, B9), compactions and resets (C2, F6)', () => {
+  test('the log index matches a plain list through appends, truncations (B8, B9), compactions and resets (C2, F6)', () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 60 }), fc.nat(), fc.nat(4), (actions, probe, hintTerm) => {
         const log = emptyLog()
@@ -108,7 +108,7 @@ describe('the log index', () => {
     )
   })
 
-  test('an append takes its first entry whatever its size, and stops before the limit', () => {
+  test('entriesFrom returns a first entry of any size, and stops before the byte limit', () => {
     const log = emptyLog()
     for (const [place, bytes] of [500, 10, 10, 90].entries()) log.append({ index: place + 1, term: 1, bytes })
     expect(log.entriesFrom(1, 100).map(({ index }) => index)).toEqual([1])
@@ -116,7 +116,7 @@ describe('the log index', () => {
     expect(log.entriesFrom(5, 100)).toEqual([])
   })
 
-  test('entries found at start count with an assumed size', () => {
+  test('entries recovered at start are counted with an assumed size', () => {
     const log = new LogIndex({
       compacted: { index: 2, term: 1 },
       terms: [{ firstIndex: 3, term: 1 }],
@@ -129,7 +129,7 @@ describe('the log index', () => {
     ])
   })
 
-  test('refuses gaps, falling terms, and truncation of what is compacted', () => {
+  test('the log index refuses gaps, falling terms and the truncation of compacted entries', () => {
     const log = emptyLog()
     expect(() => log.append({ index: 2, term: 1, bytes: 0 })).toThrow('LOG_SHAPE')
     log.append({ index: 1, term: 2, bytes: 0 })
@@ -138,7 +138,7 @@ describe('the log index', () => {
     expect(() => log.truncateFrom(1)).toThrow('LOG_SHAPE')
   })
 
-  test('refuses configurations that are not well formed', () => {
+  test('the log index refuses malformed configurations', () => {
     const log = emptyLog()
     const bad = [
       { voters: [2, 1], outgoing: [], learners: [], learnersNext: [] },

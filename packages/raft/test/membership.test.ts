@@ -40,53 +40,62 @@ function leaderOf(text: string, past: ConstructorParameters<typeof SingleReplica
 const proposeChange = (lone: SingleReplica, { voters, learners }: Request): Effects =>
   lone.step({ type: 'proposeConfiguration', voters, learners })
 
-describe('what a request leads to (4.3)', () => {
+describe('accepted membership changes (4.3)', () => {
   // Columns: the old configuration, the request, the joint configuration, and the one after leaving if it differs.
   test.each([
     ['nothing changes', '1 2 3;', '1 2 3;', '1 2 3;', null],
-    ['a learner comes', '1 2 3;', '1 2 3; 4', '1 2 3; 4', null],
-    ['learners come to a group of one', '1;', '1; 2 3', '1; 2 3', null],
-    ['a learner goes', '1 2 3; 4 5', '1 2 3; 5', '1 2 3; 5', null],
-    ['one learner for another', '1 2 3; 4', '1 2 3; 5', '1 2 3; 5', null],
+    ['a learner joins', '1 2 3;', '1 2 3; 4', '1 2 3; 4', null],
+    ['learners join a group with one voter', '1;', '1; 2 3', '1; 2 3', null],
+    ['a learner leaves', '1 2 3; 4 5', '1 2 3; 5', '1 2 3; 5', null],
+    ['one learner replaces another', '1 2 3; 4', '1 2 3; 5', '1 2 3; 5', null],
     ['a learner is promoted', '1 2 3; 4', '1 2 3 4;', '1 2 3 4; | 1 2 3;', '1 2 3 4;'],
-    ['the second voter', '1; 2', '1 2;', '1 2; | 1;', '1 2;'],
-    ['a voter goes', '1 2 3;', '1 2;', '1 2; | 1 2 3;', '1 2;'],
-    ['all but the leader go', '1 2 3;', '1;', '1; | 1 2 3;', '1;'],
+    ['a second voter is promoted', '1; 2', '1 2;', '1 2; | 1;', '1 2;'],
+    ['a voter leaves', '1 2 3;', '1 2;', '1 2; | 1 2 3;', '1 2;'],
+    ['all voters but the leader leave', '1 2 3;', '1;', '1; | 1 2 3;', '1;'],
     ['a voter is demoted', '1 2 3;', '1 2; 3', '1 2; | 1 2 3; 3', '1 2; 3'],
     ['two voters are demoted', '1 2 3;', '1; 2 3', '1; | 1 2 3; 2 3', '1; 2 3'],
-    ['a voter for a learner', '1 2 3; 4', '1 2 4;', '1 2 4; | 1 2 3;', '1 2 4;'],
-    ['promoted for demoted', '1 2 3; 4', '1 2 4; 3', '1 2 4; | 1 2 3; 3', '1 2 4; 3'],
-    ['two for two', '1 2 3; 4 5', '1 4 5;', '1 4 5; | 1 2 3;', '1 4 5;'],
-    ['all for all', '1 2 3; 4 5 6', '4 5 6;', '4 5 6; | 1 2 3;', '4 5 6;'],
-    ['the leader goes', '1 2 3;', '2 3;', '2 3; | 1 2 3;', '2 3;'],
+    ['a learner replaces a voter', '1 2 3; 4', '1 2 4;', '1 2 4; | 1 2 3;', '1 2 4;'],
+    ['a learner and a voter swap roles', '1 2 3; 4', '1 2 4; 3', '1 2 4; | 1 2 3; 3', '1 2 4; 3'],
+    ['two learners replace two voters', '1 2 3; 4 5', '1 4 5;', '1 4 5; | 1 2 3;', '1 4 5;'],
+    ['learners replace all voters', '1 2 3; 4 5 6', '4 5 6;', '4 5 6; | 1 2 3;', '4 5 6;'],
+    ['the leader leaves', '1 2 3;', '2 3;', '2 3; | 1 2 3;', '2 3;'],
     ['the leader is demoted', '1 2 3;', '2 3; 1', '2 3; | 1 2 3; 1', '2 3; 1'],
-    ['a voter goes, a learner comes', '1 2 3;', '1 2; 9', '1 2; 9 | 1 2 3;', '1 2; 9'],
-    ['demoted, promoted, come and go', '1 2 3; 4 5', '1 2 4; 3 9', '1 2 4; 9 | 1 2 3; 3', '1 2 4; 3 9'],
-    ['asked for in any order', '1 2 3; 4', '4 2 1; 9 3', '1 2 4; 9 | 1 2 3; 3', '1 2 4; 3 9'],
-  ])('%s: from (%s) by (%s) to (%s) and (%s)', (_, from, requested, entered, left) => {
-    const lone = leaderOf(from)
-    const effects = proposeChange(lone, parse(requested))
-    expect([effects.dropped, effects.appended[0]?.configuration]).toEqual([null, parse(entered)])
-    // Without a fourth column nothing was joint, and leaving changes nothing.
-    expect(leaveConfiguration(parse(entered))).toEqual(parse(left ?? entered))
-    expect(lone.raft.configuration.outgoing.length > 0).toBe(left !== null)
-  })
+    ['a voter leaves and a learner joins', '1 2 3;', '1 2; 9', '1 2; 9 | 1 2 3;', '1 2; 9'],
+    [
+      'replicas are demoted, promoted, added and removed at once',
+      '1 2 3; 4 5',
+      '1 2 4; 3 9',
+      '1 2 4; 9 | 1 2 3; 3',
+      '1 2 4; 3 9',
+    ],
+    ['the ids are not sorted', '1 2 3; 4', '4 2 1; 9 3', '1 2 4; 9 | 1 2 3; 3', '1 2 4; 3 9'],
+  ])(
+    'when %s, a change from (%s) to (%s) appends the configuration (%s); its final step is (%s)',
+    (_, from, requested, entered, left) => {
+      const lone = leaderOf(from)
+      const effects = proposeChange(lone, parse(requested))
+      expect([effects.dropped, effects.appended[0]?.configuration]).toEqual([null, parse(entered)])
+      // Without a fourth column nothing was joint, and leaving changes nothing.
+      expect(leaveConfiguration(parse(entered))).toEqual(parse(left ?? entered))
+      expect(lone.raft.configuration.outgoing.length > 0).toBe(left !== null)
+    },
+  )
 })
 
-describe('what is refused, and why', () => {
+describe('refused membership changes', () => {
   test.each([
-    ['nobody votes', '1 2 3;', ';', 'unsafeChange'],
+    ['no voter is left', '1 2 3;', ';', 'unsafeChange'],
     ['only learners are left', '1 2 3;', '; 1 2 3', 'unsafeChange'],
-    ['a stranger votes at once', '1 2 3;', '1 2 3 4;', 'unsafeChange'],
-    ['a stranger replaces a voter', '1 2 3;', '1 2 4;', 'unsafeChange'],
-    ['a voter twice', '1 2 3;', '1 2 2;', 'unsafeChange'],
-    ['a learner twice', '1 2 3;', '1 2 3; 4 4', 'unsafeChange'],
-    ['voter and learner at once', '1 2 3;', '1 2 3; 3', 'unsafeChange'],
-    ['zero is no replica', '1 2 3;', '1 2 3; 0', 'unsafeChange'],
-    ['a negative id', '1 2 3;', '1 2 3; -4', 'unsafeChange'],
-    ['a fraction', '1 2 3;', '1 2 3; 4.5', 'unsafeChange'],
-    ['an id that no integer holds', '1 2 3;', '1 2 3; 9007199254740993', 'unsafeChange'],
-  ])('%s: from (%s) by (%s): %s', (_, from, requested, reason) => {
+    ['a new replica is added as a voter', '1 2 3;', '1 2 3 4;', 'unsafeChange'],
+    ['a new replica replaces a voter', '1 2 3;', '1 2 4;', 'unsafeChange'],
+    ['a voter is listed twice', '1 2 3;', '1 2 2;', 'unsafeChange'],
+    ['a learner is listed twice', '1 2 3;', '1 2 3; 4 4', 'unsafeChange'],
+    ['a replica is both voter and learner', '1 2 3;', '1 2 3; 3', 'unsafeChange'],
+    ['an id is zero', '1 2 3;', '1 2 3; 0', 'unsafeChange'],
+    ['an id is negative', '1 2 3;', '1 2 3; -4', 'unsafeChange'],
+    ['an id is a fraction', '1 2 3;', '1 2 3; 4.5', 'unsafeChange'],
+    ['an id is not a safe integer', '1 2 3;', '1 2 3; 9007199254740993', 'unsafeChange'],
+  ])('if %s, a change from (%s) to (%s) is dropped as %s', (_, from, requested, reason) => {
     const lone = leaderOf(from)
     const effects = proposeChange(lone, parse(requested))
     expect([effects.dropped, effects.appended, effects.persist]).toEqual([reason, [], null])
@@ -107,7 +116,7 @@ describe('what is refused, and why', () => {
     [[2, 4], '1 2 3; 4', '1 2 3 4;', null],
     [[2], '1 2 3; 4', '1 2 3;', null],
   ] as const)(
-    'rule 9, F3: with %j heard lately, from (%s) by (%s): %s',
+    'rule 9, F3: if peers %j have answered recently, a membership change from (%s) to (%s) has the drop reason %s',
     (active, from, requested, reason) => {
       const lone = leaderOf(from)
       lone.now += 700
@@ -139,7 +148,7 @@ describe('what is refused, and why', () => {
       },
     ],
     [
-      'a leader in a joint configuration, also a committed one',
+      'a leader in a committed joint configuration',
       'changeInFlight',
       (): SingleReplica => {
         const lone = leaderOf('1 2 3;')
@@ -163,7 +172,7 @@ describe('what is refused, and why', () => {
       },
     ],
     [
-      'a leader that hands over',
+      'a leader that is transferring leadership',
       'transferring',
       (): SingleReplica => {
         const lone = leaderOf('1 2 3;')
@@ -171,7 +180,7 @@ describe('what is refused, and why', () => {
         return lone
       },
     ],
-  ] as const)('%s answers %s', (_, reason, make) => {
+  ] as const)('%s drops a membership change as %s', (_, reason, make) => {
     const lone = make()
     expect(proposeChange(lone, parse('1 2 3; 9')).dropped).toBe(reason)
   })
@@ -182,21 +191,24 @@ describe('what is refused, and why', () => {
     [1, 'unsafeChange'],
     [2, null],
     [3, null],
-  ])('4.2.1: a learner that has %i of three entries is promoted: %s', (has, reason) => {
-    const lone = leaderOf('1 2 3; 4', { limits: { inflightBytes: 100 } })
-    for (let count = 0; count < 3; count++) {
-      lone.persist(lone.step({ type: 'propose', bytes: 80 }))
-      lone.accepted(2, lone.raft.lastIndex)
-    }
-    for (let index = 2; index < 2 + has; index++) lone.accepted(4, index)
-    expect(proposeChange(lone, parse('1 2 3 4;')).dropped).toBe(reason)
-  })
+  ])(
+    '4.2.1: the promotion of a learner that has %i of three entries has the drop reason %s',
+    (has, reason) => {
+      const lone = leaderOf('1 2 3; 4', { limits: { inflightBytes: 100 } })
+      for (let count = 0; count < 3; count++) {
+        lone.persist(lone.step({ type: 'propose', bytes: 80 }))
+        lone.accepted(2, lone.raft.lastIndex)
+      }
+      for (let index = 2; index < 2 + has; index++) lone.accepted(4, index)
+      expect(proposeChange(lone, parse('1 2 3 4;')).dropped).toBe(reason)
+    },
+  )
 })
 
-describe('neighbouring configurations', () => {
+describe('consecutive configurations', () => {
   const members = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { maxLength: 6 })
 
-  test('any quorum before a change, while it is joint and after it shares a voter with any quorum of the neighbour (4.3)', () => {
+  test('any two quorums of consecutive configurations (old, joint, new) share a voter (4.3)', () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 6 }),
@@ -229,7 +241,7 @@ describe('neighbouring configurations', () => {
   })
 })
 
-describe('sequences of changes whose leader crashes at any moment (F5, F6)', () => {
+describe('leader crashes during membership changes (F5, F6)', () => {
   const change = fc.record({
     voters: fc.integer({ min: 1, max: 63 }),
     learners: fc.nat(63),
@@ -252,7 +264,7 @@ describe('sequences of changes whose leader crashes at any moment (F5, F6)', () 
     return leader?.raft?.configuration ?? expect.fail('nobody leads')
   }
 
-  test('each ends whole, as it was asked for, or not at all; nobody is left in a joint configuration', () => {
+  test('a membership change takes full effect or none if its leader crashes, and leaves no joint configuration behind', () => {
     // Each change takes two elections, so that fewer runs have to do.
     const runs = Math.ceil(numRuns / 2)
     const floor = { whole: 0, none: 0, refused: 0 }

@@ -63,8 +63,8 @@ function chance(seed: number): () => number {
   }
 }
 
-describe('a tick', () => {
-  test('before the moment that the replica names changes nothing, in any state that chaos leads to', () => {
+describe('the time of the next tick', () => {
+  test('a tick before the time that the replica has asked for changes nothing, in any state that faults lead to', () => {
     let idle = 0
     fc.assert(
       fc.property(scenario, ({ seed, voters, operations }) => {
@@ -78,13 +78,13 @@ describe('a tick', () => {
     expect(idle).toBeGreaterThan(1_000)
   })
 
-  test('is not needed by a follower that hears its leader, and then at its election deadline', () => {
+  test('a follower that hears its leader needs no tick, and reports when the leader would count as silent', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     expect([lone.raft.nextTickAt(), lone.raft.silentAt]).toEqual([Infinity, lone.now + 300])
   })
 
-  test('is needed by a leader for what is unanswered, and else when it loses contact', () => {
+  test('a leader needs ticks only for unanswered appends, and reports when it would lose contact with its quorum', () => {
     const lone = new SingleReplica()
     lone.lead()
     // No peer has answered in this term yet: the leader asks again, but seldom.
@@ -96,7 +96,7 @@ describe('a tick', () => {
     expect([lone.raft.nextTickAt(), lone.raft.silentAt]).toEqual([Infinity, lone.now + 600])
   })
 
-  test('is needed sooner for a peer that answered what was not stepped yet', () => {
+  test('a leader needs its tick sooner if a peer has sent an answer that the replica has not been stepped with yet', () => {
     const lone = new SingleReplica()
     lone.lead()
     const { raft, now } = lone
@@ -105,7 +105,7 @@ describe('a tick', () => {
     expect(raft.nextTickAt(() => now - 600)).toBe(now + 600)
   })
 
-  test('a heartbeat stepped late, at the moment it was heard, leaves the replica as one stepped in time', () => {
+  test('a follower stepped with only the first and last of several heartbeats ends in the same state as with all of them', () => {
     const [prompt, late] = [new SingleReplica({ term: 1 }), new SingleReplica({ term: 1 })]
     for (const at of [0, 50, 100, 150]) {
       prompt.raft.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0, now: 10_000 + at, draw: 0.5 })

@@ -38,19 +38,19 @@ const appends = (effects: Effects, to: number): readonly (readonly number[])[] =
       : [],
   )
 
-describe('3.3, 3.8: terms and what is kept', () => {
-  test('3.4: a server starts as a follower, without a leader, in the term that its disk knows', () => {
+describe('3.3, 3.8: terms and persistent state', () => {
+  test('3.4: a server starts as a follower without a leader, in the term that is stored on its disk', () => {
     const lone = new SingleReplica({ term: 7, votedFor: 2, terms: [3, 7] })
     expect([lone.raft.role, lone.raft.leader, lone.raft.currentTerm]).toEqual(['follower', null, 7])
   })
 
-  test('3.8: the commit index may start again from what the checkpoint covers, and only leaders bring it forward', () => {
+  test('3.8: after a restart, the commit index starts at the checkpoint and advances when a leader reports a higher index', () => {
     const lone = new SingleReplica({ term: 3, terms: [1, 1, 3], commitIndex: 1 })
     expect(lone.raft.commitIndex).toBe(1)
     expect(lone.append(3, [3, 3], [], 3).commitIndex).toBe(3)
   })
 
-  test('3.8: a term is on the disk before anything is said in it', () => {
+  test('3.8: a server persists a new term before it sends any message in that term', () => {
     const requested = new SingleReplica({ term: 1, configuration: configurationOf([1, 2]) })
     requested.step({ type: 'tick' })
     const effects = preVote(requested, 2)
@@ -60,22 +60,25 @@ describe('3.3, 3.8: terms and what is kept', () => {
 })
 
 describe('3.4, 9.6: elections', () => {
-  test.each(['append', 'heartbeat'] as const)('a follower that hears the leader (%s) stays one', (kind) => {
-    const lone = new SingleReplica({ term: 1 })
-    for (let count = 0; count < 20; count++) {
-      lone.now += 250
-      if (kind === 'append') lone.append(1, [0, 0], [])
-      else lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
-      lone.step({ type: 'tick' })
-      expect(lone.raft.role).toBe('follower')
-    }
-  })
+  test.each(['append', 'heartbeat'] as const)(
+    "a follower that keeps receiving the leader's %s messages stays a follower",
+    (kind) => {
+      const lone = new SingleReplica({ term: 1 })
+      for (let count = 0; count < 20; count++) {
+        lone.now += 250
+        if (kind === 'append') lone.append(1, [0, 0], [])
+        else lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
+        lone.step({ type: 'tick' })
+        expect(lone.raft.role).toBe('follower')
+      }
+    },
+  )
 
   test.each([
     [0, 300],
     [0.5, 450],
     [0.999, 599.7],
-  ])('the timeout is drawn from a fixed range: with chance %d it is %d ms', (draw, timeoutMs) => {
+  ])('the election timeout comes from a fixed range: a random draw of %d gives %d ms', (draw, timeoutMs) => {
     const { raft } = new SingleReplica({ term: 1 })
     const base = { now: 20_000, draw } as const
     raft.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0, ...base })
@@ -85,7 +88,7 @@ describe('3.4, 9.6: elections', () => {
     expect(raft.role).toBe('preCandidate')
   })
 
-  test('9.6: a server asks whether it could win before it raises its term, and an answer promises nothing', () => {
+  test('9.6: a server asks for pre-votes before it raises its term, and granting a pre-vote persists nothing', () => {
     const lone = new SingleReplica({ term: 4, terms: [1, 4] })
     const effects = lone.step({ type: 'tick' })
     expect([lone.raft.role, lone.raft.currentTerm, effects.persist]).toEqual(['preCandidate', 4, null])
@@ -109,7 +112,7 @@ describe('3.4, 9.6: elections', () => {
     expect(effects.sendAfterPersist.map(({ to }) => to)).toEqual([2, 3])
   })
 
-  test('a candidate wins with the votes of a majority of all voters in the same term, and then tells everybody at once', () => {
+  test('a candidate wins with the votes of a majority in its term, and at once sends an append to every peer', () => {
     const lone = candidate([1, 2, 3, 4, 5])
     voteFor(lone, 2)
     expect(lone.raft.role).toBe('candidate')
@@ -143,7 +146,7 @@ describe('3.4, 9.6: elections', () => {
     expect(again.persist?.hardState).toEqual({ currentTerm: 3, votedFor: 1 })
   })
 
-  test('votes of an earlier campaign count for nothing in a later one', () => {
+  test('votes from an earlier election do not count in a later election', () => {
     const lone = candidate([1, 2, 3, 4, 5])
     voteFor(lone, 2)
     lone.now += 600
@@ -159,19 +162,19 @@ describe('3.4, 9.6: elections', () => {
 })
 
 describe('3.5: log replication', () => {
-  test('a leader first believes that everyone has what it has: the first append stands behind its old end', () => {
+  test('a new leader assumes that followers have its whole log, so its first append holds only the new no-op', () => {
     const lone = new SingleReplica({ term: 2, terms: [1, 1, 2] })
     expect(appends(lone.lead(), 2)).toEqual([[3, 4]])
   })
 
-  test('a leader appends to its own log and sends to all in the same step', () => {
+  test('a leader appends an entry to its own log and sends it to all followers in the same step', () => {
     const lone = leader()
     const effects = lone.step({ type: 'propose', bytes: 1 })
     expect(effects.persist?.entries).toEqual([{ index: 2, term: 2, bytes: 1 }])
     expect([appends(effects, 2), appends(effects, 3)]).toEqual([[[1, 2]], [[1, 2]]])
   })
 
-  test('an entry is committed on a majority, and with it everything before it, also what earlier leaders made', () => {
+  test('an entry stored on a majority is committed together with all earlier entries, including those of earlier terms', () => {
     const lone = new SingleReplica({
       term: 3,
       terms: [1, 2, 3],
@@ -182,7 +185,7 @@ describe('3.5: log replication', () => {
     expect(lone.accepted(3, 4).commitIndex).toBe(4)
   })
 
-  test('a leader keeps on asking a follower that does not answer, even after it has answered its clients', () => {
+  test('a leader keeps retrying a silent follower, even after the entry is committed', () => {
     const lone = leader()
     lone.persist(lone.step({ type: 'propose', bytes: 1 }))
     lone.accepted(2, 2)
@@ -196,7 +199,7 @@ describe('3.5: log replication', () => {
     expect(lone.raft.role).toBe('leader')
   })
 
-  test('appends carry the commit index, and a follower that learns it may apply, in order', () => {
+  test('appends carry the commit index, and a follower may apply entries only up to that index', () => {
     const lone = leader()
     const sent = lone.step({ type: 'propose', bytes: 1 }).send[0]?.message
     expect(sent).toMatchObject({ type: 'appendRequest', commitIndex: 1 })
@@ -205,7 +208,7 @@ describe('3.5: log replication', () => {
     expect(() => follower.step({ type: 'applied', index: 2 })).toThrow('HOST')
   })
 
-  test('a leader makes at most one entry of an index in its term, and never moves it', () => {
+  test('a leader creates at most one entry for each index in its term, and never overwrites it', () => {
     const lone = leader()
     const indexes: number[] = []
     for (let count = 0; count < 5; count++) {
@@ -215,7 +218,7 @@ describe('3.5: log replication', () => {
     expect(() => lone.append(2, [1, 2], [2])).toThrow('TWO_LEADERS')
   })
 
-  test('after a refusal the leader goes back and asks again, until the logs meet', () => {
+  test('after a rejection, the leader retries from an earlier index until the logs match', () => {
     const lone = new SingleReplica({ term: 5, terms: [1, 1, 4, 4, 5] })
     expect(appends(lone.lead(), 2)).toEqual([[5, 6]])
     const reject = (rejectedIndex: number, hintIndex: number, hintTerm: number): Effects =>
@@ -226,7 +229,7 @@ describe('3.5: log replication', () => {
     expect(lone.raft.matchIndexOf(2)).toBe(6)
   })
 
-  test('an append or a vote request that arrives twice does no harm (3.7)', () => {
+  test('an append that arrives twice changes nothing the second time (3.7)', () => {
     const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.append(1, [1, 1], [1, 1], 3)
     const before = [lone.raft.lastIndex, lone.raft.commitIndex]
@@ -236,7 +239,7 @@ describe('3.5: log replication', () => {
 })
 
 describe('3.10: leadership transfer', () => {
-  test('the leader takes no new proposals, brings the target up to date, then tells it', () => {
+  test('during a transfer, the leader refuses proposals, brings the target up to date and then sends timeoutNow', () => {
     const lone = leader()
     lone.step({ type: 'propose', bytes: 1 })
     expect(messages(lone.step({ type: 'transferLeadership', to: 2 }))).toEqual([])
@@ -244,7 +247,7 @@ describe('3.10: leadership transfer', () => {
     expect(messages(lone.accepted(2, 2))).toEqual([{ type: 'timeoutNow', term: 2 }])
   })
 
-  test('the target starts an election at once, without waiting and without asking first', () => {
+  test('the target of a transfer starts an election at once, without a timeout or a pre-vote', () => {
     const lone = new SingleReplica({ term: 1, terms: [1] })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     const onTimeoutNow = lone.receive(2, { type: 'timeoutNow', term: 1 })
@@ -271,14 +274,14 @@ describe('4: cluster membership changes', () => {
     expect([lone.raft.configuration, lone.raft.commitIndex]).toEqual([joined, 0])
   })
 
-  test('4.1: a server whose newest configuration is truncated falls back to the one before (C2, F5)', () => {
+  test('4.1: a server whose newest configuration is truncated falls back to the previous configuration (C2, F5)', () => {
     const lone = new SingleReplica({ term: 1 })
     receiveTimeoutNow(lone)
     lone.append(2, [0, 0], [2])
     expect([lone.raft.configuration, lone.raft.configurationIndex]).toEqual([configurationOf([1, 2, 3]), 0])
   })
 
-  test('4.1: appends of a leader that is not in the own configuration are accepted', () => {
+  test('4.1: a server accepts appends from a leader that is not in its configuration', () => {
     const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'appendRequest', term: 3, previousIndex: 0, previousTerm: 0 } as const
     const effects = lone.receive(9, {
@@ -290,13 +293,13 @@ describe('4: cluster membership changes', () => {
     expect(lone.raft.leader).toBe(9)
   })
 
-  test('4.1: a vote is given to a candidate that is not in the own configuration (F9)', () => {
+  test('4.1: a server grants its vote to a candidate that is not in its configuration (F9)', () => {
     const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'voteRequest', term: 3, preVote: false, lastIndex: 1, lastTerm: 1 } as const
     expect(messages(lone.receive(9, { ...request, transfer: false }))).toMatchObject([{ granted: true }])
   })
 
-  test('4.2.1: a server without a vote gets the log and neither votes itself into office nor counts', () => {
+  test('4.2.1: a learner receives the log, but never campaigns and does not count towards a commit', () => {
     const lone = new SingleReplica({ self: 4, term: 1, configuration: configurationOf([1, 2, 3], [4]) })
     lone.now += 10_000
     lone.step({ type: 'tick' })
@@ -333,7 +336,7 @@ describe('4: cluster membership changes', () => {
     expect(lone.raft.role).toBe('leader')
   })
 
-  test('4.3: a server of either half may lead, also one that is about to leave', () => {
+  test('4.3: a server in either half of a joint configuration may become leader, even if it is about to leave', () => {
     const configurations = [
       { index: 0, configuration: configurationOf([1, 2]) },
       { index: 1, configuration: { voters: [2, 3], outgoing: [1, 2], learners: [], learnersNext: [] } },
@@ -353,13 +356,13 @@ describe('4: cluster membership changes', () => {
 })
 
 describe('5: log compaction', () => {
-  test('the check of the first entry behind a snapshot is made with the index and term of its last one', () => {
+  test("the consistency check of the first append after a snapshot uses the snapshot's last index and term", () => {
     const lone = new SingleReplica({ term: 4, compacted: { index: 7, term: 3 } })
     expect(messages(lone.append(4, [7, 3], [4]))).toMatchObject([{ type: 'appendAccepted', matchIndex: 8 }])
     expect(() => lone.append(4, [7, 2], [])).toThrow('COMMITTED_CONFLICT')
   })
 
-  test('the newest configuration that is compacted is kept', () => {
+  test('compaction keeps the newest of the compacted configurations', () => {
     const lone = new SingleReplica({ term: 1, configuration: configurationOf([1]) })
     lone.lead()
     lone.persist(lone.step({ type: 'proposeConfiguration', voters: [1], learners: [2] }))
@@ -379,7 +382,7 @@ describe('6: clients', () => {
     expect(lone.step({ type: 'tick' }).status).toEqual({ role: 'follower', currentTerm: 2, leader: null })
   })
 
-  test('6.4: a read gets the commit index of its arrival, is released by a later round, and waits for that index to be applied', () => {
+  test('6.4: a read gets the commit index at its arrival, and an earlier heartbeat round does not release it', () => {
     const lone = leader()
     lone.step({ type: 'read', round: 4, tag: 1 })
     lone.persist(lone.step({ type: 'propose', bytes: 1 }))
@@ -392,7 +395,7 @@ describe('6: clients', () => {
 })
 
 describe('10.2.1: writing to the disk in parallel', () => {
-  test('the leader may commit what its own disk does not hold yet, when a majority of the others does', () => {
+  test('the leader may commit an entry before its own disk holds it, if a majority of voters have stored it', () => {
     const lone = leader()
     lone.step({ type: 'propose', bytes: 1 })
     lone.accepted(2, 2)
@@ -400,7 +403,7 @@ describe('10.2.1: writing to the disk in parallel', () => {
     expect(lone.raft.durableIndex).toBe(1)
   })
 
-  test('a follower answers when its disk holds the entries, the leader sends before its own does', () => {
+  test('a follower answers only after persisting the entries, but the leader sends them before persisting them', () => {
     const proposed = leader().step({ type: 'propose', bytes: 1 })
     expect([proposed.send.length, proposed.sendAfterPersist]).toEqual([2, []])
     const followed = new SingleReplica({ self: 2, term: 2 }).append(2, [0, 0], [2])

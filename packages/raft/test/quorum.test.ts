@@ -42,7 +42,7 @@ function* everySubset(ids: readonly number[]): Generator<number[]> {
   }
 }
 
-describe('D11: a majority', () => {
+describe('D11: majorities', () => {
   // Columns: the voters, the majority, and how many may be missing.
   test.each([
     [1, 1, 0],
@@ -52,7 +52,7 @@ describe('D11: a majority', () => {
     [5, 3, 2],
     [6, 4, 2],
     [7, 4, 3],
-  ])('of %i voters is %i: %i may be missing', (voters, needed, missing) => {
+  ])('with %i voters, a majority is %i, so %i may be missing', (voters, needed, missing) => {
     const configuration = configurationOf(idsUpTo(voters))
     expect([majority(voters), voters - majority(voters)]).toEqual([needed, missing])
     expect(isQuorum(configuration, (voter) => voter <= needed)).toBe(true)
@@ -61,7 +61,7 @@ describe('D11: a majority', () => {
     expect(isQuorum(configuration, (voter) => voter > missing + 1)).toBe(false)
   })
 
-  test('any two quorums share a voter, also across the halves of a joint configuration', () => {
+  test('any two quorums share a voter, even across the halves of a joint configuration', () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 7 })
     const subset = fc.uniqueArray(fc.integer({ min: 1, max: 7 }))
     fc.assert(
@@ -78,20 +78,23 @@ describe('D11: a majority', () => {
 })
 
 describe('elections', () => {
-  test.each(SIZES)('of %i voters: every combination of votes, as counted', (size) => {
-    const ids = idsUpTo(size)
-    const outcomes = new Set<string>()
-    const wrong: unknown[] = []
-    for (const votes of everyVote(ids)) {
-      const outcome = voteOutcome(configurationOf(ids), votes)
-      if (outcome !== counted(ids, votes)) wrong.push([outcome, ...votes])
-      outcomes.add(outcome)
-    }
-    expect(wrong).toEqual([])
-    expect([...outcomes].toSorted()).toEqual(['lost', 'pending', 'won'])
-  })
+  test.each(SIZES)(
+    'with %i voters, every combination of votes has the outcome that a plain count gives',
+    (size) => {
+      const ids = idsUpTo(size)
+      const outcomes = new Set<string>()
+      const wrong: unknown[] = []
+      for (const votes of everyVote(ids)) {
+        const outcome = voteOutcome(configurationOf(ids), votes)
+        if (outcome !== counted(ids, votes)) wrong.push([outcome, ...votes])
+        outcomes.add(outcome)
+      }
+      expect(wrong).toEqual([])
+      expect([...outcomes].toSorted()).toEqual(['lost', 'pending', 'won'])
+    },
+  )
 
-  test('of every joint configuration of five: won by both halves, lost by either, else pending', () => {
+  test('a joint election is won if both halves are won, lost if either half is lost, and otherwise pending', () => {
     const ids = idsUpTo(5)
     const wrong: unknown[] = []
     let checked = 0
@@ -121,7 +124,7 @@ describe('elections', () => {
     [[6], [], 'pending'],
     [[1, 2, 6], [5], 'pending'],
   ])(
-    'granted by %j and refused by %j, (1 2 3; outgoing 3 4 5; learner 6) is %s',
+    'with votes granted by %j and refused by %j, the election in (1 2 3; outgoing 3 4 5; learner 6) is %s',
     (granted, refused, outcome) => {
       const votes = new Map([
         ...granted.map((id) => [id, true] as const),
@@ -131,12 +134,12 @@ describe('elections', () => {
     },
   )
 
-  test('nobody wins a configuration without voters', () => {
+  test('an election in a configuration without voters is always lost', () => {
     expect(voteOutcome(configurationOf([]), new Map([[1, true]]))).toBe('lost')
   })
 })
 
-describe('the value that a quorum has reached: committed index, confirmed round, start of a lease', () => {
+describe('the quorum value (commit index, confirmed round, start of a lease)', () => {
   test.each([
     [[1], [], { 1: 7 }, 7],
     [[1, 2], [], { 1: 7, 2: 5 }, 5],
@@ -155,13 +158,16 @@ describe('the value that a quorum has reached: committed index, confirmed round,
     [[4, 5, 6], [1, 2, 3], { 1: 9, 2: 9, 3: 9, 4: 1 }, 0],
     [[1], [2], { 1: 9, 2: 3 }, 3],
     [[], [], {}, -Infinity],
-  ])('of %j with outgoing %j and %j is %d', (voters, outgoing, values, expected) => {
-    const known = new Map(Object.entries(values))
-    expect(quorumValue(jointOf(voters, outgoing), (voter) => known.get(String(voter)) ?? 0)).toBe(expected)
-  })
+  ])(
+    'with voters %j, outgoing voters %j and values %j, the quorum value is %d',
+    (voters, outgoing, values, expected) => {
+      const known = new Map(Object.entries(values))
+      expect(quorumValue(jointOf(voters, outgoing), (voter) => known.get(String(voter)) ?? 0)).toBe(expected)
+    },
+  )
 
   test.each(SIZES)(
-    'of %i voters: the largest that more than half have, for values in every order',
+    'with %i voters, the quorum value is the largest value that a majority has reached, in any order',
     (size) => {
       const ids = idsUpTo(size)
       // Values 0 to 2 in every combination: all orders and ties.
@@ -178,7 +184,7 @@ describe('the value that a quorum has reached: committed index, confirmed round,
     },
   )
 
-  test('of a joint configuration: the lesser of its halves', () => {
+  test('the quorum value of a joint configuration is the smaller of the values of its halves', () => {
     const ids = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 7 })
     fc.assert(
       fc.property(

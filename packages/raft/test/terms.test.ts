@@ -24,16 +24,19 @@ const roles: Readonly<Record<string, (lone: SingleReplica) => void>> = {
 
 describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, convert to follower" (3.3)', () => {
   for (const [role, become] of Object.entries(roles)) {
-    test.each(replies)(`a ${role} that hears $type of a higher term`, (message) => {
-      const lone = new SingleReplica({ term: 1 })
-      become(lone)
-      expect(lone.raft.role).toBe(role)
-      const effects = lone.receive(2, message)
-      expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['follower', 9])
-      expect(effects.persist?.hardState).toEqual({ currentTerm: 9, votedFor: null })
-    })
+    test.each(replies)(
+      `a ${role} that receives $type with a higher term adopts that term and becomes a follower`,
+      (message) => {
+        const lone = new SingleReplica({ term: 1 })
+        become(lone)
+        expect(lone.raft.role).toBe(role)
+        const effects = lone.receive(2, message)
+        expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['follower', 9])
+        expect(effects.persist?.hardState).toEqual({ currentTerm: 9, votedFor: null })
+      },
+    )
 
-    test.each(replies)(`a ${role} that hears $type of an old term ignores it`, (message) => {
+    test.each(replies)(`a ${role} ignores $type with an old term`, (message) => {
       const lone = new SingleReplica({ term: 5 })
       become(lone)
       const before = [lone.raft.role, lone.raft.currentTerm, lone.raft.leader]
@@ -43,13 +46,13 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
     })
   }
 
-  test('a granted pre-vote of a future term is a promise, not a term', () => {
+  test('a granted pre-vote for a future term does not raise the current term', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.receive(2, { type: 'voteReply', term: 9, preVote: true, granted: true })
     expect(lone.raft.currentTerm).toBe(1)
   })
 
-  test('requests of an old term are refused with the own term: append, vote, heartbeat', () => {
+  test("appends, heartbeats and vote requests with an old term are refused with the replica's current term", () => {
     const lone = new SingleReplica({ term: 5 })
     expect(messages(lone.append(4, [0, 0], [4]))).toEqual([{ type: 'termNotice', term: 5 }])
     expect(messages(lone.step({ type: 'heartbeat', from: 2, term: 4, commitIndex: 0 }))).toEqual([
@@ -69,7 +72,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
     expect(messages(lone.receive(2, { type: 'timeoutNow', term: 4 }))).toEqual([])
   })
 
-  test('a heartbeat of a higher term makes the replica adopt the term, recorded before its answer counts', () => {
+  test('a replica adopts the higher term of a heartbeat, and the term becomes durable only when it is persisted', () => {
     const lone = new SingleReplica({ term: 1 })
     const effects = lone.step({ type: 'heartbeat', from: 2, term: 3, commitIndex: 0 })
     expect(effects.persist?.hardState).toEqual({ currentTerm: 3, votedFor: null })
@@ -96,7 +99,7 @@ describe('votes', () => {
     expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: false }])
   })
 
-  test('A1, A2: term and vote are one record, and the reply waits for it', () => {
+  test('A1, A2: the term and the vote are persisted as one record before the reply is sent', () => {
     const lone = new SingleReplica({ term: 1 })
     const effects = lone.receive(2, request(2, 0, 0))
     expect(effects.persist).toMatchObject({ number: 1, hardState: { currentTerm: 2, votedFor: 2 } })
@@ -104,7 +107,7 @@ describe('votes', () => {
     expect(effects.sendAfterPersist).toMatchObject([{ to: 2, message: { granted: true, term: 2 } }])
   })
 
-  test('A7: the same candidate that asks again is answered again, without a second record', () => {
+  test('A7: a candidate that asks again gets the vote again, without a second disk write', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.receive(2, request(2, 0, 0))
     const again = lone.receive(2, request(2, 0, 0))
@@ -112,7 +115,7 @@ describe('votes', () => {
     expect(again.persist).toBe(null)
   })
 
-  test('A1: a recovered vote binds', () => {
+  test('A1: after a restart, a replica votes only for the candidate that it already voted for in that term', () => {
     const lone = new SingleReplica({ term: 2, votedFor: 3 })
     expect(messages(lone.receive(2, request(2, 9, 2)))).toMatchObject([{ granted: false }])
     expect(messages(lone.receive(3, request(2, 9, 2)))).toMatchObject([{ granted: true }])
@@ -134,21 +137,21 @@ describe('votes', () => {
     [9, 2, false],
     [1, 4, true],
   ])(
-    'A10: with log 3/3, a candidate with %i/%i gets the vote: %s (3.6.1)',
+    "A10: if the voter's last index/term is 3/3, the vote for a candidate with %i/%i is granted: %s (3.6.1)",
     (lastIndex, lastTerm, granted) => {
       const lone = new SingleReplica({ term: 5, terms: [1, 2, 3] })
       expect(messages(lone.receive(2, request(6, lastIndex, lastTerm)))).toMatchObject([{ granted }])
     },
   )
 
-  test('A18: a candidate votes for nobody else in its term', () => {
+  test('A18: a candidate votes for no other replica in its term', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'tick' })
     lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(messages(lone.receive(3, request(2, 9, 9)))).toMatchObject([{ granted: false }])
   })
 
-  test('the own vote counts when it is durable, not before', () => {
+  test("a candidate's vote for itself counts only after it is durable", () => {
     const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'tick' })
     const requested = lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
@@ -159,7 +162,7 @@ describe('votes', () => {
     expect(lone.raft.role).toBe('leader')
   })
 
-  test('the end of an earlier write does not make the own vote count', () => {
+  test("the end of an earlier disk write does not make a candidate's vote for itself count", () => {
     const lone = new SingleReplica({ term: 1 })
     lone.append(1, [0, 0], [1])
     lone.now += 1_000
@@ -172,7 +175,7 @@ describe('votes', () => {
     expect(lone.raft.role).toBe('leader')
   })
 
-  test('A17: no campaign while a committed configuration is not applied', () => {
+  test('A17: a replica does not campaign until it has applied every committed configuration', () => {
     const lone = new SingleReplica({ term: 1 })
     const configuration = { voters: [1, 2], outgoing: [], learners: [3], learnersNext: [] }
     lone.receive(2, {
@@ -193,7 +196,7 @@ describe('votes', () => {
     expect(lone.raft.role).toBe('preCandidate')
   })
 
-  test('a lost leader is not followed any more, and its lease is still respected', () => {
+  test("a follower forgets a leader that is reported lost, but refuses votes until the leader's lease has ended", () => {
     const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     lone.step({ type: 'leaderLost', from: 2 })
@@ -204,7 +207,7 @@ describe('votes', () => {
     expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: true, term: 2 }])
   })
 
-  test('behind a lost leader the voters campaign in turns, each when the others may vote', () => {
+  test('after the leader is lost, the voters campaign one after another, starting when the lease has ended', () => {
     const waits = [1, 2, 4].map((self) => {
       const lone = new SingleReplica({ self, term: 1, configuration: configurationOf([1, 2, 3, 4]) })
       lone.step({ type: 'heartbeat', from: 3, term: 1, commitIndex: 0 })
@@ -218,7 +221,7 @@ describe('votes', () => {
     expect(waits).toEqual([325, 425, 525])
   })
 
-  test('two leaders in one term break an invariant', () => {
+  test('two leaders in one term cause a TWO_LEADERS violation', () => {
     const lone = new SingleReplica({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
     expect(() => lone.receive(3, appendRequest(1, [0, 0], []))).toThrow('TWO_LEADERS')

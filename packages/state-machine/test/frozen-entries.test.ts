@@ -36,7 +36,7 @@ function copy({ storedRows, storedMachine }: StateTestReplica, wanted: Uint8Arra
   return { frozen, entries, read }
 }
 
-test('a copy has exactly the entries that were served, with versions, deadlines and pins', () => {
+test('a backup copy of a shard holds exactly its live entries, with their versions, deadlines and pins', () => {
   const wantedKeys = fc.option(fc.subarray([...allKeys]), { nil: allKeys })
   fc.assert(
     fc.property(allSteps, fc.integer({ min: 1, max: 9 }), wantedKeys, (steps, pageRows, keys) => {
@@ -68,7 +68,7 @@ test('a copy has exactly the entries that were served, with versions, deadlines 
   )
 })
 
-test('an empty shard has nothing to copy, and a few slots are copied without a look at the others', () => {
+test('a backup copy of an empty shard is empty, and a copy of one slot skips the entries of other slots', () => {
   const replica = new StateTestReplica(0)
   replica.append(commandsEntry(1, foundAll(5)))
   replica.checkpoint()
@@ -94,7 +94,7 @@ test('an empty shard has nothing to copy, and a few slots are copied without a l
   expect(read).toBeLessThan(slotRows + 30)
 })
 
-test('a row that this package has not written ends the copy', () => {
+test('a malformed row ends a backup copy with BadStateError', () => {
   const replica = new StateTestReplica(0)
   replica.append(commandsEntry(1, foundAll(5)))
   replica.checkpoint()
@@ -105,7 +105,7 @@ test('a row that this package has not written ends the copy', () => {
   expect(() => frozen.take([row])).toThrow(BadStateError)
 })
 
-test('a slot that has left, or is still on its way here, is not in a copy, though its rows are here', () => {
+test('a backup copy omits slots that have left or are still arriving, although the shard stores their rows', () => {
   const [left = all, coming = all, own = all] = ['left', 'coming', 'own'].map((text) =>
     new TextEncoder().encode(text),
   )

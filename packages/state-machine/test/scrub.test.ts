@@ -63,8 +63,8 @@ function scrubbed(
 const flip = (bytes: Uint8Array, at: number, bit: number): Uint8Array =>
   bytes.map((byte, place) => (place === at % bytes.length ? byte ^ (1 << bit) : byte))
 
-describe('a scrub', () => {
-  test('G2: finds nothing in any checkpoint of any history, whatever the pages', () => {
+describe('scrubs', () => {
+  test('G2: a scrub finds no fault in any intact checkpoint, for any page size', () => {
     fc.assert(
       fc.property(allSteps, fc.integer({ min: 1, max: 9 }), (steps, pageRows) => {
         const run = new ShardScenarioRun(0)
@@ -84,14 +84,14 @@ describe('a scrub', () => {
     )
   })
 
-  test('G2: finds every single missing row', () => {
+  test('G2: a scrub detects any single missing row', () => {
     const { storedRows, storedMachine } = written()
     expect(new Set(storedRows.map(({ kind }) => kind))).toEqual(new Set([1, 2, 3, 4, 5]))
     for (const missing of storedRows)
       expect(scrubbed(inOrder(storedRows.filter((row) => row !== missing)), storedMachine)).not.toBeNull()
   })
 
-  test('G2: finds a missing entry, and a missing slot row of an entry, also without the head', () => {
+  test('G2: a scrub detects a missing entry row or slot row even without the head', () => {
     const { storedRows } = written()
     expect(scrubbed(inOrder(storedRows), null)).toBeNull()
     const used = new Set(keys.map(slotOf))
@@ -103,7 +103,7 @@ describe('a scrub', () => {
       expect(scrubbed(inOrder(storedRows.filter((row) => row !== missing)), null)).toMatch(/^slot \d+: /)
   })
 
-  test('G2: finds every flipped bit', () => {
+  test('G2: a scrub detects a flipped bit in any byte of any row', () => {
     const { storedRows, storedMachine } = written()
     const rows = inOrder(storedRows)
     for (const [place, row] of rows.entries())
@@ -114,7 +114,7 @@ describe('a scrub', () => {
         }
   })
 
-  test('G2: finds every row that is still, or again, as an older checkpoint wrote it', () => {
+  test('G2: a scrub detects any row that still has its value from an older checkpoint', () => {
     const replica = written()
     const old = inOrder(replica.storedRows)
     replica.append(commandsEntry(2_000, setAll('other', 11)))
@@ -130,7 +130,7 @@ describe('a scrub', () => {
     expect(stale).toBe(keys.length + new Set(keys.map(slotOf)).size + 1)
   })
 
-  test('G2: finds an extra row, one of another kind, one in the wrong slot, one twice', () => {
+  test('G2: a scrub detects an extra row, a row of an unknown kind, a row in the wrong slot and a duplicate row', () => {
     const { storedRows, storedMachine } = written()
     const rows = inOrder(storedRows)
     const entry = rows.find(({ kind }) => kind === rowKind.entry)
@@ -155,7 +155,7 @@ describe('a scrub', () => {
     for (const twice of rows) expect(scrubbed(inOrder([...rows, twice]), storedMachine)).toMatch(/order/)
   })
 
-  test('refuses rows out of order, the head of another checkpoint and another group', () => {
+  test('a scrub rejects rows out of order, the head of another checkpoint and the wrong group', () => {
     const replica = written()
     const rows = inOrder(replica.storedRows)
     const before = replica.storedMachine
@@ -166,7 +166,7 @@ describe('a scrub', () => {
     expect(scrubbed(inOrder(replica.storedRows), before)).toMatch(/do not add up/)
   })
 
-  test('says a difference as soon as it is known and sticks to it', () => {
+  test('a scrub reports the first difference at once, and repeats it in later calls', () => {
     const { storedRows, storedMachine } = written()
     const rows = inOrder(storedRows)
     const scrub = createScrub(GROUP, storedMachine)
@@ -177,7 +177,7 @@ describe('a scrub', () => {
     expect(() => scrub.rows(rows)).toThrow(/rows after finish/)
   })
 
-  test('answers any bytes with words, never with an exception', () => {
+  test('a scrub of random bytes returns a description of the fault and never throws', () => {
     const row = fc.record({
       kind: fc.integer({ min: 0, max: 5 }),
       slot: fc.nat(70_000),

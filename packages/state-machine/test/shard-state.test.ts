@@ -11,8 +11,8 @@ import { allKeys, allSteps, clientSteps, foundSome, unservedKey } from './suppor
 const windows = fc.constantFrom(1, 2, 5, 1_000)
 const hotSizes = fc.constantFrom(0, 100, 400, 1_000_000)
 
-describe('a shard', () => {
-  test('answers every command and read as the model of the rules does', () => {
+describe('the state of a shard', () => {
+  test('a shard answers every command and read as the reference model does', () => {
     fc.assert(
       fc.property(clientSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
@@ -23,7 +23,7 @@ describe('a shard', () => {
     )
   })
 
-  test('C11 E7 E8 rule 27: checkpoints, restarts, duplicates and delayed reads in any order change no answer and no state', () => {
+  test('C11 E7 E8 rule 27: checkpoints, restarts, duplicates and delayed reads change neither answers nor state', () => {
     fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
@@ -34,7 +34,7 @@ describe('a shard', () => {
     )
   })
 
-  test('has the same hash as another exactly if it is in the same state', () => {
+  test('two shards have the same hash if and only if they are in the same state', () => {
     const hashes = new Map<string, string>()
     const canonicals = new Map<string, string>()
     fc.assert(
@@ -53,7 +53,7 @@ describe('a shard', () => {
     expect(hashes.size).toBeGreaterThan(400)
   })
 
-  test('has another hash where the same entries have other versions', () => {
+  test('the state hash differs if the same entries have different versions', () => {
     const hashes = [
       [0, 1],
       [1, 0],

@@ -46,7 +46,7 @@ function fragileSeed() {
 }
 
 describe('apply', () => {
-  test('E8: gives any bytes the same verdict on every replica, throws nothing, and goes on behind them', () => {
+  test('E8: apply gives the same result for arbitrary bytes on every replica, never throws, and continues afterwards', () => {
     const good = payloadOf([incrSection(1), open])
     const damaged = fc
       .record({ at: fc.nat(good.length - 1), byte: fc.nat(255), cut: fc.nat(good.length) })
@@ -65,7 +65,7 @@ describe('apply', () => {
     )
   })
 
-  test('E8: answers a payload that it cannot decode with one refusal and changes nothing', () => {
+  test('E8: apply answers an undecodable payload with one refusal and changes nothing', () => {
     const replica = started()
     const before = replica.state.stateHash()
     const payload = new Uint8Array([...encodeSection(incrSection(1)), 0xff])
@@ -75,7 +75,7 @@ describe('apply', () => {
     expect(replica.state.stateHash()).toBe(before)
   })
 
-  test('E8: behind a prefetch that threw, what an older one has found counts no more', () => {
+  test('E8: after a prefetch throws, apply does not use the results of an earlier prefetch', () => {
     const keySeed = fragileSeed()
     const state = createShardState(GROUP, { keySeed, hotBytesMax: 0 })
     state.apply({ index: 1, term: 1, ...commandsEntry(1_000, foundFor([key], 1), open) }, [])
@@ -92,7 +92,7 @@ describe('apply', () => {
     expect(state.apply(entry, [row])).toMatchObject([[{ result: { type: 'counted', integer: 2 } }]])
   })
 
-  test('E8: trouble of this process alone is no verdict on a payload: the others may have applied it', () => {
+  test('E8: a failure of the local process throws instead of refusing the payload, which other replicas may have applied', () => {
     const keySeed = fragileSeed()
     const state = createShardState(GROUP, { keySeed })
     const begin = { index: 1, term: 1, ...commandsEntry(1_000, foundFor([key], 1), open) }
@@ -106,7 +106,7 @@ describe('apply', () => {
     expect(state.apply(entry, [])).toMatchObject([[{ result: { type: 'counted', integer: 1 } }]])
   })
 
-  test('E8: a row that is none leaves everything as it was', () => {
+  test('E8: a malformed row makes apply throw and leaves the state unchanged', () => {
     const replica = started()
     replica.append(commandsEntry(1_000, incrSection(1)))
     replica.checkpoint()
@@ -120,7 +120,7 @@ describe('apply', () => {
     expect(replica.state.apply(entry, rows)).toMatchObject([[{ result: { type: 'counted', integer: 2 } }]])
   })
 
-  test('asks for a row once, and only for what memory does not hold', () => {
+  test('prefetch asks for each row once, and only for rows that are not in memory', () => {
     const replica = forgetful()
     replica.append(commandsEntry(1_000, incrSection(2)))
     const entry = { index: 4, term: 1, ...commandsEntry(1_000, incrSection(3, [key, otherKey, key])) }
@@ -132,7 +132,7 @@ describe('apply', () => {
     expect(replica.state.prefetch({ ...entry, type: 'noop' })).toEqual([])
   })
 
-  test('asks for rows in the order of the payload, in which flight recordings hold them', () => {
+  test('prefetch asks for rows in the order of the payload, which is their order in flight recordings', () => {
     const evict: Section = { kind: 'evict', group: GROUP, victims: [{ key: otherKey, version: 1 }] }
     const last = Uint8Array.of(7)
     const sections = [incrSection(2), evict, incrSection(3, [last, key])]
@@ -140,7 +140,7 @@ describe('apply', () => {
     expect(rows.map((row) => row.key)).toEqual([key, otherKey, last])
   })
 
-  test('asks for nothing while all that the store holds is in memory', () => {
+  test('prefetch asks for no rows while all stored entries are in memory', () => {
     const replica = started(1_000_000)
     const incr = { index: 2, term: 1, ...commandsEntry(1_000, incrSection(1)) }
     expect(replica.state.prefetch(incr)).toEqual([])
@@ -156,7 +156,7 @@ describe('apply', () => {
     expect(replica.state.beginRead([otherKey], 1_000).type).toBe('fetch')
   })
 
-  test('rule 27: keeps what prefetch found although it is released and evicted before apply', () => {
+  test('rule 27: apply still sees an entry that prefetch found in memory, even if a checkpoint evicts it in between', () => {
     const replica = started(0)
     replica.append(commandsEntry(1_000, incrSection(1)))
     replica.freeze()
@@ -168,7 +168,7 @@ describe('apply', () => {
     expect(replica.apply(next, () => replica.checkpoint())).toMatchObject([[{ result: { integer: 3 } }]])
   })
 
-  test('refuses a host that leaves out, repeats or mixes up entries', () => {
+  test('apply throws if the host skips, repeats or mixes up log entries', () => {
     const entry = { index: 1, term: 2, ...commandsEntry(1_000, foundFor([key, otherKey], 1), open) }
     const state = createShardState(GROUP)
     expect(() => state.apply({ ...entry, index: 2 }, [])).toThrow(/entry 2 does not follow applied index 0/)
@@ -179,7 +179,7 @@ describe('apply', () => {
     expect(() => state.apply({ ...entry, index: 2, term: 1 }, [])).toThrow(/term 1, below applied term 2/)
   })
 
-  test('refuses rows that were asked for by another prefetch or by none', () => {
+  test('apply throws if it gets rows without the matching prefetch', () => {
     const { state } = forgetful()
     const next = { index: 3, term: 1, ...commandsEntry(1_000, incrSection(2, [otherKey])) }
     expect(() => state.apply(next, [undefined])).toThrow(/without its prefetch/)
@@ -189,7 +189,7 @@ describe('apply', () => {
     expect(state.apply(next, [undefined])).toMatchObject([[{ result: { integer: 1 } }]])
   })
 
-  test('keeps no part of a frame or of a row: memory of its own for every value', () => {
+  test('a stored value shares no memory with the payload or with the rows of a checkpoint', () => {
     const replica = started(1_000_000)
     const bytes = Uint8Array.of(1, 2, 3)
     const set = {
@@ -220,7 +220,7 @@ describe('apply', () => {
   })
 })
 
-describe('what large values cost', () => {
+describe('large values', () => {
   const KIB = 1_024
   const large = 1_000 * KIB
   const keys = Array.from({ length: 6 }, (_, at) => new TextEncoder().encode(`large ${at}`))
@@ -244,7 +244,7 @@ describe('what large values cost', () => {
     return { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }
   }
 
-  test('lost conditions report no more than some frames, and where nobody waits of nothing', () => {
+  test('failed conditions return a bounded amount of values, and no values if no client waits for the answer', () => {
     const [one = key] = keys
     const answersOf = (isAnswered: boolean): { bytes: number; omitted: number } => {
       const replica = holding(100_000_000)
@@ -265,7 +265,7 @@ describe('what large values cost', () => {
     expect(answersOf(false)).toEqual({ bytes: 0, omitted: 0 })
   })
 
-  test('keys whose values would not fit one frame are not read together, be they in memory or not', () => {
+  test('a read of keys whose values exceed one frame is refused as tooLarge, whether or not they are in memory', () => {
     const replica = holding(100_000_000)
     expect(replica.state.beginRead(keys, 1_000)).toEqual({ type: 'tooLarge' })
     expect(replica.state.beginRead(keys.slice(0, 4), 1_000)).toMatchObject({ type: 'answers' })
@@ -277,8 +277,8 @@ describe('what large values cost', () => {
   })
 })
 
-describe('founding', () => {
-  test('gives each slot its first epoch once', () => {
+describe('the bootstrap of a shard', () => {
+  test("a shard's found command gives each slot its first epoch, and later found commands change nothing", () => {
     const replica = new StateTestReplica(0)
     expect(replica.read([key], 5)).toEqual([
       { type: 'refused', code: 'MOVED', position: { epoch: 0, version: 0, t: 5 } },
@@ -295,7 +295,7 @@ describe('founding', () => {
     ])
   })
 
-  test('makes a read under way begin again if a slot of its own was not served, and no other', () => {
+  test("a shard's found command restarts a pending read only if one of the read's slots was not served before", () => {
     const replica = forgetful()
     const unservedKey = new TextEncoder().encode('stranger')
     const reads = [[otherKey], [otherKey, unservedKey]].map((keys) => {

@@ -56,7 +56,7 @@ class ChangesTestShard {
 }
 
 describe('the report of changes', () => {
-  test('names each change of a log entry in the order of versions, and no command that changed nothing', () => {
+  test('the change report lists the changes of a log entry in version order, and omits commands that changed nothing', () => {
     const key = bytesOf('a')
     expect(
       new ChangesTestShard().run(
@@ -78,7 +78,7 @@ describe('the report of changes', () => {
     ])
   })
 
-  test('joins the changes of a transaction', () => {
+  test('the change report marks the changes of one transaction as belonging together', () => {
     const absent = { op: 'del', key: bytesOf('{t}0'), condition }
     const changes = [absent, set('{t}a', 1), set('{t}b', 2)]
     expect(
@@ -91,7 +91,7 @@ describe('the report of changes', () => {
     ])
   })
 
-  test('knows the old value of each key of a transaction, also if only the store has it', () => {
+  test('the change report shows the old state of each key of a transaction, even if the key is only in the store', () => {
     const shard = new ChangesTestShard(0)
     shard.run(set('{t}a', 1), set('{t}b', 2))
     shard.replica.checkpoint()
@@ -102,7 +102,7 @@ describe('the report of changes', () => {
     ])
   })
 
-  test('names expiry and eviction', () => {
+  test('the change report includes expired and evicted entries', () => {
     const shard = new ChangesTestShard()
     shard.run(set('a', 1, 10), set('b', 2))
     shard.now += 10
@@ -114,17 +114,20 @@ describe('the report of changes', () => {
     ).toEqual(['5 evicted b: value@0 -> nothing@0'])
   })
 
-  test.each(['memory', 'the store'])('tells a placeholder in %s from a value of its length', (place) => {
-    const shard = new ChangesTestShard(0)
-    shard.run(set('a', placeholder), set('b', new Uint8Array(PLACEHOLDER_BYTES)))
-    if (place === 'the store') shard.replica.checkpoint()
-    expect(shard.run(set('a', 1), set('b', placeholder))).toEqual([
-      '4 set a: placeholder@0 -> value@0 1',
-      '5 set b: value@0 -> placeholder@0 bytes',
-    ])
-  })
+  test.each(['memory', 'the store'])(
+    'the change report distinguishes a placeholder in %s from a value of the same length',
+    (place) => {
+      const shard = new ChangesTestShard(0)
+      shard.run(set('a', placeholder), set('b', new Uint8Array(PLACEHOLDER_BYTES)))
+      if (place === 'the store') shard.replica.checkpoint()
+      expect(shard.run(set('a', 1), set('b', placeholder))).toEqual([
+        '4 set a: placeholder@0 -> value@0 1',
+        '5 set b: value@0 -> placeholder@0 bytes',
+      ])
+    },
+  )
 
-  test('is empty unless the host asks for it', () => {
+  test('the change report is empty unless the host asks for it', () => {
     const shard = new ChangesTestShard()
     expect(shard.run(set('a', 1))).toHaveLength(1)
     shard.replica.isReported = false

@@ -27,14 +27,14 @@ function coldReplica(): StateTestReplica {
   return replica
 }
 
-it('a sweep reaches the next expired key if effects in its log entry replace the first', () => {
+it('a sweep removes the next expired key if effects in the same log entry overwrite the first expired key', () => {
   const replica = coldReplica()
   replica.append(commandsEntry(30, put(replica, 'a', 2), { kind: 'sweep', group: GROUP, limit: 1 }))
   expect(replica.state.removals.map(({ key }) => key)).toEqual([bytes('b')])
 })
 
 it.each([false, true])(
-  'a row that was overwritten during its fetch is not used (checkpoint: %s)',
+  'a program never sees a row that was overwritten while it was being fetched (checkpoint: %s)',
   (checkpoints) => {
     const replica = coldReplica()
     const keys = [bytes('a')]

@@ -57,7 +57,7 @@ const steps = fc.array(
   { maxLength: 150, size: 'max' },
 )
 
-test('a call counts for its window, and for at most a 32nd longer if max is above 32', () => {
+test('a call counts against the limit for its window, and at most 1/32 longer if max is above 32', () => {
   fc.assert(
     fc.property(rule, steps, ({ max, windowMs }, calls) => {
       const limited = new LimitedKey()
@@ -72,7 +72,7 @@ test('a call counts for its window, and for at most a 32nd longer if max is abov
   )
 })
 
-test('the bound holds and resetMs is exact while max and window change', () => {
+test('the rate limit holds and resetMs is exact while max and windowMs change', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(rule, steps), { maxLength: 3 }), (phases) => {
       const limited = new LimitedKey()
@@ -88,19 +88,19 @@ test('the bound holds and resetMs is exact while max and window change', () => {
   )
 })
 
-test('ever shorter windows lose no call, and do not grow the state', () => {
+test('calls with ever shorter windows are all counted', () => {
   const limited = new LimitedKey()
   for (let left = 99; left >= 0; left -= 1)
     expect(limited.call({ max: 100, windowMs: 1_000 + left, cost: 1 }).remaining).toBe(left)
 })
 
 test.each([
-  ['expiries that descend', [2, 1], [1, 1]],
+  ['descending expiry times', [2, 1], [1, 1]],
   ['a negative cost', [1, 1], [2, -1]],
-  ['a fraction', [1, 0.5], [2, 0.5]],
-  ['an endless expiry', [1, 1], [Infinity, 1]],
+  ['a fractional cost', [1, 0.5], [2, 0.5]],
+  ['an infinite expiry time', [1, 1], [Infinity, 1]],
   ['an unsafe total', [1, Number.MAX_SAFE_INTEGER], [2, 1]],
-] as const)('a value with %s is not a rate limit', (_, first, second) => {
+] as const)('a limit command on a value with %s answers wrongType', (_, first, second) => {
   const value = encodeValue({ type: 'bytes', bytes: encodeLimitValue([first, second]) })
   const command = { op: 'limit', key, max: 1, windowMs: 1, cost: 1 } as const
   const execution = execute(command, makeEntry(key, value, 1, 0, false), { clock: 0, version: 2 })
@@ -108,14 +108,14 @@ test.each([
 })
 
 test.each([{ max: -1 }, { cost: -1 }, { windowMs: 0 }, { windowMs: limits.ttlMs + 1 }])(
-  'apply refuses %o',
+  'a limit command with %o is refused as an unknown command',
   (invalid) => {
     const command = { op: 'limit', key, sequence: 1, notAfter: 1, max: 0, windowMs: 1, cost: 0 } as const
     expect([isUnknownCommand(command), isUnknownCommand({ ...command, ...invalid })]).toEqual([false, true])
   },
 )
 
-test('a retry gets its first answer and does not count again, also after a restart', () => {
+test('a retried limit command gets its first answer and is not counted again, even after a restart', () => {
   const replica = new StateTestReplica(0)
   replica.append(
     commandsEntry(1_000, foundFor([key], 1), { kind: 'openSession', group: GROUP, notAfter: 1_000 }),

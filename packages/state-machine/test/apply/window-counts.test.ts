@@ -111,7 +111,7 @@ class Counter {
   }
 }
 
-test('a count that ends is applied once and as a whole, in whatever order and however often it comes, and never stays', () => {
+test('a windowed count (set if absent, then incr) applies atomically and once under retries, and always has a deadline', () => {
   const property = fc.property(fc.array(step, { size: 'max', maxLength: 40 }), (steps) => {
     const counter = new Counter()
     expect(steps.map((now) => counter.take(now)).filter((wrong) => wrong !== null)).toEqual([])

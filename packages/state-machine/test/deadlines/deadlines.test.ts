@@ -84,7 +84,7 @@ function beforeSweep(window: number) {
 }
 
 describe('a shard whose keys expire', () => {
-  test('C12 H6 H8: answers, removes and hashes as the model does, whatever its window, checkpoints, restores and delayed scans', () => {
+  test('C12 H6 H8: expiry matches the model for any deadline window, checkpoints, restores and delayed scans', () => {
     fc.assert(
       fc.property(
         deadlineSteps,
@@ -100,7 +100,7 @@ describe('a shard whose keys expire', () => {
     )
   })
 
-  test('H6: has the same state as every other one, whatever the clock of its machine and the history of its checkpoints', () => {
+  test('H6: replicas with the same log have the same state hash, whatever their memory limits and checkpoints', () => {
     fc.assert(
       fc.property(deadlineSteps, deadlineSteps, (steps, others) => {
         const [one, two] = [
@@ -120,7 +120,7 @@ describe('a shard whose keys expire', () => {
     )
   })
 
-  test('H7: keeps a key for exactly its time to live of log clock, from its application on', () => {
+  test('H7: a key lives for exactly its time to live on the log clock, counted from when its write is applied', () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(1_000))
     expect(shard.expiresAt(5_999)).toBe(6_000)
@@ -130,7 +130,7 @@ describe('a shard whose keys expire', () => {
     expect(shard.expiresAt(6_000)).toBeUndefined()
   })
 
-  test('takes an expired entry for absent in every command, long before it is swept', () => {
+  test('every command treats an expired entry as absent, even before the entry is swept', () => {
     const bodies: [Body, Partial<Result>][] = [
       [del, { type: 'deleted', existed: false }],
       [touch(9), { type: 'touched', version: 0 }],
@@ -157,7 +157,7 @@ describe('a shard whose keys expire', () => {
     }
   })
 
-  test('H8: overwriting an expired entry begins anew, and the sweep of the old deadline spares it', () => {
+  test('H8: writing an expired key creates a new entry, which the sweep of the old deadline does not remove', () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.replica.checkpoint()
@@ -170,8 +170,8 @@ describe('a shard whose keys expire', () => {
   })
 })
 
-describe('a deadline', () => {
-  test('takes a version when it changes, and none when it does not', () => {
+describe('deadlines', () => {
+  test('touch and persist give an entry a new version only if they change its deadline', () => {
     const shard = new DeadlinesTestShard()
     expect(shard.run(5_000, set(0))).toMatchObject({ type: 'written', version: 2 })
     expect(shard.run(5_000, persist)).toMatchObject({ type: 'touched', version: 2, at: 2 })
@@ -182,7 +182,7 @@ describe('a deadline', () => {
     expect(shard.expiresAt(5_100)).toBeNull()
   })
 
-  test('stays with incr, goes with a set without one, and is changed on a condition like all else', () => {
+  test('a deadline survives incr and a touch whose condition fails, and a set without a ttl clears it', () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(500))
     shard.run(5_100, incr)
@@ -193,7 +193,7 @@ describe('a deadline', () => {
     expect(shard.expiresAt(9_000)).toBeNull()
   })
 
-  test('H7: of a retry is that of the first application', () => {
+  test('H7: a retried write keeps the deadline of its first application', () => {
     const shard = new DeadlinesTestShard()
     const command = { ...set(500), sequence: 1, notAfter: never } as Command
     const section: Section = { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands: [command] }
@@ -202,15 +202,15 @@ describe('a deadline', () => {
     expect(shard.expiresAt(5_400)).toBe(5_500)
   })
 
-  test('never leaves the safe integers, whatever the stamp', () => {
+  test('a deadline never exceeds the largest safe integer, whatever the stamp', () => {
     const shard = new DeadlinesTestShard(2, Number.MAX_SAFE_INTEGER - 6)
     shard.run(Number.MAX_SAFE_INTEGER - 5, set(limits.ttlMs))
     expect(shard.expiresAt(Number.MAX_SAFE_INTEGER - 5)).toBe(Number.MAX_SAFE_INTEGER)
   })
 })
 
-describe('a sweep', () => {
-  test('removes in (deadline, key) order, up to its limit, each with a version and a report', () => {
+describe('sweeps', () => {
+  test('a sweep removes entries in (deadline, key) order up to its limit, and reports each with a new version', () => {
     const shard = new DeadlinesTestShard(1)
     const names = ['k3', 'k1', 'k2', 'k0']
     for (const [at, name] of names.entries())
@@ -232,7 +232,7 @@ describe('a sweep', () => {
     expect(shard.replica.state.overlayBytes).toBeGreaterThan(0)
   })
 
-  test('asks for the index and then for the rows, and is refused a host that leaves one out', () => {
+  test('a sweep asks for a scan of the deadline index, and apply throws if the host omits the scan', () => {
     const { shard, state, entry } = beforeSweep(1)
     expect(state.prefetch(entry)).toEqual([])
     expect(state.scan).toMatchObject({ kind: rowKind.deadline, slot: 0, limit: 1 })
@@ -241,7 +241,7 @@ describe('a sweep', () => {
     expect(state.removals).toHaveLength(1)
   })
 
-  test('stops the replica before anything changes where index and entries do not agree', () => {
+  test('a sweep throws before changing anything if the deadline index and the entries disagree', () => {
     const { shard, state, entry } = beforeSweep(5)
     state.prefetch(entry)
     const { scan } = state
@@ -258,7 +258,7 @@ describe('a sweep', () => {
   })
 })
 
-describe('what a scan brings', () => {
+describe('scans of the deadline index', () => {
   const nameAt = (at: number) => new TextEncoder().encode(`k${at}`)
   const scanned = (shard: DeadlinesTestShard) => {
     const scan = shard.replica.state.lookAhead()
@@ -266,7 +266,7 @@ describe('what a scan brings', () => {
     return { scan, rows: shard.replica.scan(scan) }
   }
 
-  test('is of no use once a checkpoint was released that it may not show', () => {
+  test('the result of a deadline scan is discarded if a checkpoint was released during the scan', () => {
     const shard = new DeadlinesTestShard(9)
     shard.run(5_000, set(100, nameAt(0)))
     shard.replica.checkpoint()
@@ -279,7 +279,7 @@ describe('what a scan brings', () => {
     expect(shard.sweep(6_000)).toEqual(['k0', 'k1'])
   })
 
-  test('is of no use once the window has moved on', () => {
+  test('a late result of a deadline scan is discarded if the deadline window has moved on', () => {
     const shard = new DeadlinesTestShard(2)
     for (let at = 0; at < 5; at += 1) shard.run(5_000, set(100 + at, nameAt(at)))
     shard.replica.checkpoint()
@@ -296,8 +296,8 @@ describe('what a scan brings', () => {
   })
 })
 
-describe('a read', () => {
-  test('of what expires between the log clock and its t waits for a tick, and then shows it gone at the same t', () => {
+describe('reads', () => {
+  test("a read of an entry that expires between the log clock and the read's time waits for a tick, then finds it absent", () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     const { state } = shard.replica
@@ -309,7 +309,7 @@ describe('a read', () => {
     ])
   })
 
-  test('that fetched its row waits for the tick too', () => {
+  test('a read that fetched an expiring entry from the store also waits for a tick', () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.replica.checkpoint()
@@ -320,7 +320,7 @@ describe('a read', () => {
     expect(state.completeRead(step.ticket, rows)).toEqual({ type: 'tick', t: 5_200 })
   })
 
-  test('whose tick came late is evaluated at the log clock: what it does not see has expired at its t', () => {
+  test('a read whose tick comes late is evaluated at the log clock, so absent entries have expired by its reported time', () => {
     const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.run(5_000, set(150, other))

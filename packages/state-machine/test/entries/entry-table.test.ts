@@ -137,8 +137,8 @@ class Memory {
   }
 }
 
-describe('a table of entries', () => {
-  test('says what a map would, whatever is frozen, released, evicted and overwritten, and gives only copies', () => {
+describe('the entry table', () => {
+  test('the entry table matches a plain map through freezes, releases, evictions and overwrites, and returns copies', () => {
     fc.assert(
       fc.property(
         fc.array(step, { size: 'max', maxLength: 60 }),
@@ -168,7 +168,7 @@ describe('a table of entries', () => {
     )
   })
 
-  test('gives the header of a record and the offset of its value in one call, for any key length', () => {
+  test('readHeader returns the header of a record and the offset of its value, for any key length', () => {
     const table = new EntryTable()
     const header = { exists: false, version: 0, deadline: 0, pinned: false, valueLength: 0, low: 0, high: 0 }
     for (let length = 1; length <= 8; length++) {
@@ -184,7 +184,7 @@ describe('a table of entries', () => {
     }
   })
 
-  test('of many keys finds each of them and no other, and keeps their order', () => {
+  test('a table of 50,000 keys finds exactly those keys and iterates over them in insertion order', () => {
     const table = new EntryTable()
     const count = 50_000
     const keyOf = (at: number): Uint8Array => new TextEncoder().encode(`key:${at}`)
@@ -209,7 +209,7 @@ describe('a table of entries', () => {
     expect(seen).toBe(count)
   })
 
-  test('of keys whose hashes are all equal finds each of them', () => {
+  test('the table finds each key even if all keys have the same hash', () => {
     const table = new EntryTable()
     const count = 3_500
     const keyOf = (at: number): Uint8Array => new TextEncoder().encode(`key:${at}`)
@@ -221,7 +221,7 @@ describe('a table of entries', () => {
     }
   })
 
-  test('writes a value that fits over the old one, and holds little more than a value that keeps growing', () => {
+  test('the table overwrites a value in place if it fits, and wastes little memory on a value that keeps growing', () => {
     const table = new EntryTable()
     const key = Uint8Array.of(1, 2)
     for (let version = 1; version <= 100; version++)
@@ -233,7 +233,7 @@ describe('a table of entries', () => {
     expect(table.count).toBe(1)
   })
 
-  test('gives the memory of a large value back when a small one or a deletion takes its place', () => {
+  test('the table frees the memory of a large value when a small value or a deletion replaces it', () => {
     const table = new EntryTable()
     const key = Uint8Array.of(1, 2)
     for (let round = 0; round < 100_000; round += 1_000) {
@@ -249,7 +249,7 @@ describe('a table of entries', () => {
   })
 })
 
-test('HalfSipHash-1-3 of a key does not depend on where the key lies, and depends on the seed', () => {
+test("the HalfSipHash-1-3 of a key depends on the seed, but not on the key's offset in its buffer", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 70 }), fc.nat(9), (key, at) => {
       const bytes = new Uint8Array(key.length + 20).fill(0x55)

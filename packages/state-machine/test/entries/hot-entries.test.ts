@@ -46,7 +46,7 @@ const step = fc.oneof(
   }),
 )
 
-test('rule 27: overlay before hot entries before store is always the newest, whatever is evicted', () => {
+test('rule 27: looking in the overlay, then the hot entries, then the store always finds the newest entry', () => {
   fc.assert(
     fc.property(
       fc.array(step, { size: 'max', maxLength: 80 }),
@@ -95,7 +95,7 @@ test('rule 27: overlay before hot entries before store is always the newest, wha
   )
 })
 
-test('a large released overlay is taken over as it is and then shrinks to the limit', () => {
+test('the hot entries adopt a large released overlay whole, and then shrink to their limit', () => {
   const limit = 100_000
   const hot = new HotEntries(limit)
   hot.insert(bytesOf('early'), hashOf('early'), entry('early', 1))
@@ -115,7 +115,7 @@ test('a large released overlay is taken over as it is and then shrinks to the li
   expect(find(hot, 'key15000')?.version).toBe(3)
 })
 
-test('a released overlay of few large entries is not copied: a node would stand still as long', () => {
+test('a released overlay with a few large entries is adopted without copying, which would stall the node', () => {
   const hot = new HotEntries(67_108_864)
   const known = { ...entry('large', 1), value: new Uint8Array(1_000_000) }
   const overlay = new Overlay()
@@ -128,7 +128,7 @@ test('a released overlay of few large entries is not copied: a node would stand 
   expect(find(hot, 'key9')?.value).toHaveLength(1_000_000)
 })
 
-test('an overlay counts the memory that it holds: a smaller value or a deletion leaves the room of the one before', () => {
+test('an overlay still counts the memory of a value after the value is deleted or replaced', () => {
   const overlay = new Overlay()
   put(overlay, 'ab', entry('ab', 1, 10))
   expect(overlay.bytes).toBe(76)
@@ -142,7 +142,7 @@ test('an overlay counts the memory that it holds: a smaller value or a deletion 
   expect(overlay.bytes).toBe(67)
 })
 
-test('rule 27: of two large released overlays the newer one speaks', () => {
+test('rule 27: if several large released overlays hold a key, the newest overlay wins', () => {
   const hot = new HotEntries(100_000_000)
   for (const version of [1, 2, 3]) {
     const overlay = new Overlay()
@@ -154,7 +154,7 @@ test('rule 27: of two large released overlays the newer one speaks', () => {
   }
 })
 
-test('rule 27: a table that is merged into an older one takes its deletions and newer versions there', () => {
+test("rule 27: merging a table into an older table keeps the newer table's deletions and versions", () => {
   const hot = new HotEntries(100_000_000, manyTables)
   const releases: readonly (readonly [string, MaybeEntry])[] = [
     ['deleted', entry('deleted', 1)],
@@ -186,7 +186,7 @@ function releaseLarge(hot: HotEntries, name: string, version: number): void {
   hot.adopt(overlay.release())
 }
 
-test('tables of the same keys are merged, call by call, and nothing is forgotten', () => {
+test('repeated trim calls merge tables that hold the same keys, without losing an entry', () => {
   const hot = new HotEntries(100_000_000)
   for (let version = 1; version <= 20; version++) {
     releaseLarge(hot, 'key', version)
@@ -201,7 +201,7 @@ test('tables of the same keys are merged, call by call, and nothing is forgotten
   expect(hot.tables.reduce((sum, { count }) => sum + count, 0)).toBeLessThan(150_000)
 })
 
-test('no table lives for ever, however evenly new keys come: what it is counted by would run out', () => {
+test('the oldest table is eventually replaced, even if new keys arrive at an even rate', () => {
   const hot = new HotEntries(100_000, { tablesMax: 3, copiedEntriesMax: 0, copiedBytesMax: 0, mergedMax: 8 })
   const first = new Set<unknown>()
   for (let round = 0; round < 300; round++) {
@@ -215,7 +215,7 @@ test('no table lives for ever, however evenly new keys come: what it is counted 
   expect(first.size).toBeGreaterThan(5)
 })
 
-test('memory says that it holds all that the store does until the first entry is dropped, be it with a whole table', () => {
+test('holdsAll is true until the first entry is dropped, even if a whole table is dropped at once', () => {
   const hot = new HotEntries(100_000_000)
   for (let table = 0; table < 17; table++) {
     expect(hot.holdsAll).toBe(true)
@@ -225,7 +225,7 @@ test('memory says that it holds all that the store does until the first entry is
   expect(hot.holdsAll).toBe(false)
 })
 
-test('what was found while hot entries are pinned is found until they are not, whatever comes', () => {
+test('an entry stays in memory while the hot entries are pinned, and can be dropped after they are unpinned', () => {
   const hot = new HotEntries(200)
   const remember = (name: string): void => hot.insert(bytesOf(name), hashOf(name), entry(name, 1))
   remember('found')
@@ -243,7 +243,7 @@ test('what was found while hot entries are pinned is found until they are not, w
   expect(hot.bytes).toBeLessThanOrEqual(200)
 })
 
-test('entries go for a limit that becomes lower, though nobody uses them: few large ones as well as many small ones', () => {
+test('shrinkCache drops the oldest entries down to a lowered limit, for both large and small entries', () => {
   for (const [count, size] of [
     [400, 100_000],
     [60_000, 100],
@@ -265,7 +265,7 @@ test('entries go for a limit that becomes lower, though nobody uses them: few la
   }
 })
 
-test('what an entry of the log has found stays until that is applied, though the limit becomes lower meanwhile', () => {
+test('lowering the limit drops no entries while the hot entries are pinned for a log entry', () => {
   const limit = { bytes: 1_000_000 }
   const hot = new HotEntries(() => limit.bytes)
   for (let at = 0; at < 5_000; at++)

@@ -15,7 +15,7 @@ const someId = fc.nat(50)
 const somePut = fc.record({ id: someId, size: fc.constantFrom(1, 2, 9, 129, 1_000, 140_000) })
 const someLogEntry = fc.array(fc.array(someId, { minLength: 1, maxLength: 20 }), { maxLength: 3 })
 
-test('each key gets its own record and slot, with colliding hashes, several sections and reused arrays', () => {
+test("lookUp finds each key's own record and slot, despite colliding hashes, several sections and reused arrays", () => {
   fc.assert(
     fc.property(
       fc.array(somePut, { size: 'max', maxLength: 40 }),

@@ -9,7 +9,7 @@ vi.setConfig({ testTimeout: 600_000 })
 
 const requested = process.env['EVICTION_POLICIES']
 
-test('the hand over the tables hits about as often as SIEVE on a list, and more often than LRU where access is skewed', () => {
+test('the eviction policy hits about as often as SIEVE, and more often than LRU on skewed traces', () => {
   const rows = policyTable(Number(requested ?? 40_000))
   const names = Object.keys(policies) as PolicyName[]
   const lines = rows.map(({ trace, hits }) => [trace, ...names.map((name) => hits[name].toFixed(1))])

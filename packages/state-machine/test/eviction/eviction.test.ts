@@ -91,8 +91,8 @@ class EvictionTestShard {
   }
 }
 
-describe('an eviction', () => {
-  test('rule 23: takes an entry at the version that was chosen; a newer write survives and nothing is reported', () => {
+describe('evictions', () => {
+  test('rule 23: an eviction removes an entry only at the chosen version, so a newer write survives', () => {
     const shard = new EvictionTestShard()
     const key = bytesOf('k')
     const chosen = shard.set('k')
@@ -103,7 +103,7 @@ describe('an eviction', () => {
     expect(shard.has('k')).toBe(false)
   })
 
-  test('takes the next version, so that a later write of the key is above it', () => {
+  test('an eviction uses the next version, so a later write of the key gets a higher version', () => {
     const shard = new EvictionTestShard()
     const version = shard.set('k')
     shard.evict({ key: bytesOf('k'), version })
@@ -113,7 +113,7 @@ describe('an eviction', () => {
     expect(shard.set('k')).toBe(version + 2)
   })
 
-  test('never takes what was written with evict: false, also after touch, persist, incr, checkpoint and restart', () => {
+  test('an entry written with evict: false is never evicted, even after touch, persist, incr and a restart', () => {
     const shard = new EvictionTestShard(0)
     const key = bytesOf('k')
     shard.set('k', { evict: false })
@@ -129,7 +129,7 @@ describe('an eviction', () => {
     expect(shard.evict({ key, version })).toEqual(['evicted k'])
   })
 
-  test('of a slot that is not served takes nothing, of any size and in any order', () => {
+  test('an eviction of 1,000 keys in slots that are not served removes nothing', () => {
     const replica = new StateTestReplica(0)
     const victims = Array.from({ length: 1_000 }, (_, at) => ({ key: bytesOf(`k${at}`), version: at + 1 }))
     replica.append(commandsEntry(1_000, { kind: 'evict', group: GROUP, victims }))
@@ -137,7 +137,7 @@ describe('an eviction', () => {
   })
 
   test.each(['gone', 'arriving'] as const)(
-    'of entries in slots that are %s takes, and chooses, nothing',
+    'entries in slots that are %s are neither chosen for eviction nor evicted',
     (state) => {
       const shard = new EvictionTestShard()
       const versions = ['a', 'b', 'c'].map((name) => shard.set(name))
@@ -153,7 +153,7 @@ describe('an eviction', () => {
     },
   )
 
-  test('of entries in slots that are leaving takes them: until the freeze they are served here', () => {
+  test('entries in a leaving slot can be evicted, because the shard serves the slot until the freeze', () => {
     const shard = new EvictionTestShard()
     const version = shard.set('k')
     shard.restate('leaving')
@@ -161,7 +161,7 @@ describe('an eviction', () => {
     expect(shard.evict({ key: bytesOf('k'), version })).toEqual(['evicted k'])
   })
 
-  test('before a sweep in the same log entry leaves the sweep what it looked up', () => {
+  test('a sweep still removes its full limit if an eviction in the same log entry takes the first expired keys', () => {
     const shard = new EvictionTestShard(0)
     const versions = ['a', 'b', 'c', 'd', 'e'].map((name) => shard.set(name, { ttl: 10 }))
     shard.replica.checkpoint()
@@ -174,8 +174,8 @@ describe('an eviction', () => {
   })
 })
 
-describe('the bytes of a shard', () => {
-  test('are those of the entries that it holds, whatever these took the place of and however others went', () => {
+describe('the byte count of a shard', () => {
+  test('the byte count equals the size of the current entries after overwrites, deletions, evictions and expiry', () => {
     const shard = new EvictionTestShard()
     const bytes = (...lengths: readonly number[]): void => {
       const expected = lengths.reduce((sum, length) => sum + 1 + 1 + length + ENTRY_OVERHEAD_BYTES, 0)
@@ -202,7 +202,7 @@ describe('the bytes of a shard', () => {
 })
 
 describe('rows of pinned entries', () => {
-  test('are scrubbed with the bytes that their slot says, and a pin that is lost shows', () => {
+  test('a scrub accepts the rows of pinned entries, and detects an entry that has lost its pin', () => {
     const shard = new EvictionTestShard()
     shard.set('a', { evict: false })
     shard.set('b')
@@ -223,8 +223,8 @@ describe('rows of pinned entries', () => {
   })
 })
 
-describe('the hand', () => {
-  test('goes from the oldest to the newest and spares once what was read or written again', () => {
+describe('the eviction hand', () => {
+  test('the eviction hand goes from oldest to newest, and skips a recently read or rewritten entry once', () => {
     const shard = new EvictionTestShard()
     for (const name of ['a', 'b', 'c', 'd']) shard.set(name)
     expect(shard.has('a')).toBe(true)
@@ -235,7 +235,7 @@ describe('the hand', () => {
     expect(shard.choose(4)).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  test('never chooses what is pinned or deleted, or an older record of a key', () => {
+  test('the eviction hand never chooses a pinned entry, a deleted entry or an outdated record of a key', () => {
     const shard = new EvictionTestShard()
     shard.set('pinned', { evict: false })
     shard.set('deleted')
@@ -251,7 +251,7 @@ describe('the hand', () => {
     expect(victim).toEqual({ key: bytesOf('old'), version: shard.replica.state.lastVersion })
   })
 
-  test('tells that it has been all the way round from that it has more to look at', () => {
+  test('chooseVictims returns null after a full round without candidates, and an empty list while there is more to check', () => {
     const shard = new EvictionTestShard()
     const { state } = shard.replica
     shard.set('pinned', { evict: false })
@@ -266,15 +266,15 @@ describe('the hand', () => {
     expect(shard.choose(1)).toEqual(['b'])
   })
 
-  test('stops at the bytes that are asked for', () => {
+  test('the eviction hand stops when it has chosen the requested number of bytes', () => {
     const shard = new EvictionTestShard()
     for (const name of ['a', 'b', 'c', 'd']) shard.set(name)
     expect(shard.choose(9, 75)).toEqual(['a', 'b'])
   })
 })
 
-describe('the cursor', () => {
-  test('finds after a restart what nobody has used since, and leaves to the hand what somebody has', () => {
+describe('the eviction cursor over the store', () => {
+  test('after a restart, the cursor chooses the entries that were not used since, and the hand chooses the used entries', () => {
     const shard = new EvictionTestShard()
     const names = Array.from({ length: 200 }, (_, at) => `{same}${1_000 + at}`)
     for (const name of names) shard.set(name)

@@ -32,7 +32,7 @@ function frozen(): StateTestReplica {
 const purge = (replica: StateTestReplica, found: readonly Uint8Array[]): unknown =>
   replica.append(commandsEntry(1, { kind: 'purge', group: GROUP, move: 11, slots, keys: found }))
 
-test('a page has entries as long as there are any, also behind rows that were deleted since the last checkpoint', () => {
+test('a copy page returns the remaining entries even if earlier rows were deleted since the last checkpoint', () => {
   const replica = frozen()
   const deleted: string[] = []
   for (let round = 0; round < 3; round += 1) {
@@ -44,14 +44,14 @@ test('a page has entries as long as there are any, also behind rows that were de
   expect(replica.state.slotOwner(slots[0] ?? 0).state).toBe('none')
 })
 
-test('the first entry behind a place is found, although a row between them was deleted since the last checkpoint', () => {
+test('a copy page finds the next entry after its start key, skipping a row deleted since the last checkpoint', () => {
   const replica = frozen()
   const [place = page.after, deleted = page.after, wanted] = keys
   purge(replica, [deleted])
   expect(replica.copy({ ...page, after: place, limit: 1 }).entries.map(({ key }) => key)).toEqual([wanted])
 })
 
-test('a slot that is deleted in part is given back by a reconciliation only as an empty one', () => {
+test('a reconciliation can own a partly purged slot again only after the rest of its entries are purged', () => {
   const replica = frozen()
   purge(replica, keys.slice(0, 10))
   const step = (name: 'fence' | 'own'): unknown =>

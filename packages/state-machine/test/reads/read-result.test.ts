@@ -6,7 +6,7 @@ import { makeEntry } from '../../src/entries/entry.ts'
 import { resultOfRecord } from '../../src/reads/read-result.ts'
 
 it.each([1, 2, 3, 4])(
-  'values of any length behind a key of %i bytes outlast later writes and reads',
+  'a read result stays intact when its record is overwritten, for any value length and a key of %i bytes',
   (keyBytes) => {
     const table = new EntryTable()
     const key = new Uint8Array(keyBytes)

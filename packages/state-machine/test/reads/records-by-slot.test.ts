@@ -17,7 +17,7 @@ const step = fc.record({
   isQueried: fc.boolean(),
 })
 
-test('every record of a slot is found, whatever came before it and whenever it was asked for', () => {
+test('RecordsBySlot finds every record of a slot after any sequence of writes and queries', () => {
   let largeBeforeSmall = 0
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {

@@ -10,7 +10,7 @@ const nameOf = (number: number): string =>
 const bytes = (name: string): Buffer => Buffer.from(name, 'latin1')
 const names = (max: number) => fc.nat(max).map(nameOf)
 
-it('yields exactly the keys of the range, in order, from a table of any size', () => {
+it('recordsInOrder yields exactly the keys of the range, in order, from a table of any size', () => {
   let longest = 0
   const range = fc.record({ prefix: names(4), after: names(30), last: fc.option(names(300), { freq: 2 }) })
   const property = fc.property(

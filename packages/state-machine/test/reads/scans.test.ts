@@ -129,7 +129,7 @@ function isBehind(place: readonly [number, Uint8Array], other: readonly [number,
   return place[0] === other[0] ? Buffer.compare(place[1], other[1]) > 0 : place[0] > other[0]
 }
 
-test('rows that were read before a checkpoint and arrive behind it are read again (rule 27)', () => {
+test('a scan fetches its rows again if a checkpoint ends during the fetch (rule 27)', () => {
   const replica = filled(20)
   replica.checkpoint()
   const slots = new Uint8Array(limits.slots / 8).fill(0xff)
@@ -145,7 +145,7 @@ test('rows that were read before a checkpoint and arrive behind it are read agai
   expect(last).toMatchObject({ type: 'answers', answers: [{ result: { entries: { length: 25 } } }] })
 })
 
-test('a page does not show a slot that has left while the store was read (rule 24)', () => {
+test('a scan is refused as MOVED if its slot leaves while the store is read (rule 24)', () => {
   const replica = filled(1)
   replica.checkpoint()
   const key = text('key:0')
@@ -160,7 +160,7 @@ test('a page does not show a slot that has left while the store was read (rule 2
   })
 })
 
-test('a page shows what a checkpoint is writing, and what was written and deleted since it began', () => {
+test('a scan shows the entries that a running checkpoint is writing, and entries written since it began', () => {
   const replica = filled(3)
   replica.freeze()
   expect(keysOf(replica, 'key:', 10).toSorted()).toEqual(['key:0', 'key:1', 'key:2'])
@@ -170,7 +170,7 @@ test('a page shows what a checkpoint is writing, and what was written and delete
   expect(keysOf(replica, 'key:', 10)).toHaveLength(4)
 })
 
-test('a page of what expires between the log clock and its time has to wait for a tick', () => {
+test('a scan waits for a tick if an entry expires between the log clock and the time of the scan', () => {
   const replica = filled(0)
   write(replica, 0, 1, 5, 1_000)
   const slots = new Uint8Array(limits.slots / 8).fill(0xff)
@@ -239,7 +239,7 @@ function write(replica: StateTestReplica, from: number, to: number, size = 5, tt
   replica.append(commandsEntry(2, section))
 }
 
-test('what stays as it is during a whole scan comes exactly once, while others are written and checkpoints are made', () => {
+test('a scan returns each unchanged key exactly once, despite concurrent writes and checkpoints', () => {
   const replica = filled(3_000)
   replica.checkpoint()
   write(replica, 3_000, 3_500)
@@ -252,7 +252,7 @@ test('what stays as it is during a whole scan comes exactly once, while others a
   expect(settled).toHaveLength(3_500)
 })
 
-test('entries of a large value whose place in memory is used again are found in their slot', () => {
+test('a scan finds all entries after the memory of large values has been reused', () => {
   const replica = filled(0)
   for (let round = 0; round < 4; round += 1) {
     for (let key = 0; key < 4; key += 1) write(replica, key, key + 1, 140_000 + 200_000 * ((round + key) % 3))
@@ -261,7 +261,7 @@ test('entries of a large value whose place in memory is used again are found in 
   }
 })
 
-test('a page ends with the entry that completes a MiB', () => {
+test('a scan page ends with the entry that brings its size to 1 MiB', () => {
   const replica = filled(0)
   for (let key = 0; key < 9; key += 1) write(replica, key, key + 1, 400_000)
   let pages = 0
@@ -276,22 +276,25 @@ test('a page ends with the entry that completes a MiB', () => {
 test.each([
   ['', allSteps],
   [', also while slots come and go', withMoves(allSteps, [...allKeys, unservedKey])],
-])('every page shows exactly the entries of its part as they are at its moment (rule 27)%s', (_, history) => {
-  const requested = fc.oneof(
-    { weight: 2, arbitrary: scan },
-    fc.constantFrom<ScanAction>({ do: 'walk' }, { do: 'arrive' }),
-  )
-  let pages = 0
-  fc.assert(
-    fc.property(history, fc.infiniteStream(fc.array(requested, { maxLength: 1 })), (steps, between) => {
-      const run = new ScanRun(400)
-      for (const step of steps) {
-        run.step(step)
-        for (const each of between.next().value ?? []) run.request(each)
-      }
-      pages += run.pages
-    }),
-    { numRuns: 80 },
-  )
-  expect(pages).toBeGreaterThan(100)
-})
+])(
+  'every scan page shows exactly the entries of its range as they are at the time of the page (rule 27)%s',
+  (_, history) => {
+    const requested = fc.oneof(
+      { weight: 2, arbitrary: scan },
+      fc.constantFrom<ScanAction>({ do: 'walk' }, { do: 'arrive' }),
+    )
+    let pages = 0
+    fc.assert(
+      fc.property(history, fc.infiniteStream(fc.array(requested, { maxLength: 1 })), (steps, between) => {
+        const run = new ScanRun(400)
+        for (const step of steps) {
+          run.step(step)
+          for (const each of between.next().value ?? []) run.request(each)
+        }
+        pages += run.pages
+      }),
+      { numRuns: 80 },
+    )
+    expect(pages).toBeGreaterThan(100)
+  },
+)

@@ -73,7 +73,7 @@ function ownershipOf(row: Uint8Array): SlotOwnership {
 }
 
 describe('the disk format', () => {
-  test('is what docs/internals/sessions.md says, byte for byte', () => {
+  test('the stored rows match docs/internals/sessions.md byte for byte', () => {
     const { changes, machine } = small().state.freeze()
     const rows = [...changes]
     const entry = rows.find(({ kind }) => kind === rowKind.entry)
@@ -124,7 +124,7 @@ describe('the disk format', () => {
     expect(machine.length).toBe(69)
   })
 
-  test('holds every state that a slot will ever have', () => {
+  test('the ownership row encodes and decodes every state of a slot', () => {
     const owners: Owner[] = [
       [0, 0, [1]],
       [1, 0, [2, 300]],
@@ -141,7 +141,7 @@ describe('the disk format', () => {
     expect(ownership.owned).toBe(2)
   })
 
-  test('refuses ownership that no shard would have written', () => {
+  test('restoring a malformed ownership row throws BadStateError', () => {
     const bad: Owner[][] = [
       [],
       [[5, 0, [1]]],
@@ -174,7 +174,7 @@ describe('the disk format', () => {
     expect(() => ownershipOf(row).restore(0, noKey, row)).toThrow(BadStateError)
   })
 
-  test('founding gives each slot what the same founding of that slot alone would give it', () => {
+  test('bootstrapping many slots at once gives each slot the same owner as bootstrapping it alone', () => {
     const bitmapOf = (slots: readonly number[]): Uint8Array => {
       const bitmap = new Uint8Array(2_048)
       for (const slot of slots) bitmap[slot >> 3] = (bitmap[slot >> 3] ?? 0) | (1 << (slot & 7))
@@ -206,7 +206,7 @@ describe('the disk format', () => {
     )
   })
 
-  test('gives back the same state', () => {
+  test('a state restored from its checkpoint equals the original state', () => {
     const replica = small()
     const restored = restoreShardState(GROUP, checkpointOf(replica))
     expect(restored.stateHash()).toBe(replica.state.stateHash())
@@ -215,7 +215,7 @@ describe('the disk format', () => {
     expect(restored.appliedTerm).toBe(1)
   })
 
-  test('C11: a restore refuses a missing row, a changed bit and a row of a later version', () => {
+  test('C11: a restore refuses a missing row, a flipped bit and a row in a later format', () => {
     const checkpoint = checkpointOf(small())
     const restore = (change: Partial<typeof checkpoint>): unknown =>
       restoreShardState(GROUP, { ...checkpoint, ...change })
@@ -245,7 +245,7 @@ describe('the disk format', () => {
     )
   })
 
-  test('a restore of any bytes gives a typed error', () => {
+  test('a restore from random bytes throws BadStateError', () => {
     const row = fc.record({
       kind: fc.integer({ min: 1, max: 4 }),
       slot: fc.nat(20_000),
@@ -262,8 +262,8 @@ describe('the disk format', () => {
   })
 })
 
-describe('a freeze', () => {
-  test('holds only what changed since the last one', () => {
+describe('freezing the state for a checkpoint', () => {
+  test('a freeze holds only the rows that changed since the previous freeze', () => {
     const replica = small()
     replica.checkpoint()
     const nothing = replica.state.freeze()
@@ -274,7 +274,7 @@ describe('a freeze', () => {
     expect(replica.state.freeze()).toMatchObject({ changeCount: 0, appliedIndex: 3 })
   })
 
-  test('can be read again and not after its release', () => {
+  test('the changes of a freeze can be read repeatedly, but not after the release', () => {
     const { state } = small()
     const frozen = state.freeze()
     expect([...frozen.changes]).toEqual([...frozen.changes])
@@ -285,7 +285,7 @@ describe('a freeze', () => {
     expect(() => [...frozen.changes]).toThrow(/after its release/)
   })
 
-  test('is one at a time', () => {
+  test('freezing twice, or releasing without a freeze, throws', () => {
     const state = createShardState(GROUP)
     expect(() => state.release()).toThrow(/nothing to release/)
     state.freeze()

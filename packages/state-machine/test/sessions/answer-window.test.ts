@@ -57,7 +57,7 @@ function expectSame(window: AnswerWindow, truth: ReadonlyMap<number, AppliedAnsw
   for (const sequence of window.sequences()) expect(window.get(sequence)).toEqual(truth.get(sequence))
 }
 
-test('E1: a window of answers is what a map of them would be, whatever is expected, stored, acknowledged and cloned', () => {
+test('E1: an AnswerWindow matches a plain map through any sequence of reservations, stores, acknowledgements and clones', () => {
   fc.assert(
     fc.property(
       fc.array(step, { size: 'max', maxLength: 40 }),
@@ -103,7 +103,7 @@ test('E1: a window of answers is what a map of them would be, whatever is expect
   )
 })
 
-test('E1: a sequence is never stored twice', () => {
+test('E1: storing a second answer for the same sequence number throws', () => {
   const window = new AnswerWindow()
   window.setWritten(7, 1, 2, 3)
   expect(() => window.setWritten(7, 1, 2, 3)).toThrow('executed twice')

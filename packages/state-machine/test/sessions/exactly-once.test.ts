@@ -49,8 +49,8 @@ function counted(replica: StateTestReplica): number {
   return answer.result.value.type === 'integer' ? answer.result.value.integer : Number.NaN
 }
 
-describe('an operation', () => {
-  test('E1 E4 C11 H12: is applied at most once and answers the same however often, in whatever order and across whatever restarts it is sent', () => {
+describe('operations', () => {
+  test('E1 E4 C11 H12: an operation is applied at most once and keeps its answer across retries, reordering and restarts', () => {
     const attempt = fc.record({
       sequence: fc.integer({ min: 1, max: 12 }),
       acked: fc.nat(3),
@@ -87,7 +87,7 @@ describe('an operation', () => {
     )
   })
 
-  test('E6: of a session that ended is refused, never applied a second time', () => {
+  test('E6: an operation whose session has expired is refused and not applied a second time', () => {
     const replica = started()
     const entry = section(1, 0, incr(1))
     expect(codes(replica.append(commandsEntry(1_000, entry)))).toEqual(['counted'])
@@ -105,7 +105,7 @@ describe('an operation', () => {
     expect(replica.state.storedAnswerBytes).toBe(0)
   })
 
-  test('E6: of a session that nobody opened is refused and creates none', () => {
+  test('E6: an operation with an unknown session is refused and creates no session', () => {
     const replica = started()
     expect(codes(replica.append(commandsEntry(1_000, section(77, 0, incr(1), incr(2)))))).toEqual([
       'SESSION_EXPIRED',
@@ -114,7 +114,7 @@ describe('an operation', () => {
     expect(replica.state.stats.sessions).toBe(1)
   })
 
-  test('that was refused may be tried again under its name', () => {
+  test('a refused operation may be retried with the same sequence number', () => {
     const replica = started()
     const late = section(1, 0, set(1, Uint8Array.of(1), 999))
     expect(codes(replica.append(commandsEntry(1_000, late)))).toEqual(['LATE'])
@@ -124,7 +124,7 @@ describe('an operation', () => {
     expect(codes(replica.append(commandsEntry(1_000, section(1, 1, incr(1_025)))))).toEqual(['counted'])
   })
 
-  test('is refused as LATE by the stamp of its entry alone, not by a clock that is ahead of it', () => {
+  test('the stamp of the log entry decides whether an operation is LATE, even if the log clock is ahead of it', () => {
     const replica = started()
     replica.append({ type: 'noop', stamp: 9_000, payload: new Uint8Array(0) })
     expect(
@@ -133,7 +133,7 @@ describe('an operation', () => {
     expect(replica.state.clock).toBe(9_000)
   })
 
-  test('that lost its condition keeps that answer, and one over 1 KiB is kept without the value', () => {
+  test('a retry of a failed conditional write gets the stored answer, without the value if the answer exceeds 1 KiB', () => {
     for (const [length, omitted] of [
       [977, false],
       [978, true],
@@ -164,7 +164,7 @@ describe('an operation', () => {
 })
 
 describe('stored answers', () => {
-  test('are counted until they are acknowledged, also by a jump of any size', () => {
+  test('stored answers count towards storedAnswerBytes until they are acknowledged, however far the acknowledgement jumps', () => {
     const replica = started()
     replica.append(commandsEntry(1_000, section(1, 0, incr(1), incr(2), incr(3))))
     const three = replica.state.storedAnswerBytes
@@ -179,8 +179,8 @@ describe('stored answers', () => {
   })
 })
 
-describe('a session', () => {
-  test('is refused at 100,000, and again allowed when one has been closed', () => {
+describe('sessions', () => {
+  test('a shard with 100,000 sessions refuses a new session until another session is closed', () => {
     const replica = started()
     const per = 10_000
     for (let opened = 1; opened < limits.sessionsPerShard; opened += per) {
@@ -199,7 +199,7 @@ describe('a session', () => {
     ])
   })
 
-  test('E6: ends by its own last use after a restart, whatever order its row had', () => {
+  test('E6: after a restart, each session expires by its own last use, whatever the order of the stored rows', () => {
     const replica = started()
     replica.append(commandsEntry(1_000, open))
     const [used, idle] = [1, 2]
@@ -215,7 +215,7 @@ describe('a session', () => {
     expect(codes(replica.append(commandsEntry(stamp, section(used, 0, incr(1)))))).toEqual(['counted'])
   })
 
-  test('is not opened later than its client allowed', () => {
+  test('a request to open a session is refused as LATE after its notAfter time', () => {
     const replica = started()
     expect(codes(replica.append(commandsEntry(1_000, { ...open, notAfter: 999 })))).toEqual(['LATE'])
   })

@@ -27,7 +27,7 @@ function contentOf(slot: number, lows: readonly number[]): SlotContent {
   return { slot, count: lows.length, pinnedBytes: 0, bytes: 70 * lows.length, ...hash }
 }
 
-test('slots count what a map of them would, and a frozen part keeps the moment of its freeze', () => {
+test('SlotContents matches a plain map, and its frozen part keeps the counts from the time of the freeze', () => {
   fc.assert(
     fc.property(fc.array(step, { size: 'max', maxLength: 120 }), (steps) => {
       const hashes: [found: Hash, expected: Hash][] = []
@@ -66,7 +66,7 @@ test('slots count what a map of them would, and a frozen part keeps the moment o
   )
 })
 
-test('a slot whose accounts do not add up to nothing without entries is a broken invariant', () => {
+test('SlotContents throws if a slot has no entries left but its totals are not zero', () => {
   const contents = new SlotContents()
   contents.change(5, 1, 70, 11, 12)
   expect(() => contents.change(5, -1, -70, -11, -13)).toThrow('slot 5')

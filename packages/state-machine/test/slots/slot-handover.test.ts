@@ -27,7 +27,7 @@ function step(
   return answer
 }
 
-describe('a slot that arrives', () => {
+describe('arriving slots', () => {
   const entry = (version: number, expiresAt = 0): StagedEntry => ({
     key: keys[0] ?? new Uint8Array(0),
     version,
@@ -46,7 +46,7 @@ describe('a slot that arrives', () => {
     return run.model.sealOf(slots[0] ?? 0)
   }
 
-  test('rule 24: is served once its entries are those of the seal, and goes on from the version and clock of its source', () => {
+  test("rule 24: an arriving slot is served once it matches the source's digest, and continues its version and clock", () => {
     const run = new ShardScenarioRun(0, 3, [])
     step(run, 'expect', 11)
     stage(run, entry(40))
@@ -64,7 +64,7 @@ describe('a slot that arrives', () => {
   })
 })
 
-describe('a slot that is frozen and given back', () => {
+describe('thawed slots', () => {
   // In a window of one there is no room to set four deadlines aside.
   test.each([
     [1, 'no'],
@@ -72,7 +72,7 @@ describe('a slot that is frozen and given back', () => {
     [1_000, 'no'],
     [1_000, 'a'],
   ])(
-    'rule 22: has all its deadlines, with a window of %d and %s checkpoint meanwhile',
+    'rule 22: a frozen and thawed slot keeps all its deadlines, with a window of %d and %s checkpoint in between',
     (window, checkpoint) => {
       const run = new ShardScenarioRun(0, window, keys)
       const commands = keys.map((key, at) => {

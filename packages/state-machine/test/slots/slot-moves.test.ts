@@ -17,7 +17,7 @@ function count(run: ShardScenarioRun, seen: Map<string, number>): void {
 }
 
 test(
-  'steps of moves, late, again and of other moves, change what the model says, and nothing else',
+  'late, repeated and unrelated steps of slot moves change the state exactly as the model does',
   () => {
     const keys = [...allKeys, unservedKey]
     const seen = new Map<string, number>()
@@ -37,7 +37,7 @@ test(
 )
 
 test(
-  'rule 22: of slots that come and go every sweep takes what has expired, however few deadlines memory holds',
+  'rule 22: sweeps remove all expired entries while slots move, however few deadlines fit in memory',
   () => {
     const seen = new Map<string, number>()
     fc.assert(

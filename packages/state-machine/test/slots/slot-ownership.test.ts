@@ -16,7 +16,7 @@ const command = fc.record({
 })
 
 describe('the slots of a shard', () => {
-  it('are judged one by one, and are the same after a restart', () => {
+  it('a move step treats each of its slots independently, and the ownership survives a restart', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const ownership = new SlotOwnership()
@@ -40,7 +40,7 @@ describe('the slots of a shard', () => {
     )
   })
 
-  it('may move more often than there are places for their histories', () => {
+  it('a slot can move about 70,000 times without exhausting the table of slot histories', () => {
     const ownership = new SlotOwnership()
     ownership.bootstrap(bitmap, 1)
     const others = Array.from({ length: 5 }, (_, at) => ownership.ownerOf(at + 1))

@@ -147,8 +147,8 @@ function explore(shards: number, moves: number, isAllowed: Rule = () => false): 
   return { states: seen.size, wrong: stuck === undefined ? null : `stuck: ${stuck}` }
 }
 
-describe('a slot that moves', () => {
-  it('has one owner at most, with its data, and can always be served again', () => {
+describe('moving slots', () => {
+  it('a moving slot has at most one owner, which holds its data, and can always be served again', () => {
     const { states, wrong } = explore(3, 2)
     expect(wrong).toBeNull()
     expect(states).toBeGreaterThan(10_000)
@@ -159,7 +159,7 @@ describe('a slot that moves', () => {
     ['thaw', 'two owners'],
     ['purge', 'stuck'],
     ['accept', 'two owners'],
-  ] as const)('would go wrong if %s were sent too early', (early, how) => {
+  ] as const)('the model check finds a violation if %s is sent too early', (early, how) => {
     expect(explore(2, 2, (step) => step === early).wrong).toContain(how)
   })
 })

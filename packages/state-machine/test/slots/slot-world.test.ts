@@ -10,7 +10,7 @@ test.each([
   [3, 0],
   [3, 1],
 ])(
-  'rules 17, 18, 24, 25: slots of %d shards have one owner, with every write, exactly once, whatever arrives late or again; %d old clients',
+  'rules 17, 18, 24, 25: each slot has one owner and applies every write exactly once (%d shards, %d old clients)',
   (shards, oldClients) => {
     const reached = new Set<string>()
     fc.assert(

@@ -42,14 +42,14 @@ function worldOf(capacityBytes: number): World {
   return { disk, space, isLowWith, checkNow }
 }
 
-test('G10: a disk is full below 1 GiB, and not any more when there is room again', () => {
+test('G10: a disk counts as low on space below 1 GiB free, and recovers when space is freed', () => {
   const { isLowWith } = worldOf(4 * LOW_SPACE_BYTES)
   expect(isLowWith(LOW_SPACE_BYTES)).toBe(false)
   expect(isLowWith(LOW_SPACE_BYTES - 1)).toBe(true)
   expect(isLowWith(LOW_SPACE_BYTES)).toBe(false)
 })
 
-test('G10: a disk that is nearly full when the node starts is no small image', () => {
+test('G10: a large disk that is nearly full at start counts as low on space, and is not taken for a small disk', () => {
   const disk = createMemoryDisk({ capacityBytes: 100 * LOW_SPACE_BYTES })
   disk.disk.makeDirectory('/data')
   const clock = { monotonicMs: () => 0, wallMs: () => 0 }
@@ -65,13 +65,13 @@ test('G10: a disk that is nearly full when the node starts is no small image', (
   expect(space.isLow).toBe(true)
 })
 
-test('G10: a small disk is full when less than three eighths of it are free', () => {
+test('G10: a small disk counts as low on space when less than three eighths of it are free', () => {
   const { isLowWith } = worldOf(20 * SEGMENT_BYTES)
   expect(isLowWith(7.5 * SEGMENT_BYTES)).toBe(false)
   expect(isLowWith(7.5 * SEGMENT_BYTES - 1)).toBe(true)
 })
 
-test('what may be written after that fits into it, whatever the size: a checkpoint twice, merged tables, two segments', () => {
+test('the low-space reserve of any disk fits two checkpoints, a LevelDB compaction and two segments', () => {
   for (let totalBytes = DISK_BYTES_MIN; totalBytes < 2 ** 44; totalBytes *= 1.1) {
     const { lowBytes, dirtyBytesMax, tableScale, segmentBytesMax } = diskLimitsFor(totalBytes)
     const segmentBytes = Math.min(segmentBytesMax, 64 * MIB)
@@ -81,20 +81,20 @@ test('what may be written after that fits into it, whatever the size: a checkpoi
   }
 })
 
-test('G10: what takes space may have a third of it', () => {
+test('G10: hasHeadroomAfter allows a write of at most half of the free space', () => {
   const { disk, space } = worldOf(4 * LOW_SPACE_BYTES)
   disk.capacityBytes = disk.usedBytes + 3_000
   expect([space.hasHeadroomAfter(1_500), space.hasHeadroomAfter(1_501)]).toEqual([true, false])
 })
 
-test('the file system is asked once a second', () => {
+test('the monitor asks the file system for its free space at most once a second', () => {
   const { isLowWith, checkNow } = worldOf(20 * SEGMENT_BYTES)
   expect(isLowWith(8 * SEGMENT_BYTES)).toBe(false)
   expect(checkNow(SEGMENT_BYTES)).toBe(false)
   expect(isLowWith(SEGMENT_BYTES)).toBe(true)
 })
 
-test('the ballast is given back as soon as less than it is free', async () => {
+test('the ballast file is deleted as soon as the free space is smaller than the ballast', async () => {
   const { disk, space, isLowWith } = worldOf(20 * SEGMENT_BYTES)
   await space.ensureBallast(DIR_ID)
   expect(disk.paths()).toEqual(['/data/ballast'])
@@ -105,7 +105,7 @@ test('the ballast is given back as soon as less than it is free', async () => {
   expect(space.release()).toBe(false)
 })
 
-test('the ballast holds its space also where a file system compresses, and shares no bytes with another one', async () => {
+test('the ballast cannot be compressed, or deduplicated against the ballast of another directory', async () => {
   const contents = await Promise.all(
     [DIR_ID, Buffer.alloc(16, 8)].map(async (dirId) => {
       const { disk, space } = worldOf(20 * SEGMENT_BYTES)
@@ -120,7 +120,7 @@ test('the ballast holds its space also where a file system compresses, and share
   expect(zlib.deflateSync(Buffer.concat(contents)).length).toBeGreaterThanOrEqual(2 * SEGMENT_BYTES)
 })
 
-test('a ballast of zeros, as earlier releases made it, or half of one is replaced, and one that is whole stays', async () => {
+test('a ballast of zeros from an earlier release or a partial ballast is replaced, and a complete ballast is kept', async () => {
   for (const [old, bytes] of [
     [Buffer.alloc(SEGMENT_BYTES), SEGMENT_BYTES],
     [Buffer.alloc(SEGMENT_BYTES / 2, 1), SEGMENT_BYTES],
@@ -139,7 +139,7 @@ test('a ballast of zeros, as earlier releases made it, or half of one is replace
   }
 })
 
-test('a crash at any moment of laying the ballast leaves the old one or the new one, and nothing that stays', async () => {
+test('a crash while the ballast is replaced leaves a ballast, and the next start removes any temporary file', async () => {
   for (let crashAt = 1; crashAt <= 6; crashAt += 1) {
     const { disk, space } = worldOf(20 * SEGMENT_BYTES)
     disk.disk.create('/data/ballast').write([Buffer.alloc(SEGMENT_BYTES)], 0)

@@ -38,7 +38,7 @@ test.each([
   [LOCK, 'No locks available', 'NO_LOCKS'],
   [LOCK, 'Function not implemented', 'NO_LOCKS'],
   [LOCK, 'Input/output error', 'EIO'],
-])('%s "%s" is %s', (code, text, expectedCode) => {
+])('the LevelDB error %s "%s" is classified as %s', (code, text, expectedCode) => {
   const refusal = classifyDatabaseError('the state store cannot be opened', ofLevel(code, text))
   expect(refusal).toMatchObject({ code: expectedCode, message: expect.stringContaining(text) })
   expect(isDiskFullError(refusal)).toBe(expectedCode === 'NO_SPACE')
@@ -47,7 +47,7 @@ test.each([
   expect(String(refusal).includes('Keep the data directory')).toBe(refusal instanceof DiskError)
 })
 
-test('Node itself has no name for some errors: the number tells', () => {
+test('an error that Node has no name for is classified by its errno', () => {
   const error = Object.assign(new Error('Unknown system error -122'), {
     code: 'Unknown system error -122',
     errno: -os.constants.errno.EDQUOT,
@@ -56,7 +56,7 @@ test('Node itself has no name for some errors: the number tells', () => {
   expect(classifyDiskError(error)).toMatchObject({ code: 'NO_SPACE' })
 })
 
-test('what is no failure of the system is handed on as it is', () => {
+test('classifyDiskError returns an error unchanged if it is not a system error', () => {
   const dead = new DiskError('CRASHED', 'the process is dead')
   const last = new StorageRefusedError('NO_SPACE', 'the log has reached its last segment number')
   for (const error of [

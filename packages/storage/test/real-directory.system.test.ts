@@ -63,7 +63,7 @@ async function open(
   return { storage, sync }
 }
 
-test('what was synced comes back over several boots, through rolled and deleted segments', async () => {
+test('synced records survive several boots while segments are rolled and deleted', async () => {
   const first = await open()
   first.storage.log.append(created(1))
   await first.sync()
@@ -100,7 +100,7 @@ test('what was synced comes back over several boots, through rolled and deleted 
   }
 })
 
-test('a first start that a power loss cut off can be made again, also where LevelDB had not synced its manifest', async () => {
+test("a first start that a power loss interrupted can be repeated, even if LevelDB's manifest was not synced", async () => {
   const cutOff = open(async (state) => {
     fs.mkdirSync(state)
     fs.writeFileSync(path.join(state, 'CURRENT'), 'MANIFEST-000001\n')
@@ -116,7 +116,7 @@ test('a first start that a power loss cut off can be made again, also where Leve
   await expect(open()).rejects.toMatchObject({ code: 'DAMAGED' })
 })
 
-test('A8: without node.json the directory is refused', async () => {
+test('A8: a directory on a real disk is refused if its node.json is missing', async () => {
   await (await open()).storage.close()
   fs.rmSync(path.join(data(), 'node.json'))
   await expect(open()).rejects.toMatchObject({ code: 'DAMAGED' })
@@ -128,7 +128,7 @@ function isLocked(file: string): boolean {
   return process.platform !== 'linux' || fs.readFileSync('/proc/locks', 'utf8').includes(`:${ino} `)
 }
 
-test('a directory is open once in a process, also by a symbolic link, and by two who come at the same moment', async () => {
+test('a process can open a directory only once, even through a symbolic link or with concurrent calls', async () => {
   fs.mkdirSync(data(), { recursive: true })
   const link = path.join(directory, 'link')
   fs.symlinkSync(data(), link)
@@ -144,7 +144,7 @@ test('a directory is open once in a process, also by a symbolic link, and by two
   await (await open(openLevelStateStore, link)).storage.close()
 })
 
-test('a node of an earlier release in another container has only its state store locked: it keeps its lock and its boot number', async () => {
+test('a directory is refused and left untouched while an older release in another container locks its state store', async () => {
   const { storage } = await open()
   const { dirId } = storage.identity
   await storage.close()
@@ -160,7 +160,7 @@ test('a node of an earlier release in another container has only its state store
   await (await open()).storage.close()
 })
 
-test('what a first start has left is not deleted under somebody who has it open', async () => {
+test('the files of an interrupted first start are kept while another opener holds their state store', async () => {
   const cutOff = open(async () => {
     throw new Error('killed')
   })
@@ -173,7 +173,7 @@ test('what a first start has left is not deleted under somebody who has it open'
   await (await open()).storage.close()
 })
 
-test('a guard of which a power loss has left half is made anew around its lock', async () => {
+test('a guard database that a power loss has torn is recreated, and keeps its LOCK file', async () => {
   await (await open()).storage.close()
   const guard = path.join(data(), 'guard')
   const lock = fs.statSync(path.join(guard, 'LOCK')).ino

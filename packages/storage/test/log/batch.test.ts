@@ -6,7 +6,7 @@ import { entries } from './rig.ts'
 
 const BLOCK = 4096
 
-test('G11: of a batch no record is believed that was written elsewhere, also where it fits', () => {
+test('G11: a batch is rejected if it contains a record that was written for another offset or segment', () => {
   const dirId = new Uint8Array(16).fill(7)
   const identity = { dirId, seed: seedOf(dirId) }
   const builder = new BatchBuilder(identity)

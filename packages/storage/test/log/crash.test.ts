@@ -115,7 +115,7 @@ async function checkRecovery(
   return records.slice(0, kept)
 }
 
-test('A1, A2, C5, G1, G6: after a crash at every write and sync boundary of a script the log is a prefix with all that was acknowledged', async () => {
+test('A1, A2, C5, G1, G6: after a crash at any write or sync, the log is a prefix that holds every acknowledged record', async () => {
   const never = { at: Number.MAX_SAFE_INTEGER, powerLoss: false }
   const { boundaries } = await runBoot(new Rig(), { list: SCRIPT, crash: never, cutRecoveries: [] }, [])
   expect(boundaries).toBeGreaterThan(60)
@@ -130,7 +130,7 @@ test('A1, A2, C5, G1, G6: after a crash at every write and sync boundary of a sc
   }
 })
 
-test('A4, C5, G7: crashes while segments are deleted and a quiet group is written again lose nothing', async () => {
+test('A4, C5, G7: no record is lost in a crash while segments are deleted and an idle group is rewritten', async () => {
   const quiet: readonly Operation[] = [
     { kind: 'append', group: 1, count: 4, back: 0, bytes: 100 },
     { kind: 'idle' },
@@ -162,7 +162,7 @@ test('A4, C5, G7: crashes while segments are deleted and a quiet group is writte
   }
 })
 
-test('A1, A2, C5, G1, G6: random workloads over several boots, crashed anywhere, and again in recovery', async () => {
+test('A1, A2, C5, G1, G6: random workloads lose no acknowledged record in repeated crashes, even during recovery', async () => {
   const crash = (boundaries: number): fc.Arbitrary<CrashPoint> =>
     fc.record({ at: fc.integer({ min: 1, max: boundaries }), powerLoss: fc.boolean() })
   const boot: fc.Arbitrary<Boot> = fc.record({
@@ -187,7 +187,7 @@ test('A1, A2, C5, G1, G6: random workloads over several boots, crashed anywhere,
   )
 })
 
-test('A2: what was acknowledged outlives a power loss although a record behind it in the queue had dropped it already', async () => {
+test('A2: acknowledged entries survive a power loss, even if a queued later record had already superseded them', async () => {
   const MEBIBYTE = 1024 * 1024
   for (let seed = 1; seed <= 12; seed += 1) {
     const rig = new Rig({ seed, segmentBytes: 8 * MEBIBYTE })

@@ -63,7 +63,7 @@ async function openCorrupted(
   }
 }
 
-test('G2: a byte flipped anywhere in what was synced never gives a live replica with another log', async () => {
+test('G2: a flipped byte anywhere in the synced log never leaves a live replica with a different log', async () => {
   const { rig, expected } = await twoGroups()
   const bytes = rig.world.readFile(FIRST)
   // Picks every byte that is not zero, and some of the zeros among and behind them.
@@ -88,7 +88,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
   expect(outcomes.quarantined).toBeGreaterThan(200)
 })
 
-test('G2: damage in a batch quarantines the replicas that its header names, and no other', async () => {
+test("G2: damage in a batch quarantines only the replicas that the batch's header names", async () => {
   const { rig } = await twoGroups()
   const at = rig.world
     .readFile(FIRST)
@@ -103,7 +103,7 @@ test('G2: damage in a batch quarantines the replicas that its header names, and 
   expect(logOf(storage, 2)).toEqual(['1/5', '2/5'])
 })
 
-test('a hard state is written in two blocks: losing either loses nothing', async () => {
+test('a hard state is written to two blocks, and survives damage to either block', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -121,7 +121,7 @@ test('a hard state is written in two blocks: losing either loses nothing', async
   }
 })
 
-test('an unreadable header quarantines every replica of the node, and is not forgotten', async () => {
+test('an unreadable batch header quarantines every replica of the node, and is still reported after restarts', async () => {
   const { rig } = await twoGroups()
   rig.world.flipBits(FIRST, 3 * BLOCK, 1)
   const storage = await rig.open()
@@ -139,7 +139,7 @@ test('an unreadable header quarantines every replica of the node, and is not for
   }
 })
 
-test('a quarantined replica stays quarantined', async () => {
+test('a quarantined replica stays quarantined across restarts', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), { kind: 'condemned', ...key(1), reason: 'its state differs' })
@@ -149,7 +149,7 @@ test('a quarantined replica stays quarantined', async () => {
   }
 })
 
-test('G1: a batch torn at any byte, of which nothing says that it was synced, is dropped, and the log goes on', async () => {
+test('G1: a torn batch that is not known to have been synced is dropped, and the log accepts new entries', async () => {
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), entries(1, 1, 2, 1))
@@ -179,7 +179,7 @@ test('G1: a batch torn at any byte, of which nothing says that it was synced, is
   }
 })
 
-test('G1: what lay behind a torn tail never comes back as entries (the residue of a write-ahead log)', async () => {
+test('G1: old data after a torn tail never reappears as entries', async () => {
   const rig = new Rig({ segmentBytes: 16 * 1024 * 1024 })
   const first = await rig.open()
   await rig.put(first, created(1), entries(1, 1, 9, 4))
@@ -200,7 +200,7 @@ test('G1: what lay behind a torn tail never comes back as entries (the residue o
   expect(logOf(third, 1).slice(-2)).toEqual(['9/4', '10/5'])
 })
 
-test('G11: a write that landed elsewhere is damage where it is missing and not believed where it is', async () => {
+test('G11: a misdirected write is reported as damage and quarantines its replica', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), entries(1, 1, 1, 1))
@@ -214,7 +214,7 @@ test('G11: a write that landed elsewhere is damage where it is missing and not b
   expect(second.damage).not.toBeNull()
 })
 
-test('entries that rot while the log is open are a DamageError', async () => {
+test('reading entries that were corrupted while the log is open throws DamageError', async () => {
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), entries(1, 1, 3, 1))
@@ -227,7 +227,7 @@ test('entries that rot while the log is open are a DamageError', async () => {
   expect(() => second.log.entries(1, 1, 3, 1000)).toThrow(DamageError)
 })
 
-test('a lost segment quarantines, or refuses where nothing is left', async () => {
+test('a lost segment quarantines the replicas, and storage refuses to open if all segments are lost', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), created(2))
@@ -249,7 +249,7 @@ test('a lost segment quarantines, or refuses where nothing is left', async () =>
   expect(refused).toMatchObject({ code: 'DAMAGED' })
 })
 
-test('a checkpoint that names a log position beyond what is readable is damage', async () => {
+test('a replica is quarantined if a checkpoint names a log position beyond the readable log', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), entries(1, 1, 3, 1))
@@ -264,7 +264,7 @@ test('a checkpoint that names a log position beyond what is readable is damage',
   expect(replicaOf(corrupted, 1)?.state).toBe('condemned')
 })
 
-test('C5: a compaction point that the state store does not cover quarantines', async () => {
+test('C5: a replica is quarantined if the state store does not cover its compaction point', async () => {
   const open = async (change: (rig: Rig) => void): Promise<Storage> => {
     const rig = new Rig()
     const storage = await rig.open()

@@ -7,7 +7,7 @@ import { created, DIRECTORY, hardState, replicaOf, Rig } from './rig.ts'
 
 const NODE = `${DIRECTORY}/node.json`
 
-test('each boot takes the next number, durably, before it opens anything else', async () => {
+test('each start increments the boot number durably', async () => {
   const rig = new Rig()
   expect((await rig.open()).identity).toMatchObject({ format: 2, boot: 1, clusterId: null, name: 'n1' })
   rig.world.crash({ powerLoss: true })
@@ -24,7 +24,7 @@ test('A8: a directory with a log and no node.json is refused', async () => {
   await expect(rig.open()).rejects.toMatchObject({ code: 'DAMAGED' })
 })
 
-test('A8: a node.json with any byte changed is refused, or says what it said', async () => {
+test('A8: a node.json with any byte changed is either refused or read with its original content', async () => {
   const rig = new Rig()
   const before = (await rig.open()).identity
   rig.world.crash({ powerLoss: true })
@@ -41,7 +41,7 @@ test('A8: a node.json with any byte changed is refused, or says what it said', a
   }
 })
 
-test('A8, A11: a log that is gone is not a new log', async () => {
+test('A8, A11: a directory whose segments are all missing is refused as DAMAGED, not treated as new', async () => {
   const rig = new Rig()
   await rig.put(await rig.open(), created(1), hardState(1, 5, 1))
   rig.world.crash({ powerLoss: true })
@@ -49,7 +49,7 @@ test('A8, A11: a log that is gone is not a new log', async () => {
   await expect(rig.open()).rejects.toMatchObject({ code: 'DAMAGED' })
 })
 
-test('a directory is open once', async () => {
+test('a directory cannot be opened again until it is closed', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await expect(rig.open()).rejects.toMatchObject({ code: 'IN_USE' })
@@ -64,7 +64,7 @@ test('the state store of another directory is refused', async () => {
   await expect(rig.open()).rejects.toMatchObject({ code: 'WRONG_IDS' })
 })
 
-test('a cluster is adopted once, durably', async () => {
+test('a directory stores its cluster id durably, and refuses a different id afterwards', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await storage.adoptCluster('c1')
@@ -74,7 +74,7 @@ test('a cluster is adopted once, durably', async () => {
   expect((await rig.open()).identity.clusterId).toBe('c1')
 })
 
-test('a directory of 507e88b stays one that it opens until its format is raised, durably', async () => {
+test('a directory from release 507e88b keeps format 1 until raiseFormat changes it durably', async () => {
   const rig = new Rig()
   await (await rig.open()).close()
   const { disk } = rig.world
@@ -89,7 +89,7 @@ test('a directory of 507e88b stays one that it opens until its format is raised,
 })
 
 test.each([3, 4] as const)(
-  'a new directory has format 2 until it is raised to %i, never to be lowered',
+  'a new directory has format 2 until it is raised to %i, and the format is never lowered',
   async (format) => {
     const rig = new Rig()
     const storage = await rig.open()
@@ -100,7 +100,7 @@ test.each([3, 4] as const)(
   },
 )
 
-test('C7, G8: a small file is the old one or the new one after a crash at every boundary', async () => {
+test('C7, G8: after a crash at any point of writeFile, a small file has either its old or its new content', async () => {
   for (let crashAt = 1; crashAt <= 8; crashAt += 1) {
     for (const powerLoss of [false, true]) {
       const rig = new Rig({ seed: crashAt })
@@ -126,7 +126,7 @@ test('C7, G8: a small file is the old one or the new one after a crash at every 
   }
 })
 
-test('a small file that rots is a DamageError, one that is missing is null', async () => {
+test('readFile throws DamageError for a corrupt small file, and returns null for a missing file', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   expect(storage.readFile('map')).toBeNull()
@@ -139,7 +139,7 @@ test('a small file that rots is a DamageError, one that is missing is null', asy
   expect(() => storage.readFile('node.json')).toThrow(RangeError)
 })
 
-test('A11: what a directory reports of its log does not grow by starts that speak to nobody', async () => {
+test('A11: the recovered log position does not advance across starts that had no contact with a peer', async () => {
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), hardState(1, 5, 1))
@@ -159,7 +159,7 @@ test('A11: what a directory reports of its log does not grow by starts that spea
   expect((await rig.open()).recoveredPosition).toBeGreaterThan(reported[0] ?? Infinity)
 })
 
-test('an older copy of the directory comes up with a lower boot number and log position than it reported before', async () => {
+test('a restored older copy of a directory repeats a boot number and has no higher log position than the original', async () => {
   const rig = new Rig()
   await rig.put(await rig.open(), created(1))
   rig.world.crash({ powerLoss: true })

@@ -5,7 +5,7 @@ import { compacted, created, entries, hardState, head, replicaOf, Rig, settle } 
 const KIB = 1024
 const MIB = 1024 * KIB
 
-test('however often a node that writes little is started, its log does not grow', async () => {
+test('the log of a node that writes little does not grow with the number of restarts', async () => {
   const rig = new Rig()
   for (let boot = 1; boot <= 40; boot += 1) {
     const storage = await rig.open()
@@ -24,7 +24,7 @@ test('however often a node that writes little is started, its log does not grow'
   }
 })
 
-test('on a nearly full disk the log leaves to the state store what is left, and goes on when it needs a segment', async () => {
+test('on a nearly full disk, the log leaves the free space to the state store until it needs a new segment', async () => {
   const rig = new Rig({ segmentBytes: 16 * MIB, capacityBytes: 4_000 * MIB })
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -58,7 +58,7 @@ test('on a nearly full disk the log leaves to the state store what is left, and 
   expect(free()).toBeGreaterThan(5 * MIB)
 })
 
-test('a log that comes to need a segment while there is none to spare takes what is left, and goes on', async () => {
+test('a log that needs a segment and has no spare segment uses the remaining space and continues', async () => {
   for (const size of [300, 450, 500, 555, 700]) {
     const rig = new Rig({ segmentBytes: 16 * MIB, capacityBytes: 4_000 * MIB })
     const storage = await rig.open()
@@ -78,7 +78,7 @@ test('a log that comes to need a segment while there is none to spare takes what
   }
 })
 
-test('a disk that was full for a moment is no reason to call it low for longer', async () => {
+test('lowOnSpace clears soon after a briefly full disk has space again', async () => {
   const rig = new Rig({ segmentBytes: 16 * MIB, capacityBytes: 4_000 * MIB })
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -103,7 +103,7 @@ test('a disk that was full for a moment is no reason to call it low for longer',
   expect(low.lastIndexOf(true)).toBeLessThan(4)
 })
 
-test('the ballast is kept for when it is needed: a node with a full disk can be started again', async () => {
+test('the ballast is kept until it is needed, so a node with a full disk can be restarted', async () => {
   const rig = new Rig({ segmentBytes: 16 * MIB, capacityBytes: 4_000 * MIB })
   const storage = await rig.open()
   await rig.put(storage, created(1))

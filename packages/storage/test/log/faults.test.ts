@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { created, entries, hardState, key, logOf, replicaOf, Rig, settle } from './rig.ts'
 
-test('G3, G4, G5, G9: the nth write or sync fails: it is reported once, nothing more is written or acknowledged', async () => {
+test('G3, G4, G5, G9: a failed write or sync is reported once, and nothing is written or acknowledged after it', async () => {
   let failed = 0
   for (const operation of ['write', 'sync'] as const) {
     for (let nth = 1; nth <= 30; nth += 1) {
@@ -40,7 +40,7 @@ test('G3, G4, G5, G9: the nth write or sync fails: it is reported once, nothing 
   expect(failed).toBeGreaterThan(25)
 }, 60_000)
 
-test('a sync that fails while the directory is opened rejects and leaves nothing open', async () => {
+test('opening a directory rejects if a sync fails, and the directory can be opened afterwards', async () => {
   for (let nth = 1; nth <= 3; nth += 1) {
     const rig = new Rig()
     rig.world.failNext('sync', nth, 'EIO')
@@ -51,7 +51,7 @@ test('a sync that fails while the directory is opened rejects and leaves nothing
   }
 })
 
-test('G10: low space is reported before it is missing, and the log goes on for what it has prepared', async () => {
+test('G10: low space is reported before the disk is full, and the log still accepts writes then', async () => {
   const rig = new Rig({ capacityBytes: 8 * 64 * 1024 })
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -84,7 +84,7 @@ async function filledUp(): Promise<Rig> {
   return rig
 }
 
-test('G10: ENOSPC that reaches the log ends it, and every acknowledged record is there when there is space again', async () => {
+test('G10: ENOSPC stops the log, and every acknowledged record is recovered once there is space again', async () => {
   const rig = await filledUp()
   expect(rig.failures).toHaveLength(1)
   expect(String(rig.failures[0])).toContain('no space')
@@ -96,7 +96,7 @@ test('G10: ENOSPC that reaches the log ends it, and every acknowledged record is
   expect(logOf(await rig.open(), 1)).toHaveLength(acknowledged)
 })
 
-test('the ballast is given back so that a segment can still be made', async () => {
+test('the ballast is deleted to make room for a new segment', async () => {
   const rig = new Rig({ capacityBytes: 9 * 64 * 1024 })
   const storage = await rig.open()
   await settle()
@@ -108,7 +108,7 @@ test('the ballast is given back so that a segment can still be made', async () =
   expect(rig.world.paths().filter((path) => path.endsWith('ballast'))).toHaveLength(0)
 })
 
-test('A15: how long a write or sync has been in flight is reported', async () => {
+test("A15: the log's stats report since when a write or sync has been in flight", async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.idle()
@@ -120,7 +120,7 @@ test('A15: how long a write or sync has been in flight is reported', async () =>
   expect(storage.log.stats.busySince).toBeNull()
 })
 
-test('a replica that was quarantined is left out of what a later removal and creation make', async () => {
+test('a new incarnation of a quarantined replica is live after a restart', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), { kind: 'condemned', ...key(1), reason: 'diverged' })
@@ -129,7 +129,7 @@ test('a replica that was quarantined is left out of what a later removal and cre
   expect(replicaOf(await rig.open(), 1)).toMatchObject({ state: 'live', incarnation: 2, lastIndex: 1 })
 })
 
-test('G10: starts that fail for want of space leave no files behind that take more of it', async () => {
+test('G10: starts that fail for lack of space leave no extra segments behind', async () => {
   const rig = await filledUp()
   rig.world.crash({ powerLoss: false })
   const segments = rig.segments()
@@ -140,7 +140,7 @@ test('G10: starts that fail for want of space leave no files behind that take mo
   }
 })
 
-test('starts that fail before the log has its first segment leave no file of zeros behind', async () => {
+test('starts that fail before the log has its first new segment leave no empty segment behind', async () => {
   const rig = new Rig()
   await rig.put(await rig.open(), created(1))
   rig.world.crash({ powerLoss: false })

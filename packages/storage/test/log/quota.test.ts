@@ -8,7 +8,7 @@ function ballast(rig: Rig): string[] {
   return rig.world.paths().filter((path) => path.includes('ballast'))
 }
 
-test('while the next segment cannot be laid in stock the log goes on, and keeps the ballast for when one is needed', async () => {
+test('the log continues and keeps its ballast if the quota leaves no room to preallocate a spare segment', async () => {
   const rig = new Rig({ segmentBytes: SEGMENT_BYTES })
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -22,7 +22,7 @@ test('while the next segment cannot be laid in stock the log goes on, and keeps 
   expect(ballast(rig)).toHaveLength(1)
 })
 
-test('a node whose quota is used up starts by its ballast, and without one it says why it does not', async () => {
+test('a node whose quota is used up starts by deleting its ballast, and without a ballast reports NO_SPACE', async () => {
   const rig = new Rig({ segmentBytes: SEGMENT_BYTES })
   const storage = await rig.open()
   await rig.put(storage, created(1), entries(1, 1, 3, 1))
@@ -44,7 +44,7 @@ test('a node whose quota is used up starts by its ballast, and without one it sa
   expect(logOf(await rig.open(), 1)).toHaveLength(3)
 })
 
-test('a quota that has no room for a ballast keeps no node from starting', async () => {
+test('a node starts without a ballast if its quota has no room for the ballast', async () => {
   const sizes = [20, 10, 5, 4, 3, 2].map((segments) => segments * SEGMENT_BYTES)
   const found = new Set<number>()
   for (const quotaBytes of sizes) {

@@ -32,7 +32,7 @@ async function churn(rig: Rig, storage: Storage, from: number, to: number, compa
   await rig.idle()
 }
 
-test('A4: a quiet group keeps its term, vote, tombstone and compaction point when its segments are gone', async () => {
+test('A4: an idle group keeps its term, vote, tombstone and compaction point when its segments are deleted', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   rig.content.checkpointNumber = 1
@@ -57,7 +57,7 @@ test('A4: a quiet group keeps its term, vote, tombstone and compaction point whe
   }
 })
 
-test('G7: no segment goes before the preamble that replaces it is synced: whichever sync fails, a power loss then loses nothing', async () => {
+test('G7: a segment is deleted only after the preamble that replaces it is synced, so a failed sync loses nothing', async () => {
   let failures = 0
   const untilSyncFails = async (nth: number): Promise<Rig> => {
     const rig = new Rig({ seed: nth })
@@ -82,7 +82,7 @@ test('G7: no segment goes before the preamble that replaces it is synced: whiche
   expect(rig.world.paths()).not.toContain(`${DIRECTORY}/log/log-00000001.seg`)
 })
 
-test('a group that cannot compact has its few records written again, so that the log stays bounded', async () => {
+test('the few records of a group that cannot compact are copied forward, so the log stays bounded', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(
@@ -106,7 +106,7 @@ test('a group that cannot compact has its few records written again, so that the
   }
 })
 
-test('C6: a truncation or a compaction at the moment when older entries of the group are written again undoes neither', async () => {
+test("C6: copying a group's old entries forward does not undo a concurrent truncation or compaction", async () => {
   const changes = [
     { records: [entries(1, 5, 7, 2)], left: ['1/1', '2/1', '3/1', '4/1', '5/2', '6/2', '7/2'] },
     { records: [compacted(1, 4, 1, 1)], left: ['5/1', '6/1'] },
@@ -138,7 +138,7 @@ test('C6: a truncation or a compaction at the moment when older entries of the g
   expect(writtenAgain).toBeGreaterThan(30)
 })
 
-test('an idle log gives back what nobody needs any more: where space is short nothing else may be written before', async () => {
+test('an idle log deletes the segments that a compaction has freed, without waiting for more writes', async () => {
   // The result must not depend on how full the newest segment is.
   for (let last = 58; last <= 62; last += 1) {
     const rig = new Rig({ retainBytes: 128 * 1024 })
@@ -159,7 +159,7 @@ test('an idle log gives back what nobody needs any more: where space is short no
   }
 })
 
-test('the log asks for compaction where it grows beyond what it should retain, the oldest holder first', async () => {
+test('a log beyond its retention size asks for compaction, first of the group with the oldest entries', async () => {
   const rig = new Rig({ retainBytes: 128 * 1024 })
   const storage = await rig.open()
   await rig.put(storage, created(1), created(2), created(3), entries(3, 1, 2, 1))
@@ -174,7 +174,7 @@ test('the log asks for compaction where it grows beyond what it should retain, t
   expect(wanted[1]?.index).toBe(2)
 })
 
-test('segments go strictly oldest first, and the oldest that a preamble needs is there after every crash', async () => {
+test('segments are deleted or recycled strictly oldest first', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(2))
@@ -187,7 +187,7 @@ test('segments go strictly oldest first, and the oldest that a preamble needs is
   expect(gone).toEqual(gone.toSorted())
 })
 
-test('a whole segment that nobody needs becomes the next one, and what it held is not read again', async () => {
+test('an obsolete segment is recycled as the next segment, and its old records are never read again', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(2))
@@ -203,7 +203,7 @@ test('a whole segment that nobody needs becomes the next one, and what it held i
   expect(again.damage).toBeNull()
 })
 
-test('a prepared segment of an earlier boot is discarded and its number never used again', async () => {
+test('a segment preallocated by an earlier boot is discarded, and its number is never reused', async () => {
   const rig = new Rig()
   const seen = new Set<string>()
   const segments = (): string[] =>
@@ -224,7 +224,7 @@ test('a prepared segment of an earlier boot is discarded and its number never us
   }
 })
 
-test('records of more than the quarter of a segment that nobody compacts leave the oldest segment in several steps', async () => {
+test('uncompacted records that exceed a quarter of a segment are copied out of the oldest segment in several steps', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), created(2))
@@ -243,7 +243,7 @@ test('records of more than the quarter of a segment that nobody compacts leave t
   expect(logOf(again, 1)).toEqual(expected)
 })
 
-test('however many records keep the oldest segment, one roll of the log writes a bounded number of them again', () => {
+test('one roll of the log copies a bounded number of records, however many records pin the oldest segment', () => {
   const replica = new ReplicaLog(key(1), new Uint8Array(0))
   for (let index = 1; index <= 3 * REWRITE_RUNS_MAX; index += 1) {
     replica.runs.push(createRun([entry(index, 1)], { segment: 1, offset: index * 4096, bytes: 100 }))

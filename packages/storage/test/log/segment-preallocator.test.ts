@@ -28,7 +28,7 @@ function measuringDisk(): Disk {
   }
 }
 
-test('segments behind the first one of a boot double until they are whole, so that a restart writes few zeros', async () => {
+test('the segments of a boot double in size up to the full size, so that a restart writes few zeros', async () => {
   const made: number[] = []
   const ready: (() => void)[] = []
   const supply = new SegmentPreallocator({
@@ -54,7 +54,7 @@ test('segments behind the first one of a boot double until they are whole, so th
   expect(made).toEqual([8, 16, 32, 40])
 })
 
-test('there is no segment behind the last one whose positions are safe integers', async () => {
+test('makeSegment rejects with LOG_ENDED after the last segment whose positions are safe integers', async () => {
   const last = await makeSegment(measuringDisk(), '/log', SEGMENT_MAX, MIB)
   expect(last.number).toBe(SEGMENT_MAX)
   await expect(makeSegment(measuringDisk(), '/log', SEGMENT_MAX + 1, MIB)).rejects.toMatchObject({
@@ -62,7 +62,7 @@ test('there is no segment behind the last one whose positions are safe integers'
   })
 })
 
-test('a segment that comes to be needed while there was none to spare for a stock takes what is left', async () => {
+test('a segment that is needed at once is created even if there is too little space for a spare segment', async () => {
   const { disk } = createMemoryDisk({ capacityBytes: 20 * MIB })
   disk.makeDirectory('/log')
   const reported: string[] = []
@@ -89,7 +89,7 @@ test('a segment that comes to be needed while there was none to spare for a stoc
   expect(reported).toEqual(['ready'])
 })
 
-test('where the disk writes no zeros by itself, each byte of a segment is written all the same', async () => {
+test('a segment gets its full size on a disk that has no writeZeros', async () => {
   const { disk } = createMemoryDisk()
   disk.makeDirectory('/log')
   const plain: Disk = {

@@ -60,7 +60,7 @@ const payloads = fc.array(
   { minLength: 1, maxLength: 8 },
 )
 
-test('every batch of a segment is read, however pieces cut it', () => {
+test('the reader returns every batch of a segment, including batches that span its reads', () => {
   fc.assert(
     fc.property(payloads, (sizes) => {
       const { file, batches } = segmentOf(sizes)
@@ -72,7 +72,7 @@ test('every batch of a segment is read, however pieces cut it', () => {
   )
 })
 
-test('a flipped byte anywhere in a batch is found, and only that batch is lost', () => {
+test('a flipped byte anywhere in a batch is detected, and only that batch is lost', () => {
   fc.assert(
     fc.property(payloads, fc.nat(), fc.nat(), (sizes, which, where) => {
       const { file, batches } = segmentOf(sizes)

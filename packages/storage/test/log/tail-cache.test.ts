@@ -9,7 +9,7 @@ function written(index: number): EntryRun {
   return run
 }
 
-test('a run that left its log is forgotten at once, however long older ones stay', () => {
+test('a dropped run of entries leaves the tail cache at once, even while older runs remain', () => {
   const cache = new TailCache(1024)
   cache.add(written(1))
   for (let index = 2; index <= 500; index += 1) {
@@ -21,7 +21,7 @@ test('a run that left its log is forgotten at once, however long older ones stay
   expect([cache.runs, cache.bytes]).toEqual([1, 200])
 })
 
-test('beyond its limit the oldest written runs go, and none from the first unwritten one on', () => {
+test('a full tail cache evicts the oldest written runs, but never an unwritten run or the runs after it', () => {
   const cache = new TailCache(1000)
   const runs = [1, 2, 3, 4].map((index) => written(index))
   for (const run of runs) cache.add(run)

@@ -51,7 +51,7 @@ async function filled(rig: Rig): Promise<void> {
   await storage.close()
 }
 
-test('a sector that cannot be read at a start quarantines the replica whose entries it held, and the others live', async () => {
+test('an unreadable sector at start quarantines only the replica whose entries it held', async () => {
   const rig = new Rig()
   await filled(rig)
   const bad = { file: rig.segments().at(-2) ?? '', at: 40 * 1024 }
@@ -64,7 +64,7 @@ test('a sector that cannot be read at a start quarantines the replica whose entr
   expect(replicaOf(storage, 3 - live)?.reason).toContain('damaged')
 })
 
-test('a sector that cannot be read behind what was known to be synced is no torn write', async () => {
+test('an unreadable sector after the last known sync quarantines its replica instead of passing as a torn write', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1))
@@ -76,7 +76,7 @@ test('a sector that cannot be read behind what was known to be synced is no torn
   expect(replicaOf(await rig.open(), 1)?.state).toBe('condemned')
 })
 
-test('a sector that cannot be read while the node runs is damage of the group that is read', async () => {
+test('an unreadable sector in a running node fails only the affected read, with DamageError', async () => {
   const rig = new Rig({ segmentBytes: 8 * 1024 * 1024 })
   const bad = { file: '', at: 0 }
   spoil(rig, bad)
@@ -111,7 +111,7 @@ test('a start that fails while it reads the log leaves no file open', async () =
   expect(open()).toBe(0)
 })
 
-test('a segment whose first block cannot be read is not taken for one that was never begun', async () => {
+test('a segment with an unreadable first block counts as damaged, not as unused', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1))

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { created, entries, entry, hardState, key, logOf, replicaOf, Rig, settle } from './rig.ts'
 
-test('what was synced is there after a crash, for every group', async () => {
+test('the synced records of every group survive a crash', async () => {
   const rig = new Rig()
   const first = await rig.open()
   await rig.put(first, created(1), hardState(1, 3, 2), entries(1, 1, 5, 3))
@@ -22,7 +22,7 @@ test('what was synced is there after a crash, for every group', async () => {
   expect(second.log.syncedPosition).toBeGreaterThan(first.log.syncedPosition)
 })
 
-test('nothing is on disk, and nothing is acknowledged, before flush', async () => {
+test('an appended record is not acknowledged before flush', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   storage.log.append(created(1))
@@ -31,7 +31,7 @@ test('nothing is on disk, and nothing is acknowledged, before flush', async () =
   expect(storage.log.entries(1, 1, 1, 100)).toBeNull()
 })
 
-test('records that arrive during a sync go down together with the next one', async () => {
+test('records that arrive during a sync are written together with the next sync', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   storage.log.append(created(1))
@@ -46,7 +46,7 @@ test('records that arrive during a sync go down together with the next one', asy
   expect(storage.log.stats.syncs - syncs).toBe(1)
 })
 
-test('entries are cut by their bytes and never empty, null outside the log', async () => {
+test('entries() stops at the byte limit but returns at least one entry, and returns null outside the log', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   storage.log.append(created(1))
@@ -57,7 +57,7 @@ test('entries are cut by their bytes and never empty, null outside the log', asy
   expect(storage.log.entries(2, 1, 1, 100)).toBeNull()
 })
 
-test('B8, B9: an append at index i drops what the group has at i and above, in memory and after a crash', async () => {
+test("B8, B9: an append at index i drops the group's entries from i on, in memory and after a crash", async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), entries(1, 1, 4, 1), entries(1, 5, 8, 1))
@@ -73,7 +73,7 @@ test('B8, B9: an append at index i drops what the group has at i and above, in m
   ])
 })
 
-test('a record larger than a segment is kept', async () => {
+test('a record larger than a segment survives a crash', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), entries(1, 1, 1, 1))
@@ -103,7 +103,7 @@ test('a removed replica leaves a tombstone, and only a higher incarnation may fo
   expect(replicaOf(await rig.open(), 1)).toMatchObject({ state: 'live', incarnation: 6 })
 })
 
-test('A1: a term that goes back and a vote that changes are programming mistakes', async () => {
+test('A1: append throws if the term goes back or the vote changes within a term', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   await rig.put(storage, created(1), hardState(1, 4, 2))
@@ -112,14 +112,14 @@ test('A1: a term that goes back and a vote that changes are programming mistakes
   expect(() => storage.log.append(hardState(1, 4, null))).toThrow(/vote of term 4 changes/)
 })
 
-test('a gap between entries is a programming mistake', async () => {
+test('append throws if the entries leave a gap or belong to an unknown group', async () => {
   const storage = await new Rig().open()
   storage.log.append(created(1))
   expect(() => storage.log.append(entries(1, 2, 2, 1))).toThrow(/does not follow/)
   expect(() => storage.log.append(entries(2, 1, 1, 1))).toThrow(/unknown/)
 })
 
-test('an orderly close syncs what is queued', async () => {
+test('close syncs the queued records', async () => {
   const rig = new Rig()
   const storage = await rig.open()
   storage.log.append(created(1))
@@ -130,7 +130,7 @@ test('an orderly close syncs what is queued', async () => {
   expect(logOf(second, 1)).toEqual(['1/1', '2/1', '3/1'])
 })
 
-test('an orderly close ends although something is appended while it waits, and nobody flushes it', async () => {
+test('close finishes even if a record is appended while it waits and is never flushed', async () => {
   for (const isMarked of [false, true])
     for (let turns = 0; turns < 8; turns += 1) {
       const rig = new Rig()

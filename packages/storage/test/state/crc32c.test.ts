@@ -4,14 +4,14 @@ import { describe, expect, it } from 'vitest'
 import { crc32c } from '../../src/state/crc32c.ts'
 
 describe('CRC-32C', () => {
-  it('is the one of RFC 3720', () => {
+  it('crc32c matches the test vectors of RFC 3720', () => {
     expect(crc32c(Buffer.from('123456789'))).toBe(0xe306_9283)
     expect(crc32c(new Uint8Array(32))).toBe(0x8a91_36aa)
     expect(crc32c(new Uint8Array(32).fill(0xff))).toBe(0x62a8_ab43)
     expect(crc32c(new Uint8Array(0))).toBe(0)
   })
 
-  it('does not depend on where in memory the bytes lie', () => {
+  it('crc32c does not depend on the offset of the bytes in their buffer', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 16 }), (bytes, from) => {
         const memory = new Uint8Array(from + bytes.length + 16).fill(0xa5)

@@ -95,7 +95,7 @@ async function judge(directory: string): Promise<Verdict> {
 }
 
 describe('LevelDB with damaged files', () => {
-  it('G2: one flipped bit anywhere in its files is detected or harmless', async () => {
+  it("G2: one flipped bit anywhere in LevelDB's files is detected or harmless", async () => {
     const seed = 7
     const random = createSeededRandom(seed)
     await prepare(join(root, 'state'))
@@ -130,7 +130,7 @@ describe('LevelDB with damaged files', () => {
     expect([...counts.keys()]).toContain('.ldb refused')
   })
 
-  it('G2: a whole sector of a table or of the log turned to zeros is detected or leaves an older checkpoint whole', async () => {
+  it('G2: a zeroed sector in a table or log of LevelDB is detected, or leaves an older checkpoint intact', async () => {
     await prepare(join(root, 'state'))
     for (const name of readdirSync(join(root, 'state')).filter((each) => /[.](?:ldb|log)$/.test(each))) {
       const bytes = readFileSync(join(root, 'state', name))
@@ -147,7 +147,7 @@ describe('LevelDB with damaged files', () => {
     }
   })
 
-  it('a table that a dying process left half-written, named by nobody, is no damage', async () => {
+  it('a half-written table that the manifest does not name does not count as damage', async () => {
     await prepare(join(root, 'state'))
     const table = readdirSync(join(root, 'state')).find((name) => name.endsWith('.ldb')) ?? ''
     const half = readFileSync(join(root, 'state', table)).subarray(0, 700)
@@ -155,7 +155,7 @@ describe('LevelDB with damaged files', () => {
     expect(await judge(join(root, 'state'))).toBe('sound')
   })
 
-  it('the live tables of the manifest are the ones that LevelDB keeps, after many compactions', async () => {
+  it("after many compactions, the live tables read from the manifest are exactly LevelDB's table files", async () => {
     const directory = join(root, 'state')
     const store = await createLevelStateStore({ writeBufferBytes: 64 * 1024 })(directory, 'd')
     const generation = await store.nextGeneration()
@@ -180,7 +180,7 @@ describe('LevelDB with damaged files', () => {
     expect(Math.max(...kept())).toBeGreaterThan(20)
   })
 
-  it('a directory without CURRENT, or without one of its tables, is refused and not begun anew', async () => {
+  it('a directory that lacks CURRENT or a table is refused as DAMAGED, not created anew', async () => {
     await prepare(join(root, 'state'))
     const table = readdirSync(join(root, 'state')).find((name) => name.endsWith('.ldb')) ?? ''
     for (const name of ['CURRENT', table]) {
@@ -191,7 +191,7 @@ describe('LevelDB with damaged files', () => {
     }
   })
 
-  it('G8: a copy taken at any moment of a run, also while LevelDB rotates its log, opens at one whole checkpoint', async () => {
+  it('G8: a copy of the store taken at any moment, even during a log rotation, opens at a complete checkpoint', async () => {
     // A tiny write buffer, so that LevelDB rotates logs and writes tables all the time.
     const openSmall = createLevelStateStore({ writeBufferBytes: 64 * 1024 })
     const store = await openSmall(join(root, 'state'), 'd')
@@ -233,7 +233,7 @@ describe('LevelDB with damaged files', () => {
     }
   })
 
-  it('G3, G4: a failed write rejects, is not retried, and the store refuses everything after it', async () => {
+  it('G3, G4: a failed write rejects and is not retried, and the store refuses every later call', async () => {
     const store = await openLevelStateStore(join(root, 'state'), 'd')
     const generation = await store.nextGeneration()
     // The directory cannot be synced any more, as its name is gone.

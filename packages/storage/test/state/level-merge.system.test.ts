@@ -64,7 +64,7 @@ function megabytesOfLevel1(database: RawDatabase): number {
   return Number(line?.groups?.['size'] ?? Number.NaN)
 }
 
-it('returns the newest version of a row that another release has left above it', async () => {
+it('the engine returns the newest version of a row even if another release left an older version above it', async () => {
   await leaveOldVersion()
   expect(await hasOneVersion(directory)).toBe(false)
   const engine = await openLevelEngine(directory)
@@ -77,7 +77,7 @@ it('returns the newest version of a row that another release has left above it',
   expect(await hasOneVersion(directory)).toBe(false)
 })
 
-it('finds the rows that two tables of a level share', () => {
+it('sharedRows finds the keys that two tables of the same level share', () => {
   const table = (level: number, smallest: string, largest: string): LiveTable => ({
     number: 1,
     level,
@@ -95,7 +95,7 @@ it('finds the rows that two tables of a level share', () => {
   expect(sharedRows(tables).map(String)).toEqual(['m'])
 })
 
-it('gives back the space of deleted rows when it is asked to, but while a view is open', async () => {
+it('mergeFiles frees the space of deleted rows, unless a view is open', async () => {
   const engine = await openLevelEngine(directory, { writeBufferBytes: MIB, tableBytes: MIB })
   // One write each, so that LevelDB moves rows to files before their deletions meet them in memory.
   for (const [at, key] of KEYS.entries()) {

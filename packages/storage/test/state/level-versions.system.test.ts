@@ -11,7 +11,7 @@ const BATCHES = 160
 const ROWS_PER_BATCH = 20
 const ROW_BYTES_MAX = 50_000
 
-it('returns the newest version of each row while a view keeps old ones', async () => {
+it('the engine returns the newest version of each row while an open view keeps old versions', async () => {
   const root = mkdtempSync(join(tmpdir(), 'quorate-versions-'))
   // A small buffer makes LevelDB write and merge tables all the time.
   const engine = await openLevelEngine(root, {
@@ -47,7 +47,7 @@ it('returns the newest version of each row while a view keeps old ones', async (
   }
 })
 
-it('begins no write beside a look-up from before the last one, for which LevelDB would keep old versions', async () => {
+it('a write waits for look-ups that began before the previous write, so that LevelDB keeps no old versions', async () => {
   const root = mkdtempSync(join(tmpdir(), 'quorate-outdated-'))
   const engine = await openLevelEngine(root)
   const write = async (key: string, bytes: number): Promise<void> => {

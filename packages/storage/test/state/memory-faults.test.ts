@@ -18,8 +18,8 @@ function newWorld(seed: number): MemoryStateWorld {
   })
 }
 
-describe('memory twin of the state store', () => {
-  it('G2: a skipped batch is read while the process lives, and is a gap after the next start', async () => {
+describe('the in-memory state store', () => {
+  it('G2: a batch that the disk skips is readable until the process ends, and is a gap after the restart', async () => {
     for (const kind of ['checkpoint', 'stage', 'generation'] as const) {
       const world = newWorld(1)
       const store = await world.open('node', 'd')
@@ -42,7 +42,7 @@ describe('memory twin of the state store', () => {
     }
   })
 
-  it('a skipped newest batch is no gap: the store is at the checkpoint before it', async () => {
+  it('if the disk skips the newest batch, the store opens undamaged at the previous checkpoint', async () => {
     const world = newWorld(2)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -55,7 +55,7 @@ describe('memory twin of the state store', () => {
     expect(await contents(again, 1, generation)).toEqual(['a=1'])
   })
 
-  it('G3, G4: the nth write fails, is not retried, and the store refuses everything after it', async () => {
+  it('G3, G4: a failed write is not retried, and the store refuses every later call', async () => {
     const world = newWorld(3)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -76,7 +76,7 @@ describe('memory twin of the state store', () => {
     expect(['1', '2']).toContain(await valueOf(again, 1, generation, 'a'))
   })
 
-  it('G9: what a checkpoint changes is reported when it is down, and never if it fails', async () => {
+  it('G9: the checkpoint number and position change only after the checkpoint is written, and not if it fails', async () => {
     const world = newWorld(7)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -94,7 +94,7 @@ describe('memory twin of the state store', () => {
     expect(numbers()).toEqual([1, 1])
   })
 
-  it('a new head takes the place of one that cannot be read', async () => {
+  it("a new head row replaces an unreadable head and clears the group's damage", async () => {
     const world = newWorld(5)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -107,7 +107,7 @@ describe('memory twin of the state store', () => {
     expect([(await store.heads()).map(({ group }) => group), store.damagedGroups]).toEqual([[1], []])
   })
 
-  it('a flipped bit is noticed while the store is open', async () => {
+  it('a bit that flips while the store is open is detected by the next read', async () => {
     const world = newWorld(4)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -118,7 +118,7 @@ describe('memory twin of the state store', () => {
     expect(store.damagedGroups).toEqual([1])
   })
 
-  it('a crash ends what was under way without an answer, and frees the lock', async () => {
+  it('a crash leaves pending calls unanswered and releases the lock', async () => {
     const world = newWorld(5)
     const store = await world.open('node', 'd')
     const generation = await store.nextGeneration()
@@ -136,7 +136,7 @@ describe('memory twin of the state store', () => {
     expect(answers).toBe(0)
   })
 
-  it('a crash touches only the directory it names', async () => {
+  it('a crash affects only the directory that it names', async () => {
     const world = newWorld(6)
     const [first] = await Promise.all([world.open('one', 'd1'), world.open('two', 'd2')])
     world.crash({ powerLoss: true, directory: 'two' })
@@ -145,7 +145,7 @@ describe('memory twin of the state store', () => {
     expect((await world.open('two', 'd2')).checkpointNumber).toBe(0)
   })
 
-  it('concurrent reads end in an order that the seed decides, and not always in the order of their start', async () => {
+  it('the seed decides the order in which concurrent reads finish', async () => {
     const orders = new Set<string>()
     for (let seed = 0; seed < 20; seed += 1) {
       const [once, again] = [await readOrder(seed), await readOrder(seed)]
@@ -155,7 +155,7 @@ describe('memory twin of the state store', () => {
     expect(orders.size).toBeGreaterThan(5)
   })
 
-  it('a batch under way is there after a crash with some seeds and not with others', async () => {
+  it('a batch in flight survives a crash with some seeds and is lost with others', async () => {
     const found = new Set<string | undefined>()
     for (let seed = 0; seed < 20; seed += 1) {
       const world = newWorld(seed)

@@ -29,7 +29,7 @@ const place = fc.record({
 })
 
 describe('row keys', () => {
-  it('a key says what it was made of, and lies in the range of its generation only', () => {
+  it('a row key parses back into its parts, and lies only in the range of its own generation', () => {
     fc.assert(
       fc.property(place, place, (one, other) => {
         const key = rowKey(one.group, one.generation, one)
@@ -43,7 +43,7 @@ describe('row keys', () => {
     )
   })
 
-  it('keys sort as kind, slot and user key do', () => {
+  it('row keys sort by kind, then slot, then user key', () => {
     fc.assert(
       fc.property(place, place, (one, other) => {
         const expected = one.kind - other.kind || one.slot - other.slot || Buffer.compare(one.key, other.key)
@@ -53,8 +53,8 @@ describe('row keys', () => {
   })
 })
 
-describe('seals', () => {
-  it('a sealed value comes back under its key, and any flipped bit of key or value is noticed', () => {
+describe('row checksums', () => {
+  it('verifyChecksum returns the original value, and detects any flipped bit in the key or the value', () => {
     fc.assert(
       fc.property(place, fc.uint8Array({ maxLength: 60 }), fc.nat(), (at, value, draw) => {
         const key = rowKey(at.group, at.generation, at)
@@ -79,7 +79,7 @@ function outcome(noise: Uint8Array): string {
 }
 
 describe('head rows', () => {
-  it('a head comes back as it was', () => {
+  it('a head row survives encoding and decoding', () => {
     const number = fc.nat({ max: Number.MAX_SAFE_INTEGER })
     const list = fc.array(number, { maxLength: 5 })
     const configuration = fc.record({ voters: list, outgoing: list, learners: list, learnersNext: list })
@@ -99,7 +99,7 @@ describe('head rows', () => {
     )
   })
 
-  it('bytes that are no head are refused with a typed error, whatever they are', () => {
+  it('decodeHead throws MalformedHeadError for truncated or malformed bytes', () => {
     const bytes = encodeHead({ ...head(1, 2, 3), machine: new Uint8Array(0) })
     for (let length = 0; length < bytes.length; length += 1) {
       expect(() => decodeHead(bytes.subarray(0, length))).toThrow(MalformedHeadError)
@@ -113,7 +113,7 @@ describe('head rows', () => {
 })
 
 describe('ordered rows', () => {
-  it('hold what a sorted map would, and a range once taken does not change', () => {
+  it('OrderedRows matches a sorted map, and later writes do not change a range that was already returned', () => {
     const step = fc.tuple(
       fc.uint8Array({ maxLength: 2 }),
       fc.option(fc.uint8Array({ maxLength: 2 })),
@@ -149,7 +149,7 @@ describe('ordered rows', () => {
   })
 })
 
-describe('chains of numbers', () => {
+describe('the numbering of checkpoints and batches', () => {
   const newest = CHAIN_ROWS + 10
   const operations: RowOperation[] = []
   const collect = {
@@ -175,7 +175,7 @@ describe('chains of numbers', () => {
     return damage
   }
 
-  it('G2: after more numbers than rows a complete chain has no gap, and a row of the round before is one', async () => {
+  it('G2: a missing or outdated row in the ring of checkpoint and batch numbers is reported as a gap', async () => {
     expect(await damageAfter(() => {})).toBeNull()
     const stale = systemKey(SYSTEM_KIND.checkpoint, 5)
     const rows: RowOperation[] = []
@@ -196,8 +196,8 @@ describe('chains of numbers', () => {
   })
 })
 
-describe('slices', () => {
-  it('no turn of the event loop puts more than about a millisecond of rows into a batch', async () => {
+describe('large checkpoints', () => {
+  it('a checkpoint adds fewer than 250 rows to its batch in each turn of the event loop', async () => {
     const timers = new VirtualTime().autoAdvance().timers
     const store = await createMemoryStateWorld({ timers, random: createSeededRandom(1) }).open('node', 'd')
     const generation = await store.nextGeneration()

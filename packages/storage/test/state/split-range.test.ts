@@ -7,7 +7,7 @@ const anyKey = fc.uint8Array({ minLength: 1, maxLength: 30 }).map((bytes) => Buf
 const isIn = (key: Uint8Array, { from, to }: RowRange): boolean =>
   Buffer.compare(from, key) <= 0 && Buffer.compare(key, to) < 0
 
-it('puts each row into one part, and no more than fit unless their keys begin alike', async () => {
+it('splitRange puts each row into exactly one part, and exceeds the row limit only for keys with a long common prefix', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.uniqueArray(anyKey, { selector: (key) => key.toString('hex'), maxLength: 50 }),

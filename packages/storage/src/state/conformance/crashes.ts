@@ -7,7 +7,7 @@ const ROUNDS = 12
 const ROWS = 40
 
 export function crashTests(create: CreateStateStoreWorld): void {
-  it('E7: rows, applied index and checkpoint number are of one checkpoint, whenever the process dies', () =>
+  it('E7: after a crash at any time, rows, applied index and checkpoint number all belong to one checkpoint', () =>
     inWorld(create, 40, async (world) => {
       let store = await world.open()
       const generation = await store.nextGeneration()
@@ -43,7 +43,7 @@ export function crashTests(create: CreateStateStoreWorld): void {
 }
 
 export function interleavingTests(create: CreateStateStoreWorld): void {
-  it('a process that dies while it drops a generation drops the rest next time', () =>
+  it('a generation that was partly dropped before a crash can be dropped completely after the restart', () =>
     inWorld(create, 41, async (world) => {
       const store = await world.open()
       const live = await store.nextGeneration()
@@ -68,7 +68,7 @@ export function interleavingTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('staging, generations and a checkpoint at the same time leave numbers without a gap', () =>
+  it("concurrent staging and checkpoints leave no gap in the numbers of the store's batches", () =>
     inWorld(create, 42, async (world) => {
       const store = await world.open()
       const live = await store.nextGeneration()

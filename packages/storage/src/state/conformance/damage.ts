@@ -19,7 +19,7 @@ import {
 } from './world.ts'
 
 export function damageTests(create: CreateStateStoreWorld): void {
-  it('G2: a flipped byte anywhere in a row rejects every read of it with its group, and no other group is hit', () =>
+  it('G2: a flipped byte in a row fails every read of that row, names its group, and affects no other group', () =>
     inWorld(create, 60, async (world) => {
       const generation = await twoGroups(world, 3)
       const [key, sealed] = await storedRow(world, 1, 'a')
@@ -53,7 +53,7 @@ export function damageTests(create: CreateStateStoreWorld): void {
 }
 
 export function headDamageTests(create: CreateStateStoreWorld): void {
-  it('a corrupt byte in a head damages only that replica', () =>
+  it("a corrupt byte in a replica's head row damages only that replica", () =>
     inWorld(create, 62, async (world) => {
       const generation = await twoGroups(world, 2)
       const key = headKey(1)
@@ -73,7 +73,7 @@ export function headDamageTests(create: CreateStateStoreWorld): void {
       }
     }))
 
-  it('a lost head is damage', () =>
+  it('a missing head row marks the store as damaged', () =>
     inWorld(create, 63, async (world) => {
       await twoGroups(world, 2)
       await world.tamper(headKey(1), null)
@@ -84,7 +84,7 @@ export function headDamageTests(create: CreateStateStoreWorld): void {
 }
 
 export function gapTests(create: CreateStateStoreWorld): void {
-  it('G2: a gap in the numbers of checkpoints or batches is damage, and a damaged store refuses every write', () =>
+  it('G2: a gap in the numbers of checkpoints or batches marks the store as damaged, and it then refuses writes', () =>
     inWorld(create, 64, async (world) => {
       const generation = await twoGroups(world, 5)
       for (const [kind, number] of [
@@ -112,7 +112,7 @@ export function gapTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('a bad row in a generation that no head names is damage of the whole store, and is not swept away', () =>
+  it('a corrupt row in a generation without a head marks the whole store as damaged, and is not deleted', () =>
     inWorld(create, 65, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -128,7 +128,7 @@ export function gapTests(create: CreateStateStoreWorld): void {
 }
 
 export function refusalTests(create: CreateStateStoreWorld): void {
-  it('a store refuses to open in another directory, twice, in an older release, or without its identity', () =>
+  it('a store refuses to open if it is already open, belongs to another directory, is too new or lacks its identity', () =>
     inWorld(create, 80, async (world) => {
       const store = await world.open('mine')
       await expect(world.open('mine')).rejects.toMatchObject({ code: 'IN_USE' })
@@ -147,7 +147,7 @@ export function refusalTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('a data directory has one lock holder at a time, and its store opens under the lock', () =>
+  it('a data directory can be locked only once at a time, and its store can be opened while it is locked', () =>
     inWorld(create, 82, async (world) => {
       const lock = await world.lock()
       await expect(world.lock()).rejects.toMatchObject({ code: 'IN_USE' })

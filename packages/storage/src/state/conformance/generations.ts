@@ -63,7 +63,7 @@ export function orphanTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('every orphaned generation of several groups is found among larger live generations', () =>
+  it('strayGenerations finds the orphaned generations of several groups, including those beside live generations', () =>
     inWorld(create, 23, async (world) => {
       const store = await world.open()
       const live = await store.nextGeneration()
@@ -87,7 +87,7 @@ export function orphanTests(create: CreateStateStoreWorld): void {
 }
 
 export function generationNumberTests(create: CreateStateStoreWorld): void {
-  it('a generation number is never handed out twice, whatever ends the process', () =>
+  it('a generation number is never issued twice, even across crashes and restarts', () =>
     inWorld(create, 24, async (world) => {
       const seen: number[] = []
       for (let boot = 0; boot < 6; boot += 1) {
@@ -154,7 +154,7 @@ export function ruleTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('a call that breaks the rules of generations is refused as a programming mistake, and nothing is written', () =>
+  it('a call that breaks the rules of generations rejects and writes nothing', () =>
     inWorld(create, 26, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()

@@ -26,7 +26,7 @@ export function semanticTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('rows, heads, number and position of a checkpoint are read back, also after a restart', () =>
+  it('the rows, heads, number and log position of a checkpoint can be read back after a restart', () =>
     inWorld(create, 2, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -46,7 +46,7 @@ export function semanticTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('values come in the order of the keys, a missing or deleted row is undefined, an empty value is a value', () =>
+  it('getMany returns values in the order of its keys, undefined for missing rows, and empty values as empty', () =>
     inWorld(create, 3, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -68,7 +68,7 @@ export function semanticTests(create: CreateStateStoreWorld): void {
 }
 
 export function scanTests(create: CreateStateStoreWorld): void {
-  it('a scan returns the first rows of its kind and slot from a key on, in order, and nothing of their neighbours', () =>
+  it('a scan returns rows of only its kind and slot, in order, from its start key up to its limit', () =>
     inWorld(create, 6, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -100,7 +100,7 @@ export function scanTests(create: CreateStateStoreWorld): void {
 export function snapshotTests(create: CreateStateStoreWorld): void {
   seekTest(create)
 
-  it('a snapshot returns rows in key order, in non-empty pages of about the requested size', () =>
+  it('a store snapshot returns rows in key order, in non-empty pages of about the requested size', () =>
     inWorld(create, 4, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -121,7 +121,7 @@ export function snapshotTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('a snapshot shows the moment it was opened while checkpoints go on', () =>
+  it('a store snapshot keeps showing the rows from when it was opened, while later checkpoints are written', () =>
     inWorld(create, 5, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -160,7 +160,7 @@ export function snapshotTests(create: CreateStateStoreWorld): void {
 
 /** Tests `seek`, which a backup uses to skip the slots that it does not need. */
 function seekTest(create: CreateStateStoreWorld): void {
-  it('a snapshot can seek forward by any distance, and ends if no row follows the target', () =>
+  it('a store snapshot can seek forward by any distance, and ends if no row follows the target', () =>
     inWorld(create, 6, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
@@ -203,7 +203,7 @@ export function abandonTests(create: CreateStateStoreWorld): void {
 }
 
 export function randomTests(create: CreateStateStoreWorld): void {
-  it('any sequence of checkpoints leaves exactly the rows of the last writes, group by group', async () => {
+  it('after any sequence of checkpoints, each group holds exactly its most recently written rows', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(changeList, { minLength: 1, maxLength: 5 }), fc.nat(), (steps, seed) =>
         inWorld(create, seed, async (world) => {

@@ -8,7 +8,7 @@ const SLOTS = [0, 1, 5, 255, 256, 16_383]
 const KINDS = [3, 4, 5]
 
 export function walkTests(create: CreateStateStoreWorld): void {
-  it('a walk returns the rows of its kind, slots and prefix in order, up to its limits, and says whether there are more', async () => {
+  it('a walk of the store returns the matching rows in order up to its limits, and says whether there are more', async () => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', '\0'), maxLength: 4 })
     const rows = fc.uniqueArray(
       fc.record({ key, kind: fc.constantFrom(...KINDS), slot: fc.constantFrom(...SLOTS), size: fc.nat(90) }),
@@ -63,7 +63,7 @@ export function walkTests(create: CreateStateStoreWorld): void {
 
 /** Uses small and large gaps between matching rows, so that the walk reads through some gaps and seeks over others. */
 export function longWalkTests(create: CreateStateStoreWorld): void {
-  it('a walk skips any number of rows that do not match', () =>
+  it('a walk of the store skips any number of rows that do not match', () =>
     inWorld(create, 8, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()

@@ -19,7 +19,7 @@ const codeOf = (json: string): string => {
   return 'code' in result ? result.code : 'changed'
 }
 
-describe('a change of the plan', () => {
+describe('changes of the plan', () => {
   it.each([
     ['{"constructor":{"copies":7}}', 'BAD_REQUEST'],
     ['{"__proto__":{"copies":7}}', 'BAD_REQUEST'],
@@ -32,21 +32,21 @@ describe('a change of the plan', () => {
     ['{"bytesPerSecond":-1}', 'BAD_REQUEST'],
     ['{"bytesPerSecond":0}', 'changed'],
     ['{"bytesPerSecond":1048576}', 'changed'],
-  ])('of %s is %s', (json, code) => expect(codeOf(json)).toBe(code))
+  ])('the plan change %s is answered with %s', (json, code) => expect(codeOf(json)).toBe(code))
 
-  it('whose names are lists in lists in lists is refused', () => {
+  it('a plan change with deeply nested lists as node names is refused', () => {
     const deep = '['.repeat(50_000) + ']'.repeat(50_000)
     expect(codeOf(`{"drain":[${deep}]}`)).toBe('UNKNOWN_NODE')
   })
 
-  it('orders no more nodes for a shard than a group can have', () => {
+  it('a move that names more nodes than a group can have is refused', () => {
     const order = (count: number): string =>
       JSON.stringify({ moves: [{ group: 1, nodes: upTo(count).map((at) => `n${at}`) }] })
     const most = limits.configurationReplicas / 2
     expect([codeOf(order(most)), codeOf(order(most + 1))]).toEqual(['changed', 'BAD_REQUEST'])
   })
 
-  it('keeps the last order for a shard: an earlier one would be executed after it', () => {
+  it('the plan keeps only the last move that is ordered for each shard', () => {
     const nodes = (at: number): string[] => [`n${at}`]
     const moves = [1, 2, 1].map((group, at) => ({ group, nodes: nodes(at + 1) }))
     const result = change(JSON.stringify({ moves }))
@@ -57,7 +57,7 @@ describe('a change of the plan', () => {
     ])
   })
 
-  it('never throws, and makes only plans that can be read', () => {
+  it('changePlan never throws, and every plan that it makes can be serialized and parsed', () => {
     const field = fc.oneof(
       fc.constantFrom('copies', 'paused', 'movesAtOnce', 'drain', 'undrain', 'labels', 'moves', 'valueOf'),
       fc.string(),

@@ -70,7 +70,7 @@ it.each<readonly [string, number, Partial<ClusterPlan>, readonly DirId[], number
   // What is needed to leave the nodes of the large zones even is not in the bound.
   ['one of 3 zones has 10 nodes', NODES, { labels: smallZone }, [], 1.5],
   ['5 copies take the place of 3', NODES, { copies: 5 }, [], 1.01],
-])('a plan for 1,000 nodes and 10,000 replicas where %s copies little more than it must', (...given) => {
+])('with 1,000 nodes and 10,000 replicas, a plan copies little more than the minimum when %s', (...given) => {
   const [name, founders, change, lost, ratio] = given
   const world = new PlacementWorld(clusterOf(founders), change)
   for (const node of lost) world.lost.add(node)

@@ -29,7 +29,7 @@ const maxCopiesPerMachine = ({ map }: PlacementWorld, machines: readonly number[
 describe('two nodes on each of three machines', () => {
   const machines = [1, 1, 2, 2, 3, 3]
 
-  it('host each shard on all three machines, and no node more than its share', () => {
+  it('with two nodes on each of three machines, each shard is on all three machines and the load is even', () => {
     const world = founded(machines)
     expect(Math.max(...maxCopiesPerMachine(world, machines))).toBeGreaterThan(1)
     world.settle()
@@ -37,7 +37,7 @@ describe('two nodes on each of three machines', () => {
     expect(world.loads(upTo(6))).toEqual(Array(6).fill(4))
   })
 
-  it('keep three copies of each shard when one machine is gone', () => {
+  it('each shard keeps three copies when one of three machines with two nodes each is lost', () => {
     const world = founded(machines)
     world.settle()
     for (const at of [5, 6]) world.lost.add(dirId(at))
@@ -45,14 +45,14 @@ describe('two nodes on each of three machines', () => {
     expect(shardsOf(world.map).map((group) => hostsOf(group).length)).toEqual(Array(SHARDS).fill(3))
   })
 
-  it('stay as they are while a node of a version is heard that would move everything back', () => {
+  it('copies are not spread over machines while a node of an older version would move them back', () => {
     const world = founded(machines)
     world.isUpgraded = false
     expect(world.next().moves).toEqual([])
   })
 })
 
-it('a leader of an older version and one of today never move the same copy back and forth', () => {
+it('an older and a current meta leader never move the same copy back and forth', () => {
   // The third machine has as many nodes as both others: with an even load, it has a majority of most shards.
   const machines = [1, 2, 3, 3]
   const older = founded([1, 2, 3, 4])
@@ -70,7 +70,7 @@ it('a leader of an older version and one of today never move the same copy back 
   expect(maxCopiesPerMachine(world, machines)).toEqual(Array(SHARDS).fill(1))
 })
 
-it('copies share no machine if there are enough machines, and an upgrade moves little more than the copies that did', () => {
+it('copies share no machine if there are enough machines, and spreading them after an upgrade takes few moves', () => {
   const any = fc.array(fc.nat(6), { minLength: 5, maxLength: 10 })
   fc.assert(
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
@@ -86,18 +86,18 @@ it('copies share no machine if there are enough machines, and an upgrade moves l
 
 it.each([
   ['the first node of each machine', 'a:1 a:2 b:1 b:2 c:1 C:2', 'a:1 b:1 c:1'],
-  ['all nodes, on fewer machines than copies', 'a:1 a:2 b:1 b:2', 'a:1 a:2 b:1 b:2'],
+  ['all nodes if there are fewer machines than copies', 'a:1 a:2 b:1 b:2', 'a:1 a:2 b:1 b:2'],
   [
-    'all nodes on loopback',
+    'all nodes if they are on loopback addresses',
     'localhost:1 localhost:2 [::1]:3 [::1]:4',
     'localhost:1 localhost:2 [::1]:3 [::1]:4',
   ],
-])('a cluster is formed by %s', (_, listed, founders) => {
+])('a cluster is bootstrapped by %s', (_, listed, founders) => {
   const nodes = listed.split(' ').map((address) => ({ address }))
   expect(selectBootstrapNodes(nodes, 3).map(({ address }) => address)).toEqual(founders.split(' '))
 })
 
-it('a machine that only an address tells holds up neither repairs, copies, drains nor orders', () => {
+it('machines that are inferred from addresses do not block repairs, drains or ordered moves', () => {
   const machines = [1, 2, 3, 3]
   const drained = founded(machines, { drained: [dirId(1)] })
   drained.settle()
@@ -122,7 +122,7 @@ describe('the machine of a node', () => {
     return [...machinesOf(nodes, labels).values()]
   }
 
-  it('is the host of its address, by which other nodes reach it', () => {
+  it('the machine of a node is the host of its peer address', () => {
     expect(machines(['10.0.0.1:7500'], ['10.0.0.1:7501'], ['db1.example:7500'])).toEqual([
       '10.0.0.1',
       '10.0.0.1',
@@ -131,10 +131,10 @@ describe('the machine of a node', () => {
   })
 
   it.each([
-    ['letter case, and the dot of a whole name', 'DB1.example.:7500', 'db1.example:7501'],
-    ['IPv4 in IPv6', '[::ffff:a00:1]:7500', '10.0.0.1:7501'],
-    ['IPv6', '[fd00::1]:7500', '[FD00::1]:7501'],
-  ])('does not depend on the spelling: %s', (_, one, other) => {
+    ['letter case and a trailing dot', 'DB1.example.:7500', 'db1.example:7501'],
+    ['mapping IPv4 into IPv6', '[::ffff:a00:1]:7500', '10.0.0.1:7501'],
+    ['the letter case of an IPv6 address', '[fd00::1]:7500', '[FD00::1]:7501'],
+  ])('two addresses name the same machine if they differ only in %s', (_, one, other) => {
     const [first, second] = machines([one], [other])
     expect(first).toBe(second)
     expect(first).not.toBe(null)
@@ -150,11 +150,11 @@ describe('the machine of a node', () => {
     '0.0.0.0:7500',
     '[::]:7500',
     ':7500',
-  ])('is not told by %s', (address) => {
+  ])('the address %s does not identify a machine', (address) => {
     expect(machines([address], [address])).toEqual([null, null])
   })
 
-  it('is what its label says, also for nodes without one at the same address', () => {
+  it('a host label names the machine, also for unlabelled nodes at the same address', () => {
     expect(machines(['10.0.0.1:7500', 'h1'], ['10.0.0.1:7501'], ['10.0.0.2:7500', 'h1'])).toEqual([
       'h1',
       'h1',
@@ -162,7 +162,7 @@ describe('the machine of a node', () => {
     ])
   })
 
-  it('is unknown where labels say that several machines have its address', () => {
+  it('the machine of an unlabelled node is unknown if labels put several machines at its address', () => {
     expect(machines(['lb.example:7500', 'h1'], ['lb.example:7501', 'h2'], ['lb.example:7502'])).toEqual([
       'h1',
       'h2',

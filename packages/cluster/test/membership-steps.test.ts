@@ -53,9 +53,9 @@ describe('the meta group', () => {
     ['an unknown group', { type: 'assign', group: 9, nodes: [dirId(1)] }, 'UNKNOWN_GROUP'],
     ['an unknown node', { type: 'assign', group: 1, nodes: [dirId(1), dirId(9)] }, 'UNKNOWN_NODE'],
     ['a node named twice', { type: 'assign', group: 1, nodes: [dirId(1), dirId(1)] }, 'DUPLICATE_NODE'],
-    ['nobody', { type: 'assign', group: 1, nodes: [] }, 'NO_NODES'],
+    ['an assignment to no nodes', { type: 'assign', group: 1, nodes: [] }, 'NO_NODES'],
     [
-      'the nodes that host it',
+      'an assignment to the nodes that already host the group',
       { type: 'assign', group: 1, nodes: [dirId(3), dirId(1), dirId(2)] },
       'NOTHING_TO_DO',
     ],
@@ -66,8 +66,8 @@ describe('the meta group', () => {
     ],
     ['the end of a change that is not open', { type: 'cancel', group: 1, change: 3 }, 'UNKNOWN_CHANGE'],
     ['the removal of a node with shards', { type: 'removeNode', dirId: dirId(1) }, 'HOSTS_SHARDS'],
-    ['the removal of a stranger', { type: 'removeNode', dirId: dirId(9) }, 'UNKNOWN_NODE'],
-  ])('refuses %s, and nothing changes', (_, command, code) => {
+    ['the removal of an unknown node', { type: 'removeNode', dirId: dirId(9) }, 'UNKNOWN_NODE'],
+  ])('the meta group refuses %s, and leaves the map unchanged', (_, command, code) => {
     const { state, apply } = opened()
     const { map } = state
     expect(apply(command)).toBe(code)
@@ -75,17 +75,21 @@ describe('the meta group', () => {
   })
 
   it.each<readonly [string, MetaCommand, string]>([
-    ['a stranger', { type: 'banNodes', nodes: [dirId(9)], survivors: [] }, 'UNKNOWN_NODE'],
-    ['everybody', { type: 'banNodes', nodes: [1, 2, 3, 4, 5, 6].map(dirId), survivors: [] }, 'LAST_NODE'],
-    ['all copies', { type: 'banNodes', nodes: [1, 2, 3].map(dirId), survivors: [] }, 'NOTHING_LEFT'],
-  ])('does not strike %s out', (_, command, code) => {
+    ['an unknown node', { type: 'banNodes', nodes: [dirId(9)], survivors: [] }, 'UNKNOWN_NODE'],
+    ['all nodes', { type: 'banNodes', nodes: [1, 2, 3, 4, 5, 6].map(dirId), survivors: [] }, 'LAST_NODE'],
+    [
+      'the hosts of all copies of a group',
+      { type: 'banNodes', nodes: [1, 2, 3].map(dirId), survivors: [] },
+      'NOTHING_LEFT',
+    ],
+  ])('the meta group refuses to ban %s', (_, command, code) => {
     const { state, apply } = opened()
     const { map } = state
     expect(apply(command)).toBe(code)
     expect(state.map).toBe(map)
   })
 
-  it('strikes lost nodes out with all that they host; a change that is open goes on without them', () => {
+  it('banning lost nodes removes their replicas, and an open change continues without them', () => {
     const { state, apply } = opened()
     expect(apply({ type: 'assign', group: 1, nodes: [dirId(1), dirId(2), dirId(4)] })).toBe(null)
     const [survivor = 0] = state.map.groups[2]?.replicas.map(({ incarnation }) => incarnation) ?? []
@@ -105,14 +109,14 @@ describe('the meta group', () => {
     expect(open?.replicas.every((replica) => !lost.includes(replica.node))).toBe(true)
   })
 
-  it('refuses a second change of a group while one is open, and takes one of another group', () => {
+  it('the meta group refuses a second open membership change of a group, but accepts a change of another group', () => {
     const { apply } = opened()
     expect(apply({ type: 'assign', group: 1, nodes: [dirId(2), dirId(3), dirId(4)] })).toBe(null)
     expect(apply({ type: 'assign', group: 1, nodes: [dirId(2), dirId(3), dirId(5)] })).toBe('CHANGE_OPEN')
     expect(apply({ type: 'assign', group: 2, nodes: [dirId(2), dirId(3), dirId(4)] })).toBe(null)
   })
 
-  it('keeps the incarnations that go until the log of the group has excluded them', () => {
+  it("the map keeps outgoing replicas until the group's current leader reports the change as settled", () => {
     const { state, apply } = opened()
     const before = state.map.groups[1]?.replicas ?? []
     apply({ type: 'assign', group: 1, nodes: [dirId(2), dirId(3), dirId(4)] })
@@ -132,7 +136,7 @@ describe('the meta group', () => {
     expect(apply(settle)).toBe('UNKNOWN_CHANGE')
   })
 
-  it('F5 F7: mints every incarnation once and raises the epoch with every change, in whatever order commands come', () => {
+  it('F5 F7: each incarnation is issued once and each membership change raises the epoch, in any order of commands', () => {
     const anyNodes = fc.uniqueArray(fc.integer({ min: 1, max: 7 }).map(dirId), { maxLength: 4 })
     const group = fc.integer({ min: 0, max: 3 })
     const change = fc.integer({ min: 0, max: 40 })
@@ -186,7 +190,7 @@ describe('the meta group', () => {
     )
   })
 
-  it('F7: a map that was made before a replica was minted ends nobody, whatever its epoch', () => {
+  it('F7: a map made before a replica was created never marks that replica as removed, whatever its epoch', () => {
     const { state, apply } = opened()
     const old = state.map
     apply({ type: 'assign', group: 1, nodes: [dirId(2), dirId(3), dirId(4)] })
@@ -196,7 +200,7 @@ describe('the meta group', () => {
     expect(isReplicaRemoved(state.map, state.map.groups[1], minted)).toBe(false)
   })
 
-  it('lets a removed directory never in again (A11)', () => {
+  it('a removed directory can never join again (A11)', () => {
     const { state, apply } = opened()
     expect(apply({ type: 'removeNode', dirId: dirId(5) })).toBe(null)
     expect(state.map.nodes.map((one) => one.name)).not.toContain('n5')
@@ -205,7 +209,7 @@ describe('the meta group', () => {
     expect(apply({ type: 'assign', group: 1, nodes: [dirId(5)] })).toBe('UNKNOWN_NODE')
   })
 
-  it('commands and reports come back as they were, and a peer may only report', () => {
+  it('membership commands and reports survive encoding and decoding, and a peer may send only reports', () => {
     const commands: MetaCommand[] = [
       { type: 'assign', group: 1, nodes: [dirId(1)] },
       { type: 'cancel', group: 1, change: 7 },
@@ -238,8 +242,8 @@ function take(model: Model, step: MembershipStep): void {
     : { voters: step.voters, outgoing: voters, learners, learnersNext: [] }
 }
 
-describe('a change of members', () => {
-  it('is finished or undone by whoever leads next, wherever the one before stopped (rule 26)', () => {
+describe('membership changes', () => {
+  it('the next leader finishes or undoes a membership change, at whichever step its predecessor stopped (rule 26)', () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 5 }),
@@ -294,7 +298,7 @@ describe('a change of members', () => {
     )
   })
 
-  it('promotes nobody before all who come are caught up, and never while another configuration is open (rules 8, 9)', () => {
+  it('learners are promoted only when all have caught up and no other configuration is pending (rules 8, 9)', () => {
     const change = { id: 9, target: [2, 3, 4], cancelled: false, term: 1 }
     const base = { self: 2, change, mayChange: true, isCaughtUp: () => true, mayLead: () => true }
     const configuration = { voters: [1, 2, 3], outgoing: [], learners: [4], learnersNext: [] }
@@ -322,8 +326,8 @@ describe('a change of members', () => {
   })
 })
 
-describe('a learner', () => {
-  it('is caught up after a round shorter than an election timeout, not after a longer one (rule 9)', () => {
+describe('learners', () => {
+  it('a learner counts as caught up only after a round that is shorter than an election timeout (rule 9)', () => {
     const learner = new CatchUpTracker()
     expect(learner.observe(0, 100, 0)).toBe(false)
     expect(learner.observe(50, 150, 50)).toBe(false)
@@ -337,7 +341,7 @@ describe('a learner', () => {
     expect(CATCH_UP_ROUND_MS).toBe(limits.electionTimeoutMsMin)
   })
 
-  it('that falls behind for ever is never caught up', () => {
+  it('a learner that always lags 400 ms behind never counts as caught up', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 10, max: 200 }), { minLength: 1, maxLength: 50 }), (pauses) => {
         const learner = new CatchUpTracker()

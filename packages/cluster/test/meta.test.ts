@@ -32,7 +32,7 @@ function restored(state: MetaState): MetaState {
 }
 
 describe('the meta group', () => {
-  it('forms once, opens once, and mints every incarnation once', () => {
+  it('repeated form and open commands change nothing, and every incarnation is unique', () => {
     const state = applied([form, { type: 'open' }, form, { type: 'open' }])
     expect(state.map.epoch).toBe(2)
     expect(state.map.groups.map((group) => group.group)).toEqual([0, 1, 2, 3, 4])
@@ -45,7 +45,7 @@ describe('the meta group', () => {
     expect(new Set(state.map.slots)).toEqual(new Set([1, 2, 3, 4]))
   })
 
-  it('takes a new node under its own directory: the old directory of a wiped node keeps its replicas and never votes for it (A11)', () => {
+  it('a wiped node joins as a new directory, and does not take over the replicas of its old directory (A11)', () => {
     const wiped = { ...node(2), dirId: 'f'.repeat(32) }
     const state = applied([form, { type: 'open' }, { type: 'addNode', node: wiped }])
     expect(state.map.nodes).toHaveLength(4)
@@ -59,7 +59,7 @@ describe('the meta group', () => {
     ).toContain(node(2).dirId)
   })
 
-  it('an undecodable command changes nothing and stops nobody (E8)', () => {
+  it('an undecodable command changes nothing and does not stop the meta group (E8)', () => {
     const state = applied([form])
     const hash = state.map
     state.apply({ index: 2, term: 1, type: 'commands', stamp: 9, payload: new Uint8Array([0xc1, 7]) })
@@ -67,7 +67,7 @@ describe('the meta group', () => {
     expect(state.appliedIndex).toBe(2)
   })
 
-  it('is the same after a restart from a checkpoint at any point', () => {
+  it('the meta group reaches the same state after a restart from a checkpoint at any point', () => {
     const command = fc.oneof(
       fc.constant<MetaCommand>(form),
       fc.constant<MetaCommand>({ type: 'open' }),
@@ -93,7 +93,7 @@ describe('the meta group', () => {
 })
 
 describe('placement', () => {
-  it('gives every slot to a shard, within a tenth of an even share', () => {
+  it('placeSlots gives each shard an even share of the slots, within 10 percent', () => {
     const shards = [1, 2, 3, 4, 5, 6, 7, 8]
     const slots = placeSlots(shards)
     for (const shard of shards) {
@@ -103,7 +103,7 @@ describe('placement', () => {
     }
   })
 
-  it('moves only about its share when a shard joins, and only to the new shard', () => {
+  it('adding a shard moves only about its share of the slots, and only to the new shard', () => {
     const before = placeSlots([1, 2, 3, 4])
     const after = placeSlots([1, 2, 3, 4, 5])
     let moved = 0
@@ -116,7 +116,7 @@ describe('placement', () => {
     expect(moved).toBeLessThan((16_384 / 5) * 1.15)
   })
 
-  it('places each shard on distinct nodes within the bounded load', () => {
+  it('placeReplicas puts the replicas of a shard on distinct nodes, and gives no node more than its share', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 64 }),
@@ -142,7 +142,7 @@ describe('placement', () => {
 })
 
 describe('the plan', () => {
-  it('keeps the newest plan, whatever it says, in a format that versions without plans refuse', () => {
+  it('the meta group stores the newest plan even if it is invalid, in a format that versions without plans refuse', () => {
     const state = applied([form, { type: 'open' }, { type: 'plan', text: '{"paused":true}' }])
     const before = applied([form, { type: 'open' }])
     expect(state.plan).toMatchObject({ epoch: 3, plan: { paused: true, copies: 3 } })
@@ -163,7 +163,7 @@ describe('the plan', () => {
     expect(state.plan).toMatchObject({ epoch: 4, text: '{"copies":7}', plan: { paused: true, copies: 3 } })
   })
 
-  it('refuses a head and rows that do not belong together', () => {
+  it('restoring the meta group throws if its head and its rows do not belong together', () => {
     const plain = applied([form]).freeze()
     const planned = applied([form, { type: 'plan', text: '{}' }]).freeze()
     const at = { index: 2, term: 1 }

@@ -50,23 +50,43 @@ function worldOf({
   return world
 }
 
-describe('a missing copy of a shard', () => {
+describe('missing copies', () => {
   const prospect = (given: Case): string | undefined => {
     const world = worldOf(given)
     const missing = missingCopies(world.map, world.plan, viewsOf(world, given.views))
     return missing.find(({ group }) => group === 1)?.prospect
   }
   it.each<[string, string | undefined, Case]>([
-    ['is none where all hosts are there', undefined, {}],
-    ['comes as soon as a host is silent, and not only once it is lost', 'coming', { silent: [1] }],
-    ['comes to a node that was wiped', 'coming', { nodes: 4, wiped: [1, 4] }],
-    ['comes to nobody where every node has one', 'nobody', { nodes: 3, silent: [1] }],
-    ['comes to no drained node', 'nobody', { silent: [1], plan: { drained: [dirId(4)] } }],
-    ['does not come while moves are paused', 'paused', { silent: [1], plan: { paused: true } }],
-    ['does not come where operators order moves', 'ordered', { silent: [1], views: { isAutomatic: false } }],
-    ['cannot come where the majority is away', 'noMajority', { silent: [1, 2] }],
+    ['no copy is missing if all hosts are reachable', undefined, {}],
     [
-      'does not come where too many nodes are away',
+      'a copy is reported as coming as soon as its host is silent, before the host counts as lost',
+      'coming',
+      { silent: [1] },
+    ],
+    ['a copy is reported as coming to a node that was wiped', 'coming', { nodes: 4, wiped: [1, 4] }],
+    [
+      'a missing copy has no target if every node already hosts the shard',
+      'nobody',
+      { nodes: 3, silent: [1] },
+    ],
+    [
+      'a missing copy has no target if the only free node is drained',
+      'nobody',
+      { silent: [1], plan: { drained: [dirId(4)] } },
+    ],
+    [
+      'a missing copy is reported as paused while moves are paused',
+      'paused',
+      { silent: [1], plan: { paused: true } },
+    ],
+    [
+      'a missing copy waits for an operator if automatic moves are off',
+      'ordered',
+      { silent: [1], views: { isAutomatic: false } },
+    ],
+    ['a missing copy cannot be replaced while its shard has no majority', 'noMajority', { silent: [1, 2] }],
+    [
+      'a missing copy is not replaced while so many nodes are silent that it looks like an outage',
       'outage',
       {
         nodes: 5,
@@ -78,12 +98,12 @@ describe('a missing copy of a shard', () => {
       },
     ],
     [
-      'does not come to a second node, as two copies are no better than one',
+      'a single copy gets no second copy, because two copies tolerate no more failures than one',
       'nobody',
       { nodes: 2, shards: [[1]] },
     ],
     [
-      'takes the place of one of two that are away',
+      'a copy is reported as coming if only one of two silent hosts can be replaced',
       'coming',
       {
         nodes: 8,
@@ -92,13 +112,21 @@ describe('a missing copy of a shard', () => {
         plan: { copies: 5, drained: [6, 7].map(dirId) },
       },
     ],
-    ['comes to a second and a third node', 'coming', { nodes: 3, shards: [[1]] }],
-    ['is none where one copy is wanted', undefined, { nodes: 3, shards: [[1]], plan: { copies: 1 } }],
+    [
+      'copies are reported as coming if a shard with one copy can have three',
+      'coming',
+      { nodes: 3, shards: [[1]] },
+    ],
+    [
+      'no copy is missing if the plan asks for only one copy',
+      undefined,
+      { nodes: 3, shards: [[1]], plan: { copies: 1 } },
+    ],
   ])('%s', (_, expected, given) => {
     expect(prospect(given)).toBe(expected)
   })
 
-  it('is missing until it has come', () => {
+  it('a copy is reported as coming until its move has finished, even if the plan is paused meanwhile', () => {
     const world = worldOf({ silent: [1] })
     const prospects = (): string[] =>
       missingCopies(world.map, world.plan, viewsOf(world))
@@ -121,7 +149,7 @@ describe('a missing copy of a shard', () => {
     return { ...world.views, isLost: (node) => !world.views.isReachable(node) }
   }
 
-  it('is not waited for where the planner has nothing left to do, whatever the cluster looks like', () => {
+  it('no copy is reported as coming or awaited once the planner has nothing left to do', () => {
     fc.assert(
       fc.property(anyWorld, (world) => {
         const views = laterOf(world)
@@ -142,7 +170,7 @@ describe('a missing copy of a shard', () => {
     )
   })
 
-  it('is waited for where the planner would copy one, whatever the cluster looks like', () => {
+  it('a missing copy is reported as coming whenever the planner would replace it', () => {
     fc.assert(
       fc.property(anyWorld, (world) => {
         const views = laterOf(world)
@@ -163,7 +191,7 @@ describe('a missing copy of a shard', () => {
   })
 })
 
-describe('a node that is to stop stays for a shard', () => {
+describe('the copies that a stopping node waits for', () => {
   const awaited = (world: PlacementWorld, change: Partial<ReplicationView> = {}): number[] => {
     const membersOf: ReplicationView['membersOf'] = (group) => world.underWay.get(group)?.hosts ?? null
     return copiesToAwait(world.map, world.plan, viewsOf(world, { membersOf, ...change }), dirId(1))
@@ -174,18 +202,18 @@ describe('a node that is to stop stays for a shard', () => {
     return world
   }
 
-  it('whose copy here is being replaced, and goes if the new host does so, too', () => {
+  it('a stopping node waits while its own copy is being replaced, unless the new host falls silent', () => {
     const world = moving({}, [2, 3, 4])
     expect(awaited(world)).toEqual([1])
     world.silent.add(dirId(4))
     expect(awaited(world)).toEqual([])
   })
 
-  it('and not where another copy is replaced that nobody misses', () => {
+  it("a stopping node does not wait for the move of another node's healthy copy", () => {
     expect(awaited(moving({}, [1, 2, 4]))).toEqual([])
   })
 
-  it('that would lose its majority while a wiped node gets its copies again', () => {
+  it('a stopping node waits if a shard would lose its majority while a wiped node gets its copies back', () => {
     const shards = [three, three]
     const world = worldOf({ shards, meta: [2], wiped: [3, 4] })
     expect(awaited(world)).toEqual([1, 2])
@@ -195,24 +223,24 @@ describe('a node that is to stop stays for a shard', () => {
     expect(awaited(world)).toEqual([])
   })
 
-  it('that has its only copy here, and gets more', () => {
+  it('a stopping node waits if it has the only copy of a shard that is about to get more copies', () => {
     expect(awaited(worldOf({ nodes: 3, shards: [[1]], meta: three }))).toEqual([1])
     expect(awaited(worldOf({ nodes: 2, shards: [[1]], meta: [2] }))).toEqual([])
   })
 
-  it('and not for a node that may come back', () => {
+  it('a stopping node waits for the replacement of a lost node, but not for a node that may come back', () => {
     const world = worldOf({ silent: [3], meta: [2] })
     expect(awaited(world)).toEqual([])
     expect(awaited(world, { isLost: (node) => node === dirId(3) })).toEqual([1])
   })
 
-  it('if it is drained and others can take its place', () => {
+  it('a drained node waits before it stops only if other nodes can take its copies', () => {
     const plan = { drained: [dirId(1)] }
     expect(awaited(worldOf({ plan }))).toEqual([META_GROUP, 1])
     expect(awaited(worldOf({ plan, nodes: 3 }))).toEqual([])
   })
 
-  it('and where it hosts nothing at all it goes at once', () => {
+  it('a stopping node that hosts no replicas does not wait', () => {
     const map: ShardMap = mapOf(4, [[2, 3, 4]], [2, 3, 4])
     expect(awaited(new PlacementWorld(map))).toEqual([])
   })

@@ -53,7 +53,7 @@ function happen(world: PlacementWorld, what: string, at: number): void {
   else if (what === 'return') for (const one of [world.lost, world.silent]) one.clear()
 }
 
-it('moves are safe while nodes fail and come back, and lead to an even cluster in the end', () => {
+it('replica moves stay safe while nodes fail and return, and end in an evenly loaded cluster', () => {
   fc.assert(
     fc.property(events, fc.integer({ min: 1, max: 12 }), (given, shards) => {
       const hosts = placeReplicas(upTo(shards), NODES - 1, 3).map((some) => some.map((at) => at + 1))

@@ -29,23 +29,23 @@ const beginOf = (
   isOverdue = (): boolean => false,
 ): number[] => movesToStart(map, plan, moves, isOverdue).map(({ group }) => group)
 
-describe('moves that may begin', () => {
-  it('copy one replica to each node, and leave a node free for a move that waits for another one', () => {
+describe('starting moves', () => {
+  it('each node receives one copy at a time, and is kept free for an earlier move that is still waiting', () => {
     const moves = [to(1, [2, 3, 4]), to(2, [3, 4, 5]), to(3, [2, 3, 5]), to(4, [2, 3, 6])]
     expect(beginOf(worldOf(), moves)).toEqual([1, 4])
   })
 
-  it('are at most as many as the plan allows, and none while it is paused', () => {
+  it('at most movesAtOnce moves start, and none start while the plan is paused', () => {
     const moves = [to(1, [2, 3, 4]), to(2, [2, 3, 5]), to(3, [2, 3, 6])]
     expect(beginOf(worldOf({ movesAtOnce: 2 }), moves)).toEqual([1, 2])
     expect(beginOf(worldOf({ paused: true }), moves)).toEqual([])
   })
 
-  it('take one step of a shard at a time', () => {
+  it('only one replica move of each shard starts at a time', () => {
     expect(beginOf(worldOf(), [to(1, [1, 2]), to(1, [1, 2, 4]), to(2, [1, 2, 5])])).toEqual([1, 2])
   })
 
-  it('wait for open changes and for the nodes these copy to, but not for overdue ones', () => {
+  it('a replica move waits for open changes and their target nodes, but an overdue change does not hold it up', () => {
     const world = worldOf({ movesAtOnce: 2 })
     world.open(to(1, [2, 3, 4]))
     const moves = [to(1, [2, 3, 5]), to(2, [2, 3, 4]), to(3, [2, 3, 6]), to(4, [2, 3, 7])]
@@ -53,13 +53,13 @@ describe('moves that may begin', () => {
     expect(beginOf(world, moves, () => true)).toEqual([2, 3])
   })
 
-  it('leave nodes free that a stuck change would copy to next', () => {
+  it('no replica move starts to a node that the next step of a stuck change needs', () => {
     const world = worldOf()
     world.open(to(1, [2, 3, 4]))
     expect(beginOf(world, [to(1, [2, 4, 5]), to(2, [2, 3, 5])], () => true)).toEqual([2])
   })
 
-  it('come to an end with everything that was planned, whatever the cluster is like', () => {
+  it('every planned replica move eventually starts, in any cluster', () => {
     fc.assert(
       fc.property(anyWorld, fc.integer({ min: 1, max: 5 }), (world, movesAtOnce) => {
         world.plan = { ...world.plan, movesAtOnce }

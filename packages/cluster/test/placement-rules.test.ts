@@ -18,7 +18,7 @@ const damage = ({ map, quarantined }: PlacementWorld, at: number, shard = 1): vo
 }
 
 describe('damaged replicas', () => {
-  it('are made anew on another node, or else on their own by two changes', () => {
+  it('a damaged replica is recreated on another node, or else removed from its own node and added again', () => {
     const world = worldOf(3, [1, 2, 3])
     damage(world, 2)
     const [without, again] = world.settle().moves
@@ -30,7 +30,7 @@ describe('damaged replicas', () => {
     expect(larger.settle().moves.map(({ nodes }) => nodes.toSorted())).toEqual([all([1, 3, 4])])
   })
 
-  it('stay where their node cannot take them again', () => {
+  it('a damaged replica stays if no node, including its own, can take a new copy', () => {
     const world = worldOf(3, [1, 2, 3])
     damage(world, 2)
     world.full.add(dirId(2))
@@ -39,7 +39,7 @@ describe('damaged replicas', () => {
 })
 
 describe('lost replicas', () => {
-  it('stay until others can take their place, and come first where few sound copies are left', () => {
+  it('a lost replica stays until a node can replace it, and shards with the fewest healthy copies are repaired first', () => {
     const world = worldOf(7, [1, 2, 3, 4, 5], [1, 5, 6], [2, 3, 4])
     world.plan = { ...world.plan, copies: 5 }
     for (const at of [1, 2]) world.lost.add(dirId(at))
@@ -54,7 +54,7 @@ describe('lost replicas', () => {
     expect(small.settle().waits).toBe('shard 1 needs another node to replace n1')
   })
 
-  it('are no reason to move anything while more than a third of the hosts are lost, unless these were wiped', () => {
+  it('no replica is replaced while more than a third of the hosts are lost, unless those hosts were wiped', () => {
     const world = worldOf(5, [1, 2, 3], [1, 2, 4])
     for (const at of [3, 4]) world.lost.add(dirId(at))
     expect(world.next()).toEqual({
@@ -69,7 +69,7 @@ describe('lost replicas', () => {
     expect(world.settle().moves.length).toBeGreaterThan(0)
   })
 
-  it('are left to operators unless the cluster may heal itself, also where a node was wiped', () => {
+  it('with automatic healing off, the planner replaces no replica, not even those of a wiped node', () => {
     const world = worldOf(4, [1, 2, 3])
     const nodes = world.map.nodes.map((node) =>
       node.name === 'n3' ? { ...node, name: `was-${node.dirId}`, peerAddress: 'm4:4' } : node,
@@ -80,8 +80,8 @@ describe('lost replicas', () => {
   })
 })
 
-describe('copies', () => {
-  it('stay two in a cluster of two, and one where there never were more', () => {
+describe('the number of copies', () => {
+  it('in a cluster of two nodes, a shard keeps its one or two copies until the plan asks for one copy', () => {
     const world = worldOf(2, [1, 2], [1])
     expect(world.settle()).toEqual({ moves: [], waits: null })
     world.plan = { ...world.plan, copies: 1 }
@@ -89,15 +89,15 @@ describe('copies', () => {
     expect(hostsNow(world)).toHaveLength(1)
   })
 
-  it('are four only until one is removed or added', () => {
+  it('a shard with four copies is reduced to three', () => {
     const world = worldOf(4, [1, 2, 3, 4])
     world.settle()
     expect(hostsNow(world)).toHaveLength(3)
   })
 })
 
-describe('orders', () => {
-  it('are executed as they are, and what was moved by one stays where others can make up for it', () => {
+describe('ordered moves', () => {
+  it('an ordered move is executed as given, and rebalancing does not undo it if other moves can even the load', () => {
     const world = worldOf(4, [1, 2, 3], [1, 2, 4], [1, 3, 4], [2, 3, 4])
     world.plan = { ...world.plan, moves: [{ group: 1, nodes: [2, 3, 4].map(dirId) }] }
     expect(world.settle(false).moves).toMatchObject([{ group: 1, why: 'ordered' }])
@@ -108,9 +108,9 @@ describe('orders', () => {
   })
 
   it.each([
-    ['copies', [1, 2, 3, 4, 5]],
+    ['the number of copies', [1, 2, 3, 4, 5]],
     ['an even load', [1, 2, 4]],
-  ])('are not undone for %s while they stand', (_, nodes) => {
+  ])('an ordered move is not undone for the sake of %s while the order stands', (_, nodes) => {
     const world = worldOf(5, [1, 2, 3], [1, 2, 3])
     world.plan = { ...world.plan, moves: [1, 2].map((group) => ({ group, nodes: nodes.map(dirId) })) }
     const { moves } = world.next()
@@ -120,7 +120,7 @@ describe('orders', () => {
     ])
   })
 
-  it('are dropped where they are impossible, and people are told why', () => {
+  it('an impossible ordered move is not executed, and the planner reports why', () => {
     const world = worldOf(4, [1, 2, 3])
     const order = (nodes: readonly number[], group = 1): void => {
       world.plan = { ...world.plan, moves: [{ group, nodes: nodes.map(dirId) }] }
@@ -143,20 +143,20 @@ describe('orders', () => {
   })
 })
 
-it('a drained node keeps what nobody else can take, and people are told what is missing', () => {
+it('a drained node keeps the replicas that no other node can take, and the planner reports why', () => {
   const world = worldOf(4, [1, 2, 3], [2, 3, 4])
   world.plan = { ...world.plan, drained: [3, 4].map(dirId) }
   expect(world.settle(false).waits).toMatch(/^n[34] cannot be drained: shard [12] needs another node$/)
   expect(hostsNow(world)).toHaveLength(3)
 })
 
-it('nothing is spread while a host is silent, and people are told so', () => {
+it('replicas are not rebalanced while a host is silent, and the planner reports why', () => {
   const world = worldOf(4, [1, 2, 3], [1, 2, 3])
   world.silent.add(dirId(2))
   expect(world.next()).toEqual({ moves: [], waits: 'replicas will be rebalanced when n2 is reachable again' })
 })
 
-it('nothing is spread from shards of a node that was wiped a moment ago, though its old directory was heard lately', () => {
+it('replicas are not rebalanced right after a node was wiped, although its old directory was heard recently', () => {
   const world = worldOf(4, [1, 2, 3], [1, 2, 3])
   world.wipe(3, 4)
   world.remembered.add(dirId(3))
@@ -171,8 +171,8 @@ const choices = (nodes: readonly number[], size: number): number[][] =>
     ? [[]]
     : nodes.flatMap((node, at) => choices(nodes.slice(at + 1), size - 1).map((rest) => [node, ...rest]))
 
-describe('copies of a shard', () => {
-  it('are spread over zones and hosts as well as any choice of nodes could, if hosts lie within zones', () => {
+describe('the spread of copies', () => {
+  it('copies are spread over zones and hosts as well as any choice of nodes allows, if each host lies in one zone', () => {
     const given = fc.record({
       nodes: fc.integer({ min: 3, max: 8 }),
       shards: fc.array(fc.uniqueArray(fc.nat(7), { minLength: 3, maxLength: 3 }), {
@@ -210,7 +210,7 @@ describe('copies of a shard', () => {
     )
   })
 
-  it('leave no zone with a quorum first, then no host with two, then no zone with two', () => {
+  it('the spread penalty is worst for a quorum in one zone, then for two copies on one host, then for two in one zone', () => {
     const penalty = (...spots: readonly (readonly [string, string])[]): number =>
       spreadPenalty(
         spots.map(([zone, host]): FailureDomain => ({ zone, host, machine: host })),

@@ -9,7 +9,7 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) 
 const shardCounts = fc.integer({ min: 8, max: 1_024 })
 
 describe('placement of 8 to 1,024 shards', () => {
-  it('gives every shard its share of the slots, as evenly as a hash can', () => {
+  it('placeSlots gives every shard its share of the slots, within five standard deviations', () => {
     fc.assert(
       fc.property(shardCounts, (count) => {
         const allocations = new Map<number, number>()
@@ -25,7 +25,7 @@ describe('placement of 8 to 1,024 shards', () => {
     )
   }, 120_000)
 
-  it('moves about 1/N of the slots when a shard joins, all of them to it', () => {
+  it('adding the Nth shard moves about 1/N of the slots, all of them to the new shard', () => {
     fc.assert(
       fc.property(fc.integer({ min: 8, max: 1_023 }), (count) => {
         const before = placeSlots(upTo(count))
@@ -39,7 +39,7 @@ describe('placement of 8 to 1,024 shards', () => {
     )
   }, 120_000)
 
-  it('puts replicas on distinct nodes of which none has more than its share, rounded up', () => {
+  it('placeReplicas uses distinct nodes, and gives no node more than its share, rounded up', () => {
     fc.assert(
       fc.property(shardCounts, fc.integer({ min: 1, max: 9 }), (count, nodes) => {
         const each = Math.min(3, nodes)
@@ -57,7 +57,7 @@ describe('placement of 8 to 1,024 shards', () => {
     )
   }, 120_000)
 
-  it('opens 1,024 shards on nine nodes with a map that fits a frame many times over', () => {
+  it('the map of 1,024 shards on nine nodes takes less than an eighth of a frame', () => {
     const node = (at: number): MapNode => ({
       dirId: String(at).repeat(32).slice(0, 32),
       name: `n${at}`,

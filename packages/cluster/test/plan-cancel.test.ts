@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { planCancel } from '../src/index.ts'
 import { dirId, mapOf, PlacementWorld } from './placement-world.ts'
 
-it('gives a change up that leads to a lost node, once it had time to end, and then chooses another node', () => {
+it('a membership change towards a lost node is cancelled once it is overdue, and another node is then chosen', () => {
   const world = new PlacementWorld(mapOf(5, [[1, 2, 3]]))
   world.lost.add(dirId(2))
   const [move] = world.next().moves
@@ -23,7 +23,7 @@ it('gives a change up that leads to a lost node, once it had time to end, and th
   expect(next).not.toContain(chosen)
 })
 
-it('gives no change up that can end without the lost nodes, however long it copies', () => {
+it('a membership change that can finish without the lost nodes is not cancelled, however long it takes', () => {
   const shards = [
     [1, 2, 3, 4, 5],
     [1, 2, 3, 6, 7],
@@ -43,7 +43,7 @@ it('gives no change up that can end without the lost nodes, however long it copi
   expect(cancelled()).toMatchObject({ group: 1 })
 })
 
-it('gives a change up whose new copy is damaged on arrival, and copies it anew', () => {
+it('a membership change whose new copy arrives damaged is cancelled, and the copy is made again', () => {
   const world = new PlacementWorld(mapOf(4, [[1, 2, 3]]))
   world.lost.add(dirId(2))
   const [move] = world.next().moves

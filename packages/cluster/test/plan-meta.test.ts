@@ -29,7 +29,7 @@ const metaOf = (nodes: number, members: readonly number[]): PlacementWorld => {
 const all = (numbers: readonly number[]): string[] => numbers.map(dirId).toSorted()
 
 describe('the members of the meta group', () => {
-  it('are one, three or five, as many as there are nodes for', () => {
+  it('the meta group has one, three or five members, depending on the number of nodes', () => {
     for (const [nodes, size] of [1, 1, 3, 3, 5, 5, 5].entries())
       expect(settle(metaOf(nodes + 1, [1]))).toHaveLength(size)
   })
@@ -38,17 +38,20 @@ describe('the members of the meta group', () => {
     [[1, 1, 2, 2, 3, 3], 3],
     [[1, 1, 2, 2, 3, 3, 4, 4], 3],
     [[1, 1, 2, 2, 3, 4, 5], 5],
-  ])('are each on a machine of their own, where nodes stand on %j', (machines, size) => {
-    const world = metaOf(machines.length, [1, 2, 3, 4, 5]).standOn(machines)
-    world.isUpgraded = false
-    expect(planOf(world)).toBe(null)
-    world.isUpgraded = true
-    const members = settle(world)
-    expect(members).toHaveLength(size)
-    expect(new Set(machines.filter((_, at) => members.includes(dirId(at + 1)))).size).toBe(size)
-  })
+  ])(
+    'the members of the meta group are on distinct machines if the nodes are on the machines %j',
+    (machines, size) => {
+      const world = metaOf(machines.length, [1, 2, 3, 4, 5]).standOn(machines)
+      world.isUpgraded = false
+      expect(planOf(world)).toBe(null)
+      world.isUpgraded = true
+      const members = settle(world)
+      expect(members).toHaveLength(size)
+      expect(new Set(machines.filter((_, at) => members.includes(dirId(at + 1)))).size).toBe(size)
+    },
+  )
 
-  it('leave drained nodes if others can take their place', () => {
+  it('a meta member on a drained node is replaced only if another node can take its place', () => {
     const world = metaOf(4, [1, 2, 3])
     world.plan = { ...world.plan, drained: [dirId(2)] }
     expect(settle(world)).toEqual(all([1, 3, 4]))
@@ -56,7 +59,7 @@ describe('the members of the meta group', () => {
     expect(settle(world)).toEqual(all([1, 3, 4]))
   })
 
-  it('are replaced where they are lost, also if only some can be', () => {
+  it('lost meta members are replaced, even if there are too few nodes to replace all of them', () => {
     const world = metaOf(6, [1, 2, 3, 4, 5])
     for (const at of [1, 2]) world.lost.add(dirId(at))
     const members = settle(world)
@@ -64,7 +67,7 @@ describe('the members of the meta group', () => {
     for (const at of [3, 4, 5, 6]) expect(members).toContain(dirId(at))
   })
 
-  it('are made anew on their own node where they are damaged and nobody else is there', () => {
+  it('a damaged meta member is recreated on its own node if there is no other node', () => {
     const world = metaOf(3, [1, 2, 3])
     const damaged = world.map.groups[0]?.replicas.find(({ node }) => node === dirId(2))?.incarnation ?? 0
     world.quarantined.add(damaged)
@@ -72,7 +75,7 @@ describe('the members of the meta group', () => {
     expect(world.map.groups[0]?.replicas.map(({ incarnation }) => incarnation)).not.toContain(damaged)
   })
 
-  it('let a node go that leaves the cluster, which is then in no map any more', () => {
+  it('a node that leaves the cluster is taken out of the meta group and then removed from the map', () => {
     const world = metaOf(6, [1, 2, 3, 4, 5])
     world.map = { ...world.map, leaving: [dirId(4)] }
     expect(settle(world)).toEqual(all([1, 2, 3, 5, 6]))
@@ -82,7 +85,7 @@ describe('the members of the meta group', () => {
     expect(settle(small)).toEqual(all([1, 2]))
   })
 
-  it('let a node go also where the disk of another one is lost, and that one is there again', () => {
+  it('a node can leave the meta group even if another member was wiped and has rejoined', () => {
     const world = metaOf(4, [1, 2, 3])
     world.plan = { ...world.plan, drained: [dirId(1)] }
     world.wipe(2, 4)
@@ -91,7 +94,7 @@ describe('the members of the meta group', () => {
     expect(settle(world)).toEqual(all([1, 4]))
   })
 
-  it('stay as they are without a quorum, and while nobody can take the place of a lost one', () => {
+  it('the meta members stay unchanged without a quorum, or if no node can replace a lost member', () => {
     const world = metaOf(4, [1, 2, 3])
     world.lost.add(dirId(1))
     world.full.add(dirId(4))
@@ -101,7 +104,7 @@ describe('the members of the meta group', () => {
     expect(planOf(world)).toBe(null)
   })
 
-  it('are spread over zones', () => {
+  it('the members of the meta group are spread over zones', () => {
     const world = metaOf(9, [1, 2, 3, 4, 5])
     const zoneOf = (at: number): string => (at <= 5 ? 'a' : at <= 7 ? 'b' : 'c')
     world.plan = {
@@ -115,7 +118,7 @@ describe('the members of the meta group', () => {
     expect(zones.toSorted()).toEqual(['a', 'a', 'b', 'b', 'c'].slice(0, zones.length))
   })
 
-  it('only leave the cluster while a plan is paused', () => {
+  it('while the plan is paused, the meta members change only for a node that leaves the cluster', () => {
     const world = metaOf(5, [1, 2, 3])
     world.plan = { ...world.plan, paused: true }
     expect(planOf(world)).toBe(null)
@@ -123,7 +126,7 @@ describe('the members of the meta group', () => {
     expect(planOf(world)).not.toContain(dirId(3))
   })
 
-  it('change safely and come to an end, whatever the cluster is like', () => {
+  it('changes of the meta members are safe and terminate, in any cluster', () => {
     fc.assert(
       fc.property(anyWorld, fc.option(fc.nat(11)), (world, leaving) => {
         const node = leaving === null ? undefined : world.map.nodes[leaving]

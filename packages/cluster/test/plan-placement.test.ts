@@ -15,8 +15,8 @@ const founded = (nodes: number, shards: number, copies: number, all = nodes): Pl
     ),
   )
 
-describe('a plan of who hosts what', () => {
-  it('is safe at each step and leaves nothing to do, whatever the cluster is like', () => {
+describe('the placement planner', () => {
+  it('every planned move is safe and the plan leaves nothing to do, in any cluster', () => {
     fc.assert(
       fc.property(anyWorld, fc.boolean(), (world, isAutomatic) => {
         const reasons = world.settle(isAutomatic).moves.map(({ why }) => why)
@@ -27,7 +27,7 @@ describe('a plan of who hosts what', () => {
     )
   })
 
-  it('leads to an end also where it is made anew after each move', () => {
+  it('placement terminates even if the plan is recomputed after each move', () => {
     fc.assert(
       fc.property(anyWorld, (world) => {
         const most = world.next().moves.length * 2 + 5
@@ -42,7 +42,7 @@ describe('a plan of who hosts what', () => {
     )
   })
 
-  it('lets no old directory stay beside the node that replaces it, where only that one can come', () => {
+  it("a wiped node's new directory takes the place of its old directory if no other node can join the shard", () => {
     const drained = founded(5, 1, 5, 6)
     drained.plan = { ...drained.plan, copies: 5, drained: [dirId(1), dirId(2)] }
     drained.silent.add(dirId(1))
@@ -58,7 +58,7 @@ describe('a plan of who hosts what', () => {
     }
   })
 
-  it('is the same for the same cluster, in whatever order its nodes are listed', () => {
+  it('the placement plan does not depend on the order in which the nodes are listed', () => {
     fc.assert(
       fc.property(anyWorld, fc.infiniteStream(fc.nat()), (world, order) => {
         const plan = world.next()
@@ -71,7 +71,7 @@ describe('a plan of who hosts what', () => {
     )
   })
 
-  it('gives new nodes their share with the fewest moves', () => {
+  it('new nodes get their share of the replicas with the fewest possible moves', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 3, max: 9 }),
@@ -87,7 +87,7 @@ describe('a plan of who hosts what', () => {
     )
   })
 
-  it('empties drained nodes where others can take what they host', () => {
+  it('drained nodes are emptied if other nodes can take their replicas', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 4, max: 12 }),
@@ -109,7 +109,7 @@ describe('a plan of who hosts what', () => {
     )
   })
 
-  it('follows the factor up and down, and never keeps an even number of copies', () => {
+  it("the number of copies follows the plan's setting up and down, and is never even", () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),

@@ -102,8 +102,8 @@ const worldsWith = (
 const even = fc.constant('even' as const)
 const any = fc.constantFrom('auto' as const, 'even', 'together')
 
-describe('the plan of transfers', () => {
-  it('converges in whatever order nodes look, hands nothing back, and is within one where every node hosts every shard', () => {
+describe('the planner of leadership transfers', () => {
+  it('leader balancing converges in any order of nodes, to counts within one if every node hosts every shard', () => {
     fc.assert(
       fc.property(worldsWith(even), fc.infiniteStream(fc.nat(8)), ({ nodes, everywhere, world }, order) => {
         let squares = Infinity
@@ -130,7 +130,7 @@ describe('the plan of transfers', () => {
     )
   })
 
-  it('settles also where all nodes look at once with counts that are late, as long as they do not always look at once', () => {
+  it('leader balancing settles even if several nodes act at once on outdated counts', () => {
     fc.assert(
       fc.property(worldsWith(any), fc.infiniteStream(fc.nat(511)), ({ nodes, world }, sets) => {
         let rounds = 0
@@ -167,7 +167,7 @@ describe('the plan of transfers', () => {
     return [0, 1, 2].map((node) => count(whole, node)).join(' ')
   }
 
-  it('puts leaders together while there is time, and spreads those of a busy node over nodes that have room', () => {
+  it('leaders gather on one node while it has spare time, and spread from a busy node to idle nodes', () => {
     const leader = [0, 0, 0, 0, 0, 0, 0, 0]
     expect(endOf({})).toBe('0 8 0')
     expect(endOf({ leader, times: [BUSY, IDLE, IDLE] }), 'a node without time').toBe('1 0 7')
@@ -176,20 +176,20 @@ describe('the plan of transfers', () => {
     expect(endOf({ times: [BUSY, BUSY, BUSY] }), 'nobody could lead for two').toBe('3 3 2')
   })
 
-  it('puts leaders together where nodes take the CPUs of one machine from each other', () => {
+  it('leaders gather on one node if the nodes compete for the CPUs of one machine', () => {
     const times = [CROWDED, CROWDED, CROWDED]
     expect(endOf({ times, machines: ['a', 'a', 'a'] })).toBe('0 8 0')
     expect(endOf({ times }), 'three machines').toBe('3 3 2')
   })
 
-  it('obeys an operator, and evens out where a node does not say how busy it is', () => {
+  it("leader balancing follows the operator's rule, but spreads evenly if a node does not report its utilization", () => {
     expect(endOf({ rule: 'even', leader: [0, 0, 0, 0, 0, 0, 0, 0] })).toBe('3 3 2')
     expect(endOf({ rule: 'together', times: [BUSY, BUSY, BUSY] })).toBe('0 8 0')
     for (const rule of ['auto', 'together'] as const)
       expect(endOf({ rule, times: [IDLE, null, IDLE], leader: [0, 0, 0, 0, 0, 0, 0, 0] })).toBe('3 3 2')
   })
 
-  it('leaves a leader alone that has just come, unless its node has no time', () => {
+  it('a newly elected leader is not transferred unless its node is busy', () => {
     const world = { hosts: [[0, 1]], leader: [0], rule: 'auto', machines: [] } as const
     const young = (times: readonly NodeUtilization[], leads: number): LeaderView => {
       const view = viewOf({ ...world, leader: [0], times }, 2, 0)
@@ -205,7 +205,7 @@ describe('the plan of transfers', () => {
     expect(planTransfer(young([BUSY, IDLE], 0))).toEqual({ groups: [0], to: 'n1', shedsLoad: true })
   })
 
-  it('takes only heirs, and nobody whose count it does not know; a node that is emptied hands over everything', () => {
+  it('leadership goes only to successors with a known leader count, and a drained node transfers even to a busier node', () => {
     const own = { leads: 5, time: null, host: 'n0' }
     const others = (counts: Readonly<Record<string, number>>): Map<string, NodeLoad> =>
       new Map(Object.entries(counts).map(([node, leads]) => [node, { leads, time: null, host: node }]))

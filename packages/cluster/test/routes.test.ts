@@ -60,8 +60,8 @@ function seen({ groups, nodes }: ShardMap): string {
   return [...hosts, ...nodes.map(({ name, clientAddress }) => `${name} ${clientAddress}`)].join('\n')
 }
 
-describe('a client that has an older map', () => {
-  it('needs no newer one for the steps of a change, and one when the change is settled', () => {
+describe('clients with an older map', () => {
+  it('a client needs no new map during the steps of a membership change, but needs it when the change is settled', () => {
     const meta = new Meta()
     const known = meta.map
     meta.assign(1, 2, 3, 4)
@@ -77,14 +77,14 @@ describe('a client that has an older map', () => {
     expect(isRoutingEquivalent(during, meta.map)).toBe(false)
   })
 
-  it('learns of the new hosts before the last one that it knows is gone', () => {
+  it('a client needs a new map as soon as a membership change opens that replaces all hosts of a shard', () => {
     const meta = new Meta()
     const known = meta.map
     meta.assign(1, 4, 5, 6)
     expect(isRoutingEquivalent(known, meta.map)).toBe(false)
   })
 
-  it('that knows a replica which left learns of that, though the next change is open by then', () => {
+  it('a client whose map lists a replica that has left needs a new map, even if the next change is already open', () => {
     const meta = new Meta()
     const known = meta.map
     meta.assign(1, 2, 3, 4)
@@ -95,7 +95,7 @@ describe('a client that has an older map', () => {
 
   it.each<readonly [string, (map: ShardMap) => ShardMap, boolean]>([
     [
-      'a node moved',
+      'a node changed its client address',
       (map) => ({
         ...map,
         nodes: map.nodes.map((one) => (one.name === 'n2' ? node(2, { clientAddress: 'd:2' }) : one)),
@@ -106,20 +106,23 @@ describe('a client that has an older map', () => {
     ['a node left', (map) => ({ ...map, nodes: map.nodes.slice(0, -1) }), false],
     ['a slot moved', (map) => ({ ...map, slots: map.slots.with(limits.slots - 1, 0) }), false],
     [
-      'a node moved for its peers alone',
+      'a node changed only its peer address',
       (map) => ({
         ...map,
         nodes: map.nodes.map((one) => (one.name === 'n2' ? node(2, { peerAddress: 'i:2' }) : one)),
       }),
       true,
     ],
-    ['a node is to leave', (map) => ({ ...map, leaving: [dirId(6)] }), true],
-  ])('is asked about all that it uses: %s', (_, change, suffices) => {
-    const { map } = new Meta()
-    expect(isRoutingEquivalent(map, { ...change(map), epoch: map.epoch + 1 })).toBe(suffices)
-  })
+    ['a node was marked as leaving', (map) => ({ ...map, leaving: [dirId(6)] }), true],
+  ])(
+    'isRoutingEquivalent decides correctly whether a client needs a new map after %s',
+    (_, change, suffices) => {
+      const { map } = new Meta()
+      expect(isRoutingEquivalent(map, { ...change(map), epoch: map.epoch + 1 })).toBe(suffices)
+    },
+  )
 
-  it('sees what a new one sees, wherever no change is open and it needs no newer map', () => {
+  it('with no change open, an old map is equivalent for routing exactly if it gives the same routes as the new map', () => {
     const command = fc.record({
       group: fc.integer({ min: 1, max: SHARDS }),
       nodes: fc.uniqueArray(fc.integer({ min: 1, max: NODES }), { minLength: 1, maxLength: 3 }),

@@ -129,7 +129,7 @@ const changed = (before: ShardMap, after: ShardMap): Changed[] =>
     .filter(({ from, to }) => from !== to)
 
 describe('slots', () => {
-  it('are founded where shards of equal weight are ranked the highest', () => {
+  it('with equal weights, bestShards gives the same owners as the placement at bootstrap', () => {
     fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 1, max: 2_000 }), { minLength: 1, maxLength: 20 }),
@@ -144,7 +144,7 @@ describe('slots', () => {
   })
 
   it.each([1, 2, 8, 100])(
-    'of %d shards go to a new one as its share, and back to where they were',
+    'a shard added to %d shards gets its share of the slots, and removing it returns them to their old owners',
     (shards) => {
       const cluster = new SlotPlanCluster(shards)
       const { map } = cluster
@@ -163,7 +163,7 @@ describe('slots', () => {
     },
   )
 
-  it('leave a shard that is removed, and no other', () => {
+  it('removing a shard moves only the slots of that shard', () => {
     const cluster = new SlotPlanCluster(8)
     const { map } = cluster
     const own = cluster.counts().get(3)
@@ -175,7 +175,7 @@ describe('slots', () => {
     expect(cluster.request({ do: 'remove', shard: 3 })).toBe('UNKNOWN_SHARD')
   })
 
-  it('are halved by a split, and all together again after a merge', () => {
+  it('a split halves the slots of a shard, and a merge restores them', () => {
     const cluster = new SlotPlanCluster(3)
     const { map } = cluster
     const own = cluster.counts().get(2) ?? 0
@@ -190,7 +190,7 @@ describe('slots', () => {
     expect(cluster.state.plan.plan.slots.weights).toEqual({})
   })
 
-  it('follow the weight of a shard, and come back with it', () => {
+  it("a shard's share of the slots follows its weight down and back up", () => {
     const cluster = new SlotPlanCluster(8)
     const { map } = cluster
     cluster.request({ do: 'weight', shard: 5, weight: 0.5 })
@@ -204,7 +204,7 @@ describe('slots', () => {
     expect(changed(map, cluster.map).length).toBeLessThan(limits.slots / 100)
   })
 
-  it('are moved as ordered, by number or by name, and stay there when others move', () => {
+  it('slots that are moved by count or by slot number stay with their new shard when other slots move', () => {
     const cluster = new SlotPlanCluster(3)
     const own = cluster.counts().get(1) ?? 0
     cluster.request({ do: 'move', from: 1, to: 2, slots: 100 })
@@ -220,7 +220,7 @@ describe('slots', () => {
     expect(cluster.counts().get(2)).toBeGreaterThan(limits.slots / 2)
   })
 
-  it('leave no trace of a shard that was to come and to go again, after a cancel', () => {
+  it('cancelling a split and a merge of the same new shard leaves no extra shard', () => {
     const cluster = new SlotPlanCluster(3)
     expect(cluster.request({ do: 'split', shard: 1 })).toBe(null)
     expect(cluster.request({ do: 'merge', shard: 4, into: 1 })).toBe(null)
@@ -229,7 +229,7 @@ describe('slots', () => {
     expect(cluster.map.groups).toHaveLength(4)
   })
 
-  it('stay where they are after a cancel, and shards that were not opened are forgotten', () => {
+  it('after a cancel, slots stay where they are and shards that were not opened yet are forgotten', () => {
     const cluster = new SlotPlanCluster(2)
     cluster.request({ do: 'add', count: 2 })
     for (let steps = 0; steps < 3; steps += 1) cluster.step()
@@ -248,7 +248,7 @@ describe('slots', () => {
     { do: 'merge', shard: 1, into: 2 },
     { do: 'weight', shard: 2, weight: 5 },
     { do: 'remove', shard: 3 },
-  ])('are shared as before once the change %o is cancelled', (change) => {
+  ])('cancelling the change %o restores the earlier distribution of slots', (change) => {
     const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'weight', shard: 3, weight: 2 })
     cluster.finish()
@@ -261,7 +261,7 @@ describe('slots', () => {
     expect(cluster.view).toEqual(view)
   })
 
-  it('keep the weights by which they were moved if a cancel comes too late', () => {
+  it('a cancel that comes after the slots have moved keeps the new weights', () => {
     const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'merge', shard: 1, into: 2 })
     while (cluster.map.slots.includes(1)) cluster.step()
@@ -270,7 +270,7 @@ describe('slots', () => {
     expect(cluster.state.plan.plan.slots.weights).toEqual({ 2: 2 })
   })
 
-  it('never go to a shard that was to be removed before it was opened, whatever is asked next', () => {
+  it('a shard that was removed before it was opened never gets slots, whatever is requested next', () => {
     const cluster = new SlotPlanCluster(2)
     cluster.request({ do: 'add' })
     cluster.request({ do: 'remove', shard: 3 })
@@ -281,7 +281,7 @@ describe('slots', () => {
     expect([...cluster.counts().keys()]).toEqual([1, 2])
   })
 
-  it('that still arrive at a shard which is to be removed by then leave it again', () => {
+  it('slots that arrive at a shard after its removal was requested are moved back', () => {
     const cluster = new SlotPlanCluster(2)
     const { map } = cluster
     cluster.request({ do: 'add' })
@@ -297,7 +297,7 @@ describe('slots', () => {
     expect(cluster.map.groups).toEqual(map.groups)
   })
 
-  it('that are gone from a shard let it be retired, also after a cancel', () => {
+  it('a shard whose slots have all moved away is retired even after a cancel', () => {
     const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'merge', shard: 1, into: 2 })
     cluster.request({ do: 'remove', shard: 3 })
@@ -308,7 +308,7 @@ describe('slots', () => {
     expect(cluster.map.groups.map(({ group }) => group)).toEqual([0, 2, 3])
   })
 
-  it('end up as planned whatever is asked while they move, with a shard for each that never comes back', () => {
+  it('slots end up with their planned owners, whatever is requested while they move', () => {
     const shard = fc.integer({ min: 1, max: 7 })
     const change: fc.Arbitrary<ShardChange | 'cancel'> = fc.oneof(
       fc.record({
@@ -369,7 +369,7 @@ describe('slots', () => {
     )
   })
 
-  it('of 1,024 shards are planned, and the test prints how long that takes', () => {
+  it('adding, removing and reweighting shards is planned correctly for about 1,000 shards', () => {
     const cluster = new SlotPlanCluster(1_000)
     for (const change of [
       { do: 'add', count: 24 },

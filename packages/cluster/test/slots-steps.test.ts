@@ -108,7 +108,7 @@ function faultOfSlots({ map, slots }: Fields, after: MetaState): string | null {
 }
 
 describe('the meta group', () => {
-  it('moves slots from shard to shard in the map as they are reported, and forgets a move that has ended', () => {
+  it('the map reassigns slots as their move is reported, and the meta group forgets a move that has ended', () => {
     const cluster = new SlotStepsCluster()
     const { state } = cluster
     const [one = 0, two = 0] = cluster.slotsOf(1, 2)
@@ -138,7 +138,7 @@ describe('the meta group', () => {
     expect(cluster.apply({ type: 'moveEnded', move: id })).toBe('UNKNOWN_MOVE')
   })
 
-  it('gives a slot that came back to nobody, though a late report about others names it', () => {
+  it('a returned slot stays with its source even if a late report names it as accepted', () => {
     const cluster = new SlotStepsCluster()
     const [one = 0, two = 0] = cluster.slotsOf(1, 2)
     cluster.apply(cluster.move(1, 2))
@@ -148,7 +148,7 @@ describe('the meta group', () => {
     expect([cluster.state.map.slots[one], cluster.state.map.slots[two]]).toEqual([1, 2])
   })
 
-  it('opens shards under ids that were never used, also after the newest one was retired', () => {
+  it('a new shard gets an id that was never used, even after the newest shard was retired', () => {
     const cluster = new SlotStepsCluster()
     const { state } = cluster
     const ids = (): number[] => state.map.groups.map(({ group }) => group)
@@ -166,23 +166,23 @@ describe('the meta group', () => {
 
   it.each<readonly [string, (cluster: SlotStepsCluster) => MetaCommand, string]>([
     [
-      'slots of another shard',
+      'a move of slots that another shard owns',
       (cluster) => ({ ...cluster.move(2, 1), from: 1, to: 2 }) as MetaCommand,
       'NOT_OWNED',
     ],
-    ['slots to where they are', (cluster) => cluster.move(1, 1), 'UNKNOWN_GROUP'],
-    ['slots to the meta group', (cluster) => cluster.move(1, META_GROUP), 'UNKNOWN_GROUP'],
-    ['slots to nobody', (cluster) => cluster.move(1, 9), 'UNKNOWN_GROUP'],
-    ['no slots', (cluster) => cluster.move(1, 2, 0), 'NO_SLOTS'],
+    ['a move of slots to their own shard', (cluster) => cluster.move(1, 1), 'UNKNOWN_GROUP'],
+    ['a move of slots to the meta group', (cluster) => cluster.move(1, META_GROUP), 'UNKNOWN_GROUP'],
+    ['a move of slots to an unknown shard', (cluster) => cluster.move(1, 9), 'UNKNOWN_GROUP'],
+    ['a move without slots', (cluster) => cluster.move(1, 2, 0), 'NO_SLOTS'],
     ['a second move from one shard', (cluster) => cluster.move(2, 1), 'MOVE_OPEN'],
     ['a second move to one shard', (cluster) => cluster.move(1, 3), 'MOVE_OPEN'],
-    ['a move from a shard to which one goes', (cluster) => cluster.move(3, 1), 'MOVE_OPEN'],
+    ['a move from a shard that is the target of another move', (cluster) => cluster.move(3, 1), 'MOVE_OPEN'],
     ['to retire a shard with slots', () => ({ type: 'retireShard', group: 1 }), 'OWNS_SLOTS'],
     ['to retire the meta group', () => ({ type: 'retireShard', group: META_GROUP }), 'UNKNOWN_GROUP'],
     ['a shard on no node', () => ({ type: 'openShard', nodes: [] }), 'NO_NODES'],
-    ['a shard on a stranger', () => ({ type: 'openShard', nodes: [dirId(7)] }), 'UNKNOWN_NODE'],
+    ['a shard on an unknown node', () => ({ type: 'openShard', nodes: [dirId(7)] }), 'UNKNOWN_NODE'],
     ['a shard twice on a node', () => ({ type: 'openShard', nodes: [dirId(1), dirId(1)] }), 'DUPLICATE_NODE'],
-  ])('refuses %s, and nothing changes', (_, command, code) => {
+  ])('the meta group refuses %s, and leaves the map and the moves unchanged', (_, command, code) => {
     const cluster = new SlotStepsCluster()
     expect(cluster.apply(cluster.move(2, 3))).toBe(null)
     const { map, slots } = cluster.state
@@ -191,7 +191,7 @@ describe('the meta group', () => {
     expect(cluster.state.map).toBe(map)
   })
 
-  it('retires no shard of which a move is open, also if it has no slot any more', () => {
+  it('a shard with an open slot move cannot be retired, even if it has no slots left', () => {
     const cluster = new SlotStepsCluster()
     const slots = cluster.slotsOf(1, limits.slots)
     cluster.apply({ type: 'moveSlots', from: 1, to: 2, slots, maxPauseMs: 0 })
@@ -202,7 +202,7 @@ describe('the meta group', () => {
     expect(cluster.apply({ type: 'retireShard', group: 1 })).toBe(null)
   })
 
-  it('has at most 1,024 shards at a time', () => {
+  it('a cluster has at most 1,024 shards at a time', () => {
     const cluster = new SlotStepsCluster()
     for (let shards = 3; shards < 1_024; shards += 1)
       expect(cluster.apply({ type: 'openShard', nodes: [dirId(1)] })).toBe(null)
@@ -212,7 +212,7 @@ describe('the meta group', () => {
     expect(cluster.state.map.groups.at(-1)?.group).toBe(1_025)
   })
 
-  it('takes no command about slots before there is a plan, and keeps its state in the bytes of earlier versions', () => {
+  it('slot commands are refused until there is a plan, and until then the state keeps the bytes of earlier versions', () => {
     const cluster = new SlotStepsCluster(first)
     const hash = cluster.state.map
     expect(cluster.apply(cluster.move(1, 2))).toBe('NO_PLAN')
@@ -229,7 +229,7 @@ describe('the meta group', () => {
   })
 
   it.each([true, false])(
-    'H5: gives no number again that a lost member may have given, with a plan (%s) and without',
+    'H5: after a recovery, the meta group reuses no id or epoch that a lost member may have issued (with a plan: %s)',
     (hasPlan) => {
       const cluster = new SlotStepsCluster([
         ...first,
@@ -256,14 +256,14 @@ describe('the meta group', () => {
     },
   )
 
-  it('leaves numbers as they are where a node is struck out of a group that goes on', () => {
+  it('banning a node while its groups keep their quorum leaves the numbering of map epochs unchanged', () => {
     const cluster = new SlotStepsCluster(first)
     expect(cluster.apply({ type: 'banNodes', nodes: [dirId(2)], survivors: [] })).toBe(null)
     expect(cluster.state.map.epoch).toBe(cluster.state.appliedIndex)
     expect(cluster.state.freeze()).toMatchObject({ changeCount: 1 })
   })
 
-  it('gives each slot one living owner, each id to one shard or move, and leaves nothing of a move that has ended, however late and often commands come', () => {
+  it('late and repeated commands leave each slot with one live owner, each id unique, and no trace of ended moves', () => {
     const shard = fc.oneof(
       { weight: 4, arbitrary: fc.integer({ min: 1, max: 3 }) },
       { weight: 1, arbitrary: fc.integer({ min: 0, max: 7 }) },
@@ -351,7 +351,7 @@ describe('the meta group', () => {
       expect(reached).toContain(`${what} done`)
   })
 
-  it('reads every command as it was written, and takes only reports from peers', () => {
+  it('slot commands survive encoding and decoding, and a peer may send only reports', () => {
     const slots = [0, 7, limits.slots - 1]
     const commands: MetaCommand[] = [
       { type: 'openShard', nodes: [dirId(1), dirId(2)] },

@@ -18,11 +18,11 @@ test.each([
   ['\0db0\0user:1', null],
   ['\0db16\0user:1', null],
   ['user:1', null],
-])('the main key of %j is %j', (key, main) => {
+])('mainKeyOf maps the key %j to %j', (key, main) => {
   expect(textOf(mainKeyOf(Buffer.from(key)))).toBe(main)
 })
 
-test('the main prefix of a prefix begins the main key of every key that a scan of it finds', () => {
+test("every key with a given prefix has a main key that starts with that prefix's main prefix", () => {
   const word = fc.constantFrom(
     'a',
     ':',
@@ -46,7 +46,7 @@ test('the main prefix of a prefix begins the main key of every key that a scan o
   )
 })
 
-test('the longest key is quoted in fewer bytes than the message of a frame has', () => {
+test('quotedKey shortens the longest key so that it fits into the message of a frame', () => {
   expect(quotedKey(Buffer.from('\0fill:a'))).toBe('"\\u0000fill:a"')
   expect(Buffer.byteLength(quotedKey(new Uint8Array(1_024)))).toBeLessThan(900)
 })

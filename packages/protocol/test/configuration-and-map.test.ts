@@ -13,7 +13,7 @@ import {
 import { configuration, shardMap } from './support/arbitraries.ts'
 import { comparable } from './support/comparable.ts'
 
-test('a map heard again is the one that is known, whatever became of the bytes of the first', () => {
+test('decoding the same map again returns the cached object, even if the first buffer was overwritten', () => {
   const map = { ...emptyShardMap('0'.repeat(32)), epoch: 7 }
   const bytes = encodeShardMap(map)
   const lent = bytes.slice()
@@ -24,7 +24,7 @@ test('a map heard again is the one that is known, whatever became of the bytes o
   expect(decodeShardMap(bytes)).toEqual(known)
 })
 
-test('maps whose slots are the same share them, and others do not', () => {
+test('decoded maps with equal slots share one slots array, and other maps get their own', () => {
   const map = emptyShardMap('0'.repeat(32))
   const decoded = (epoch: number, slots = map.slots): ShardMap =>
     decodeShardMap(encodeShardMap({ ...map, epoch, slots }))
@@ -39,7 +39,7 @@ test('maps whose slots are the same share them, and others do not', () => {
   expect(() => encodeShardMap({ ...map, epoch: 5, slots })).toThrow('a slot is assigned to an unknown group')
 })
 
-test('a configuration comes back as it was', () => {
+test('a configuration survives encoding and decoding', () => {
   fc.assert(
     fc.property(configuration, (original) => {
       expect(decodeConfiguration(encodeConfiguration(original))).toEqual(original)
@@ -48,7 +48,7 @@ test('a configuration comes back as it was', () => {
   )
 })
 
-describe('a configuration', () => {
+describe('configurations', () => {
   const lists = (...each: number[][]): Uint8Array => {
     const bytes = [1]
     for (const list of each) {
@@ -57,7 +57,7 @@ describe('a configuration', () => {
     }
     return Uint8Array.from(bytes)
   }
-  test('is taken where it keeps the rules', () => {
+  test('a well-formed joint configuration is decoded', () => {
     expect(decodeConfiguration(lists([1, 2], [2, 3], [4], [3]))).toEqual({
       voters: [1, 2],
       outgoing: [2, 3],
@@ -69,7 +69,7 @@ describe('a configuration', () => {
     ['a list that is not sorted', lists([2, 1], [], [], [])],
     ['a replica named twice', lists([1, 1], [], [], [])],
     ['a replica 0', lists([0], [], [], [])],
-    ['a replica that is no integer', lists([1.5], [], [], [])],
+    ['a fractional replica id', lists([1.5], [], [], [])],
     ['a learner that votes', lists([1], [], [1], [])],
     ['a learner that votes in the outgoing half', lists([1], [2], [2], [])],
     ['a next learner that is not outgoing', lists([1], [2], [], [3])],
@@ -85,12 +85,12 @@ describe('a configuration', () => {
       ),
     ],
     ['three lists', lists([1], [], [])],
-  ])('is refused with %s', (_, bytes) => {
+  ])('a configuration with %s is refused', (_, bytes) => {
     expect(() => decodeConfiguration(bytes)).toThrow(BadFrameError)
   })
 })
 
-test('a shard map comes back as it was, in either form', () => {
+test('a shard map survives encoding and decoding, in both the runs form and the packed form', () => {
   fc.assert(
     fc.property(shardMap, fc.constantFrom('runs', 'packed'), (original, form) => {
       expect(comparable(decodeShardMap(encodeShardMap(original, form)))).toEqual(comparable(original))
@@ -98,7 +98,7 @@ test('a shard map comes back as it was, in either form', () => {
   )
 })
 
-test('a map whose every slot has another group than its neighbour comes back as it was', () => {
+test('a map whose slots alternate between two groups survives encoding and decoding', () => {
   const groups = [1, 2].map((group) => ({ group, replicas: [], founders: [], change: null, foundedAt: 5 }))
   const map: ShardMap = {
     clusterId: 'ab'.repeat(16),
@@ -115,7 +115,7 @@ test('a map whose every slot has another group than its neighbour comes back as 
 })
 
 test.each([1, 2, 3, 4, 255, 256, 1_000])(
-  'scattered slots of %i groups are packed, and come back',
+  'scattered slots of %i groups are packed compactly and decoded unchanged',
   (count) => {
     const groups = Array.from({ length: count }, (_, at) => {
       return { group: 7 + 70 * at, replicas: [], founders: [], change: null, foundedAt: 5 }
@@ -131,7 +131,7 @@ test.each([1, 2, 3, 4, 255, 256, 1_000])(
   },
 )
 
-test('a packed slot of a group that is not in the map is refused', () => {
+test('a packed shard map is refused if a slot names a group that the map does not list', () => {
   const groups = [1, 2].map((group) => ({ group, replicas: [], founders: [], change: null, foundedAt: 5 }))
   const bytes = encodeShardMap({ ...emptyShardMap('ab'.repeat(16)), groups }, 'packed').slice()
   // The last four slots stand before `bytesMax`. Two bits have room for a third group.
@@ -146,7 +146,7 @@ test('the empty map has epoch 0 and no owner for any slot', () => {
   expect(map.slots.every((group) => group === 0)).toBe(true)
 })
 
-describe('a shard map', () => {
+describe('shard maps', () => {
   const node = { dirId: 'cd'.repeat(16), name: 'n1', peerAddress: 'h:7500', clientAddress: 'h:7400' }
   const replica = { incarnation: 1, node: node.dirId }
   const group = { group: 1, replicas: [replica], founders: [1], change: null, foundedAt: 3 }
@@ -165,10 +165,10 @@ describe('a shard map', () => {
   const good = encodeShardMap(map)
 
   test.each<readonly [string, Partial<ShardMap>]>([
-    ['a slot of a group that it does not list', { slots: new Uint32Array(16_384).fill(2) }],
+    ['a slot of an unlisted group', { slots: new Uint32Array(16_384).fill(2) }],
     ['16,383 slots', { slots: new Uint32Array(16_383) }],
-    ['a replica on a node that it does not list', { nodes: [] }],
-    ['two nodes of one name', { nodes: [node, { ...node, dirId: 'ef'.repeat(16) }] }],
+    ['a replica on an unlisted node', { nodes: [] }],
+    ['two nodes with the same name', { nodes: [node, { ...node, dirId: 'ef'.repeat(16) }] }],
     ['one node twice', { nodes: [node, { ...node, name: 'n2' }] }],
     ['groups out of order', { groups: [{ ...group, group: 2 }, group] }],
     ['a group twice', { groups: [group, group] }],
@@ -176,22 +176,22 @@ describe('a shard map', () => {
       'one incarnation twice in a group',
       { groups: [{ ...group, replicas: [...group.replicas, ...group.replicas] }] },
     ],
-    ['an incarnation that was never minted', { nextIncarnation: 1 }],
-    ['a removed node that is there', { removed: [node.dirId] }],
+    ['an incarnation that was never issued', { nextIncarnation: 1 }],
+    ['a removed node that is still listed', { removed: [node.dirId] }],
     ['a node removed twice', { removed: ['ef'.repeat(16), 'ef'.repeat(16)] }],
     ['an unknown node that leaves', { leaving: ['ef'.repeat(16)] }],
     ['founders out of order', { groups: [{ ...group, founders: [2, 1] }] }],
-    ['a change to nobody', { groups: [{ ...group, change: { ...opened, target: [] } }] }],
+    ['a change with an empty target', { groups: [{ ...group, change: { ...opened, target: [] } }] }],
     ['a change to an unknown replica', { groups: [{ ...group, change: { ...opened, target: [1, 2] } }] }],
     ['a change without an id', { groups: [{ ...group, change: { ...opened, id: 0 } }] }],
     ['incarnation 0', { groups: [{ ...group, replicas: [{ incarnation: 0, node: node.dirId }] }] }],
-    ['a cluster id that is none', { clusterId: 'AB'.repeat(16) }],
+    ['a malformed cluster id', { clusterId: 'AB'.repeat(16) }],
     ['a fractional epoch', { epoch: 0.5 }],
-  ])('with %s is not encoded', (_, change) => {
+  ])('encoding a shard map with %s throws', (_, change) => {
     expect(() => encodeShardMap({ ...map, ...change })).toThrow(/invalid shard map: /)
   })
 
-  test('is refused where its runs of slots do not end at the last slot', () => {
+  test('a shard map is refused if its runs of slots do not end at the last slot', () => {
     // The map ends with one run: `runs u16 | length u16 | group u32`.
     for (const length of [0, 16_383, 16_385]) {
       const bytes = good.slice()
@@ -200,14 +200,14 @@ describe('a shard map', () => {
     }
   })
 
-  test('is refused where a slot names a group that it does not list', () => {
+  test('a shard map is refused if a slot names a group that the map does not list', () => {
     const bytes = good.slice()
     new DataView(bytes.buffer, bytes.byteOffset).setUint32(bytes.length - 4, 2, true)
     expect(() => decodeShardMap(bytes)).toThrow(/a slot is assigned to an unknown group/)
   })
 })
 
-test('two sides speak the newest version that both know, or none', () => {
+test('negotiateProtocol picks the newest version that both sides know, or null if there is none', () => {
   expect(negotiateProtocol(1, 1)).toBe(1)
   expect(negotiateProtocol(1, 9)).toBe(1)
   expect(negotiateProtocol(2, 9)).toBeNull()

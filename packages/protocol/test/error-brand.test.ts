@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { QuorateError } from '../src/errors.ts'
 
-test('instanceof recognizes the errors of another copy of the class, and nothing else', async () => {
+test('instanceof QuorateError recognizes errors from another copy of the module, but no other values', async () => {
   // The query makes this a second copy of the module, whether the tests run on the sources or on the compiled modules.
   const url = new URL('../src/errors.ts?copy', import.meta.url)
   const { QuorateError: Copy } = await import(url.href)
@@ -11,7 +11,7 @@ test('instanceof recognizes the errors of another copy of the class, and nothing
   expect(others.filter((other) => other instanceof QuorateError)).toEqual([])
 })
 
-test('a subclass matches only its own instances', () => {
+test('a subclass of QuorateError matches only its own instances', () => {
   class AppError extends QuorateError {}
   expect(new QuorateError('CLOSED', 'not-done', '') instanceof AppError).toBe(false)
   expect(new AppError('CLOSED', 'not-done', '') instanceof AppError).toBe(true)

@@ -29,7 +29,7 @@ function asView(bytes: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from('before'), bytes, Buffer.from('after')]).subarray(6, 6 + bytes.length)
 }
 
-test('every client frame comes back as it was', () => {
+test('every client frame survives encoding and decoding', () => {
   fc.assert(
     fc.property(clientFrame, (frame) => {
       expect(comparable(decodeClientFrame(asView(encodeClientFrame(frame))))).toEqual(comparable(frame))
@@ -38,7 +38,7 @@ test('every client frame comes back as it was', () => {
   )
 })
 
-test('every server frame comes back as it was, and nothing in it depends on the frame', () => {
+test('every server frame survives encoding and decoding, and the result shares no memory with the frame', () => {
   fc.assert(
     fc.property(serverFrame, (frame) => {
       const bytes = asView(encodeServerFrame(frame))
@@ -50,7 +50,7 @@ test('every server frame comes back as it was, and nothing in it depends on the 
   )
 })
 
-test('every peer frame comes back as it was, and nothing in it depends on the frame', () => {
+test('every peer frame survives encoding and decoding, and the result shares no memory with the frame', () => {
   fc.assert(
     fc.property(peerFrame, (frame) => {
       const bytes = asView(encodePeerFrame(frame))
@@ -62,7 +62,7 @@ test('every peer frame comes back as it was, and nothing in it depends on the fr
   )
 })
 
-test('E5 every reply keeps its requestId and its own answers, in whatever order and company it travels', () => {
+test('E5 every reply keeps its requestId and its answers, however replies are ordered and batched into frames', () => {
   const replies = fc.uniqueArray(reply, { maxLength: 12, selector: ({ requestId }) => requestId })
   fc.assert(
     fc.property(replies, fc.infiniteStream(fc.nat(2)), (list, cuts) => {
@@ -87,7 +87,7 @@ test('E5 every reply keeps its requestId and its own answers, in whatever order 
   )
 })
 
-test('a frame is never longer than the lengths of its parts say', () => {
+test('a frame is never longer than the sum of the size estimates of its parts', () => {
   const write = clientSection.map((section) => ({
     type: 'write' as const,
     requestId: 1,
@@ -123,20 +123,20 @@ test('a frame is never longer than the lengths of its parts say', () => {
   )
 })
 
-describe('reads that are not plain', () => {
+describe('lease reads and stale reads', () => {
   const section = { group: 7, keys: [new Uint8Array([9])] }
   const plain = { type: 'read' as const, requestId: 1, section }
   const relaxed = (how: RelaxedRead): Uint8Array =>
     encodeClientFrame({ type: 'requests', mapEpoch: 3, requests: [{ ...plain, how }] })
 
-  test('have a type of request of their own, so that a node which does not know them refuses instead of misreading', () => {
+  test('lease and stale reads have their own request type, so an older node refuses them instead of misreading them', () => {
     const frame = encodeClientFrame({ type: 'requests', mapEpoch: 3, requests: [plain] })
     expect(frame[REQUESTS_HEADER_BYTES]).toBe(2)
     expect(relaxed({ consistency: 'lease' })[REQUESTS_HEADER_BYTES]).toBe(3)
     expect(relaxed({ consistency: 'stale', maxAge: null })[REQUESTS_HEADER_BYTES]).toBe(3)
   })
 
-  test('answers without an age are byte for byte what a client of before them knows', () => {
+  test('answers without an age keep the reply type that older clients know', () => {
     const first = (age?: number | null): number | undefined =>
       encodeServerFrame({
         type: 'replies',
@@ -159,23 +159,23 @@ describe('reads that are not plain', () => {
   test.each([
     ['an unknown consistency', 9, 3],
     ['no consistency', 9, 0],
-    ['a flag that is none', 10, 2],
+    ['an invalid flag', 10, 2],
     ['a negative age', 18, 0xc0],
-  ])('%s is a bad frame', (_, at, byte) => {
+  ])('a read request with %s is a bad frame', (_, at, byte) => {
     const frame = relaxed({ consistency: 'stale', maxAge: 250.5 })
     frame[REQUESTS_HEADER_BYTES + at] = byte
     expect(() => decodeClientFrame(frame)).toThrow(BadFrameError)
   })
 
   test.each([-1, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53])(
-    'an age of %d cannot be asked for',
+    'encoding a stale read with a maxAge of %d throws',
     (maxAge) => {
       expect(() => relaxed({ consistency: 'stale', maxAge })).toThrow(/maxAge/)
     },
   )
 })
 
-test('answers of one epoch and time name them once', () => {
+test('answers that share an epoch and a time encode those fields only once', () => {
   const done = {
     type: 'applied',
     position: { epoch: 9, version: 1, t: 5 },
@@ -192,7 +192,7 @@ test('answers of one epoch and time name them once', () => {
   expect(length(11) - length(1)).toBe(10 * 9)
 })
 
-test('the payloads of a decoded append do not keep the frame', () => {
+test('the payloads of a decoded append share no memory with the frame', () => {
   const payload = new Uint8Array(10).fill(1)
   const bytes = encodePeerFrame({
     type: 'messages',
@@ -217,7 +217,7 @@ test('the payloads of a decoded append do not keep the frame', () => {
   expect(frame.type === 'messages' && frame.messages[0]?.payloads[0]?.payload.buffer).not.toBe(bytes.buffer)
 })
 
-test('a frame above 4 MiB is a programming mistake of the encoder', () => {
+test('encoding a frame above 4 MiB throws', () => {
   const section = new Uint8Array(limits.sectionBytes)
   const request = { type: 'write', requestId: 1, group: 1, section } as const
   expect(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests: [request] }).length).toBeLessThan(
@@ -228,7 +228,7 @@ test('a frame above 4 MiB is a programming mistake of the encoder', () => {
   )
 })
 
-test('a rare frame with a field beyond its limits is a programming mistake of the encoder', () => {
+test('encoding an unwelcome or status frame with an out-of-range field throws', () => {
   expect(() => encodeServerFrame({ type: 'unwelcome', code: 'CLOSED', message: 'x'.repeat(5000) })).toThrow(
     /cannot be decoded/,
   )
@@ -253,7 +253,7 @@ test('the checksum of a row depends on kind, slot, key, value and where the key 
   expect(sums[0]).toBe(538_946_401)
 })
 
-test('a count of near reads only adds to the end of a requests frame', () => {
+test('the count of near reads is appended to a requests frame without changing the earlier bytes', () => {
   const frame = { type: 'requests', mapEpoch: 3, requests: [] } as const
   const counted = encodeClientFrame({ ...frame, nearReads: 7 })
   expect(decodeClientFrame(counted)).toEqual({ ...frame, nearReads: 7 })

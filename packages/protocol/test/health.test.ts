@@ -21,7 +21,7 @@ const mapOf = (...groups: number[]): { groups: { group: number }[] } => ({
   groups: groups.map((group) => ({ group })),
 })
 
-test('of two replicas that believe to lead, the one with the higher term serves', () => {
+test('if two replicas claim to lead, the replica with the higher term counts as the leader', () => {
   const [health] = assessGroups([
     { id: 'n1', shards: [leader(1, { term: 4 })] },
     { id: 'n2', shards: [leader(1, { term: 5 })] },
@@ -31,7 +31,7 @@ test('of two replicas that believe to lead, the one with the higher term serves'
 })
 
 test.each([{ servesReads: false }, { state: 'stopped' }, { role: 'follower' }])(
-  'a replica with %o serves nothing',
+  'a shard whose only replica has %o counts as unserved',
   (change) => {
     const nodes = [{ id: 'n1', shards: [leader(0), leader(1, change)] }]
     expect(unservedGroups(nodes, mapOf())).toEqual([1])
@@ -54,11 +54,11 @@ test.each<[Partial<ReplicaReadiness>, boolean, string]>([
   [{ role: 'leader' }, false, 'elected, not serving yet'],
   [{ state: 'stopped' }, false, 'stopped'],
   [{ state: 'condemned', reason: 'damaged row' }, false, 'condemned: damaged row'],
-])('the check of a replica with %o is %s: %s', (change, ok, detail) => {
+])('the readiness check of a replica with %o has ok = %s and the detail "%s"', (change, ok, detail) => {
   const follower = { state: 'live', reason: null, role: 'follower', leader: 'n1', servesReads: false }
   expect(replicaCheck(3, { ...follower, ...change })).toEqual({ name: 'shard 3', ok, detail })
 })
 
-test('a replica that is not up fails its check', () => {
+test('a replica that is not up yet fails its readiness check', () => {
   expect(replicaCheck(0, undefined)).toEqual({ name: 'meta group', ok: false, detail: 'not up yet' })
 })

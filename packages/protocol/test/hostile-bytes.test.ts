@@ -119,7 +119,7 @@ function decodeOrBadFrame(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Ar
 }
 
 describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
-  test('20,000 damaged encodings decode or throw BadFrameError, and what decodes encodes again to the same', () => {
+  test('20,000 damaged encodings either throw BadFrameError or decode to a value that encodes stably', () => {
     let refused = 0
     let runs = 0
     const property = fc.property(valid, fc.integer(), (bytes, seed) => {
@@ -141,7 +141,7 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
     expect(refused).toBeGreaterThan(500)
   })
 
-  test('a valid encoding cut short at any byte is refused, and so is one with a byte behind it', () => {
+  test('a valid encoding is refused if it is cut short at any byte or has an extra byte', () => {
     const property = fc.property(valid, (bytes) => {
       if (cutsToOthers(bytes)) return
       const step = Math.max(1, Math.floor(bytes.length / 300))
@@ -158,13 +158,13 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
   })
 })
 
-test('no bytes at all are a payload without sections, and nothing else', () => {
+test('empty input decodes only as a payload without sections, and every other decoder refuses it', () => {
   const empty = new Uint8Array(0)
   const decoded = codecs.map(({ name, decode }) => [name, decodeOrBadFrame(decode, empty)])
   expect(decoded.filter(([, result]) => result !== undefined)).toEqual([['payloads of sections', []]])
 })
 
-test('validateSection takes exactly what decodeSections takes, over 20,000 damaged sections', () => {
+test('validateSection accepts exactly the sections that decodeSections accepts, over 20,000 damaged sections', () => {
   const property = fc.property(section.map(encodeSection), fc.integer(), (bytes, seed) => {
     const draw = generator(seed)
     for (let run = 0; run < 200; run += 1) {

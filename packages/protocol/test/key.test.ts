@@ -17,7 +17,7 @@ function thrownBy(run: () => unknown): unknown {
   return undefined
 }
 
-test('a key is the UTF-8 of its text', () => {
+test('a string key is encoded as UTF-8', () => {
   const strings = fc
     .array(codePoint, { minLength: 1, maxLength: 200 })
     .map((points) => String.fromCodePoint(...points))
@@ -28,7 +28,7 @@ test('a key is the UTF-8 of its text', () => {
   expect(Buffer.from(encodeKey('__proto__')).toString()).toBe('__proto__')
 })
 
-test('a key that was only lent has the same bytes until the next one, and an own one keeps them', () => {
+test('the bytes from borrowKey are valid only until its next call, but the bytes from encodeKey stay valid', () => {
   const own = encodeKey('first')
   const lent = borrowKey('first')
   expect(comparable(lent)).toBe(comparable(own))
@@ -41,7 +41,7 @@ test.each([
   ['empty', ''],
   ['a lone high surrogate', 'a\ud800'],
   ['a lone low surrogate', '\udc00b'],
-  ['two halves in the wrong order', '\udc00\ud800'],
+  ['a surrogate pair in the wrong order', '\udc00\ud800'],
   ['1,025 bytes', 'x'.repeat(1025)],
   ['1,026 bytes in 513 characters', 'é'.repeat(513)],
 ])('a key that is %s is refused', (_, text) => {
@@ -55,7 +55,7 @@ test('keys of 1 and of 1,024 bytes are valid', () => {
   expect(encodeKey('\u{fffd}')).toHaveLength(3)
 })
 
-test('a key of bytes has 1 to 1,024 of them', () => {
+test('a binary key must have 1 to 1,024 bytes', () => {
   expect(thrownBy(() => assertKey(new Uint8Array(0)))).toEqual(invalid)
   expect(thrownBy(() => assertKey(new Uint8Array(1025)))).toEqual(invalid)
   expect(thrownBy(() => assertKey(new Uint8Array(1024)))).toBeUndefined()

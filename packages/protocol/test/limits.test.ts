@@ -42,7 +42,7 @@ function patched(bytes: Uint8Array, change: (view: DataView) => void): Uint8Arra
   return copy
 }
 
-test('1,000 commands are a section and 1,001 are not', () => {
+test('a section may hold 1,000 commands but not 1,001', () => {
   const largest = deletes(1000)
   expect(validateSection(largest, { origin: 'client' }).count).toBe(1000)
   const oneMore = new Uint8Array(Buffer.concat([largest, deletes(1).subarray(FIRST_COMMAND_AT)]))
@@ -54,7 +54,7 @@ test('1,000 commands are a section and 1,001 are not', () => {
   expect(() => decodeSections(section)).toThrow(/section count out of range/)
 })
 
-test('a del has no value', () => {
+test('a del command with a value is refused', () => {
   const section = patched(deletes(1), (view) => view.setUint32(FIRST_COMMAND_AT + 4, 1, true))
   expect(() => validateSection(section, { origin: 'client' })).toThrow(/this op does not take a value/)
 })
@@ -66,7 +66,7 @@ function request(type: number, body: Uint8Array): Uint8Array {
   return new Uint8Array(Buffer.concat([head, Uint8Array.of(type), new Uint8Array(8), body]))
 }
 
-test('a section of 3 MiB may come in a frame and one byte more may not', () => {
+test('a frame may carry a section of 3 MiB, but not a larger section', () => {
   const write = (length: number) => {
     const body = new Uint8Array(8 + length)
     new DataView(body.buffer, body.byteOffset).setUint32(4, length, true)
@@ -76,7 +76,7 @@ test('a section of 3 MiB may come in a frame and one byte more may not', () => {
   expect(() => decodeClientFrame(write(limits.sectionBytes + 1))).toThrow(/section too large/)
 })
 
-test('a read has 1 to 1,000 keys of 1 to 1,024 bytes', () => {
+test('a read must have 1 to 1,000 keys of 1 to 1,024 bytes each', () => {
   const read = (count: number, keyLength: number) => {
     const body = new Uint8Array(6 + count * (2 + keyLength))
     const view = new DataView(body.buffer, body.byteOffset)
@@ -92,7 +92,7 @@ test('a read has 1 to 1,000 keys of 1 to 1,024 bytes', () => {
   expect(() => decodeClientFrame(read(1, 1025))).toThrow(/key length/)
 })
 
-test('a hello names a range of versions that is not empty', () => {
+test('a hello with an empty or invalid range of versions is refused', () => {
   const hello = (min: number, max: number) =>
     Uint8Array.of(1, ...new Packr({ useRecords: false }).pack([min, max, null, 0]))
   expect(decodeClientFrame(hello(1, 7))).toMatchObject({ protocolMin: 1, protocolMax: 7 })
@@ -100,7 +100,7 @@ test('a hello names a range of versions that is not empty', () => {
   expect(() => decodeClientFrame(hello(0, 1))).toThrow(BadFrameError)
 })
 
-test('no entry of an append has an index beyond 2^53 - 1', () => {
+test("an append is refused if an entry's index would exceed 2^53 - 1", () => {
   const previousIndex = Number.MAX_SAFE_INTEGER - 1
   const frame = encodePeerFrame({
     type: 'messages',

@@ -31,7 +31,7 @@ const answers: LockAnswer[] = [
   { number: 7, type: 'failed', code: 'NOT_A_LOCK', message: 'why' },
 ]
 
-test('requests and answers come back as they were, and no shorter frame decodes', () => {
+test('lock requests and answers survive encoding and decoding, and truncated frames are refused', () => {
   const requested = encodeClientFrame({ type: 'locks', requests })
   const answered = encodeServerFrame({ type: 'locks', answers })
   expect(decodeClientFrame(requested)).toEqual({ type: 'locks', requests })
@@ -42,7 +42,7 @@ test('requests and answers come back as they were, and no shorter frame decodes'
     expect(() => decodeServerFrame(answered.slice(0, length))).toThrow(BadFrameError)
 })
 
-test('the value of a lock names its claim, and a longer or shorter value is no lock', () => {
+test('a lock value decodes to its claim, and a longer or shorter value decodes to null', () => {
   fc.assert(
     fc.property(lockClaim, (given) => {
       const value = encodeLockValue(given)

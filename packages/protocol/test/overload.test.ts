@@ -24,11 +24,14 @@ function framesWith(why: { reason?: OverloadReason }): ServerFrame[] {
 
 const decoded = (frames: ServerFrame[]) => frames.map((frame) => decodeServerFrame(encodeServerFrame(frame)))
 
-test('every reason comes back as it was sent', () => {
+test('every overload reason survives encoding and decoding', () => {
   for (const reason of Object.keys(overloadReasons) as OverloadReason[])
     expect(decoded(framesWith({ reason }))).toStrictEqual(framesWith({ reason }))
 })
 
-test.each(['from_a_later_version', 'constructor'])('the unknown reason %s is read as no reason', (reason) => {
-  expect(decoded(framesWith({ reason: reason as OverloadReason }))).toStrictEqual(framesWith({}))
-})
+test.each(['from_a_later_version', 'constructor'])(
+  'the unknown overload reason %s is decoded as no reason',
+  (reason) => {
+    expect(decoded(framesWith({ reason: reason as OverloadReason }))).toStrictEqual(framesWith({}))
+  },
+)

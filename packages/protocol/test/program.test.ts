@@ -56,7 +56,7 @@ const logged = fc
   })
   .map((one) => (one.result === null ? { ...one, effects: [] } : one))
 
-it('an effects section comes back as it was, and no client may send one', () => {
+it('an effects section survives encoding and decoding, and is refused from a client', () => {
   const sections = fc.record({
     kind: fc.constant('effects'),
     group,
@@ -72,7 +72,7 @@ it('an effects section comes back as it was, and no client may send one', () => 
   )
 })
 
-it('a program and its answer come back as they were', () => {
+it('a program and its answer survive encoding and decoding', () => {
   const sections = fc.record({ group, raisesLevel: fc.boolean(), attempt, key, body: bytes(50) })
   fc.assert(
     fc.property(sections, result, (section, given) => {

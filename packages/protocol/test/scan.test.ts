@@ -27,7 +27,7 @@ const encode = (section: ScanSection): Uint8Array =>
 /** The offset of the only section's fields in the frame. */
 const SLOTS_AT = 13 + 9 + 4
 
-test('a client writes the same bytes for a scan as the codec, and never more than it reckons with', () => {
+test('RequestsWriter encodes a scan as the codec does, within SCAN_REQUEST_BYTES_MAX', () => {
   fc.assert(
     fc.property(natural, natural, scanSection, (mapEpoch, requestId, section) => {
       const writer = new RequestsWriter(mapEpoch, 1, 0)
@@ -41,7 +41,7 @@ test('a client writes the same bytes for a scan as the codec, and never more tha
   expect(encode({ ...good, prefix: long, after: long })).toHaveLength(13 + SCAN_REQUEST_BYTES_MAX)
 })
 
-test('a scan of no slots, of too many entries, or that goes on outside of its prefix is a bad frame', () => {
+test('a scan is a bad frame if it has no slots, an invalid limit or a cursor outside its prefix', () => {
   const frame = encode(good)
   const bad = (change: (bytes: Uint8Array) => void): (() => unknown) => {
     const copy = new Uint8Array(frame)
@@ -56,7 +56,7 @@ test('a scan of no slots, of too many entries, or that goes on outside of its pr
   expect(bad((bytes) => bytes.fill(0x78, -3, -2))).toThrow('scan cursor does not start with the prefix')
 })
 
-test('a scan that no decoder would take is not encoded', () => {
+test('encoding a scan that the decoder would refuse throws', () => {
   const wrong: readonly Partial<ScanSection>[] = [
     { slots: new Uint8Array(2048) },
     { slots: new Uint8Array(2047).fill(1) },

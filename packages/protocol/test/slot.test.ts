@@ -15,11 +15,11 @@ test.each([
   ['bar', 5061],
   ['hello', 866],
   ['123456789', 0x31c3],
-])('slot of %s is that of Redis Cluster', (key, expected) => {
+])('the key %s has the same slot as in Redis Cluster', (key, expected) => {
   expect(slot(key)).toBe(expected)
 })
 
-test('only what stands in the first braces is hashed', () => {
+test("only the text in a key's first pair of braces is hashed", () => {
   expect(slot('{user1000}.following')).toBe(slot('user1000'))
   expect(slot('{user1000}.followers')).toBe(slot('{user1000}.following'))
   expect(slot('foo{bar}{zap}')).toBe(slot('bar'))
@@ -27,9 +27,12 @@ test('only what stands in the first braces is hashed', () => {
   expect(slot('}{foo}')).toBe(slot('foo'))
 })
 
-test.each(['foo{}{bar}', '{}foo', 'foo{bar', 'foo}bar', '{}', '{', '}'])('%s has no hash tag', (key) => {
-  expect(slot(key)).toBe(crc16(bytes(key)) % 16384)
-})
+test.each(['foo{}{bar}', '{}foo', 'foo{bar', 'foo}bar', '{}', '{', '}'])(
+  'the key %s has no hash tag, so the whole key is hashed',
+  (key) => {
+    expect(slot(key)).toBe(crc16(bytes(key)) % 16384)
+  },
+)
 
 test('every key has a slot from 0 to 16383 that depends on nothing but its bytes', () => {
   const property = fc.property(fc.uint8Array({ minLength: 1, maxLength: 64 }), (key) => {

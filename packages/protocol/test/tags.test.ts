@@ -16,7 +16,7 @@ const tagged = fc.record({
   ),
 })
 
-test('a tagged value is read as it was written, and a truncated header is refused', () => {
+test('a tagged value survives encoding and decoding, and a truncated header is refused', () => {
   fc.assert(
     fc.property(tagged, fc.nat(), (one, cut) => {
       const bytes = encodeTaggedValue(one)
@@ -27,7 +27,7 @@ test('a tagged value is read as it was written, and a truncated header is refuse
   )
 })
 
-test('the stored form keeps its bytes', () => {
+test('a tagged value and the prefix of tag state keys have the expected stored bytes', () => {
   const value = { type: 'bytes', bytes: Uint8Array.of(7) } as const
   expect(Buffer.from(encodeTaggedValue({ origin, moment: 2, tags: ['a'], value })).toString('hex')).toBe(
     `c171756f72617465207461677301${origin}000000000000004001000100610007`,
@@ -35,7 +35,7 @@ test('the stored form keeps its bytes', () => {
   expect(tagStatePrefix('123456789')).toBe('123456789\0tags{31c3}')
 })
 
-test('the state keys of a scope are recognized, and share a slot', () => {
+test('the tag state keys of a scope are recognized as such, and share one slot', () => {
   const scopes = text.filter((scope) => !scope.includes('{}'))
   fc.assert(
     fc.property(scopes, text, (scope, tag) => {

@@ -13,7 +13,7 @@ import {
 import { answer, value } from './support/arbitraries.ts'
 import { comparable } from './support/comparable.ts'
 
-test('a value comes back as it was', () => {
+test('a value survives encoding and decoding', () => {
   fc.assert(
     fc.property(value, (original) => {
       expect(comparable(decodeValue(encodeValue(original)))).toEqual(comparable(original))
@@ -21,7 +21,7 @@ test('a value comes back as it was', () => {
   )
 })
 
-test('an answer comes back as it was, and does not depend on the bytes', () => {
+test('an answer survives encoding and decoding, and the result shares no memory with the encoded bytes', () => {
   fc.assert(
     fc.property(answer, (original) => {
       const bytes = encodeAnswer(original)
@@ -33,7 +33,7 @@ test('an answer comes back as it was, and does not depend on the bytes', () => {
   )
 })
 
-test('a small value that came with many others keeps at most 8 KiB of them in memory', () => {
+test('a small value decoded from a large reply keeps at most 8 KiB of memory alive', () => {
   const entry = (length: number, fill: number): Answer => ({
     type: 'applied',
     position: { epoch: 1, version: fill, t: 1 },
@@ -57,14 +57,14 @@ test('a small value that came with many others keeps at most 8 KiB of them in me
   }
 })
 
-test('the tagged form of a value is this, byte for byte', () => {
+test('an encoded value has the expected layout, byte for byte', () => {
   expect([...encodeValue({ type: 'bytes', bytes: Uint8Array.of(7, 8) })]).toEqual([0, 7, 8])
   expect([...encodeValue({ type: 'integer', integer: -2 })]).toEqual([1, 0, 0, 0, 0, 0, 0, 0, 0xc0])
   expect([...encodeValue({ type: 'bytes', bytes: new Uint8Array(0) })]).toEqual([0])
 })
 
 test.each([Number.NaN, -0, 0.5, 2 ** 53, -(2 ** 53), Number.POSITIVE_INFINITY])(
-  '%d is no integer value',
+  '%d is refused as an integer value by both the encoder and the decoder',
   (number) => {
     const bytes = Uint8Array.of(1, ...new Uint8Array(new Float64Array([number]).buffer))
     expect(() => decodeValue(bytes)).toThrow(BadFrameError)

@@ -12,7 +12,7 @@ const fields: Readonly<Record<string, (writer: ByteWriter) => void>> = {
 }
 
 it.each(Object.entries(fields))(
-  'a field of type %s is the same wherever the writer has to grow',
+  "a field of type %s has the same bytes wherever the writer's buffer has to grow",
   (_, write) => {
     const written = (capacity: number): number[] => {
       const writer = new ByteWriter(capacity, 'own')

@@ -53,12 +53,12 @@ describe('a status frame with one field', () => {
     ['a regular expression', frame(STATUS, 0x91, 0xc7, 0x04, 0x78, 0x92, 0xa1, 0x61, 0xa0)],
     ['a record definition', frame(STATUS, 0xd4, 0x72, 0x40, 0x91, 0xa1, 0x61, 0x01)],
     ['undefined as an extension', frame(STATUS, 0x91, 0xd4, 0x00, 0x00)],
-    ['the token that is never used', frame(STATUS, 0x91, 0xc1)],
-    ['nothing', frame(STATUS)],
+    ['the byte that MessagePack never uses', frame(STATUS, 0x91, 0xc1)],
+    ['no body', frame(STATUS)],
     ['no field', frame(STATUS, 0x90)],
     ['two fields', frame(STATUS, 0x92, 0x01, 0x01)],
   ]
-  test.each(refused)('is refused with %s', (_, bytes) => {
+  test.each(refused)('a status frame with %s is refused', (_, bytes) => {
     expect(() => decodeClientFrame(bytes)).toThrow(BadFrameError)
   })
 })
@@ -79,13 +79,13 @@ test('text that is not well-formed UTF-8 is refused, not repaired', () => {
   expect(() => decodePeerFrame(bytes)).toThrow(BadFrameError)
 })
 
-test('a frame of another direction is refused by its first byte', () => {
+test('a client frame is refused by the decoders of server frames and peer frames', () => {
   const bytes = encodeClientFrame({ type: 'status', requestId: 1 })
   expect(() => decodeServerFrame(bytes)).toThrow(BadFrameError)
   expect(() => decodePeerFrame(bytes)).toThrow(BadFrameError)
 })
 
-test('a name `__proto__` comes back as it was', () => {
+test('the node name `__proto__` survives encoding and decoding', () => {
   const join = {
     type: 'join',
     name: '__proto__',
@@ -96,7 +96,7 @@ test('a name `__proto__` comes back as it was', () => {
   expect(decodePeerFrame(encodePeerFrame(join))).toEqual(join)
 })
 
-test('a frame above 4 MiB is refused before it is looked at', () => {
+test('a frame above 4 MiB is refused before it is parsed', () => {
   expect(() => decodeClientFrame(new Uint8Array(4_194_305).fill(2, 0, 1))).toThrow(
     /frame too large: 4194305 bytes/,
   )

@@ -27,7 +27,7 @@ const change: fc.Arbitrary<WatchedChange> = fc.oneof(
 const tagged = (one: WatchedChange): TaggedChange =>
   one.type === 'set' ? { ...one, value: encodeValue(one.value) } : one
 
-it('a chunk that is filled to its last byte has the record and the key of each change', () => {
+it('a completely full ChangeChunk returns the record and the key of each change', () => {
   fc.assert(
     fc.property(fc.array(change, { minLength: 1 }), (changes) => {
       const chunk = new ChangeChunk(changes.reduce((sum, one) => sum + changeBytes(tagged(one)), 0))
@@ -41,7 +41,7 @@ it('a chunk that is filled to its last byte has the record and the key of each c
   )
 })
 
-it('a chunk refuses a record for which it has no room', () => {
+it('a ChangeChunk refuses a record for which it has no room', () => {
   const gone = { type: 'gone', version: 1, index: 1, key: Uint8Array.of(1), why: 'deleted' } as const
   expect(() => new ChangeChunk(changeBytes(gone) - 1).add(gone)).toThrow('does not fit in the chunk')
 })

@@ -53,8 +53,8 @@ const request = fc.oneof(
   }),
 )
 
-describe('a frame of drafts', () => {
-  test('has the bytes that the codec makes of the same requests', () => {
+describe('RequestsWriter', () => {
+  test('RequestsWriter produces the same bytes from drafts as the codec does from the same requests', () => {
     const property = fc.property(
       natural,
       fc.array(request, { maxLength: 4 }),
@@ -87,7 +87,7 @@ describe('a frame of drafts', () => {
     fc.assert(property, { numRuns: runsOf(500) })
   })
 
-  test('may hold a draft many times, each time under its own name', () => {
+  test('a frame may hold the same draft several times, each time with its own sequence number', () => {
     const draft = commandDraft(new DraftChunk(4096), set(7))
     const again = { ...draft, sequence: 9, notAfter: 11 }
     const writer = new RequestsWriter(1, 1, 0)
@@ -103,7 +103,7 @@ describe('a frame of drafts', () => {
     expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
   })
 
-  test('may hold two commands in one draft, which travel under neighbouring names and one notAfter', () => {
+  test('two commands in one draft get consecutive sequence numbers and the same notAfter', () => {
     const chunk = new DraftChunk(4096)
     const first = commandDraft(chunk, set(5))
     const { length } = commandDraft(chunk, set(6))
@@ -132,7 +132,7 @@ describe('a frame of drafts', () => {
     }
   })
 
-  test('is refused with nothing in a section, too much, or bytes that nobody wrote', () => {
+  test('RequestsWriter throws for an empty or oversized section, a wrong length or a cleared draft', () => {
     const writer = (): RequestsWriter => new RequestsWriter(1, 1, 0)
     const header = { requestId: 1, group: 1, session: { group: 1, version: 2 }, ackedUpTo: 0, draftBytes: 0 }
     expect(() => writer().keys(1, 1, [], null)).toThrow('count of a section out of range: 0')
@@ -151,7 +151,7 @@ describe('a frame of drafts', () => {
   })
 })
 
-test('a draft is as long as it says, and its key comes back as a copy', () => {
+test('a draft reports its true length, and keyOfDraft returns a copy of its key', () => {
   const property = fc.property(clientSection, key, (section, readKey) => {
     const chunk = new DraftChunk(4096)
     const drafts =

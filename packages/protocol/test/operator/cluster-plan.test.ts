@@ -44,7 +44,7 @@ const plan: fc.Arbitrary<ClusterPlan> = fc.record({
   ),
 })
 
-test('a plan is read as it was written, with fields that this version does not know', () => {
+test('a plan survives serializing and parsing, including fields that this version does not know', () => {
   fc.assert(
     fc.property(plan, (one) => {
       expect(parsePlan(serializePlan(one))).toEqual(one)
@@ -54,14 +54,14 @@ test('a plan is read as it was written, with fields that this version does not k
   )
 })
 
-test('a plan that says nothing about slots is the text of versions that know none', () => {
+test('a plan without slot settings serializes to the same text as in versions without slot moves', () => {
   const text =
     '{"level":1,"copies":3,"paused":false,"movesAtOnce":1,"bytesPerSecond":0,"drained":[],"labels":{},"moves":[]}'
   expect(serializePlan(emptyPlan)).toBe(text)
   expect(serializePlan(parsePlan(text))).toBe(text)
 })
 
-test('fields that are missing have their first value', () => {
+test('fields that are missing from a plan get their default values', () => {
   expect(parsePlan('{}')).toEqual(emptyPlan)
   expect(parsePlan('{"paused":true}')).toEqual({ ...emptyPlan, paused: true })
 })
@@ -79,6 +79,6 @@ test.each([
   '{"slots":{"weights":{"1":0}}}',
   '{"slots":{"orders":[{"to":1,"slots":[2,1]}]}}',
   '{"slots":{"orders":[{"to":1,"slots":[16384]}]}}',
-])('no plan: %s', (text) => {
+])('parsePlan refuses the text %s', (text) => {
   expect(() => parsePlan(text)).toThrow(BadFrameError)
 })

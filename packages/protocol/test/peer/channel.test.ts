@@ -42,7 +42,7 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   busAck: ['bulk'],
 }
 
-test('a frame travels on one of the three connections, a probe on each, a greeting or its answer on none', () => {
+test('each peer frame is allowed on exactly one channel, except probes (all channels) and greetings (none)', () => {
   fc.assert(
     fc.property(peerFrame, (frame) => {
       const on = channels.filter((channel) => isAllowedOnChannel(frame, channel))
@@ -58,7 +58,7 @@ test('a frame travels on one of the three connections, a probe on each, a greeti
   )
 })
 
-test('messages travel together only if they go the same way, and only appends go with the data', () => {
+test('messages share a frame only if they use the same channel, and only appends use the append channel', () => {
   fc.assert(
     fc.property(fc.array(groupMessage, { minLength: 1, maxLength: 5 }), (messages) => {
       for (const channel of channels) {
@@ -73,7 +73,7 @@ test('messages travel together only if they go the same way, and only appends go
   )
 })
 
-test('no progress says that more is done than was received', () => {
+test('a progress frame with more bytes done than received is neither encoded nor decoded', () => {
   const bytes = encodePeerFrame({ type: 'progress', received: 7, done: 7 })
   expect(decodePeerFrame(bytes)).toEqual({ type: 'progress', received: 7, done: 7 })
   new DataView(bytes.buffer, bytes.byteOffset).setFloat64(9, 8, true)

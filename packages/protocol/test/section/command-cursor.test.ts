@@ -65,7 +65,7 @@ function walked(payload: Uint8Array, offset: number): { section: Section; end: n
   }
 }
 
-test('a cursor gives what was encoded, and its fields agree with its commands, wherever the section lies and whatever was damaged', () => {
+test('the command cursor agrees with the section decoder at any offset, for both valid and damaged sections', () => {
   let [taken, refused] = [0, 0]
   fc.assert(
     fc.property(section, fc.nat(5), fc.integer(), fc.boolean(), (original, before, seed, isDamaged) => {

@@ -35,7 +35,7 @@ const commands = (...list: Command[]): CommandSection => ({
   commands: list,
 })
 
-test('a section comes back as it was', () => {
+test('a section survives encoding and decoding', () => {
   const property = fc.property(section, (original) => {
     const bytes = encodeSection(original)
     expect(bytes).toHaveLength(sectionBytes(original))
@@ -44,7 +44,7 @@ test('a section comes back as it was', () => {
   fc.assert(property, { numRuns: 500 })
 })
 
-test('sections concatenate, and each says where it ends', () => {
+test('concatenated sections decode one by one, and each reports where it ends', () => {
   const property = fc.property(fc.array(section, { maxLength: 5 }), (list) => {
     const encoded = list.map(encodeSection)
     const payload = Buffer.concat(encoded)
@@ -66,7 +66,7 @@ test('sections concatenate, and each says where it ends', () => {
 const changesOf = (command: Command): readonly object[] =>
   command.op === 'transact' ? command.changes : [command]
 
-test('the header says what the leader needs', () => {
+test('validateSection returns a header that summarizes the section for the leader', () => {
   const property = fc.property(clientSection, (original) => {
     const bytes = encodeSection(original)
     expect(validateSection(bytes, { origin: 'client' })).toEqual({
@@ -102,7 +102,7 @@ test('the header says what the leader needs', () => {
   fc.assert(property)
 })
 
-test('the layout of a section is this, byte for byte', () => {
+test('a commands section has the expected layout, byte for byte', () => {
   const bytes = encodeSection(
     commands(set({ condition: { type: 'ifVersion', version: 2 }, ttl: 3 }), {
       op: 'incr',
@@ -121,17 +121,17 @@ test('the layout of a section is this, byte for byte', () => {
   expect(Buffer.from(bytes).toString('hex')).toBe(hex.join('').replaceAll(' ', ''))
 })
 
-test('a key `__proto__` is a key like any other', () => {
+test('the key `__proto__` is encoded and decoded like any other key', () => {
   const original = commands(set({ key: text('__proto__') }))
   expect(decodeSections(encodeSection(original))).toEqual([original])
 })
 
-test('sequences beyond 2^32 travel, as a session may live for years', () => {
+test('sequence numbers above 2^32 survive encoding, because a session may live for years', () => {
   const original = commands(set({ sequence: 2 ** 40 + 1 }), set({ sequence: 2 ** 40 }))
   expect(decodeSections(encodeSection(original))).toEqual([original])
 })
 
-test('decoded keys and values are views of the payload', () => {
+test('the keys of a decoded section are views of the payload, not copies', () => {
   const bytes = encodeSection(commands(set()))
   const { section: found } = decodeSection(bytes)
   expect(found.kind === 'commands' && found.commands[0]?.key.buffer).toBe(bytes.buffer)
@@ -147,13 +147,13 @@ describe('validateSection', () => {
     { kind: 'watched', group: 1, isWatched: true },
     { kind: 'raise', group: 1, versions: 4_294_967_296 },
     { kind: 'evict', group: 1, victims: [{ key: text('k'), version: 3 }] },
-  ])('refuses a $kind section of a client and takes it from a log', (leaders) => {
+  ])('validateSection refuses a $kind section from a client and accepts it from the log', (leaders) => {
     const bytes = encodeSection(leaders)
     expect(() => validateSection(bytes, { origin: 'client' })).toThrow(BadFrameError)
     expect(validateSection(bytes, { origin: 'log' }).kind).toBe(leaders.kind)
   })
 
-  test.each([0, limits.sweepEntries + 1])('refuses a sweep of %s entries', (limit) => {
+  test.each([0, limits.sweepEntries + 1])('a sweep of %s entries is refused', (limit) => {
     const bytes = encodeSection({ kind: 'sweep', group: 1, limit: 9 })
     new DataView(bytes.buffer, bytes.byteOffset).setUint32(12, limit, true)
     expect(() => validateSection(bytes, { origin: 'log' })).toThrow(BadFrameError)
@@ -161,7 +161,7 @@ describe('validateSection', () => {
     expect(() => encodeSection({ kind: 'sweep', group: 1, limit })).toThrow(/sweep/)
   })
 
-  test.each([0, limits.evictEntries + 1])('refuses an eviction of %s entries', (count) => {
+  test.each([0, limits.evictEntries + 1])('an eviction of %s entries is refused', (count) => {
     const victims = [{ key: text('k'), version: 3 }]
     const bytes = encodeSection({ kind: 'evict', group: 1, victims })
     new DataView(bytes.buffer, bytes.byteOffset).setUint32(12, count, true)
@@ -171,7 +171,7 @@ describe('validateSection', () => {
     expect(() => encodeSection({ kind: 'evict', group: 1, victims: many })).toThrow(/eviction/)
   })
 
-  test('refuses a touch without a ttl', () => {
+  test('a touch without a ttl is refused', () => {
     const condition = { type: 'always' } as const
     const bytes = encodeSection(
       commands({ op: 'touch', sequence: 5, notAfter: 7, key: text('k'), condition, ttl: 1 }),
@@ -193,10 +193,10 @@ describe('validateSection', () => {
     ['an unknown version', changed((view) => view.setUint8(1, 2))],
     ['a length that is too small', changed((view) => view.setUint32(6, base.length - 1, true))],
     ['a length that is too large', changed((view) => view.setUint32(6, base.length + 1, true))],
-    ['no command', changed((view) => view.setUint16(10, 0, true))],
-    ['more commands than there are', changed((view) => view.setUint16(10, 2, true))],
+    ['a section without commands', changed((view) => view.setUint16(10, 0, true))],
+    ['a count above the number of commands', changed((view) => view.setUint16(10, 2, true))],
     ['1,001 commands', changed((view) => view.setUint16(10, 1001, true))],
-    ['a session version that is no integer', changed((view) => view.setFloat64(16, 1.5, true))],
+    ['a fractional session version', changed((view) => view.setFloat64(16, 1.5, true))],
     ['ackedUpTo -0', changed((view) => view.setFloat64(24, -0, true))],
     ['a first sequence of NaN', changed((view) => view.setFloat64(32, Number.NaN, true))],
     [
@@ -215,19 +215,19 @@ describe('validateSection', () => {
       changed((view) => view.setFloat64(COMMAND + 12, Number.POSITIVE_INFINITY, true)),
     ],
     ['a negative ifVersion', changed((view) => view.setFloat64(COMMAND + 20, -1, true))],
-    ['a ttl of 0 that is there', changed((view) => view.setFloat64(COMMAND + 28, 0, true))],
+    ['an explicit ttl of 0', changed((view) => view.setFloat64(COMMAND + 28, 0, true))],
     ['a ttl above ten years', changed((view) => view.setFloat64(COMMAND + 28, limits.ttlMs + 1, true))],
-    ['a ttl that is no integer', changed((view) => view.setFloat64(COMMAND + 28, 0.5, true))],
+    ['a fractional ttl', changed((view) => view.setFloat64(COMMAND + 28, 0.5, true))],
     ['an unknown value tag', changed((view) => view.setUint8(COMMAND + 37, 2))],
     ['an integer value of a wrong length', changed((view) => view.setUint8(COMMAND + 37, 1))],
   ]
-  test.each(cases)('refuses %s', (_, bytes) => {
+  test.each(cases)('validateSection and decodeSections refuse %s', (_, bytes) => {
     expect(() => validateSection(bytes, { origin: 'client' })).toThrow(BadFrameError)
     expect(() => decodeSections(bytes)).toThrow(BadFrameError)
   })
 })
 
-describe('a command that is laid out by hand, as the README says', () => {
+describe('commands laid out by hand as the README describes', () => {
   const [SET, DEL, INCR, TOUCH, PERSIST, TRANSACT] = [1, 2, 3, 4, 5, 6]
   const KEY = 0x6b
   const float = (value: number): number[] => {
@@ -263,7 +263,7 @@ describe('a command that is laid out by hand, as the README says', () => {
 
   const everyByte = Array.from({ length: 256 }, (_, byte) => byte)
 
-  test('has one of six ops', () => {
+  test('a hand-built command is accepted only with the op set, del, incr, touch, persist or transact', () => {
     const taken = everyByte.filter((op) => isTaken(laidOut(op, op === TOUCH ? 0b100 : 0)))
     expect(taken).toEqual([SET, DEL, INCR, TOUCH, PERSIST, TRANSACT])
   })
@@ -275,12 +275,12 @@ describe('a command that is laid out by hand, as the README says', () => {
     { name: 'touch', op: TOUCH, may: 0b1_0111, must: 0b100 },
     { name: 'persist', op: PERSIST, may: 0b1_0011, must: 0 },
     { name: 'transact', op: TRANSACT, may: 0b1_0000, must: 0 },
-  ])('has only the flags of its op: $name', ({ op, may, must }) => {
+  ])('a $name command is accepted only with the flags that belong to its op', ({ op, may, must }) => {
     const taken = everyByte.filter((flags) => isTaken(laidOut(op, flags)))
     expect(taken).toEqual(everyByte.filter((flags) => (flags & ~may) === 0 && (flags & must) === must))
   })
 
-  test.each([DEL, INCR, TOUCH, PERSIST])('has no value if its op is %i', (op) => {
+  test.each([DEL, INCR, TOUCH, PERSIST])('a command with op %i is refused if it has a value', (op) => {
     expect(isTaken(laidOut(op, op === TOUCH ? 0b100 : 0, { value: [0, 0x76] }))).toBe(false)
   })
 
@@ -289,13 +289,13 @@ describe('a command that is laid out by hand, as the README says', () => {
     [0.5, false],
     [-0, false],
     [2 ** 53, false],
-  ])('adds or sets the integer %d: %s', (integer, isSafe) => {
+  ])('incr and set accept the number %d as an integer: %s', (integer, isSafe) => {
     expect(isTaken(laidOut(INCR, 0, { by: integer }))).toBe(isSafe)
     expect(isTaken(laidOut(SET, 0, { value: [1, ...float(integer)] }))).toBe(isSafe)
   })
 })
 
-test('a value of 1 MiB passes and one byte more does not', () => {
+test('a value of 1 MiB is accepted, and a value one byte larger is refused', () => {
   const largest = commands(set({ value: { type: 'bytes', bytes: new Uint8Array(limits.valueBytes) } }))
   const bytes = encodeSection(largest)
   expect(validateSection(bytes, { origin: 'client' }).bytes).toBe(bytes.length)
@@ -317,7 +317,7 @@ test.each([
   ['a sequence of NaN', commands(set({ sequence: Number.NaN }))],
   ['a ttl above ten years', commands(set({ ttl: limits.ttlMs + 1 }))],
   ['an integer that is not safe', commands(set({ value: { type: 'integer', integer: 2 ** 53 } }))],
-])('to encode a section with %s is a programming mistake', (_, wrong) => {
+])('encoding a section with %s throws an assertion error, not BadFrameError', (_, wrong) => {
   expect(() => encodeSection(wrong)).toThrow(/./)
   expect(() => encodeSection(wrong)).not.toThrow(BadFrameError)
 })

@@ -50,7 +50,7 @@ const stage: StageSection = {
 }
 const purge: PurgeSection = { kind: 'purge', group: 3, move: 17, slots: [5], keys: [text('k')] }
 
-test('the layout of each section is this, byte for byte', () => {
+test('the sections of slot moves have the expected layout, byte for byte', () => {
   expect(hex(move)).toBe(compact('08 01 03000000 1b000000 0100', '02 0000000000003140 0200 0500 0900'))
   expect(hex(accept)).toBe(
     compact(
@@ -73,11 +73,14 @@ test('the layout of each section is this, byte for byte', () => {
   )
 })
 
-test.each<Section>([move, accept, stage, purge])('only a leader makes a $kind section', (section) => {
-  const bytes = encodeSection(section)
-  expect(() => validateSection(bytes, { origin: 'client' })).toThrow(BadFrameError)
-  expect(validateSection(bytes, { origin: 'log' })).toMatchObject({ kind: section.kind, count: 1 })
-})
+test.each<Section>([move, accept, stage, purge])(
+  'a $kind section is refused from a client and accepted from the log',
+  (section) => {
+    const bytes = encodeSection(section)
+    expect(() => validateSection(bytes, { origin: 'client' })).toThrow(BadFrameError)
+    expect(validateSection(bytes, { origin: 'log' })).toMatchObject({ kind: section.kind, count: 1 })
+  },
+)
 
 describe('bad bytes', () => {
   const HEADER = 12
@@ -90,7 +93,7 @@ describe('bad bytes', () => {
   const cases: readonly (readonly [string, Uint8Array])[] = [
     ['step 0', changed(move, (view) => view.setUint8(HEADER, 0))],
     ['an unknown step', changed(move, (view) => view.setUint8(HEADER, 8))],
-    ['a move without a number', changed(move, (view) => view.setFloat64(HEADER + 1, 0, true))],
+    ['no move number', changed(move, (view) => view.setFloat64(HEADER + 1, 0, true))],
     ['no slot', changed(move, (view) => view.setUint16(MOVED_SLOTS, 0, true))],
     ['more slots than there are', changed(move, (view) => view.setUint16(MOVED_SLOTS, 16_385, true))],
     ['a slot twice', changed(move, (view) => view.setUint16(MOVED_SLOTS + 4, 5, true))],
@@ -100,18 +103,18 @@ describe('bad bytes', () => {
     ['an accept without a seal', changed(move, (view) => view.setUint8(HEADER, 3))],
     ['a count of -0', changed(accept, (view) => view.setFloat64(MOVED_SLOTS + 6, -0, true))],
     [
-      'a log clock beyond its end',
+      'a log clock above the maximum',
       changed(accept, (view) => view.setFloat64(67, limits.logTimeMsMax + 2, true)),
     ],
     ['staged version 0', changed(stage, (view) => view.setFloat64(HEADER + 12, 0, true))],
-    ['a deadline that is no integer', changed(stage, (view) => view.setFloat64(HEADER + 20, 0.5, true))],
+    ['a fractional deadline', changed(stage, (view) => view.setFloat64(HEADER + 20, 0.5, true))],
     ['a pin of 2', changed(stage, (view) => view.setUint8(HEADER + 28, 2))],
     ['a staged key of no bytes', changed(stage, (view) => view.setUint16(HEADER + 29, 0, true))],
     ['a staged value of no bytes', changed(stage, (view) => view.setUint32(HEADER + 31, 0, true))],
     ['too many staged entries', changed(stage, (view) => view.setUint32(HEADER + 8, 4_097, true))],
     ['too many purged keys', changed(purge, (view) => view.setUint32(HEADER + 12, 4_097, true))],
   ]
-  test.each(cases)('%s', (_, bytes) => {
+  test.each(cases)('a section of a slot move is refused if it has %s', (_, bytes) => {
     expect(() => validateSection(bytes, { origin: 'log' })).toThrow(BadFrameError)
     expect(() => validateSections(bytes)).toThrow(BadFrameError)
     expect(() => decodeSections(bytes)).toThrow(BadFrameError)
@@ -119,20 +122,20 @@ describe('bad bytes', () => {
 })
 
 test.each<readonly [string, Section]>([
-  ['no slots', { ...move, slots: [] }],
+  ['a move without slots', { ...move, slots: [] }],
   ['slots out of order', { ...move, slots: [9, 5] }],
-  ['a seal where none belongs', { ...accept, step: 'thaw' }],
+  ['a thaw with a seal', { ...accept, step: 'thaw' }],
   ['one seal for two slots', { ...accept, digests: accept.digests.slice(1) }],
-  ['a stage of nothing', { ...stage, entries: [], absent: [] }],
+  ['an empty stage section', { ...stage, entries: [], absent: [] }],
   ['a stage of 4,097 rows', { ...stage, absent: Array.from({ length: 4_096 }, () => text('k')) }],
   ['a purge of 4,097 rows', { ...purge, keys: Array.from({ length: 4_097 }, () => text('k')) }],
   ['an empty key', { ...purge, keys: [text('')] }],
-])('to encode %s is a programming mistake', (_, wrong) => {
+])('encoding %s throws an assertion error, not BadFrameError', (_, wrong) => {
   expect(() => encodeSection(wrong)).toThrow(/./)
   expect(() => encodeSection(wrong)).not.toThrow(BadFrameError)
 })
 
-describe('a marked command', () => {
+describe('commands marked with settles', () => {
   const condition = { type: 'always' } as const
   const bodies: readonly CommandBody[] = [
     { op: 'set', value: { type: 'integer', integer: 1 }, condition, ttl: 0 },
@@ -149,7 +152,7 @@ describe('a marked command', () => {
     commands: [command],
   })
 
-  test.each(bodies)('is a $op with one more flag', (body) => {
+  test.each(bodies)('a $op with the settles flag differs from the plain command by one bit', (body) => {
     const plain = section({ ...body, sequence: 1, notAfter: 2, key: text('k') })
     const marked = section({ ...body, sequence: 1, notAfter: 2, key: text('k'), settles: true })
     const expected = encodeSection(plain)
@@ -160,7 +163,7 @@ describe('a marked command', () => {
     expect(decodeSections(bytes)).toEqual([marked])
   })
 
-  test('says so in its header', () => {
+  test('the header of a section reports whether one of its commands has the settles flag', () => {
     const bytes = encodeSection(
       section({ op: 'incr', by: 1, sequence: 1, notAfter: 2, key: text('k'), settles: true }),
     )

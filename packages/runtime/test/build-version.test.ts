@@ -7,7 +7,7 @@ import { buildVersion } from '../src/build-version.ts'
 const root = path.resolve(import.meta.dirname, '../../..')
 const read = (...names: string[]): string => readFileSync(path.join(root, ...names), 'utf8')
 
-test('all packages have the version that runs', () => {
+test('every package.json has the same version as buildVersion', () => {
   const manifests = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}/package.json`)
   for (const file of ['package.json', ...manifests])
     expect((JSON.parse(read(file)) as { readonly version: string }).version, file).toBe(buildVersion)

@@ -31,7 +31,7 @@ function treeOf(cgroup: string, mounts: string, groups: Record<string, number | 
 
 const limitIn = (...tree: Parameters<typeof treeOf>): number => treeOf(...tree).limit()
 
-test('v2: the lowest limit of the cgroup and its parents counts, and no limit of a sibling', () => {
+test('under cgroup v2, the lowest limit of the cgroup and its parents applies, and limits of siblings do not', () => {
   const groups = {
     'a.slice/memory.max': 4 * GIB,
     'a.slice/b.slice/memory.max': GIB,
@@ -44,12 +44,12 @@ test('v2: the lowest limit of the cgroup and its parents counts, and no limit of
   expect(limitIn(own, V2, { ...groups, 'a.slice/b.slice/q:1.service/memory.max': GIB / 4 })).toBe(GIB / 4)
 })
 
-test('v2: a container sees its own cgroup at the mount point', () => {
+test('under cgroup v2, a container finds its own limit at the mount point', () => {
   expect(limitIn('0::/', V2, { 'memory.max': GIB })).toBe(GIB)
   expect(limitIn('0::/init.scope', V2, { 'memory.max': GIB, 'init.scope/memory.max': 'max' })).toBe(GIB)
 })
 
-test('v1: the limit of the hierarchy counts, on a host and in a container that cannot see its parents', () => {
+test('under cgroup v1, the hierarchical limit applies, on a host and in a container that cannot see its parents', () => {
   const own = '9:memory:/ecs/task/web\n4:cpu,cpuacct:/elsewhere\n0::/'
   expect(limitIn(own, v1('/'), { 'memory/ecs/task/web/memory.stat': stat(GIB) })).toBe(GIB)
   expect(limitIn(own, v1('/ecs/task/web'), { 'memory/memory.stat': stat(GIB) })).toBe(GIB)
@@ -59,14 +59,14 @@ test('v1: the limit of the hierarchy counts, on a host and in a container that c
   )
 })
 
-test('there is no limit without files, with `max`, or if the mount shows another cgroup', () => {
+test('no memory limit is found if the cgroup files are missing, say `max` or belong to another cgroup', () => {
   expect(findCgroupLimit(path.join(tmpdir(), 'no such directory'))()).toBe(Infinity)
   expect(limitIn('0::/a', V2, { 'a/memory.max': 'max', 'a/memory.high': 'max' })).toBe(Infinity)
   expect(limitIn('0::/../other', V2, { 'memory.max': GIB })).toBe(Infinity)
   expect(limitIn('9:memory:/mine', v1('/other'), { 'memory/memory.stat': stat(GIB) })).toBe(Infinity)
 })
 
-test('a limit that is raised while the process runs counts from then on', () => {
+test('a cgroup limit that is raised while the process runs takes effect', () => {
   const { limit, write } = treeOf('0::/', V2, { 'memory.max': GIB })
   expect(limit()).toBe(GIB)
   write('sys/fs/cgroup/memory.max', 2 * GIB)

@@ -32,7 +32,7 @@ function codeOf(run: () => unknown): string {
 }
 
 describe.each(disks)('%s', (_name, make) => {
-  test('writes several buffers at a position and reads them back, short at the end of the file', async () => {
+  test('a file returns the buffers that were written at a position, and a read past its end is short', async () => {
     const { disk, root } = make()
     const file = disk.create(path.join(root, 'a'))
     file.write([Buffer.from('abc'), new Uint8Array(0), Buffer.from('def')], 5)
@@ -50,7 +50,7 @@ describe.each(disks)('%s', (_name, make) => {
     file.close()
   })
 
-  test('creates only what is not there and opens only what is', () => {
+  test('create fails for an existing file, and open fails for a missing file', () => {
     const { disk, root } = make()
     const name = path.join(root, 'a')
     expect(codeOf(() => disk.open(name))).toBe('ENOENT')
@@ -62,7 +62,7 @@ describe.each(disks)('%s', (_name, make) => {
     expect(codeOf(() => disk.create(path.join(root, 'missing', 'a')))).toBe('ENOENT')
   })
 
-  test('lists names sorted, directories too', () => {
+  test('list returns the names of files and directories in sorted order', () => {
     const { disk, root } = make()
     disk.makeDirectory(path.join(root, 'd', 'e'))
     disk.makeDirectory(path.join(root, 'd', 'e'))
@@ -72,7 +72,7 @@ describe.each(disks)('%s', (_name, make) => {
   })
 
   test.each(['rename', 'replace'] as const)(
-    'a %s replaces, and an open handle outlives its name',
+    '%s overwrites the target file, and an open handle still reads the old file',
     async (way) => {
       const { disk, root } = make()
       const [from, to] = [path.join(root, 'new'), path.join(root, 'old')]
@@ -91,7 +91,7 @@ describe.each(disks)('%s', (_name, make) => {
     },
   )
 
-  test('a lock is held once, until it is released', () => {
+  test('a lock cannot be taken again until it is released', () => {
     const { disk, root } = make()
     const lock = disk.lock(path.join(root, 'lock'))
     expect(codeOf(() => disk.lock(path.join(root, 'lock')))).toBe('LOCKED')
@@ -99,13 +99,13 @@ describe.each(disks)('%s', (_name, make) => {
     disk.lock(path.join(root, 'lock')).release()
   })
 
-  test('says how much is free, and of how much', () => {
+  test('a disk reports its free and total bytes', () => {
     const { disk, root } = make()
     expect(disk.freeBytes(root)).toBeGreaterThan(0)
     expect(disk.totalBytes(root)).toBeGreaterThanOrEqual(disk.freeBytes(root))
   })
 
-  test('writes zeros while others go on, also if the file is closed meanwhile', async () => {
+  test('writeZeros completes even if the file is closed meanwhile', async () => {
     const { disk, root } = make()
     const file = disk.create(path.join(root, 'a'))
     file.write([Buffer.from('abcdef')], 0)
@@ -117,7 +117,7 @@ describe.each(disks)('%s', (_name, make) => {
     again.close()
   })
 
-  test('a file closed during a sync ends the sync all the same', async () => {
+  test('a sync completes even if the file is closed meanwhile', async () => {
     const { disk, root } = make()
     const file = disk.create(path.join(root, 'a'))
     file.write([Buffer.from('abc')], 0)

@@ -9,7 +9,7 @@ const foreign: unknown = runInNewContext(
   `Object.assign(new Error('no such file'), { code: 'ENOENT', errno: -2 })`,
 )
 
-test('an error of another realm is one', () => {
+test('an error from another realm is recognized as an error', () => {
   expect(foreign).not.toBeInstanceOf(Error)
   expect(isError(foreign)).toBe(true)
   expect(asError(foreign)).toBe(foreign)
@@ -17,13 +17,13 @@ test('an error of another realm is one', () => {
   expect(systemErrorCode(foreign)).toBe('ENOENT')
 })
 
-test('what is no error becomes one', () => {
+test('asError wraps a value that is not an error', () => {
   expect(isError({ message: 'like an error' })).toBe(false)
   expect(asError('word')).toEqual(new Error('word'))
   expect(messageOf(null)).toBe('null')
 })
 
-test('a failed connection is reduced to its code only if the message adds nothing to the address', () => {
+test('connectCodeOf shortens a connection error to its code only if its message adds nothing to the address', () => {
   const codeOf = (message: string, address: string) => connectCodeOf(new Error(message), address)
   expect(codeOf('connect ECONNREFUSED 127.0.0.1:7400', '127.0.0.1:7400')).toBe('ECONNREFUSED')
   expect(codeOf('connect ENETUNREACH ::1:7400 - Local (:::0)', '[::1]:7400')).toBe('ENETUNREACH')
@@ -31,7 +31,7 @@ test('a failed connection is reduced to its code only if the message adds nothin
   expect(codeOf('socket hang up', '127.0.0.1:7400')).toBeNull()
 })
 
-test('what runs in the process of a user asks no error for its realm', () => {
+test("no code that runs in a user's process uses `instanceof Error`, which fails across realms", () => {
   const packages = path.resolve(import.meta.dirname, '..', '..')
   const adapters = ['keyv', 'express-session', 'unstorage', 'next']
   const wrong = ['runtime', 'storage', 'transport', 'node', 'client', ...adapters]

@@ -26,11 +26,11 @@ function leave(changes: Record<string, unknown>, name = 'lock'): void {
 
 const stale: readonly [string, () => void][] = [
   ['of a process that is gone', () => leave({ pid: 2 ** 30 })],
-  ['of a process whose number another one has now', () => leave({ started: '1' })],
-  ['of another boot of the machine', () => leave({ machineBoot: 'another' })],
+  ['whose process id now belongs to another process', () => leave({ started: '1' })],
+  ['from an earlier boot of the machine', () => leave({ machineBoot: 'another' })],
   ['that a power loss left empty', () => fs.writeFileSync(file, '')],
   [
-    'whose taker was killed half-way',
+    'whose takeover was interrupted by a kill',
     () => {
       leave({ pid: 2 ** 30 })
       leave({ pid: 2 ** 30, nonce: 'bb' }, 'lock.aa')
@@ -38,7 +38,7 @@ const stale: readonly [string, () => void][] = [
   ],
 ]
 
-test.each(stale)('a lock %s does not block', (_name, make) => {
+test.each(stale)('a lock %s is taken over', (_name, make) => {
   make()
   const lock = createRealDisk().lock(file)
   expect(() => createRealDisk().lock(file)).toThrow(/held by process/)
@@ -46,7 +46,7 @@ test.each(stale)('a lock %s does not block', (_name, make) => {
   expect(fs.readdirSync(directory)).toEqual([])
 })
 
-test('a lock of a living process blocks, also one that is being taken over', () => {
+test('the lock of a living process blocks, and so does a takeover by a living process', () => {
   leave({ pid: process.pid })
   expect(() => createRealDisk().lock(file)).toThrow(`held by process ${process.pid}`)
   leave({ pid: 2 ** 30 })

@@ -13,7 +13,7 @@ async function synced(world: MemoryDisk, name: string, content: string): Promise
   await world.disk.syncDirectory('/')
 }
 
-test('a process crash keeps what was written, a power loss after it may not', async () => {
+test('unsynced writes survive a process crash, but can be lost in a later power loss', async () => {
   const world = createMemoryDisk()
   await synced(world, '/a', 'synced')
   world.disk.open('/a').write([Buffer.from('WRITTEN')], 0)
@@ -23,7 +23,7 @@ test('a process crash keeps what was written, a power loss after it may not', as
   expect(text(world, '/a')).toBe('synced')
 })
 
-test('a power loss keeps any subset of unsynced sectors', async () => {
+test('a power loss can keep any subset of the unsynced sectors', async () => {
   const outcomes = new Set<string>()
   for (let seed = 1; seed <= 200; seed += 1) {
     const world = createMemoryDisk({ random: createSeededRandom(seed) })
@@ -35,7 +35,7 @@ test('a power loss keeps any subset of unsynced sectors', async () => {
   expect([...outcomes].toSorted()).toEqual(['.', '.x', 'x', 'x.'])
 })
 
-test('a name counts only after its directory is synced (G8)', async () => {
+test('a created, deleted or renamed file is durable only after its directory is synced (G8)', async () => {
   const world = createMemoryDisk()
   await synced(world, '/a', 'a')
   const file = world.disk.create('/b')
@@ -50,7 +50,7 @@ test('a name counts only after its directory is synced (G8)', async () => {
   expect(world.paths()).toEqual(['/c'])
 })
 
-test('a sync covers the writes before it and no later one', async () => {
+test('a sync covers earlier writes but not later writes', async () => {
   const world = createMemoryDisk()
   await synced(world, '/a', '....')
   const file = world.disk.open('/a')
@@ -62,7 +62,7 @@ test('a sync covers the writes before it and no later one', async () => {
   expect(text(world, '/a')).toBe('1...')
 })
 
-test('after a failed sync the pages look clean: the next sync succeeds and writes nothing of them (G4)', async () => {
+test('after a failed sync, the next sync succeeds without making the earlier writes durable (G4)', async () => {
   const world = createMemoryDisk()
   await synced(world, '/a', '....')
   const file = world.disk.open('/a')
@@ -75,7 +75,7 @@ test('after a failed sync the pages look clean: the next sync succeeds and write
   expect(text(world, '/a')).toBe('....')
 })
 
-test('the dead process can do nothing more, and its syncs never end', async () => {
+test('after a crash, calls of the dead process throw and its syncs never finish', async () => {
   const world = createMemoryDisk()
   const { disk } = world
   const file = disk.create('/a')
@@ -91,7 +91,7 @@ test('the dead process can do nothing more, and its syncs never end', async () =
   world.disk.lock('/lock').release()
 })
 
-test('a crash at a boundary comes before the operation', () => {
+test('a crash in onBoundary happens before the operation takes effect', () => {
   const world = createMemoryDisk()
   const file = world.disk.create('/a')
   const seen: string[] = []
@@ -104,7 +104,7 @@ test('a crash at a boundary comes before the operation', () => {
   expect(world.sizeOf('/a')).toBe(0)
 })
 
-test('runs out of space, and has it again', () => {
+test('the memory disk refuses writes beyond its capacity, and deleting a file frees the space', () => {
   const world = createMemoryDisk({ capacityBytes: 10 })
   const file = world.disk.create('/a')
   file.write([Buffer.alloc(8)], 0)
@@ -116,7 +116,7 @@ test('runs out of space, and has it again', () => {
   expect(world.disk.freeBytes('/')).toBe(10)
 })
 
-test('a quota ends writes with a code of its own, and no number of free bytes shows it', () => {
+test('a write beyond the quota fails with EDQUOT, although freeBytes still reports space', () => {
   const world = createMemoryDisk({ capacityBytes: 100, quotaBytes: 10 })
   const file = world.disk.create('/a')
   file.write([Buffer.alloc(10)], 0)
@@ -124,7 +124,7 @@ test('a quota ends writes with a code of its own, and no number of free bytes sh
   expect(world.disk.freeBytes('/')).toBe(90)
 })
 
-test('hurts files as asked: flipped bits, a misdirected write, a lost file, another copy', () => {
+test('the memory disk can flip bits, misdirect a write, lose a file and copy itself', () => {
   const world = createMemoryDisk()
   const file = world.disk.create('/a')
   world.misdirectNextWrite(2)
@@ -140,7 +140,7 @@ test('hurts files as asked: flipped bits, a misdirected write, a lost file, anot
   expect(world.paths()).toEqual([])
 })
 
-test('syncs take the time that the timers are asked for, and end in any order', async () => {
+test('syncs take a random time within the configured latency, and finish out of order', async () => {
   const due: { at: number; callback: () => void }[] = []
   const timers = {
     after: (at: number, callback: () => void) => {

@@ -34,7 +34,7 @@ const isAnswered = (socket: Socket): Promise<boolean> => {
 
 const isOpen = (socket: Socket): boolean => !socket.destroyed && socket.readyState === 'open'
 
-test('the oldest of those that have said nothing makes room', async () => {
+test('at the socket limit, the oldest silent connection is closed to make room for a new connection', async () => {
   const open = new OpenSockets(30)
   const ports = [await portOf(open), await portOf(open)]
   const [first = 0, second = 0] = ports
@@ -50,7 +50,7 @@ test('the oldest of those that have said nothing makes room', async () => {
   expect(await isAnswered(await dial(second))).toBe(true)
 })
 
-test('where all have said something the new one goes, and that is reported once', async () => {
+test('if all connections have sent data, a connection beyond the limit is closed, and this is reported once', async () => {
   let reported = 0
   const port = await portOf(new OpenSockets(100), { connectionsMax: 2, full: () => (reported += 1) })
   const kept = [await dial(port), await dial(port)]

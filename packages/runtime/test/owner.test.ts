@@ -18,7 +18,7 @@ afterEach(() => rmSync(directory, { recursive: true }))
 const ownerOf = (name: string): number => lstatSync(path.join(directory, name)).uid
 
 // Only root can give a file away.
-test.runIf(isRoot)('what root makes in the directory of another user belongs to that user', async () => {
+test.runIf(isRoot)("files that root creates in another user's directory belong to that user", async () => {
   chownSync(directory, SERVICE, SERVICE)
   const disk = createRealDisk()
   disk.makeDirectory(path.join(directory, 'log/old'))

@@ -3,7 +3,7 @@ import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { expect, test } from 'vitest'
 import { createRealProcessMemory } from '../src/real/process-memory.ts'
 
-test('new memory counts as used, and a limit is one that is below the memory of the machine', () => {
+test("usedBytes counts newly allocated memory, and a container limit is reported only below the machine's memory", () => {
   const memory = createRealProcessMemory()
   const before = memory.usedBytes()
   const held = new Uint8Array(200_000_000).fill(1)
@@ -12,7 +12,7 @@ test('new memory counts as used, and a limit is one that is below the memory of 
   expect(memory.containerBytes ?? 1).toBeLessThan(memory.machineBytes)
 })
 
-test('garbage is collected though nothing else is allocated', async () => {
+test('collect runs a major garbage collection even if nothing is being allocated', async () => {
   const memory = createRealProcessMemory()
   let collections = 0
   const observer = new PerformanceObserver((list) => {

@@ -34,12 +34,12 @@ function sizes(): number[] {
   return [disk.freeBytes(directory), disk.totalBytes(directory)]
 }
 
-test('blocks are counted in `frsize` where Node reports it', () => {
+test('disk sizes are computed from `frsize` if Node reports it', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, frsize: 4096 } as fs.StatsFs)
   expect(sizes()).toEqual([FREE, TOTAL])
 })
 
-test('an older Node asks the system for the size of blocks, once', () => {
+test('if Node does not report `frsize`, the disk runs `stat` once to get the block size', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue(virtiofs)
   const calls = path.join(directory, 'calls')
   fs.writeFileSync(path.join(directory, 'stat'), `#!/bin/sh\necho "$@" >> ${calls}\necho 4096\n`, {
@@ -50,25 +50,28 @@ test('an older Node asks the system for the size of blocks, once', () => {
   expect(fs.readFileSync(calls, 'utf8')).toBe(`-f -c %S ${directory}\n`)
 })
 
-test('where nothing reports it blocks are as large as transfers', () => {
+test('if neither Node nor `stat` reports the block size, the transfer size is used', () => {
   vi.spyOn(fs, 'statfsSync').mockReturnValue(virtiofs)
   process.env['PATH'] = directory
   expect(sizes()).toEqual([FREE * 256, TOTAL * 256])
 })
 
-test.runIf(process.platform === 'linux')('the system means by `%S` what it counts in here', () => {
-  const { blocks, bsize } = fs.statfsSync(directory)
-  vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, blocks })
-  expect(createRealDisk().totalBytes(directory)).toBe(blocks * bsize)
-})
+test.runIf(process.platform === 'linux')(
+  'on Linux, the block size from `stat -f -c %S` gives the true size of the disk',
+  () => {
+    const { blocks, bsize } = fs.statfsSync(directory)
+    vi.spyOn(fs, 'statfsSync').mockReturnValue({ ...virtiofs, blocks })
+    expect(createRealDisk().totalBytes(directory)).toBe(blocks * bsize)
+  },
+)
 
-test('a file that cannot be looked up is not called missing', () => {
+test('exists throws if the lookup fails, instead of reporting the file as missing', () => {
   const loop = path.join(directory, 'loop')
   fs.symlinkSync(loop, loop)
   expect(() => createRealDisk().exists(loop)).toThrow(expect.objectContaining({ code: 'ELOOP' }))
 })
 
-test('an error that Node has no name for has the name of the system', () => {
+test("an error that Node has no name for gets the system's name for its errno", () => {
   const error = Object.assign(new Error('Unknown system error -122, write'), {
     code: 'Unknown system error -122',
     errno: -os.constants.errno.EDQUOT,
@@ -81,7 +84,7 @@ test('an error that Node has no name for has the name of the system', () => {
   file.close()
 })
 
-test('a file system without hard links is one that cannot lock, and no foreign or read-only one', () => {
+test('locking on a file system without hard links fails with ENOLCK and leaves no files', () => {
   for (const code of ['EPERM', 'ENOTSUP']) {
     vi.spyOn(fs, 'linkSync').mockImplementation(() => {
       throw Object.assign(new Error(`${code}: link`), { code, errno: -1 })
@@ -96,7 +99,7 @@ test('a file system without hard links is one that cannot lock, and no foreign o
   }
 })
 
-test('zeros follow each other where the system takes only a part of them at once, and its refusal is reported', async () => {
+test('writeZeros continues after partial writes, and reports ENOSPC', async () => {
   const { write } = fs
   const file = createRealDisk().create(path.join(directory, 'a'))
   const taken: number[] = []
@@ -123,7 +126,7 @@ test('zeros follow each other where the system takes only a part of them at once
   file.close()
 })
 
-test('a callback without arguments, as Deno calls it, means success', async () => {
+test('a rename succeeds if its callback is called without arguments, as on Deno', async () => {
   vi.spyOn(fs, 'rename').mockImplementation((_from, _to, done) => done())
   await expect(createRealDisk().replace('a', 'b')).resolves.toBeUndefined()
 })

@@ -16,7 +16,7 @@ test('the monotonic clock never goes back and the wall clock tells the time of d
   expect(Math.abs(clock.wallMs() - Date.now())).toBeLessThan(1000)
 })
 
-test('fake timers of a test runner change nothing, however far it moves its time', async () => {
+test('the fake timers of a test runner do not affect the real clock and timers', async () => {
   const clock = createRealClock()
   const [began, wall] = [clock.monotonicMs(), clock.wallMs()]
   vi.useFakeTimers({ now: 0 })
@@ -65,7 +65,7 @@ test('a cancelled timer does not fire and cancelling twice or after firing is ha
   expect(fired).toBe(1)
 })
 
-test('a delay beyond what Node can arm at once does not fire at once', async () => {
+test("a timer with a delay beyond Node's maximum does not fire immediately", async () => {
   let fired = false
   const timer = timers.after(2 ** 40, () => (fired = true))
   await new Promise<void>((resolve) => timers.after(5, resolve))
@@ -73,7 +73,7 @@ test('a delay beyond what Node can arm at once does not fire at once', async () 
   expect(fired).toBe(false)
 })
 
-test('the end of the turn comes after the promises of the turn', async () => {
+test('an endOfTurn callback runs after the promise callbacks of that turn', async () => {
   const order: string[] = []
   await new Promise<void>((resolve) => {
     timers.endOfTurn(() => {
@@ -85,7 +85,7 @@ test('the end of the turn comes after the promises of the turn', async () => {
   expect(order).toEqual(['promise', 'end of turn'])
 })
 
-test('real chance stays in [0, 1) and gives as many bytes as asked for', () => {
+test('the real random source returns numbers in [0, 1) and as many bytes as requested', () => {
   const random = createRealRandom()
   for (let draw = 0; draw < 1000; draw += 1) {
     const value = random.next()

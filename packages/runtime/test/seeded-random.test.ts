@@ -7,7 +7,7 @@ const draws = (seed: number, count: number): number[] => {
   return Array.from({ length: count }, () => random.next())
 }
 
-test('the first draws of a seed never change, or no recorded seed would replay', () => {
+test('a seed always gives the same first draws, so that recorded seeds can be replayed', () => {
   expect(draws(1, 3)).toMatchInlineSnapshot(`
     [
       0.35552973804658117,
@@ -27,7 +27,7 @@ test('the first draws of a seed never change, or no recorded seed would replay',
   `)
 })
 
-test('equal seeds give equal draws and different seeds different ones', () => {
+test('equal seeds give equal draws, and different seeds give different draws', () => {
   fc.assert(
     fc.property(fc.maxSafeInteger(), fc.maxSafeInteger(), (one, other) => {
       expect(draws(one, 20)).toEqual(draws(one, 20))
@@ -37,7 +37,7 @@ test('equal seeds give equal draws and different seeds different ones', () => {
   )
 })
 
-test('draws lie in [0, 1) and fill it evenly', () => {
+test('seeded draws are spread evenly over [0, 1)', () => {
   const buckets = Array.from({ length: 16 }, () => 0)
   for (const draw of draws(42, 16_000)) {
     expect(draw >= 0 && draw < 1).toBe(true)
@@ -47,12 +47,12 @@ test('draws lie in [0, 1) and fill it evenly', () => {
   for (const count of buckets) expect(Math.abs(count - 1000)).toBeLessThan(155)
 })
 
-test('bytes take any length and every value occurs', () => {
+test('bytes() returns any requested length, and every byte value occurs', () => {
   for (const length of [0, 1, 3, 4, 5, 33]) expect(createSeededRandom(7).bytes(length)).toHaveLength(length)
   expect(new Set(createSeededRandom(7).bytes(8192)).size).toBe(256)
 })
 
-test('a seed that is no safe integer is refused', () => {
+test('a seed that is not a safe integer is refused', () => {
   expect(() => createSeededRandom(0.5)).toThrow(RangeError)
   expect(() => createSeededRandom(2 ** 53)).toThrow(RangeError)
 })

@@ -8,7 +8,7 @@ async function chain(last: () => void): Promise<void> {
 }
 
 describe('events', () => {
-  test('run in the order of time, then of their making', async () => {
+  test('events run in order of time, and in order of creation at the same time', async () => {
     const time = new VirtualTime()
     const seen: string[] = []
     const note = (name: string) => (): void => void seen.push(`${name} ${time.nowMs}`)
@@ -23,7 +23,7 @@ describe('events', () => {
     expect(time.clock.monotonicMs()).toBe(100)
   })
 
-  test('run after every promise callback of the event before, also of one at the same instant', async () => {
+  test('an event runs only after all promise callbacks of the previous event, even at the same instant', async () => {
     const time = new VirtualTime()
     const seen: string[] = []
     time.timers.after(1, () => void chain(() => seen.push('promises')))
@@ -32,7 +32,7 @@ describe('events', () => {
     expect(seen).toEqual(['promises', 'next'])
   })
 
-  test('come never before their delay has passed, however small it is', async () => {
+  test('a timer never fires before its delay has passed, however small the delay is', async () => {
     const time = new VirtualTime()
     const early: number[] = []
     for (let delay = 0; delay < 1; delay += 0.001) {
@@ -45,7 +45,7 @@ describe('events', () => {
     expect(early).toEqual([])
   })
 
-  test('reach no dead process, and a paused one when it releases them', async () => {
+  test('events of a dead process never run, and events of a paused process run when they are released', async () => {
     const time = new VirtualTime()
     const seen: string[] = []
     const dead: EventOwner = { name: 'dead', alive: false, defer: () => false }
@@ -68,7 +68,7 @@ describe('events', () => {
     expect(seen).toEqual(['sleeper 50'])
   })
 
-  test('are reported to the trace before they run, but for those that are no part of it', async () => {
+  test('events are reported to the trace before they run, unless they are marked UNTRACED', async () => {
     const reported: unknown[][] = []
     const time = new VirtualTime({ event: (...event) => reported.push(event) })
     const owner: EventOwner = { name: 'n1', alive: true, defer: () => false }
@@ -82,8 +82,8 @@ describe('events', () => {
   })
 })
 
-describe('a run', () => {
-  test('ends at the event that makes its condition true, or says that time was over', async () => {
+describe('run', () => {
+  test('run stops at the event that makes its condition true, and returns false if its time runs out', async () => {
     const time = new VirtualTime()
     let count = 0
     const tick = (): void => {
@@ -98,7 +98,7 @@ describe('a run', () => {
     expect(await time.run(0, () => true)).toBe(true)
   })
 
-  test('asks a dear condition now and then, and at the end', async () => {
+  test('run checks an expensive condition only at the given interval and at the end', async () => {
     const time = new VirtualTime()
     for (let at = 1; at <= 100; at += 1) time.timers.after(at, () => {})
     const checkedAt: number[] = []
@@ -106,14 +106,14 @@ describe('a run', () => {
     expect(checkedAt).toEqual([0, 20, 40, 60, 80, 95])
   })
 
-  test('without an end stops at the last event', async () => {
+  test('run(Infinity) stops at the last event', async () => {
     const time = new VirtualTime()
     time.timers.after(70, () => {})
     await time.run(Infinity)
     expect(time.nowMs).toBe(70)
   })
 
-  test('may go on while another does', async () => {
+  test('two runs can be in progress at the same time, and each ends at its own time', async () => {
     const time = new VirtualTime()
     const ends: string[] = []
     for (const at of [10, 20, 30]) time.timers.after(at, () => {})
@@ -123,7 +123,7 @@ describe('a run', () => {
     expect(ends).toEqual(['10 10', '30 30'])
   })
 
-  test('rejects with what an event throws', async () => {
+  test('run rejects with the error that an event throws', async () => {
     const time = new VirtualTime()
     time.timers.after(1, () => {
       throw new Error('broken')
@@ -131,7 +131,7 @@ describe('a run', () => {
     await expect(time.run(10)).rejects.toThrow('broken')
   })
 
-  test('refuses a world in which time stands still', async () => {
+  test('run rejects if events keep coming without time advancing', async () => {
     const time = new VirtualTime()
     const again = (): void => time.timers.endOfTurn(again)
     again()
@@ -139,8 +139,8 @@ describe('a run', () => {
   }, 30_000)
 })
 
-describe('a promise', () => {
-  test('is given the time that it needs, and no more than its budget', async () => {
+describe('waiting for promises', () => {
+  test('until advances time as far as a promise needs, and rejects when its budget runs out', async () => {
     const time = new VirtualTime()
     const after = (ms: number): Promise<number> =>
       new Promise((resolve) => void time.timers.after(ms, () => resolve(ms)))
@@ -150,7 +150,7 @@ describe('a promise', () => {
     await expect(time.until(after(500), 400)).rejects.toThrow('within 400 ms')
   })
 
-  test('may be awaited directly where time runs by itself, one event in a turn', async () => {
+  test('with autoAdvance, a promise can be awaited directly, and one event runs in each turn', async () => {
     const time = new VirtualTime().autoAdvance()
     const seen: string[] = []
     setImmediate(() => seen.push('turn'))

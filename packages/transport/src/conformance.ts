@@ -27,7 +27,7 @@ interface Side {
 }
 
 export function networkConformance(name: string, open: () => Promise<NetworkUnderTest>): void {
-  describe(`${name} keeps the promises of the network port`, () => {
+  describe(`the network contract of ${name}`, () => {
     let under: NetworkUnderTest
     beforeEach(async () => {
       under = await open()
@@ -81,7 +81,7 @@ function streamTests(under: () => NetworkUnderTest): void {
     expect(near.opened).toBe(1)
   })
 
-  test('an accepting side may answer from inside its handlers', async () => {
+  test('the accepting side may send from inside its handlers', async () => {
     const listener = await under().acceptor.listen(under().freeAddress, (connection) => ({
       frame: (bytes) => connection.send(bytes.slice()),
       closed: () => undefined,
@@ -92,7 +92,7 @@ function streamTests(under: () => NetworkUnderTest): void {
     expect([...(near.frames[0] ?? [])]).toEqual([7])
   })
 
-  test('the other side has a name for people', async () => {
+  test('each side of a connection reports the address of the other side', async () => {
     const { near, far, listener } = await connected(under())
     expect(near.connection.remote).toBe(listener.address)
     expect(far().connection.remote).toMatch(/.+:\d+$/)
@@ -122,7 +122,7 @@ function closeTests(under: () => NetworkUnderTest): void {
     expect([near.reasons.length, far().reasons.length]).toEqual([1, 1])
   })
 
-  test('after close nothing is sent and nothing is delivered', async () => {
+  test('a connection sends and delivers no frames after it is closed', async () => {
     const { near, far } = await connected(under())
     near.connection.close()
     near.connection.send(Uint8Array.of(1))
@@ -160,7 +160,7 @@ function callbackTests(under: () => NetworkUnderTest): void {
     expect(recorded.toSorted()).toEqual(['closed', 'closed', 'closed', 'opened'])
   })
 
-  test('a dial to nobody ends with closed, exactly once, and never opens', async () => {
+  test('dialling an address without a listener reports closed exactly once, and never opens', async () => {
     const near = dial(under().dialler, under().deadAddress)
     near.connection.send(Uint8Array.of(1))
     await until(under(), () => near.reasons.length > 0)
@@ -181,7 +181,7 @@ function callbackTests(under: () => NetworkUnderTest): void {
 }
 
 function listenTests(under: () => NetworkUnderTest): void {
-  test('port 0 picks a port, and a port in use is refused with a typed error', async () => {
+  test('listening on port 0 picks a free port, and listening on a used port rejects with NetworkError', async () => {
     const { accept } = acceptingSide()
     const listener = await under().acceptor.listen(under().freeAddress, accept)
     expect(listener.address).not.toMatch(/:0$/)
@@ -192,7 +192,7 @@ function listenTests(under: () => NetworkUnderTest): void {
     expect(malformed).toMatchObject({ name: 'NetworkError', code: 'EINVAL' })
   })
 
-  test('a closed listener accepts nobody, frees its address and leaves accepted connections alone', async () => {
+  test('a closed listener refuses new connections, frees its address and keeps accepted connections open', async () => {
     const { near, far, listener } = await connected(under())
     await listener.close()
     await listener.close()

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { formatAddress, isWildcard, parseAddress, normalizeAddress } from '../src/address.ts'
 
-test('addresses are host:port with IPv6 in brackets', () => {
+test('addresses are parsed and formatted as host:port, with IPv6 hosts in brackets', () => {
   expect(parseAddress('127.0.0.1:7400')).toEqual({ host: '127.0.0.1', port: 7400 })
   expect(parseAddress('node-1.example:0')).toEqual({ host: 'node-1.example', port: 0 })
   expect(parseAddress('[::1]:65535')).toEqual({ host: '::1', port: 65_535 })
@@ -33,12 +33,12 @@ test.each([
   ['[2001:DB8:0::A]:7400', '[2001:db8::a]:7400'],
   ['DB.5:7400', 'db.5:7400'],
   [':7400', '[::]:7400'],
-])('%j is read as %j', (text, address) => {
+])('the address %j is normalized to %j', (text, address) => {
   expect(normalizeAddress(text)).toBe(address)
   expect(normalizeAddress(address)).toBe(address)
 })
 
-test('what means every address of a machine is known, however it is written', () => {
+test('isWildcard recognizes every spelling of the wildcard address, and no other address', () => {
   const everywhere = ['0.0.0.0:1', '0:1', '[::]:1', '[0:0::0]:1', '[::ffff:0.0.0.0]:1', ':1']
   expect(everywhere.filter((text) => !isWildcard(normalizeAddress(text)))).toEqual([])
   const somewhere = ['10.0.0.0:1', '[::1]:1', 'localhost:1', '0.0.0.0.example:1', '[::ffff:10.0.0.1]:1']
@@ -46,7 +46,7 @@ test('what means every address of a machine is known, however it is written', ()
 })
 
 test.each(['', ' ', ':', '::1:7400', 'n1', 'n 1:7400', 'http://n1:7400', 'n1:7400,n2:7400'])(
-  '%j is no address, however generously it is read',
+  'normalizeAddress refuses %j',
   (text) => {
     expect(() => normalizeAddress(text)).toThrow(expect.objectContaining({ code: 'EINVAL' }))
   },

@@ -116,25 +116,25 @@ test.each<[string, string, Setting]>([
   ['socket', 'from a network that offers no calls', { dialler: createWebSocketNetwork() }],
   ['socket', 'to a network that takes no calls', { acceptor: createWebSocketNetwork() }],
   ['socket', 'to a network with another limit for frames', { acceptor: direct({ maxFrameBytes: 1_000 }) }],
-])('frames travel by %s %s', async (path, _, setting) => {
+])('frames take the path "%s" when dialling %s', async (path, _, setting) => {
   expect(await pathOf(await dialled(setting))).toBe(path)
 })
 
-test('another copy of the package is reached through the socket', async () => {
+test('a listener from another copy of the package is reached through the socket', async () => {
   vi.resetModules()
   const copy = await import('../src/index.ts')
   const acceptor = copy.createWebSocketNetwork({ direct: true })
   expect(await pathOf(await dialled({ acceptor }))).toBe('socket')
 })
 
-test('the accepting side sees the token and the address of the socket', async () => {
+test("the accepting side of a direct connection sees the caller's token and socket address", async () => {
   const sides = await dialled({ dialler: direct({ token: () => 'secret' }) })
   const { token, remote, listensAt } = sides.far.connection
   expect([token, listensAt, await pathOf(sides)]).toEqual(['secret', '127.0.0.1', 'calls'])
   expect(remote).toMatch(/^127\.0\.0\.1:[1-9]\d*$/)
 })
 
-test('TLS settings pass or fail as they do over the network', async () => {
+test('TLS settings pass or fail on a direct connection as they do over the network', async () => {
   const authority = await createAuthority({ name: 'test', days: 2 })
   const untrustedCa = await createAuthority({ name: 'test', days: 2 })
   const own = await createCertificate(authority, { name: 'n1', hosts: ['127.0.0.1'], uris: [], days: 1 })
@@ -155,7 +155,7 @@ test('TLS settings pass or fail as they do over the network', async () => {
   expect(await pathOf(await dialled({ acceptor, dialler }))).toBe('calls')
 })
 
-test('a frame that is sent while accepting arrives after the opening, and before the close', async () => {
+test('a frame sent from the accept handler arrives between the opened and closed events', async () => {
   const { near } = await dialled({
     accepted: (connection) => {
       connection.send(Uint8Array.of(1))
@@ -166,7 +166,7 @@ test('a frame that is sent while accepting arrives after the opening, and before
   expect([near.isOpen, near.frames.length]).toEqual([true, 1])
 })
 
-test('a backlog counts as buffered, takes several turns, and is not overtaken by the close', async () => {
+test('a backlog counts as buffered, is delivered over several turns, and arrives before the close', async () => {
   const { near, far } = await dialled()
   for (let index = 0; index < 32; index += 1) far.connection.send(new Uint8Array(MIB).fill(index, 0, 1))
   expect(far.connection.bufferedBytes).toBe(32 * MIB)
@@ -178,7 +178,7 @@ test('a backlog counts as buffered, takes several turns, and is not overtaken by
   expect(near.frames.map(([first]) => first)).toEqual(Array.from({ length: 32 }, (_, index) => index))
 })
 
-test('two sides that answer each other at once let timers and the disk run', async () => {
+test('two sides that keep answering each other do not starve timers or disk I/O', async () => {
   const { near, far } = await dialled()
   const FRAMES_MAX = 1_000_000
   for (const side of [near, far])
@@ -214,7 +214,7 @@ test('the first frame of a turn arrives in that turn, but not inside send', asyn
   expect([frames.length, one.bufferedBytes]).toEqual([1, 0])
 })
 
-test('a close does not wait for frames that the other end will never take', () => {
+test('a close does not wait for queued frames once the other end has ended', () => {
   const [one, other] = DirectEnd.pair()
   const drained = vi.fn<() => void>()
   one.send(Uint8Array.of(1))

@@ -76,8 +76,8 @@ async function pair(options: { latencyMs?: number; seed?: number } = {}): Promis
   return { hub, time, near, far, log }
 }
 
-describe('the memory network on demand', () => {
-  test('delays a stream without reordering it', async () => {
+describe('faults of the memory network', () => {
+  test('a delayed frame holds back later frames, so the stream stays in order', async () => {
     const { hub, time, near, log } = await pair()
     hub.setFault((_from, _to, frame) => [frame[0] === 1 ? 50 : 1])
     for (const byte of [1, 2, 3]) near.send(Uint8Array.of(byte))
@@ -85,7 +85,7 @@ describe('the memory network on demand', () => {
     expect(log).toEqual(['52 b got 1', '52 b got 2', '52 b got 3'])
   })
 
-  test('breaks a stream whose frame is lost', async () => {
+  test('a lost frame resets the connection on both sides', async () => {
     const { hub, time, near, log } = await pair()
     hub.setFault(() => [])
     near.send(Uint8Array.of(1))
@@ -94,7 +94,7 @@ describe('the memory network on demand', () => {
     expect(log).toEqual(['4 a closed ECONNRESET', '4 b closed ECONNRESET'])
   })
 
-  test('loses, repeats and reorders frames on lossy links', async () => {
+  test('a lossy link can lose, repeat and reorder frames', async () => {
     const { hub, time, near, log } = await pair()
     const delays = new Map([
       [1, [30, 5]],
@@ -110,7 +110,7 @@ describe('the memory network on demand', () => {
     expect(log).toEqual(['3 b got 3', '7 b got 1', '32 b got 1'])
   })
 
-  test('holds a stream back during a partition and goes on when it heals', async () => {
+  test('a partition holds frames back, and they are delivered when it heals', async () => {
     const { hub, time, near, far, log } = await pair()
     hub.partition((from, to) => from === 'a' && to === 'b')
     near.send(Uint8Array.of(1))
@@ -124,7 +124,7 @@ describe('the memory network on demand', () => {
     expect(near.bufferedBytes).toBe(0)
   })
 
-  test('swallows one direction of one connection and spares the others between the same hosts', async () => {
+  test('a black hole drops one direction of one connection, and spares other connections between the same hosts', async () => {
     const time = new VirtualTime()
     const hub = createMemoryNetwork({ timers: time.timers, random: createSeededRandom(1), latencyMs: 2 })
     const log: string[] = []
@@ -163,7 +163,7 @@ describe('the memory network on demand', () => {
     expect(log).toEqual(['0 a closed closed by this side', 'b got 4', 'b closed'])
   })
 
-  test('lets a dial into a partition hang until its timeout, and opens it if the partition heals before', async () => {
+  test('a dial into a partition hangs until its timeout, and opens if the partition heals first', async () => {
     const time = new VirtualTime()
     const hub = createMemoryNetwork({
       timers: time.timers,
@@ -185,7 +185,7 @@ describe('the memory network on demand', () => {
     expect(log.at(-1)).toMatch(/second opened/)
   })
 
-  test('a crash silences the dead process, closes the other sides and frees its addresses', async () => {
+  test('a crashed process receives nothing more, its peers see their connections close, and its addresses are freed', async () => {
     for (const seed of [1, 2, 3, 4]) {
       const { hub, time, near, far, log } = await pair({ seed })
       far.connection().send(Uint8Array.of(1))
@@ -203,7 +203,7 @@ describe('the memory network on demand', () => {
     }
   })
 
-  test('a dead process’s network calls nobody', async () => {
+  test('the network of a dead process calls no handlers and resolves no promises', async () => {
     const time = new VirtualTime()
     const hub = createMemoryNetwork({ timers: time.timers, random: createSeededRandom(1) })
     const dead = hub.networkFor('a')
@@ -217,7 +217,7 @@ describe('the memory network on demand', () => {
     expect([log, answered]).toEqual([[], false])
   })
 
-  test('cut breaks the connections between two hosts for both sides', async () => {
+  test('cut closes the connections between two hosts on both sides', async () => {
     const { hub, time, log } = await pair()
     hub.cut((from, to) => from === 'a' && to === 'c')
     await time.run(Infinity)
@@ -227,7 +227,7 @@ describe('the memory network on demand', () => {
     expect(log).toEqual(['4 a closed ECONNRESET', '4 b closed ECONNRESET'])
   })
 
-  test('overwrites a frame once its receiver returned', async () => {
+  test('the memory network overwrites a delivered frame after its handler returns', async () => {
     const time = new VirtualTime()
     const hub = createMemoryNetwork({ timers: time.timers, random: createSeededRandom(1) })
     const kept: Uint8Array[] = []
@@ -244,7 +244,7 @@ describe('the memory network on demand', () => {
     expect([...sent]).toEqual([1, 2])
   })
 
-  test('runs alike twice under the same faults', async () => {
+  test('two runs with the same seed and faults produce the same events', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer(),

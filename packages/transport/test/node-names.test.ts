@@ -10,6 +10,6 @@ it.each([
   ['URI:quorate:node:, URI:https://example.org/quorate:node:n1', []],
   ['DNS:"a, URI:quorate:node:n1"', []],
   [undefined, []],
-])('%s', (subjectAltName, names) => {
+])('the subjectAltName %s yields the node names %j', (subjectAltName, names) => {
   expect(nodeNamesIn({ subjectAltName })).toEqual(names)
 })

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { OriginGuard, parseOrigin } from '../src/index.ts'
 
-describe('an origin is written as browsers write it', () => {
+describe('parseOrigin', () => {
   test.each([
     ['https://app.example.com', 'https://app.example.com'],
     ['HTTPS://App.Example.COM:443/', 'https://app.example.com'],
@@ -11,7 +11,7 @@ describe('an origin is written as browsers write it', () => {
     ['https://bücher.example', 'https://xn--bcher-kva.example'],
     ['chrome-extension://aBcDef', 'chrome-extension://abcdef'],
     ['capacitor://localhost', 'capacitor://localhost'],
-  ])('%s is %s', (typed, origin) => expect(parseOrigin(typed)).toBe(origin))
+  ])('the origin %s is normalized to %s', (typed, origin) => expect(parseOrigin(typed)).toBe(origin))
 
   test.each([
     'null',
@@ -26,11 +26,11 @@ describe('an origin is written as browsers write it', () => {
     'ws://localhost:7400',
     'file:///home/ada/page.html',
     'file://',
-  ])('%s is none', (typed) => expect(() => parseOrigin(typed)).toThrow(RangeError))
+  ])('"%s" is refused as an origin', (typed) => expect(() => parseOrigin(typed)).toThrow(RangeError))
 })
 
-describe('a guard against web pages', () => {
-  test('lets in who is no web page, and the pages of allowed origins, and nobody else', () => {
+describe('the origin guard', () => {
+  test('the guard admits requests without an origin and pages of allowed origins, and refuses all other pages', () => {
     const guard = new OriginGuard(['http://LOCALHOST:3000/'], () => undefined)
     expect(guard.refusalOf({})).toBe(null)
     expect(guard.refusalOf({ origin: 'http://localhost:3000' })).toBe(null)
@@ -45,7 +45,7 @@ describe('a guard against web pages', () => {
     expect(guard.refusalOf({ 'sec-websocket-origin': 'http://evil' })).toContain('http://evil')
   })
 
-  test('reports once of each origin, in letters that a terminal can show, and not for ever', () => {
+  test('the guard reports each refused origin once, in printable characters, and at most 100 origins in all', () => {
     const reported: string[] = []
     const guard = new OriginGuard([], (origin) => reported.push(origin))
     for (let round = 0; round < 3; round += 1) guard.refusalOf({ origin: 'http://evil\u009B31m' })

@@ -75,8 +75,8 @@ function tried(network: Network, address: string): Promise<string> {
   })
 }
 
-describe('a port for nodes', () => {
-  it('reports for which nodes the certificates of both sides speak', async () => {
+describe('the peer port', () => {
+  it("each side of a connection learns the node names in the other side's certificate", async () => {
     const both = await certified({
       uris: ['quorate:node:n2', 'quorate:node:*', 'https://n3'],
       hosts: ['a.example'],
@@ -95,56 +95,60 @@ describe('a port for nodes', () => {
   const callers: [string, () => Promise<TlsOptions>][] = [
     ['no certificate', async () => ({ ca })],
     [
-      'the certificate of another authority of the same name',
+      'a certificate from another authority with the same name',
       async () => ({ ...(await certified({}, untrustedCa)), ca }),
     ],
     ['an expired certificate', async () => ({ ...(await certified({ days: -0.01 })), ca })],
   ]
-  it.each(callers)('lets nobody in with %s', async (_, files) => {
+  it.each(callers)('the peer port refuses a caller with %s', async (_, files) => {
     const address = await listening(between('nodes', { ...node, ca }))
     expect(await tried(between('nodes', await files()), address)).not.toBe('open')
     expect(arrived).toEqual([])
   })
 
-  it('says that a client is none', async () => {
+  it('a caller with a client certificate has no node names', async () => {
     const address = await listening(between('nodes', { ...node, ca }))
     expect(await tried(between('nodes', { ...client, ca }), address)).toBe('open')
     expect(arrived[0]?.nodeNames).toEqual([])
   })
 
-  it('is left alone if it is that of a client', async () => {
+  it('a node refuses a peer port that presents a client certificate', async () => {
     const address = await listening(between('nodes', { ...client, ca }))
     expect(await tried(between('nodes', { ...node, ca }), address)).toContain('names no node')
   })
 })
 
-describe('a port for clients', () => {
+describe('the client port', () => {
   const servers: [string, string, () => Promise<TlsOptions>][] = [
-    ['another host', "does not match certificate's altnames", () => certified({ hosts: ['a.example'] })],
-    ['another authority', 'SIGNATURE', () => certified({}, untrustedCa)],
-    ['a time that has passed', 'CERT_HAS_EXPIRED', () => certified({ days: -0.01 })],
+    [
+      'names another host',
+      "does not match certificate's altnames",
+      () => certified({ hosts: ['a.example'] }),
+    ],
+    ['comes from another authority', 'SIGNATURE', () => certified({}, untrustedCa)],
+    ['has expired', 'CERT_HAS_EXPIRED', () => certified({ days: -0.01 })],
   ]
-  it.each(servers)('is not believed with a certificate of %s', async (_, reason, files) => {
+  it.each(servers)('a client refuses a server whose certificate %s', async (_, reason, files) => {
     const address = await listening(between('clients', await files()))
     expect(await tried(between('clients', { ca }), address)).toContain(reason)
     expect(arrived).toEqual([])
   })
 
-  it('hears the token of the caller, which needs no certificate', async () => {
+  it('the client port receives the token of a caller that has no certificate', async () => {
     const address = await listening(between('clients', node))
     const tls = { between: 'clients', credentials: new Credentials({ ca }) } as const
     expect(await tried(createWebSocketNetwork({ tls, token: () => 'secret' }), address)).toBe('open')
     expect([arrived[0]?.token, arrived[0]?.nodeNames]).toEqual(['secret', undefined])
   })
 
-  it('tells callers without TLS what it speaks, and they tell a port without TLS apart', async () => {
+  it("if only one side speaks TLS, the caller's error says which side that is", async () => {
     const secure = await listening(between('clients', node))
     expect(await tried(createWebSocketNetwork(), secure)).toContain('this port speaks TLS only')
     const plain = await listening(createWebSocketNetwork())
     expect(await tried(between('clients', { ca }), plain)).toContain('does not speak TLS')
   })
 
-  it('allows no more time than the handshake timeout, whatever the client sends first', async () => {
+  it('a stalled handshake is closed at the handshake timeout, whatever the client sent first', async () => {
     const address = await listening(between('clients', node))
     const port = Number(address.split(':')[1])
     const ended = (first: Uint8Array | null): Promise<string> =>
@@ -158,8 +162,8 @@ describe('a port for clients', () => {
   })
 })
 
-describe('while TLS is optional', () => {
-  it('both ways are open, and whoever has to goes the other way at the next try', async () => {
+describe('optional TLS', () => {
+  it('with optional TLS, a port accepts both kinds of caller, and a failed dial tries the other kind next', async () => {
     const optional = between('nodes', { ...node, ca }, { optional: true })
     const address = await listening(optional)
     expect(await tried(createWebSocketNetwork(), address)).toBe('open')
@@ -177,7 +181,7 @@ describe('while TLS is optional', () => {
   })
 })
 
-describe('files', () => {
+describe('certificate files', () => {
   const file = (name: string): string => path.join(directory, name)
   const write = ({ cert, key }: KeyPair): void => {
     writeFileSync(file('cert.pem'), cert)
@@ -185,7 +189,7 @@ describe('files', () => {
   }
   const files = { cert: file('cert.pem'), key: file('key.pem') }
 
-  it('that are replaced are taken up by the next connection, once they fit each other', async () => {
+  it('replaced certificate files are used for the next connection, once the certificate and the key match', async () => {
     const reported: string[] = []
     write(node)
     const callbacks = {
@@ -209,7 +213,7 @@ describe('files', () => {
     expect(reported).toEqual([expect.stringContaining('does not match any certificate'), 'taken'])
   })
 
-  it('are taken as Windows saves them', async () => {
+  it('certificate files with a byte order mark, UTF-16 and CRLF, as Windows saves them, are accepted', async () => {
     const saved = (text: string): Buffer => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le')
     writeFileSync(file('cert.pem'), saved(node.cert))
     writeFileSync(file('key.pem'), `\uFEFF${node.key.replaceAll('\n', '\r\n')}`)
@@ -218,7 +222,7 @@ describe('files', () => {
     expect(await tried(between('clients', { ca: file('ca.pem') }), address)).toBe('open')
   })
 
-  it('that hold something else are named', () => {
+  it('an unusable certificate, key or CA file is refused with a message that names the problem', () => {
     write(node)
     writeFileSync(file('other'), 'n1')
     const wrong: [TlsOptions, string][] = [
@@ -235,7 +239,7 @@ describe('files', () => {
   })
 })
 
-describe('a certificate of an authority that is not Quorate’s', () => {
+describe('certificates from an outside authority', () => {
   const day = 86_400_000
   const at = (wallMs: number) => ({ monotonicMs: () => 0, wallMs: () => wallMs })
   const judged = (
@@ -245,7 +249,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
   ): readonly string[] => new Credentials(files, { presentedTo, trusted: ca }, at(wallMs)).objections
   const root = createAuthority({ name: 'root', days: 9, pathLength: 1 })
 
-  it('is found fit exactly if TLS takes it on both sides, and what is wrong is reported beforehand', async () => {
+  it('the certificate check reports a problem exactly if the TLS handshake between nodes would fail', async () => {
     const above = await root
     const middle = await createCertificate(above, { name: 'middle', hosts: [], days: 8, isAuthority: true })
     const signed = await certified({}, middle)
@@ -284,7 +288,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     }
   })
 
-  it('names the host that clients dial', async () => {
+  it('a certificate for clients must list a host, and matchesHost accepts only the listed hosts', async () => {
     const files = { cert: node.cert, key: node.key }
     expect(judged(files, 'clients')).toEqual([])
     expect(judged(await certified({ hosts: [] }), 'clients')).toEqual([
@@ -298,7 +302,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     )
   })
 
-  it('ends with its authority', async () => {
+  it('a certificate is reported as unusable once its authority has expired', async () => {
     const short = await createAuthority({ name: 'short', days: 3 })
     const long = await certified({ days: 30 }, short)
     const credentials = new Credentials({ ...long, ca: short.cert }, { presentedTo: 'nodes' })
@@ -311,7 +315,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     )
   })
 
-  it('says on both sides why a node is not let in', async () => {
+  it("both sides report the reason when a node's certificate is rejected", async () => {
     const reasons: string[] = []
     const failed = ({ reason }: { readonly reason: string }): void => void reasons.push(reason)
     const address = await listening(between('nodes', { ...node, ca }, { failed }))
@@ -322,7 +326,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     expect(reasons[1]).toBe('peer did not return a certificate')
   })
 
-  it('does not take the place of one that is believed', async () => {
+  it('a reload keeps the working certificate if the new certificate is unusable', async () => {
     const reported: string[] = []
     const file = (name: string): string => path.join(directory, name)
     const write = ({ cert, key }: KeyPair): void => {
@@ -348,7 +352,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     expect(reported).toEqual([expect.stringContaining('lacks clientAuth'), 'taken'])
   })
 
-  it('is taken in DER form, as Windows exports it', async () => {
+  it('a CA certificate is accepted in DER form, as Windows exports it', async () => {
     const der = new X509Certificate(ca).raw
     writeFileSync(path.join(directory, 'ca.cer'), der)
     const address = await listening(between('clients', node))

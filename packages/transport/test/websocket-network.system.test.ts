@@ -36,7 +36,7 @@ test('a text frame closes the connection and is not delivered', async () => {
   await listener.close()
 })
 
-test('a frame above the limit closes its connection, and sending one is a programming mistake', async () => {
+test('receiving a frame above the limit closes the connection, and sending such a frame throws', async () => {
   let closed: (reason: string) => void = () => undefined
   const reason = new Promise<string>((resolve) => (closed = resolve))
   const small = createWebSocketNetwork({ maxFrameBytes: 1000 })
@@ -61,7 +61,7 @@ test('a frame above the limit closes its connection, and sending one is a progra
   await listener.close()
 })
 
-test('an accepted connection reports the one address that the port is open at, and none for a port at all of them', async () => {
+test("an accepted connection reports the listener's address, or no address for a wildcard listener", async () => {
   const addresses = new Map([
     ['127.0.0.1', '127.0.0.1'],
     ['localhost', expect.stringMatching(/^(?:127\.0\.0\.1|::1)$/)],
@@ -86,7 +86,7 @@ test('an accepted connection reports the one address that the port is open at, a
   }
 })
 
-test('a connection says that it is ending by the time that its end is reported', async () => {
+test('isEnding is already true when the closed handler runs', async () => {
   let accepted: (connection: Connection) => void = () => undefined
   const far = new Promise<Connection>((resolve) => (accepted = resolve))
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', (connection) => {
@@ -106,7 +106,7 @@ test('a connection says that it is ending by the time that its end is reported',
   await listener.close()
 })
 
-test('a message in fragments is one frame', async () => {
+test('a fragmented WebSocket message is delivered as one frame', async () => {
   let got: (bytes: Uint8Array) => void = () => undefined
   const whole = new Promise<Uint8Array>((resolve) => (got = resolve))
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', () => ({
@@ -123,7 +123,7 @@ test('a message in fragments is one frame', async () => {
   await listener.close()
 })
 
-test('a port that never answers the handshake ends the dial', async () => {
+test('a dial times out if the port never answers the handshake', async () => {
   const mute = createServer()
   const sockets: { destroy(): void }[] = []
   mute.on('connection', (socket) => sockets.push(socket))
@@ -145,7 +145,7 @@ test('a port that never answers the handshake ends the dial', async () => {
   mute.close()
 })
 
-test('a server that sends its answer byte by byte does not hold a dial beyond its time', async () => {
+test('a dial times out even if the server keeps sending its answer byte by byte', async () => {
   const slow = createServer((socket) => {
     socket.write('HTTP/1.1 101 Switching Protocols\r\nX-Slow: ')
     const drip = setInterval(() => socket.write('a'), 20)
@@ -160,7 +160,7 @@ test('a server that sends its answer byte by byte does not hold a dial beyond it
   slow.close()
 })
 
-test('where nobody listens at any address of a name, the reason reports which were tried', async ({
+test('if no address of a host name has a listener, the reason lists every address that was tried', async ({
   skip,
 }) => {
   skip(process.platform !== 'linux', 'only Linux has all of 127.0.0.0/8 on its loopback interface')
@@ -175,7 +175,7 @@ test('where nobody listens at any address of a name, the reason reports which we
   expect(reason).toBe('ECONNREFUSED: connect ECONNREFUSED 127.0.0.2:1; connect ECONNREFUSED 127.0.0.3:1')
 })
 
-test('a peer that dies without a word is reported', async () => {
+test('a peer that drops the socket without a close frame is reported as closed', async () => {
   let closed: (reason: string) => void = () => undefined
   const reason = new Promise<string>((resolve) => (closed = resolve))
   const listener = await createWebSocketNetwork().listen('127.0.0.1:0', () => record(closed))
@@ -185,7 +185,7 @@ test('a peer that dies without a word is reported', async () => {
   await listener.close()
 })
 
-test('frames between own processes are masked with zeros', async () => {
+test('frames between Quorate processes are masked with zeros', async () => {
   const chunks: Buffer[] = []
   const spy = createServer((socket) => {
     socket.on('data', (chunk) => chunks.push(chunk))
@@ -215,7 +215,7 @@ test('frames between own processes are masked with zeros', async () => {
   await listener.close()
 })
 
-test('an address that cannot be bound is a typed error', async () => {
+test('listening on an address that cannot be bound rejects with NetworkError', async () => {
   await expect(
     createWebSocketNetwork().listen('192.0.2.1:0', () => record(() => undefined)),
   ).rejects.toBeInstanceOf(NetworkError)
@@ -248,7 +248,7 @@ test('a web page is refused with 403 and reported once, unless its origin is all
   await listener.close()
 })
 
-test('one connection more than there is room for is closed at once and reported; others go on', async () => {
+test('a connection beyond connectionsMax is closed at once and reported, and the other connections keep working', async () => {
   // Descriptors must remain: a log that finds none for its next segment halts its node.
   expect(webSocketSettings({}).connectionsMax).toBeLessThanOrEqual(0.8 * openFilesMax())
   const dropped: unknown[] = []

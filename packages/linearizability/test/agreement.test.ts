@@ -19,7 +19,7 @@ describe.each(names)('%s', (name) => {
     expect(illegal).toBeGreaterThan(20)
   })
 
-  test('brute force agrees with the definition', () => {
+  test('the brute-force checker agrees with the definition of linearizability', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const made = randomHistory(namedModel(name), seed, 5)
@@ -34,7 +34,7 @@ describe.each(names)('%s', (name) => {
     )
   })
 
-  test('what is said to be illegal stays illegal without positions, and its minimised part is confirmed', () => {
+  test('an illegal history is also illegal without positions, and its minimised evidence is confirmed', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
         const made = randomHistory(namedModel(name), seed, 8)
@@ -52,7 +52,7 @@ describe.each(names)('%s', (name) => {
 })
 
 test.each(['register', 'cas-register'])(
-  'a wrong read among 2,000 operations on a %s is found and blamed alone',
+  'one wrong read among 2,000 operations on a %s is found, and is the only operation blamed',
   (name) => {
     for (const seed of [1, 2, 3, 4, 5, 6]) {
       const { verdict, isPinpointed, confirmed } = checkWrongRead(namedModel(name), seed)

@@ -51,8 +51,8 @@ const mistakes: [field: string, change: object, model?: string][] = [
   ['result', { f: 'acquire', result: 'a' }, 'fenced-lock'],
 ]
 
-describe.each(mistakes)('a wrong %s', (field, change, model) => {
-  test(`as in ${JSON.stringify(change)} is refused with its line`, () => {
+describe.each(mistakes)('mistakes in the field %s', (field, change, model) => {
+  test(`a record with ${JSON.stringify(change)} is refused with its line number and field`, () => {
     // `mistakeIn` begins with a line of a register, so the other models get a file of one line.
     const error =
       model === undefined ? mistakeIn(JSON.stringify({ ...good, ...change })) : lineMistake(change, model)
@@ -72,7 +72,7 @@ function lineMistake(change: object, model: string): HistoryError {
   throw new Error('nothing is wrong')
 }
 
-test('a line that is no JSON, or no object, is refused with its line and no field', () => {
+test('a line that is not a JSON object is refused with its line number and no field', () => {
   for (const text of ['{', '[]', 'null', '7'])
     expect([mistakeIn(text).line, mistakeIn(text).field]).toEqual([3, null])
 })
@@ -88,7 +88,7 @@ function lineOf(read: () => unknown): number {
   }
 }
 
-test('whatever a line is, reading it gives a record or a HistoryError', () => {
+test('parseRecord returns a record or throws HistoryError for any field values', () => {
   const field = fc.oneof(fc.jsonValue(), fc.constantFrom('ok', 'info', 'fail', 1, null))
   fc.assert(
     fc.property(
@@ -100,7 +100,7 @@ test('whatever a line is, reading it gives a record or a HistoryError', () => {
   )
 })
 
-test('lines are the same however the bytes arrive', () => {
+test('LineSplitter yields the same lines however the bytes are chunked', () => {
   fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'grapheme', maxLength: 9 })),
@@ -118,7 +118,7 @@ test('lines are the same however the bytes arrive', () => {
   )
 })
 
-test('a line without an end is refused before it fills the memory', () => {
+test('an endless line is refused before it fills the memory', () => {
   const splitter = new LineSplitter(() => expect.unreachable())
   const chunk = Buffer.alloc(1024 * 1024, 0x20)
   expect(() => {
@@ -126,7 +126,7 @@ test('a line without an end is refused before it fills the memory', () => {
   }).toThrow(/line 1: longer than/)
 })
 
-test('what failed, and reads of unknown outcome, are counted and forgotten', () => {
+test('failed operations and reads of unknown outcome are counted but left out of the history', () => {
   const file = path.join(directory, 'fail.jsonl')
   const lines = [good, { ...good, type: 'fail', value: 2 }, { ...good, f: 'get', type: 'info', return: null }]
   writeFileSync(file, lines.map((line) => JSON.stringify(line)).join('\n'))

@@ -24,21 +24,24 @@ function legalSubHistories(
   return bruteForce(histories.problem(all)) === 'ok' ? { histories, all } : null
 }
 
-test.each(names)('what is left of a legal history of a %s is legal', (name) => {
-  fc.assert(
-    fc.property(fc.nat(), fc.nat(), fc.nat(255), fc.nat(255), (seed, end, chosen, loose) => {
-      const legal = legalSubHistories(name, seed)
-      if (legal === null) return
-      const { histories, all } = legal
-      const isIn = (bits: number, at: number) => ((bits >> at) & 1) === 1
-      const looser = all.map((part, at) => {
-        const effect = histories.effect(part)
-        return effect !== null && effect.leadsTo >= 0 && isIn(loose, at) ? { ...part, loose: true } : part
-      })
-      const begun = prefixUntil(histories, looser, end % (2 * all.length))
-      const left = leaveOut(histories, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
-      expect(bruteForce(histories.problem(left))).toBe('ok')
-    }),
-    { numRuns: runsOf(4_000) },
-  )
-})
+test.each(names)(
+  'every sub-history that the minimiser can make from a legal history of a %s is legal',
+  (name) => {
+    fc.assert(
+      fc.property(fc.nat(), fc.nat(), fc.nat(255), fc.nat(255), (seed, end, chosen, loose) => {
+        const legal = legalSubHistories(name, seed)
+        if (legal === null) return
+        const { histories, all } = legal
+        const isIn = (bits: number, at: number) => ((bits >> at) & 1) === 1
+        const looser = all.map((part, at) => {
+          const effect = histories.effect(part)
+          return effect !== null && effect.leadsTo >= 0 && isIn(loose, at) ? { ...part, loose: true } : part
+        })
+        const begun = prefixUntil(histories, looser, end % (2 * all.length))
+        const left = leaveOut(histories, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
+        expect(bruteForce(histories.problem(left))).toBe('ok')
+      }),
+      { numRuns: runsOf(4_000) },
+    )
+  },
+)

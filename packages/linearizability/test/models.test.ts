@@ -348,7 +348,7 @@ const stories: [model: string, steps: readonly Step[], verdict: string][] = [
 ]
 
 describe.each(stories)('%s', (model, steps, verdict) => {
-  test(`${JSON.stringify(steps)} is ${verdict}`, () => {
+  test(`the history ${JSON.stringify(steps)} is ${verdict}`, () => {
     expect(verdictOf(model, steps)).toBe(verdict)
   })
 })

@@ -13,7 +13,7 @@ const set = (value: number, call: number, end: number) => done('set', value, und
 const get = (result: number | null, call: number, end: number) => done('get', undefined, result, call, end)
 
 describe('unique values', () => {
-  test('a read of what was there before the last write is illegal, and the read is to blame', () => {
+  test('a read of an overwritten value is illegal, and the read is blamed', () => {
     const { verdict, engine, key } = judge('register', [set(1, 0, 1), set(2, 2, 3), get(1, 4, 5)])
     expect([verdict, engine]).toEqual(['illegal', 'unique-values'])
     expect(key).toMatchObject({ evidence: { suspects: [2], confirmed: true } })
@@ -23,23 +23,23 @@ describe('unique values', () => {
     expect(judge('register', [set(1, 0, 1), set(2, 2, 9), get(1, 3, 4), get(2, 5, 6)]).verdict).toBe('ok')
   })
 
-  test('once the new value was seen, the old one is gone', () => {
+  test('a read of the old value is illegal after another read has seen the new value', () => {
     expect(judge('register', [set(1, 0, 1), set(2, 2, 9), get(2, 3, 4), get(1, 5, 6)]).verdict).toBe(
       'illegal',
     )
   })
 
-  test('operations that only touch are concurrent', () => {
+  test('two operations count as concurrent if the first ends at the instant when the second begins', () => {
     expect(judge('register', [set(1, 0, 5), get(null, 5, 6)]).verdict).toBe('ok')
     expect(judge('register', [set(1, 0, 5), get(null, 6, 7)]).verdict).toBe('illegal')
   })
 
-  test('a value that nobody wrote is illegal, and so is one read before it was written', () => {
+  test('a read is illegal if its value was never written, or was written only later', () => {
     expect(judge('register', [get(7, 0, 1)]).verdict).toBe('illegal')
     expect(judge('register', [get(7, 0, 1), set(7, 2, 3)]).verdict).toBe('illegal')
   })
 
-  test('nothing can be there again after a write, unless it was removed', () => {
+  test('a read that finds no value after a write is illegal, unless the key was removed', () => {
     expect(judge('register', [set(1, 0, 1), get(null, 2, 3)]).verdict).toBe('illegal')
     expect(
       judge('register', [set(1, 0, 1), done('evict', undefined, undefined, 2, 3), get(null, 4, 5)]).verdict,
@@ -48,7 +48,7 @@ describe('unique values', () => {
 })
 
 describe('operations of unknown outcome', () => {
-  test('one may take effect long after its call, once', () => {
+  test('a write of unknown outcome may take effect long after its call, but only once', () => {
     expect(judge('register', [open('set', 2, 0), set(1, 1, 2), get(1, 3, 4), get(2, 5, 6)]).verdict).toBe(
       'ok',
     )
@@ -57,19 +57,19 @@ describe('operations of unknown outcome', () => {
     )
   })
 
-  test('one that somebody saw happened before that', () => {
+  test('a write of unknown outcome has taken effect once a read has seen its value', () => {
     const story = [open('set', 2, 0), get(2, 1, 2), get(null, 3, 4)]
     expect(judge('register', story).verdict).toBe('illegal')
   })
 
-  test('one that a lost compare-and-set alone explains is not left out', () => {
+  test('a write of unknown outcome can explain a failed compare-and-set', () => {
     const lost = done('cas', [1, 3], false, 4, 5)
     expect(judge('cas-register', [set(1, 0, 1), open('set', 2, 2), lost]).verdict).toBe('ok')
     expect(judge('cas-register', [set(1, 0, 1), lost]).verdict).toBe('illegal')
     expect(judge('cas-register', [set(1, 0, 1), lost, open('set', 2, 6)]).verdict).toBe('illegal')
   })
 
-  test('one that the answer of a removal alone explains is not left out', () => {
+  test('a write of unknown outcome can explain a del that found a value', () => {
     const found = done('del', undefined, true, 2, 3)
     expect(judge('register', [open('set', 2, 0), found]).verdict).toBe('ok')
     expect(judge('register', [found]).verdict).toBe('illegal')
@@ -80,31 +80,31 @@ describe('compare-and-set', () => {
   const cas = (from: number | null, to: number, won: boolean, call: number, end: number) =>
     done('cas', [from, to], won, call, end)
 
-  test('two cannot both replace one write', () => {
+  test('two compare-and-sets cannot both replace the same value', () => {
     expect(judge('cas-register', [cas(null, 1, true, 0, 9), cas(null, 2, true, 0, 9)]).verdict).toBe(
       'illegal',
     )
     expect(judge('cas-register', [cas(null, 1, true, 0, 9), cas(null, 2, false, 0, 9)]).verdict).toBe('ok')
   })
 
-  test('a circle of them has no beginning', () => {
+  test("compare-and-sets that only read each other's values in a cycle are illegal", () => {
     expect(judge('cas-register', [cas(1, 2, true, 0, 9), cas(2, 1, true, 0, 9)]).verdict).toBe('illegal')
     expect(judge('cas-register', [cas(2, 2, true, 0, 9)]).verdict).toBe('illegal')
   })
 
-  test('nothing comes between what it found and what it wrote', () => {
+  test('no write may take effect between the compare and the set of a compare-and-set', () => {
     const chain = [cas(null, 1, true, 0, 1), cas(1, 2, true, 10, 11)]
     expect(judge('cas-register', [...chain, set(7, 4, 5)]).verdict).toBe('illegal')
     expect(judge('cas-register', [...chain, set(7, 4, 12)]).verdict).toBe('ok')
   })
 
-  test('a lost one that should have won is illegal', () => {
+  test('a failed compare-and-set is illegal if the register held the expected value', () => {
     expect(judge('cas-register', [set(1, 0, 1), cas(1, 2, false, 2, 3), get(1, 4, 5)]).verdict).toBe(
       'illegal',
     )
   })
 
-  test('where many saw that a write was not there, no read is blamed but the writes: one was lost, or the other came late', () => {
+  test('if many reads miss a write, the writes are blamed instead of the reads', () => {
     const story = [set(1, 0, 1), set(2, 2, 3), get(1, 4, 5), get(1, 6, 7), get(1, 8, 9)]
     expect(judge('cas-register', story).key).toMatchObject({
       verdict: 'illegal',
@@ -113,7 +113,7 @@ describe('compare-and-set', () => {
   })
 })
 
-test('keys are judged apart, and the worst verdict is that of the history', () => {
+test('each key is checked separately, and the history gets the worst verdict of its keys', () => {
   const history = historyOf('register', [
     { ...set(1, 0, 1), key: 'a' },
     { ...get(null, 2, 3), key: 'b' },

@@ -40,7 +40,7 @@ function run(...args: string[]) {
   return { code, ...printed }
 }
 
-test('a history in which nothing was answered proves nothing', () => {
+test('the checker refuses a history without any ok operations', () => {
   for (const story of [[], [open('set', 'a', 0)]]) {
     const { code, out, error } = run(historyFile(story), '--model', 'register')
     expect([code, out]).toEqual([2, ''])
@@ -48,7 +48,7 @@ test('a history in which nothing was answered proves nothing', () => {
   }
 })
 
-test('ok ends with 0, illegal with 1, wrong input with 2, unknown with 3', () => {
+test('the exit code is 0 for ok, 1 for illegal, 2 for wrong input and 3 for unknown', () => {
   expect(run(historyFile(stale.slice(0, 2)), '--model', 'register')).toMatchObject({ code: 0, error: '' })
   expect(run(historyFile(stale), '--model', 'register')).toMatchObject({ code: 1, error: '' })
   const hard = [
@@ -70,13 +70,13 @@ test('ok ends with 0, illegal with 1, wrong input with 2, unknown with 3', () =>
   expect(run('--help')).toMatchObject({ code: 0, error: '' })
 })
 
-test('the text points at the operation, and nothing in it moves the cursor', () => {
+test('the text report marks the suspect operation and contains no control characters', () => {
   const { out } = run(historyFile(stale), '--model', 'register')
   expect(out).toMatch(/^> line 3, process reader: get -> "a"/m)
   expect(out.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
 })
 
-test('the JSON has the verdict, the minimised history and the operation to blame', () => {
+test('the JSON report holds the verdict, the minimised history and the suspect operation', () => {
   const parsed: unknown = JSON.parse(run(historyFile(stale), '--model', 'register', '--json').out)
   expect(parsed).toMatchObject({
     verdict: 'illegal',
@@ -92,7 +92,7 @@ test('the JSON has the verdict, the minimised history and the operation to blame
   })
 })
 
-test('the page marks the operation, draws the faults, escapes everything and needs nothing else', () => {
+test('the HTML report marks the suspect operation, draws faults, escapes all text and is self-contained', () => {
   const faults = file('faults.jsonl', [
     JSON.stringify({ from: 2_500, to: 4_200, label: `cut ${hostile}`, node: 'n1' }),
   ])
@@ -108,7 +108,7 @@ test('the page marks the operation, draws the faults, escapes everything and nee
   expect(page).toContain("default-src 'none'")
 })
 
-test('an operation that returns at the end of time does not stretch the drawing', () => {
+test('an operation that returns at the largest possible time does not stretch the timeline', () => {
   const report = path.join(directory, 'endless.html')
   const story = [
     done('set', 'a', undefined, 0, 8_000_000),
@@ -118,14 +118,14 @@ test('an operation that returns at the end of time does not stretch the drawing'
   expect(readFileSync(report, 'utf8')).toContain('>+1 ms<')
 })
 
-test('a fault that ends before it begins is refused with its line', () => {
+test('a fault that ends before it begins is refused with its line number', () => {
   const faults = file('faults.jsonl', [JSON.stringify({ from: 2, to: 1, label: 'x' })])
   const { code, error } = run(historyFile(stale), '--model', 'register', '--faults', faults)
   expect(code).toBe(2)
   expect(error).toMatch(/faults\.jsonl: line 1, field "to"/)
 })
 
-test('a drawing shows either true time, or each step of the order with the same room', () => {
+test('the timeline has either a linear time scale or an ordinal scale with equal steps', () => {
   const moments = [0, 10, 1_000, 1_010]
   expect(moments.map(ordinalScale(moments, 0, 2_000).at)).toEqual([0, 0.25, 0.5, 0.75])
   expect(moments.map(linearScale(0, 2_000).at)).toEqual([0, 0.005, 0.5, 0.505])

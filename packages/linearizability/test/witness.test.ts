@@ -12,7 +12,7 @@ function judge(story: readonly PartialRecord[]) {
   return key
 }
 
-test('an order that fits is taken, writes before the reads at their version', () => {
+test('the order given by positions is accepted if it is legal, with each write before the reads of its version', () => {
   const key = judge([at(1, get(5, 0, 9)), at(1, set(5, 0, 9)), at(0, get(null, 0, 9))])
   expect(key).toMatchObject({
     verdict: 'ok',
@@ -22,12 +22,12 @@ test('an order that fits is taken, writes before the reads at their version', ()
   })
 })
 
-test('an operation of unknown outcome fills the gap that an answer shows', () => {
+test('an operation of unknown outcome can fill a gap in the versions', () => {
   const key = judge([at(1, set(5, 0, 1)), open('set', 6, 2), at(3, get(6, 4, 5))])
   expect(key).toMatchObject({ verdict: 'ok', engine: 'witness', order: Int32Array.from([0, 1, 2]) })
 })
 
-test('several fill a gap that one alone does not: unknown increments add up', () => {
+test('several increments of unknown outcome can fill one gap together', () => {
   const incr = (result: number, call: number, end: number) => done('incr', 1, result, call, end)
   const story = [at(1, incr(1, 0, 1)), open('incr', 1, 2), open('incr', 1, 3), at(4, incr(4, 4, 5))]
   const [key] = checkHistory(historyOf('counter', story)).keys
@@ -36,26 +36,26 @@ test('several fill a gap that one alone does not: unknown increments add up', ()
   expect(more?.verdict).toBe('illegal')
 })
 
-test('one that was seen stands where it was seen', () => {
+test('an operation of unknown outcome that has a position is ordered at that position', () => {
   const seen = [at(1, set(5, 0, 1)), at(2, open('set', 6, 0)), at(3, set(7, 2, 3)), at(3, get(7, 4, 5))]
   expect(judge(seen)).toMatchObject({ engine: 'witness', order: Int32Array.from([0, 1, 2, 3]) })
   expect(judge([...seen, at(2, get(6, 4, 5))])).toMatchObject({ refutedWitness: { row: 2 } })
 })
 
-test('one that was called too late fills no gap', () => {
+test('an operation of unknown outcome cannot fill a gap that was observed before its call', () => {
   expect(judge([at(1, set(5, 0, 1)), at(3, get(6, 4, 5)), open('set', 6, 6)])?.verdict).toBe('illegal')
 })
 
-test('an order against real time is refuted, and the other engines find one that is not', () => {
+test('positions that contradict real time are refuted, and another engine then finds a legal order', () => {
   const key = judge([at(2, set(5, 0, 1)), at(1, set(6, 2, 3)), at(2, get(6, 4, 5))])
   expect(key).toMatchObject({ verdict: 'ok', engine: 'unique-values', refutedWitness: { row: 0 } })
 })
 
-test('a history without any order is illegal whatever the positions say', () => {
+test('a history without a legal order is illegal whatever its positions say', () => {
   expect(judge([at(1, set(5, 0, 1)), at(2, set(6, 2, 3)), at(1, get(5, 4, 5))])?.verdict).toBe('illegal')
 })
 
-test('the verifier refuses an order that leaves out, repeats, invents, overtakes or misreads', () => {
+test('verifyOrder refuses an order that omits, repeats or invents an operation, or breaks real time or the model', () => {
   const history = historyOf('register', [set(1, 0, 1), set(2, 2, 3), get(2, 4, 5), open('set', 3, 6)])
   const rows = Int32Array.from([0, 1, 2, 3])
   const verify = (...order: number[]) => verifyOrder(history, rows, Int32Array.from(order))

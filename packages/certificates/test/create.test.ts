@@ -5,7 +5,7 @@ import { createAuthority, createCertificate } from '../src/index.ts'
 
 const DAY_MS = 86_400_000
 
-it('a certificate is signed by its authority, for these hosts and URIs, and for so many days', async () => {
+it('a certificate is signed by its authority and has the requested hosts, URIs and validity', async () => {
   const authority = await createAuthority({ name: 'authority', days: 100 })
   const pair = await createCertificate(authority, {
     name: 'n1',

@@ -4,7 +4,7 @@ import { clientService } from '../src/client-service.ts'
 import type { NodeDeps } from '../src/lifecycle/node-deps.ts'
 import type { NodeStatus } from '../src/status.ts'
 
-test('only an admin learns the token of a program that has delayed others', () => {
+test('only an admin sees the token of a client whose near cache has delayed other clients', () => {
   const status = {
     shards: [],
     near: { delays: [{ address: 'web:1', token: 'billing' }] },
@@ -16,7 +16,7 @@ test('only an admin learns the token of a program that has delayed others', () =
   expect(delays(false)).toEqual([{ address: 'web:1', token: null }])
 })
 
-test('only an admin learns the token of a program that was held back', () => {
+test('only an admin sees the token of a client that was throttled', () => {
   const status = { shards: [], heldClients: [{ address: 'web:1', token: 'batch' }] } as unknown as NodeStatus
   const service = clientService({} as NodeDeps, { status: () => status, tokenUses: () => undefined })
   expect(service.statusJson(true)).toContain('batch')

@@ -17,7 +17,7 @@ function start(boot = 0) {
   return { time, waits, sent, rpc }
 }
 
-it('takes the first answer of a node that was asked this request', async () => {
+it('an RPC request takes the first answer that has its id and comes from a node that was asked', async () => {
   const { rpc, sent } = start()
   const reply = rpc.request(['a', 'b'], TIMEOUT_MS, frameOf)
   expect(sent).toEqual([
@@ -31,7 +31,7 @@ it('takes the first answer of a node that was asked this request', async () => {
   expect(await reply).toEqual({ from: 'b', answer: 'first' })
 })
 
-it('ends a request in time, and does not take its late answer for that of the next one', async () => {
+it('an RPC request times out, and its late answer is not taken for the answer to the next request', async () => {
   const { rpc, time } = start()
   expect(await time.until(rpc.request(['a'], TIMEOUT_MS, frameOf))).toBe(null)
   expect(time.nowMs).toBe(TIMEOUT_MS)
@@ -40,14 +40,14 @@ it('ends a request in time, and does not take its late answer for that of the ne
   expect(await time.until(next)).toBe(null)
 })
 
-it('does not take an answer to the process before for that of its own first request', async () => {
+it("an answer meant for the node's previous process is not taken for the answer to a new request", async () => {
   const { rpc, time } = start(1)
   const reply = rpc.request(['a'], TIMEOUT_MS, frameOf)
   rpc.handleResponse('a', 1, 'to the process before')
   expect(await time.until(reply)).toBe(null)
 })
 
-it('ends all requests at once when the node stops', async () => {
+it('all pending RPC requests end at once when the node stops', async () => {
   const { rpc, waits } = start()
   const replies = ['a', 'b'].map((node) => rpc.request([node], TIMEOUT_MS, frameOf))
   waits.close()

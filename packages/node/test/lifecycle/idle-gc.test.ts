@@ -4,7 +4,7 @@ import { IdleGc } from '../../src/lifecycle/idle-gc.ts'
 
 const MIB = 2 ** 20
 
-it('collects once after each load, when the last checkpoint is over and only a little is written', () => {
+it('IdleGc collects garbage once after each period of load, when checkpoints are done and writes are few', () => {
   const seen = { now: 0, bytesWritten: 0, collected: 0 }
   const memory = { bytes: 0 }
   const afterLoad = new IdleGc({

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { NodeEvent } from '../../src/event.ts'
 import { LeaderChangeLogger } from '../../src/lifecycle/leader-change-logger.ts'
 
-test('a leader on another node is reported once in each term, by the name of its node', () => {
+test('a leader on another node is logged once in each term, with the name of its node', () => {
   const events: NodeEvent[] = []
   const map = {
     nodeOf: (_: number, replica: number) => (replica === 9 ? null : `dir${replica}`),

@@ -10,46 +10,46 @@ import { clientAddress, peerAddress } from '../support/machine.ts'
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 60_000 })
 
-describe('the address that others are told', () => {
+describe('advertised addresses', () => {
   const bound = (listens: string, advertised?: string): PortAddress => {
     const address = new PortAddress('clients', '127.0.0.1:0', advertised)
     address.bound(listens)
     return address
   }
 
-  it('is where the node listens, unless something else is advertised', () => {
+  it('a node advertises its listen address unless an advertise address is set', () => {
     expect(bound('127.0.0.1:41234').advertisedAddress(undefined)).toBe('127.0.0.1:41234')
     expect(bound('127.0.0.1:41234').advertisedAddress('10.0.0.1:1')).toBe('127.0.0.1:41234')
     expect(bound('0.0.0.0:7400', 'cache.example:80').advertisedAddress('10.0.0.1:1')).toBe('cache.example:80')
   })
 
-  it('stays what it was where the node listens everywhere, but for the port', () => {
+  it('a node that listens on a wildcard address keeps its previously advertised host, with the new port', () => {
     expect(bound('0.0.0.0:7401').advertisedAddress('10.0.0.1:7400')).toBe('10.0.0.1:7401')
     expect(bound('[::]:7401').advertisedAddress('[2001:db8::1]:7400')).toBe('[2001:db8::1]:7401')
     // A node that has always told a wildcard goes on with it.
     expect(bound('0.0.0.0:7401').advertisedAddress('0.0.0.0:7400')).toBe('0.0.0.0:7401')
   })
 
-  it('is another one than this machine itself uses', () => {
+  it("a node's local address comes from its listen address, not from its advertised address", () => {
     const local = ['0.0.0.0:1', '[::]:1', '10.0.0.1:1'].map((listens) => bound(listens, 'a:1').local)
     expect(local).toEqual(['127.0.0.1:1', 'localhost:1', '10.0.0.1:1'])
   })
 })
 
-describe('a node', () => {
+describe('nodes', () => {
   it.each<Partial<NodeOptions>>([
     { advertise: '0.0.0.0:7400' },
     { advertise: ':7400' },
     { peerAdvertise: '[::0]:7500' },
     { peerAdvertise: 'n1.example:0' },
     { peerAdvertise: 'n1.example' },
-  ])('is not made to advertise what nobody can dial: %j', (options) => {
+  ])('createNode refuses an advertised address that cannot be dialled: %j', (options) => {
     const [name = ''] = Object.keys(options)
     expect(() => createNode({ name: 'n1', dataDirectory: 'nowhere', ...options })).toThrow(RangeError)
     expect(() => createNode({ name: 'n1', dataDirectory: 'nowhere', ...options })).toThrow(name)
   })
 
-  it('tells everybody what it advertises, read as people write it', async () => {
+  it('every node learns the normalized form of the address that a node advertises', async () => {
     const cluster = new TestCluster()
     const [first, ...others] = cluster.machines
     first?.start({ advertise: ' Cache.example:80 ', listen: '0.0.0.0:7400' })
@@ -73,7 +73,7 @@ describe('a node', () => {
       '--advertise HOST:PORT (advertise) for clients, --peer-',
     ],
   ])(
-    'that begins, listens everywhere (%j) and does not say where it is, is refused',
+    'a new node that listens on a wildcard address (%j) without an advertise address is refused',
     async (options, flag) => {
       const cluster = new TestCluster({ names: ['n1'] })
       const machine = cluster.machine('n1')
@@ -88,14 +88,14 @@ describe('a node', () => {
     },
   )
 
-  it('that is a cluster of its own may listen everywhere, for programs on its machine, and is warned', () => {
+  it('a single-node cluster may listen on a wildcard address, and gets a warning', () => {
     const options = resolveNodeOptions({ name: 'n1', dataDirectory: 'nowhere', listen: '0.0.0.0:7400' })
     const warned: unknown[] = []
     new NodeAddresses(options).check(true, (event) => warned.push(event))
     expect(warned).toMatchObject([{ code: 'address_unknown', addresses: ['0.0.0.0:7400'] }])
   })
 
-  it('that has always listened everywhere is warned and goes on, and what is known of it stays', async () => {
+  it('an existing node that restarts on a wildcard address gets a warning and keeps its addresses in the map', async () => {
     const cluster = new TestCluster()
     const machine = (await cluster.formed()) && cluster.machine('n1')
     machine.crash({ powerLoss: false })

@@ -57,7 +57,7 @@ async function foundedWithCrash(nth: number, powerLoss: boolean): Promise<boolea
 }
 
 describe('bootstrap', () => {
-  it('that waits for others reports for whom', async () => {
+  it('a node that waits to bootstrap logs which nodes it is waiting for', async () => {
     const cluster = new TestCluster()
     const machine = cluster.machine('n1')
     machine.start()
@@ -71,7 +71,7 @@ describe('bootstrap', () => {
     expect(machine.saw('bootstrap_waits')).toHaveLength(2)
   })
 
-  it('whose founder crashes at any step ends in one cluster that serves', async () => {
+  it('bootstrap ends in exactly one serving cluster if the founder crashes at any step', async () => {
     let nth = 1
     while (nth <= STEPS && (await foundedWithCrash(nth, nth % 2 === 0))) nth += 1
     expect(nth).toBeGreaterThan(15)
@@ -109,7 +109,7 @@ describe('bootstrap', () => {
     }
   })
 
-  it('A11: a wiped first node does not form a second cluster while nobody else can be reached', async () => {
+  it('A11: a wiped first node does not form a second cluster while it cannot reach the other nodes', async () => {
     const cluster = new TestCluster()
     await cluster.formed()
     const clusterId = cluster.machine('n2').status()?.clusterId
@@ -125,7 +125,7 @@ describe('bootstrap', () => {
     expect(wiped.status()?.clusterId).toBe(clusterId)
   })
 
-  it('a blank node joins also where the only map that it is sent comes while it starts', async () => {
+  it('a blank node joins even if the only map that it is sent arrives while it is still starting', async () => {
     const cluster = new TestCluster()
     cluster.start()
     const late = cluster.machine('n3')
@@ -158,7 +158,7 @@ describe('bootstrap', () => {
     expect(joined.saw('cluster_joined')).toHaveLength(1)
   })
 
-  it('a node that is none of the first joins them, though it was started with their flags and before them', async () => {
+  it('a node that is not in its bootstrap list joins the listed nodes, even if it starts before them', async () => {
     const cluster = new TestCluster()
     const first = [...cluster.machines]
     const later = cluster.extra('n9')
@@ -169,7 +169,7 @@ describe('bootstrap', () => {
     expect(later.status()?.clusterId).toBe(cluster.machine('n1').status()?.clusterId)
   })
 
-  it('a node that was started before the cluster had formed joins it all the same', async () => {
+  it('a node that starts before the cluster has formed still joins the cluster', async () => {
     const cluster = new TestCluster()
     const [first] = cluster.machines
     first?.start()
@@ -180,7 +180,7 @@ describe('bootstrap', () => {
     expect(joined.saw('cluster_joined')).toHaveLength(1)
   })
 
-  it('F4: nodes of different clusters never talk', async () => {
+  it('F4: nodes of different clusters reject each other', async () => {
     const cluster = new TestCluster()
     await cluster.formed()
     const hello: PeerHello = {
@@ -244,8 +244,8 @@ async function staysRefused(
   }
 }
 
-describe('a node started from an older copy of its directory', () => {
-  it('that was made while it ran is told RESTORED and halts (rule 10), whoever of those that have met it is there', async () => {
+describe('old copies of a directory', () => {
+  it('a node started from a copy made while it ran gets RESTORED and halts, even with the leader unreachable (rule 10)', async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     const client = await cluster.client(leader.name)
@@ -266,7 +266,7 @@ describe('a node started from an older copy of its directory', () => {
     expect(valueIn(await cluster.wait(reader.get('a')))).toBe('4')
   })
 
-  it('that was made while it was blank is told RESTORED and halts (rule 10)', async () => {
+  it('a node started from a copy made before it joined gets RESTORED and halts (rule 10)', async () => {
     const cluster = new TestCluster()
     await cluster.formed()
     // The fourth node waits until it is admitted.
@@ -289,7 +289,7 @@ describe('a node started from an older copy of its directory', () => {
   })
 
   for (const restarts of [1, 2])
-    it(`is told RESTORED and halts (rule 10), ${restarts} boot(s) later`, async () => {
+    it(`a node started from a copy that is ${restarts} boot(s) old gets RESTORED and halts (rule 10)`, async () => {
       const cluster = new TestCluster()
       const leader = await cluster.formed()
       const client = await cluster.client(leader.name)

@@ -30,9 +30,9 @@ async function known(
   throw new Error(`${name} is not as wanted`)
 }
 
-describe('a node that comes back with an empty disk', () => {
+describe('labels after a wipe', () => {
   it.each(['at its address', 'at another address'])(
-    'has its labels, and is to be empty as before: %s',
+    'a node that returns with an empty disk %s keeps its labels and stays drained',
     async (where) => {
       const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 1 })
       await cluster.formed()
@@ -53,7 +53,7 @@ describe('a node that comes back with an empty disk', () => {
 })
 
 describe('labels in the settings of a node', () => {
-  it('are said at each start, outrank what an operator said, and leave others alone', async () => {
+  it("a node's configured labels override an operator's values at each start, and leave its other labels alone", async () => {
     const cluster = new TestCluster({ shards: 1 })
     const labels = { zone: 'a' }
     for (const machine of cluster.machines) machine.start(machine.name === 'n2' ? { labels } : {})
@@ -68,7 +68,7 @@ describe('labels in the settings of a node', () => {
     expect(again.labels).toEqual({ zone: 'a', host: 'h2' })
   })
 
-  it('are spelled as those of other nodes, as A beside a would be a zone of its own', async () => {
+  it("a node's label value takes the letter case that other nodes already use, so that it makes no extra zone", async () => {
     const cluster = new TestCluster({ shards: 1 })
     await cluster.formed()
     await viewAt(cluster, { labels: { n1: { zone: 'East' } } })
@@ -79,7 +79,7 @@ describe('labels in the settings of a node', () => {
     expect(labels).toEqual({ zone: 'East' })
   })
 
-  it('that the cluster does not take are reported once, and the node serves', async () => {
+  it('labels that the cluster refuses are logged once, and the node keeps serving', async () => {
     const cluster = new TestCluster({ shards: 1 })
     await cluster.formed()
     const machine = cluster.machine('n2')

@@ -66,14 +66,14 @@ const programs: Readonly<Record<string, Program>> = {
     await perhapsDies(cluster, random, old)
     return old
   },
-  'with new names, the new one first': async (cluster, old, random) => {
+  'with new names, the new node first': async (cluster, old, random) => {
     const added = cluster.join(`n${cluster.machines.length + 1}`)
     await perhapsDies(cluster, random, added)
     await ready(cluster, added)
     await end(cluster, old)
     return added
   },
-  'with new names, the old one first': async (cluster, old, random) => {
+  'with new names, the old node first': async (cluster, old, random) => {
     await end(cluster, old)
     const added = cluster.join(`n${cluster.machines.length + 1}`)
     await perhapsDies(cluster, random, added)
@@ -81,25 +81,28 @@ const programs: Readonly<Record<string, Program>> = {
   },
 }
 
-describe('a rollout that replaces every node by an empty one loses nothing', () => {
+describe('rollouts onto empty disks', () => {
   // The nightly tier sets ROLLOUT_SEEDS=6.
   const seeds = Array.from({ length: Number(process.env['ROLLOUT_SEEDS'] ?? 1) }, (_, at) => at + 1)
   const runs = Object.entries(programs).flatMap(([how, program]) =>
     seeds.map((seed) => ({ how, seed, program })),
   )
-  it.each(runs)('$how (seed $seed)', async ({ seed, program }) => {
-    const cluster = new TestCluster({ shards: SHARDS.length, settings, seed })
-    const random = createSeededRandom(cluster.seedFor('rollout'))
-    await cluster.formed()
-    const writers = await written(cluster)
-    const first = [...cluster.machines]
-    for (const machine of first) await ready(cluster, machine)
-    for (const old of first) await ready(cluster, await program(cluster, old, random))
-    await checkNothingIsLost(cluster, writers)
-  })
+  it.each(runs)(
+    'replacing every node by an empty node loses no write, $how (seed $seed)',
+    async ({ seed, program }) => {
+      const cluster = new TestCluster({ shards: SHARDS.length, settings, seed })
+      const random = createSeededRandom(cluster.seedFor('rollout'))
+      await cluster.formed()
+      const writers = await written(cluster)
+      const first = [...cluster.machines]
+      for (const machine of first) await ready(cluster, machine)
+      for (const old of first) await ready(cluster, await program(cluster, old, random))
+      await checkNothingIsLost(cluster, writers)
+    },
+  )
 })
 
-describe('a node that is stopped while another one gets its copies again', () => {
+describe('stopping a node while another node is refilled', () => {
   /** Returns a cluster of three whose second node has lost its disk, and is back. */
   async function refilling(): Promise<TestCluster> {
     const cluster = new TestCluster({ shards: SHARDS.length, settings })
@@ -109,7 +112,7 @@ describe('a node that is stopped while another one gets its copies again', () =>
     return cluster
   }
 
-  it('stays until they have come, so that nothing is lost with its own disk', async () => {
+  it('a stopping node waits until another node has its copies back, so that wiping its own disk loses nothing', async () => {
     const cluster = await refilling()
     const writers = await written(cluster)
     await empty(cluster, cluster.machine('n1'))
@@ -118,7 +121,7 @@ describe('a node that is stopped while another one gets its copies again', () =>
     await checkNothingIsLost(cluster, writers)
   })
 
-  it('goes at once if the others stop, too', async () => {
+  it('a stopping node does not wait for copies if all other nodes are stopping too', async () => {
     const cluster = await refilling()
     const began = cluster.time.nowMs
     const all = cluster.machines.flatMap(({ node }) => (node === null ? [] : [node.leave(TIMEOUT_MS)]))
@@ -126,7 +129,7 @@ describe('a node that is stopped while another one gets its copies again', () =>
     expect(cluster.time.nowMs - began).toBeLessThan(2_000)
   })
 
-  it('goes at once if nobody answers', async () => {
+  it('a stopping node does not wait for copies if no peer answers', async () => {
     const cluster = await refilling()
     cluster.isolate('n1')
     await cluster.run(1_000)

@@ -5,7 +5,7 @@ import { createNode, type NodeEvent } from '../../src/index.ts'
 
 const place = { name: 'n1', dataDirectory: 'nowhere' }
 
-test('a web page is refused and logged; a log that fails ends nothing', async () => {
+test('a request from a web page is refused and logged, and a log callback that throws does no harm', async () => {
   const logged: NodeEvent[] = []
   const { runtime } = resolveNodeOptions({
     ...place,
@@ -30,7 +30,7 @@ test('a web page is refused and logged; a log that fails ends nothing', async ()
   await listener.close()
 })
 
-test('origins that are none, or that nobody would look at, are refused before anything is opened', () => {
+test('createNode refuses a malformed origin, and allowOrigins together with a custom runtime', () => {
   expect(() => createNode({ ...place, allowOrigins: ['localhost:3000'] })).toThrow(RangeError)
   const { runtime } = resolveNodeOptions(place)
   expect(() => createNode({ ...place, allowOrigins: [], runtime })).toThrow(

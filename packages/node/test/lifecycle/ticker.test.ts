@@ -29,7 +29,7 @@ function rig(tick: (ticker: Ticker) => void = () => {}): Rig {
   return { time, ticker, done, stall: (ms) => void (stalledMs += ms) }
 }
 
-test('there is a tick for each heartbeat, and none once the node has ended, also in a tick', async () => {
+test('the ticker ticks once in each heartbeat interval, and stops even if it is stopped from inside a tick', async () => {
   const { time, ticker, done } = rig(() => {
     if (done.length === 3) ticker.stop()
   })
@@ -38,7 +38,7 @@ test('there is a tick for each heartbeat, and none once the node has ended, also
   expect([done, time.armed()]).toEqual([['tick', 'tick', 'tick'], 0])
 })
 
-test('a tick that is late by more than a heartbeat lets messages in before it judges', async () => {
+test('a tick that is more than a heartbeat late lets pending messages be processed first', async () => {
   const { time, ticker, done, stall } = rig()
   ticker.start()
   time.timers.after(limits.heartbeatMs - 1, () => {
@@ -51,7 +51,7 @@ test('a tick that is late by more than a heartbeat lets messages in before it ju
   ticker.stop()
 })
 
-test('a tick that throws ends the ticks', async () => {
+test('a tick that throws stops the ticker', async () => {
   const { time, ticker, done } = rig(() => {
     throw new Error('a broken invariant')
   })

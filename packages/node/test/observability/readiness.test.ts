@@ -11,7 +11,7 @@ const isReady = (machine: Machine): boolean => machine.node !== null && failing(
 afterEach(() => vi.restoreAllMocks())
 
 describe('readiness', () => {
-  it('comes with the leaders of all hosted groups, goes with a lost quorum, and comes back', async () => {
+  it('a node is ready once all its groups have leaders, is unready while isolated, and becomes ready again', async () => {
     const cluster = new TestCluster()
     cluster.start()
     const [first] = cluster.machines
@@ -30,7 +30,7 @@ describe('readiness', () => {
     await cluster.until('it is ready again', () => isReady(first))
   })
 
-  it('ends before leaders are handed over, as soon as a stop is asked for', async () => {
+  it('a node becomes unready as soon as it is asked to stop, before it transfers leadership', async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     await cluster.until('it is ready', () => isReady(leader))
@@ -41,7 +41,7 @@ describe('readiness', () => {
     expect(failing(leader)).toEqual(['running: stopping'])
   })
 
-  it('goes where a node that hosts nothing hears nobody', async () => {
+  it('a node without replicas is unready while it cannot reach any peer', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'] })
     await cluster.formed()
     const idle = cluster.machines.find((one) => one.shard(0) === null && one.shard(1) === null)
@@ -89,7 +89,7 @@ describe('readiness', () => {
       .filter(({ ok }) => !ok)
       .map(({ name, detail }) => `${name}: ${detail}`)
 
-  it('reports every way in which a node is not ready by its own line', () => {
+  it('each reason for being unready has its own line in the readiness report', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
     expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
@@ -109,12 +109,12 @@ describe('readiness', () => {
   })
 })
 
-describe('while a node is away for good', () => {
+describe('readiness with a dead node', () => {
   const settings = { replaceAfterMs: 5_000 }
   const copies = (machine: Machine): string | undefined =>
     machine.node?.readiness().find(({ name }) => name === 'copies')?.detail
 
-  it('nodes that have their copies stay ready, also while they get more', async () => {
+  it('nodes that have their copies stay ready while they take over the copies of a dead node', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4, settings })
     await cluster.formed()
     await cluster.until('all are ready', () => cluster.machines.every(isReady))
@@ -131,7 +131,7 @@ describe('while a node is away for good', () => {
     expect([...unready]).toEqual([])
   })
 
-  it('a new one waits for the copies that will come, and says for whom', async () => {
+  it('a new node is unready until it has the copies of a dead node, and names that node', async () => {
     const cluster = new TestCluster({ settings })
     await cluster.formed()
     const dead = cluster.followers(1).find((one) => one !== cluster.leader(0))
@@ -146,7 +146,7 @@ describe('while a node is away for good', () => {
     expect(added.shard(1)?.voters).toContain('n4')
   })
 
-  it('a new one is ready at once where nothing will ever come, and says why', async () => {
+  it('a new node is ready at once if automatic replacement is off, and reports why no copies will come', async () => {
     const cluster = new TestCluster()
     await cluster.formed()
     cluster.followers(1)[0]?.crash({ powerLoss: false })
@@ -158,8 +158,8 @@ describe('while a node is away for good', () => {
   })
 })
 
-describe('a node that is only added', () => {
-  it('is ready at once, and gets its share', async () => {
+describe('added nodes', () => {
+  it('a node added to a healthy cluster is ready at once, and then gets its share of the shards', async () => {
     const cluster = new TestCluster({ shards: 4, settings: { replaceAfterMs: 5_000 } })
     await cluster.formed()
     const added = cluster.join('n4')
@@ -168,7 +168,7 @@ describe('a node that is only added', () => {
     expect(failing(added)).toEqual([])
   })
 
-  it('is ready beside a single one, so that a third can be added', async () => {
+  it('a second node is ready without any copies, so that a third node can be added', async () => {
     const cluster = new TestCluster({ names: ['n1'], settings: { replaceAfterMs: 5_000 } })
     await cluster.formed()
     const second = cluster.join('n2')
@@ -181,8 +181,8 @@ describe('a node that is only added', () => {
   })
 })
 
-describe('the measures of a node', () => {
-  it('are null before the start and count requests, operations, connections and syncs afterwards', async () => {
+describe('the metrics of a node', () => {
+  it('measures() is null before the start, and then counts requests, operations, connections and syncs', async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     const client = await cluster.client(leader.name)
@@ -225,7 +225,7 @@ describe('the measures of a node', () => {
     expect(measures?.peers.map(({ name }) => name)).toHaveLength(cluster.machines.length - 1)
   })
 
-  it('report copies that are missing, of shards that others host, too', async () => {
+  it('measures() reports missing copies, including those of shards that other nodes host', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4 })
     await cluster.formed()
     const counts = (name: string): number[] =>

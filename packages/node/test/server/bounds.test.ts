@@ -10,7 +10,7 @@ import type { NodeStatus } from '../../src/status.ts'
 const noTimers = { after: () => ({ cancel: () => {} }), endOfTurn: () => {} }
 
 describe('connections', () => {
-  it('above their number are told so and closed, and a place becomes free when one ends', () => {
+  it('a connection beyond the limit is told why and closed, and closing an accepted connection frees its place', () => {
     const accepted: string[] = []
     const closed: string[] = []
     const connection = (remote: string): Connection => ({
@@ -42,7 +42,7 @@ describe('connections', () => {
 })
 
 describe('unanswered requests', () => {
-  it('are bounded by number and bytes, for each connection and for all, and every answer gives its place back', () => {
+  it('unanswered requests are limited by count and bytes, per connection and per node, and each answer frees its share', () => {
     const whole = new RequestBudget({ requests: 3, bytes: 1_000 })
     const one = new RequestBudget({ requests: 2, bytes: 100 }, whole)
     const other = new RequestBudget({ requests: 2, bytes: 100 }, whole)
@@ -92,7 +92,7 @@ const shard = (group: number, state: 'live' | 'condemned'): NodeStatus['shards']
 })
 
 describe('the status document', () => {
-  it('of more shards than fit a frame reports those in trouble, of as many as fit, and how many it left out', () => {
+  it('a status too large for a frame keeps the shards in trouble, and says how many shards and nodes it omits', () => {
     const status: NodeStatus = {
       id: 'n1',
       dirId: 'd'.repeat(32),
@@ -139,7 +139,7 @@ describe('the map', () => {
   const apply = (state: MetaState, index: number, command: Parameters<typeof encodeMetaCommand>[0]): void =>
     void state.apply({ index, term: 1, type: 'commands', stamp: 1, payload: encodeMetaCommand(command) })
 
-  it('does not take in a node with which it could not be told to anybody', () => {
+  it('the meta group refuses a node that would make the map impossible to encode', () => {
     const state = MetaState.create('c'.repeat(32))
     apply(state, 1, { type: 'form', nodes: [node('n1', 'a')], shards: 1, replicas: 1, bytesMax: 0 })
     // The first n2 would get this name when another n2 comes, but it is taken already.
@@ -159,7 +159,7 @@ describe('the map', () => {
   })
 })
 
-it("a refused request names the budget that is full: its connection's or the node's", () => {
+it("a refused request names the full budget: either its connection's budget or the node's budget", () => {
   const node = new RequestBudget({ requests: 3, bytes: 100 })
   const [busy, other] = [1, 2].map(() => new RequestBudget({ requests: 2, bytes: 100 }, node))
   expect([busy?.take(1), busy?.take(1), other?.take(1)]).toEqual([true, true, true])

@@ -286,7 +286,7 @@ async function replicasAreEqual({ cluster }: World): Promise<void> {
   })
 }
 
-it('E5 F4: hostile inputs on every port and kind of connection halt nobody and disturb no other client', async () => {
+it('E5 F4: hostile input on any port halts no node and disturbs no other client', async () => {
   const world = await createWorld()
   const { cluster } = world
   const chains = createChains(world)

@@ -14,7 +14,7 @@ async function leaderWithClient(cluster: TestCluster): Promise<TestClient> {
 }
 
 describe('requests', () => {
-  it('on a follower are refused NOT_LEADER, once, with the leader as a hint', async () => {
+  it("a follower refuses each request once with NOT_LEADER and the leader's address", async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     const [follower] = cluster.followers()
@@ -26,7 +26,7 @@ describe('requests', () => {
     expect(client.notAnsweredOnce()).toEqual([])
   })
 
-  it('E9: all end with exactly one reply when their leader steps down, and refused ones have no effect', async () => {
+  it('E9: every request gets exactly one reply when its leader steps down, and refused writes have no effect', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const old = cluster.leader()
@@ -50,7 +50,7 @@ describe('requests', () => {
       expect([key, valueIn(await cluster.wait(reader.get(key)))]).toEqual([key, null])
   })
 
-  it('that are small have room also where clients write more than a shard can take', async () => {
+  it("small writes are accepted even while another client overloads the shard's write queue", async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const other = await cluster.client((await cluster.served()).name)
@@ -69,7 +69,7 @@ describe('requests', () => {
     expect((await cluster.wait(Promise.all(small))).filter(({ type }) => type !== 'answers')).toEqual([])
   })
 
-  it('that arrive while an entry is under way become one entry together, and large ones go ahead', async () => {
+  it('small writes that arrive while a log entry is in flight share the next entry, which a large write sends at once', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     await cluster.converged()
@@ -91,7 +91,7 @@ describe('requests', () => {
     expect(lastIndex() - before).toBe(2)
   })
 
-  it('E5: of many connections and turns get the replies that are theirs', async () => {
+  it('E5: each request gets its own reply, across connections and turns', async () => {
     const cluster = new TestCluster()
     const first = await leaderWithClient(cluster)
     const { name } = await cluster.served()
@@ -120,7 +120,7 @@ describe('requests', () => {
     expect([...first.notAnsweredOnce(), ...second.notAnsweredOnce()]).toEqual([])
   })
 
-  it('that are no frames end their own connection as BAD_FRAME, others go on', async () => {
+  it('a malformed frame closes only its own connection, with BAD_FRAME', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const good = await leaderWithClient(cluster)
     const random = createSeededRandom(7)
@@ -149,7 +149,7 @@ describe('requests', () => {
     expect(cluster.machine('n1').halted).toBe(null)
   })
 
-  it('whose answers would not fit a frame are refused (reads) or lose seen values (writes)', async () => {
+  it('if answers would exceed a frame, a read is refused and a failed conditional write omits the current value', async () => {
     const cluster = new TestCluster({
       names: ['n1'],
       settings: { segmentBytes: 4_194_304, retainBytes: 33_554_432 },
@@ -182,7 +182,7 @@ describe('requests', () => {
 })
 
 describe('linearizable reads', () => {
-  it('D1: right after an election wait until an entry of the new term is committed', async () => {
+  it('D1: after an election, a read waits until an entry of the new term is committed', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     expect(written(await cluster.wait(client.set('a', '1')))).toBe(true)
@@ -201,7 +201,7 @@ describe('linearizable reads', () => {
     expect(await cluster.wait(seen)).toEqual(['1', true])
   })
 
-  it('D4: are never answered by a leader that is cut off from its peers', async () => {
+  it('D4: a leader that is cut off from its peers never answers a linearizable read', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     expect(written(await cluster.wait(client.set('a', 'old')))).toBe(true)
@@ -225,7 +225,7 @@ describe('linearizable reads', () => {
 })
 
 describe('an orderly stop', () => {
-  it('hands leadership over before an election timeout has passed', async () => {
+  it('a stopping leader transfers leadership before an election timeout has passed', async () => {
     const cluster = new TestCluster()
     const old = await cluster.formed()
     const before = cluster.time.nowMs
@@ -236,7 +236,7 @@ describe('an orderly stop', () => {
     expect(old.halted).toBe(null)
   })
 
-  it('is not needed: a leader that is asked hands one group over and goes on, a follower refuses', async () => {
+  it('transferLeadership moves one group without stopping the node, and returns false on a follower', async () => {
     const cluster = new TestCluster()
     const old = await cluster.formed()
     for (const follower of cluster.followers()) expect(follower.node?.transferLeadership(1)).toBe(false)
@@ -247,7 +247,7 @@ describe('an orderly stop', () => {
     expect(old.halted).toBe(null)
   })
 
-  it('during the start waits for it and leaves a directory that starts again', async () => {
+  it('a stop during the start waits for the start, and leaves a directory that can be started again', async () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const cluster = new TestCluster({ names: ['n1'], seed })
       const machine = cluster.machine('n1')

@@ -43,7 +43,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ do: fc.constant('lead' as const), kept: fc.nat(4) }) },
 )
 
-it('no bytes above 1.25 of the limit and no pinned ones above a tenth, whatever is admitted, applied, lost and led anew', async () => {
+it('admission keeps a shard within 1.25 times its limit and pinned bytes within a tenth, across leader changes', async () => {
   let [refused, evicted] = [0, 0]
   const property = fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
     const world = new BoundedShard()

@@ -23,8 +23,8 @@ function applied(state: ShardState, payload: Uint8Array): ReturnType<ShardState[
   return state.apply(entry, rows)
 }
 
-describe('a shard with too many stored answers', () => {
-  it('takes of commands only the acknowledgement: answers go, nothing is executed', () => {
+describe('backpressure from stored answers', () => {
+  it('a shard with too many stored answers applies only the acknowledgement of a section, not its commands', () => {
     const state = createShardState(1)
     const slots = new Uint8Array(limits.slots / 8).fill(0xff)
     applied(state, encodeSection({ kind: 'openSession', group: 1, notAfter: 1_000 }))
@@ -46,13 +46,13 @@ describe('a shard with too many stored answers', () => {
     expect(state.lastVersion).toBe(version)
   })
 
-  it('takes a section that closes a session as it is', () => {
+  it('a shard with too many stored answers still admits a section that closes a session', () => {
     expect(admitUnderBackpressure(encodeSection({ kind: 'closeSession', group: 1, session }))).toEqual({
       type: 'whole',
     })
   })
 
-  it('takes nothing that frees nothing', () => {
+  it('a shard with too many stored answers refuses sections that free no answers', () => {
     expect(admitUnderBackpressure(encodeSection({ kind: 'openSession', group: 1, notAfter: 5 }))).toBeNull()
     expect(
       admitUnderBackpressure(

@@ -16,16 +16,16 @@ function limitOf(slots: number, mayMove: boolean, bytesMax = 160 * MIB): number 
   return byteLimitOf(host as ReplicaHost, { stats: { slots } } as ShardState)
 }
 
-it('is the same for all shards while slots cannot move, whatever each owns', () => {
+it('all shards have the same byte limit while slots cannot move, however many slots each owns', () => {
   expect([0, 4_095, 4_096, 16_384].map((slots) => limitOf(slots, false))).toEqual(Array(4).fill(40 * MIB))
 })
 
-it('follows the slots that a shard owns once they may move, and leaves room for the largest section', () => {
+it("once slots may move, a shard's byte limit is proportional to its slots, but at least shardBytesMin", () => {
   expect(limitOf(16_384, true)).toBe(160 * MIB)
   expect(limitOf(8_192, true)).toBe(80 * MIB)
   expect(limitOf(0, true)).toBe(limits.shardBytesMin)
 })
 
-it('is none in a cluster without a limit', () => {
+it('a shard has no byte limit if the cluster has no limit', () => {
   expect([limitOf(100, true, 0), limitOf(100, false, 0)]).toEqual([0, 0])
 })

@@ -17,7 +17,7 @@ function fill(shard: BoundedShard): number {
   return written - 1
 }
 
-it('what is admitted and not applied yet counts', () => {
+it("admitted writes count against a shard's limit before they are applied", () => {
   const shard = new BoundedShard()
   const admitted = fill(shard)
   expect(admitted).toBeGreaterThan(8)
@@ -28,7 +28,7 @@ it('what is admitted and not applied yet counts', () => {
   expect(shard.state.stats.bytes).toBeGreaterThan(BYTES_MAX)
 })
 
-it('of entries that are never to go no more than a tenth is admitted, also before any is applied', () => {
+it('pinned entries are admitted only up to a tenth of the limit, including writes that are not applied yet', () => {
   const shard = new BoundedShard()
   shard.write([set(1, true)])
   shard.write([set(2, true)])
@@ -41,7 +41,7 @@ it('of entries that are never to go no more than a tenth is admitted, also befor
   expect(shard.refused).toBe(2)
 })
 
-it('entries that are never to go grow to no more than a fifth, and others as they like', () => {
+it('existing pinned entries can grow only up to a fifth of the limit, a cap that other entries do not have', () => {
   const shard = new BoundedShard()
   const replace = (key: number, length: number): void => {
     shard.write([{ op: 'replace', key, length }])
@@ -64,7 +64,7 @@ it.each([
   ['at once', false],
   ['one by one', true],
 ])(
-  'locks that come %s get a twentieth of the limit beyond what other pinned entries have taken',
+  'locks that are requested %s may use a twentieth of the limit beyond the other pinned entries',
   (_, waits) => {
     const shard = new BoundedShard()
     shard.bytesMax = 200_000
@@ -88,7 +88,7 @@ it.each([
   },
 )
 
-it('a new leader admits nothing before it has applied what its log held, of which it knows no bytes', () => {
+it('a new leader admits no write until it has applied its inherited log entries, whose sizes it does not know', () => {
   const shard = new BoundedShard()
   fill(shard)
   shard.propose()
@@ -100,7 +100,7 @@ it('a new leader admits nothing before it has applied what its log held, of whic
   expect(shard.state.stats.bytes).toBeLessThanOrEqual(BYTES_MAX * 1.25)
 })
 
-it('a hand that has more to look at is asked again at once, however long it finds nothing; then rarely', async () => {
+it('the evictor polls again at once while the eviction hand has more entries to check, and rarely afterwards', async () => {
   const delays: number[] = []
   const due: (() => void)[] = []
   // The hand has to clear every mark first, 2,048 at a look.
@@ -147,7 +147,7 @@ it('a hand that has more to look at is asked again at once, however long it find
   expect(new Set(delays.slice(-2))).toEqual(new Set([EVICT_RETRY_MS, EVICT_IDLE_MS]))
 })
 
-it('a shard that has grown meanwhile takes writes when its limit is made smaller once more', () => {
+it('a shard that has grown beyond its limit still accepts writes when the limit is lowered again', () => {
   const sets = (from: number, count: number): Body[] =>
     Array.from({ length: count }, (_, at) => set(from + at))
   const grow: Record<string, (shard: BoundedShard, bodies: readonly Body[]) => void> = {

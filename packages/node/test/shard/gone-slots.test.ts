@@ -84,26 +84,29 @@ function write({ shard, taken }: ReturnType<typeof shardWith>, keys: string[], s
 }
 
 it.each([
-  ['the slots of all its keys have gone', ['a', 'b'], {}, false, 'MOVED'],
-  ['one of its keys is still here', ['a', 'c'], {}, false, 'write'],
-  ['the log has to say what became of it', ['a'], {}, true, 'write'],
+  ['all keys of the write have left', ['a', 'b'], {}, false, 'MOVED'],
+  ['one key of the write has stayed', ['a', 'c'], {}, false, 'write'],
+  ['the write is a retry that the log must settle', ['a'], {}, true, 'write'],
   ['the leader may not know that slots have come back', ['a'], { isSettled: false }, false, 'write'],
-] as const)('a write where %s: %s', (_, keys, world, settles, expected) => {
-  expect(write(shardWith({ gone: ['a', 'b'], ...world }), [...keys], settles)).toBe(expected)
-})
+] as const)(
+  'a write skips the log only if all its slots have surely left: %s (keys %j)',
+  (_, keys, world, settles, expected) => {
+    expect(write(shardWith({ gone: ['a', 'b'], ...world }), [...keys], settles)).toBe(expected)
+  },
+)
 
 it.each([
   [{ admission: 'overloaded' }, 'checkpoint_lag'],
   [{ storedAnswerBytes: limits.storedAnswersBytesPerShard + 1 }, 'stored_answers'],
   [{ storedAnswerBytes: limits.storedAnswersBytesPerShard }, 'write'],
-] as const)('a write with %o: %s', (world, expected) => {
+] as const)('a write to a shard with %o has the outcome %s', (world, expected) => {
   expect(write(shardWith({ gone: [], ...world }), ['a'])).toBe(expected)
 })
 
 it.each([
   [['a'], 'MOVED'],
   [['a', 'c'], 'read'],
-] as const)('a read of %s: %s', (keys, expected) => {
+] as const)('after the slot of key a has left, a read of %s has the outcome %s', (keys, expected) => {
   const world = shardWith({ gone: ['a'] })
   let refused: ErrorCode | null = null
   const noted = (code: ErrorCode): void => void (refused = code)

@@ -6,7 +6,7 @@ import type { Replica } from '../../src/replication/group/replica.ts'
 import type { InvalidationBarrier } from '../../src/shard/near/invalidation-barrier.ts'
 import { HostedShard } from '../../src/shard/hosted-shard.ts'
 
-it('a shard takes no part in moves before it has the slots that it is founded with, or it would never get them', async () => {
+it('a shard proposes no move step until it has received its initial slots', async () => {
   let awaitsSlots = true
   const enqueued: object[] = []
   const enqueue = (proposal: { readonly requester: { refused(): void } }): void => {

@@ -128,7 +128,7 @@ const named = (count: number, from = 0): string[] =>
   Array.from({ length: count }, (_, at) => `key-${String(from + at).padStart(6, '0')}`)
 
 describe('a bounded shard', () => {
-  it('rule 23: takes writes for ever within 1.25 of its bytes, evicts the rest and reports each on every replica', async () => {
+  it('rule 23: a bounded shard evicts to stay within 1.25 times its limit, and every replica reports each eviction', async () => {
     const world = await started()
     const { cluster, client, removals, evicted } = world
     await flood(world, client, named(1_000))
@@ -151,7 +151,7 @@ describe('a bounded shard', () => {
     expect(leader.shard(1)).toMatchObject({ hits: 1_000 - evicted.size, misses: evicted.size })
   })
 
-  it('gets smaller while clients go on, and larger at once; its followers know it after a change of leader', async () => {
+  it('a shard shrinks to a lowered limit under load, a new leader keeps that limit, and a raised limit applies at once', async () => {
     const world = await started(8 * LIMIT)
     const { cluster, client } = world
     await flood(world, client, named(800))
@@ -182,7 +182,7 @@ describe('a bounded shard', () => {
     expect(world.evicted.size).toBe(size)
   })
 
-  it('gets smaller though clients write more than one eviction removes between two pauses, and refuses nothing', async () => {
+  it('a shard shrinks to a lowered limit without refusing writes, even under a heavy write load', async () => {
     const world = await started(80 * LIMIT)
     const { cluster, client } = world
     await flood(world, client, named(6_000))
@@ -203,7 +203,7 @@ describe('a bounded shard', () => {
     expect({ refusals, isSmaller: largest() <= 40 * LIMIT }).toEqual({ refusals: 0, isSmaller: true })
   })
 
-  it('keeps what is read again and again while others come and go', async () => {
+  it('a frequently read key is not evicted while other keys are', async () => {
     const world = await started()
     const { cluster, client } = world
     await flood(world, client, ['wanted'])
@@ -214,7 +214,7 @@ describe('a bounded shard', () => {
     expect(world.evicted.size).toBeGreaterThan(800)
   })
 
-  it('never evicts what was written with evict: false, and refuses more of it than a tenth', async () => {
+  it('entries with evict: false are never evicted, and are refused beyond a tenth of the limit', async () => {
     const world = await started()
     const { cluster, client } = world
     const pin = (name: string): Promise<ClientReply> =>
@@ -233,7 +233,7 @@ describe('a bounded shard', () => {
     expect(written(await pin('one-more'))).toBe(true)
   })
 
-  it('makes room for a write that is larger than what is free, and refuses for ever only what could never fit', async () => {
+  it('a shard evicts to make room for a large write, and keeps refusing only a write that can never fit', async () => {
     const world = await started()
     const { cluster, client } = world
     await flood(world, client, named(200))
@@ -254,7 +254,7 @@ describe('a bounded shard', () => {
 })
 
 describe('the limit', () => {
-  it('is refused where the largest write would find no room in a shard', () => {
+  it('a node refuses a maxBytes that leaves a shard too small for the largest write', () => {
     const start = (maxBytes: number): void => {
       const settings = { shardBytesMin: limits.shardBytesMin }
       const cluster = new TestCluster({ names: ['n1'], shards: 2, settings })
@@ -266,7 +266,7 @@ describe('the limit', () => {
     start(0)
   })
 
-  it('holds over changes of leader in the middle of a flood, and no acknowledged write is lost', async () => {
+  it('the limit holds across leader changes during a flood of writes, and no acknowledged write is lost', async () => {
     const world = await started()
     const { cluster } = world
     let { client } = world
@@ -297,7 +297,7 @@ describe('the limit', () => {
     expect(last.shard(1)?.evictions).toBeGreaterThan(100)
   })
 
-  it('is kept by a follower that has the shard from a snapshot, when it comes to lead', async () => {
+  it('a follower that got the shard from a snapshot enforces the limit when it becomes leader', async () => {
     const world = await started()
     const { cluster, client } = world
     const pinned = await cluster.wait(
@@ -327,7 +327,7 @@ describe('the limit', () => {
     await cluster.converged()
   })
 
-  it('is kept by nodes that all started anew, whose victims come from the store', async () => {
+  it('after all nodes restart, the limit is enforced by evicting entries that are only in the store', async () => {
     const world = await started()
     const { cluster, client } = world
     await flood(world, client, named(150))
@@ -358,7 +358,7 @@ describe('the limit', () => {
 })
 
 describe('a client', () => {
-  it('may not evict: such a section is refused', async () => {
+  it('an evict section from a client is refused', async () => {
     const { cluster, client, acknowledged, ...world } = await started()
     await flood({ cluster, acknowledged, ...world }, client, ['k'])
     const victims = [{ key: bytes('k'), version: acknowledged.get('k') ?? 0 }]

@@ -32,7 +32,7 @@ async function started(): Promise<{ cluster: TestCluster; client: TestClient; re
 }
 
 describe('a key with a time to live', () => {
-  it('is there until then, gone from then on for every read, and removed from an idle shard by itself', async () => {
+  it('a key is readable until its deadline, absent afterwards, and removed even from an idle shard', async () => {
     const { cluster, client, removals } = await started()
     const deadline = await setFor(cluster, client, 'k', 1_000)
     let last = 0
@@ -55,7 +55,7 @@ describe('a key with a time to live', () => {
     expect(client.notAnsweredOnce()).toEqual([])
   })
 
-  it('H8: is said to be gone only when the log holds that time: one tick for all reads that wait', async () => {
+  it('H8: a read reports a key as expired only after the log has reached that time, and waiting reads share a tick', async () => {
     const { cluster, client } = await started()
     const deadline = await setFor(cluster, client, 'k', 400)
     await setFor(cluster, client, 'other', 60_000)
@@ -82,7 +82,7 @@ describe('a key with a time to live', () => {
     expect((leader.shard(1)?.lastIndex ?? 0) - before).toBeLessThanOrEqual(4)
   })
 
-  it('H7: is shown no more from its deadline on, though no entry has told the log that time yet', async () => {
+  it('H7: a key is absent from its deadline on, even before the sweep that removes it is committed', async () => {
     const { cluster, client } = await started()
     const deadline = await setFor(cluster, client, 'k', 400)
     await cluster.run(300)
@@ -94,7 +94,7 @@ describe('a key with a time to live', () => {
     expect(answer.position.t).toBeGreaterThanOrEqual(deadline)
   })
 
-  it('sweeps as many as there are, paced, and writes nothing to an idle shard that has none', async () => {
+  it('600 expired keys are swept in a few log entries, and an idle shard without deadlines writes nothing', async () => {
     const { cluster, client, removals } = await started()
     const leader = await cluster.served()
     for (let batch = 0; batch < 6; batch += 1)
@@ -126,7 +126,7 @@ describe('a key with a time to live', () => {
 })
 
 describe('wall clocks that are wrong', () => {
-  it('H6 H7: a leader an hour ahead for a second makes no key of a second live an hour, nor others expire early', async () => {
+  it("H6 H7: a leader's clock that is briefly an hour ahead neither extends nor shortens the life of keys", async () => {
     const { cluster, client } = await started()
     const leader = await cluster.served()
     await setFor(cluster, client, 'long', 10_000)
@@ -146,7 +146,7 @@ describe('wall clocks that are wrong', () => {
     expect(cluster.time.nowMs - longSince).toBeLessThan(12_000)
   })
 
-  it('H7: a key that is written behind an election has its full time, though one of two clocks is an hour behind', async () => {
+  it('H7: a key written after an election gets its full ttl, even if one of two clocks is an hour behind', async () => {
     const { cluster } = await started()
     const first = await cluster.served()
     const [late] = cluster.followers()
@@ -167,7 +167,7 @@ describe('wall clocks that are wrong', () => {
     expect(valueIn(await cluster.wait(client.get('k')))).toBe('value')
   })
 
-  it('H8: what has expired stays gone under the next leader, whose clock is an hour behind', async () => {
+  it('H8: an expired key stays absent under a new leader whose clock is an hour behind', async () => {
     const { cluster, client } = await started()
     const first = await cluster.served()
     for (const machine of cluster.followers()) machine.process.wallOffsetMs -= HOUR_MS
@@ -191,7 +191,7 @@ describe('wall clocks that are wrong', () => {
 })
 
 describe('deadlines of a shard', () => {
-  it('leave no timer behind a node that stops while its store is asked for them', async () => {
+  it('a node that stops while it reads deadlines from its store leaves no timer behind', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const leader = await cluster.formed()
     const client = await cluster.client(leader.name)
@@ -212,7 +212,7 @@ describe('deadlines of a shard', () => {
     }
   })
 
-  it('C12: survive crashes of all nodes and arrive with a snapshot, in the order in which they expire', async () => {
+  it('C12: deadlines survive crashes of all nodes and are carried in snapshots', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 32_768 } })
     const leader = await cluster.formed()
     const [away] = cluster.followers()

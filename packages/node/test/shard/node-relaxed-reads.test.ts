@@ -44,7 +44,7 @@ const ageOf = (reply: ClientReply): number | null | undefined =>
   reply.type === 'answers' ? reply.age : undefined
 
 describe('a read by lease', () => {
-  it('asks no follower while the lease holds, and waits for them once it is over', async () => {
+  it('a lease read asks no follower while the lease holds, and waits for the followers once it has expired', async () => {
     const { cluster, leader, client } = await started()
     cluster.isolate(leader.name)
     expect(await after(cluster, client.get('k'), 5)).toBe('nothing')
@@ -57,7 +57,7 @@ describe('a read by lease', () => {
     await cluster.until('all are answered', () => client.notAnsweredOnce().length === 0)
   })
 
-  it('sees every write acknowledged before it', async () => {
+  it('a lease read sees every write acknowledged before it', async () => {
     const { cluster, client } = await started()
     for (let count = 0; count < 20; count += 1) {
       await cluster.wait(client.set('k', String(count)))
@@ -67,7 +67,7 @@ describe('a read by lease', () => {
     }
   })
 
-  it('D6: is not answered by a lease from before the process stood still', async () => {
+  it('D6: a lease from before a process pause is not used to answer a read', async () => {
     const { cluster, leader, client } = await started()
     const reply = client.relaxed(lease, 'k')
     leader.process.pause()
@@ -77,7 +77,7 @@ describe('a read by lease', () => {
     expect(await after(cluster, client.relaxed(lease, 'k'), 1_000)).not.toBe('old')
   })
 
-  it('D6: is not answered by a lease from before the machine was suspended with its monotonic clock', async () => {
+  it('D6: a lease from before a machine suspend is not used, even though the monotonic clock stopped too', async () => {
     const { cluster, leader, client } = await started()
     const suspendedAt = cluster.time.nowMs
     // The node hears nothing from the others any more, so only its clocks can tell.
@@ -92,14 +92,17 @@ describe('a read by lease', () => {
   it.each([
     [40, 'old'],
     [60, 'nothing'],
-  ])('D6: where the wall clock jumps by %i ms since the heartbeat: %s', async (by, expected) => {
-    const { cluster, leader, client } = await started()
-    cluster.isolate(leader.name)
-    leader.process.wallOffsetMs = by
-    expect(await after(cluster, client.relaxed(lease, 'k'), 5)).toBe(expected)
-  })
+  ])(
+    'D6: after a wall-clock jump of %i ms since the heartbeat, a lease read returns "%s"',
+    async (by, expected) => {
+      const { cluster, leader, client } = await started()
+      cluster.isolate(leader.name)
+      leader.process.wallOffsetMs = by
+      expect(await after(cluster, client.relaxed(lease, 'k'), 5)).toBe(expected)
+    },
+  )
 
-  it('D5: is not answered by lease once leadership is being handed over', async () => {
+  it('D5: the lease is not used for reads once a leadership transfer has begun', async () => {
     const { cluster, leader, client } = await started()
     expect(leader.node?.transferLeadership(1)).toBe(true)
     cluster.isolate(leader.name)
@@ -109,7 +112,7 @@ describe('a read by lease', () => {
 
 // A hypervisor can stop every clock of a machine, and nothing inside tells of it. docs/internals/time.md says what follows, and
 // these tests hold the page to it. If one of them fails because a read has become safe, change the page.
-describe('in a virtual machine that was paused with all its clocks', () => {
+describe('a virtual machine that was paused with all its clocks', () => {
   /** Lets the machine go on as if no time had passed, cut off from what the others would tell it. */
   function goOn(cluster: TestCluster, { process }: Machine, pausedAt: number): void {
     process.monotonicLostMs = cluster.time.nowMs - pausedAt
@@ -117,7 +120,7 @@ describe('in a virtual machine that was paused with all its clocks', () => {
     process.resume()
   }
 
-  it('a former leader answers no linearizable read from before the pause; by lease it does, for 75 ms', async () => {
+  it('after a VM pause, a former leader answers no linearizable read, but answers lease reads with old data for 75 ms', async () => {
     const { cluster, leader, client } = await started()
     const pausedAt = cluster.time.nowMs
     cluster.isolate(leader.name)
@@ -133,7 +136,7 @@ describe('in a virtual machine that was paused with all its clocks', () => {
     expect(await after(cluster, linearizable, 1_000)).not.toBe('old')
   })
 
-  it('a follower takes old data for fresh, until it hears of its leader or its own time has passed `maxAge`', async () => {
+  it('after a VM pause, a follower serves old data as fresh until it hears its leader or `maxAge` passes on its clock', async () => {
     const { cluster, client } = await started()
     const [follower] = cluster.followers()
     if (follower === undefined) throw new Error('no follower')
@@ -161,7 +164,7 @@ describe('a stale read', () => {
     return { machine, reader: await cluster.client(machine.name) }
   }
 
-  it('is answered by a follower, with an age that the truth does not contradict', async () => {
+  it('a follower answers a stale read with an age that never understates how old the data is', async () => {
     const { cluster, client } = await started()
     const { reader } = await follower(cluster)
     const acknowledgedAt: number[] = []
@@ -184,7 +187,7 @@ describe('a stale read', () => {
     expect(ageOf(reply)).toBeLessThanOrEqual(200)
   })
 
-  it('of a follower that is cut off is refused when its data may be older than allowed, and still served without a limit', async () => {
+  it('an isolated follower refuses a stale read beyond its maxAge, but serves a stale read without a maxAge', async () => {
     const { cluster } = await started()
     const { machine, reader } = await follower(cluster)
     cluster.isolate(machine.name)
@@ -205,7 +208,7 @@ describe('a stale read', () => {
     expect(reader.notAnsweredOnce()).toEqual([])
   })
 
-  it('at its leader with a limit that its data does not keep is a linearizable one', async () => {
+  it("a stale read at the leader becomes a linearizable read if the leader's data is too old for its maxAge", async () => {
     const { cluster, leader, client } = await started()
     const reply = await cluster.wait(client.relaxed(stale(0), 'k'))
     expect([valueIn(reply), ageOf(reply)]).toEqual(['old', 0])
@@ -213,7 +216,7 @@ describe('a stale read', () => {
     expect(await after(cluster, client.relaxed(stale(0), 'k'), 50)).toBe('nothing')
   })
 
-  it('D8 D9: of a replica that was just started, and may have lost what it showed, is refused until it has caught up', async () => {
+  it('D8 D9: a restarted replica, which may have lost data, refuses stale reads until it has caught up', async () => {
     const { cluster } = await started()
     const { machine, reader } = await follower(cluster)
     const client = await cluster.client((await cluster.served()).name)
@@ -236,7 +239,7 @@ describe('a stale read', () => {
     expect(valueIn(await cluster.wait(again.relaxed(stale(), 'k')))).toBe('new')
   })
 
-  it('D6: of a follower that was suspended with its monotonic clock has no age', async () => {
+  it('D6: a follower that was suspended with its monotonic clock reports no age for a stale read', async () => {
     const { cluster } = await started()
     const { machine, reader } = await follower(cluster)
     const suspendedAt = cluster.time.nowMs

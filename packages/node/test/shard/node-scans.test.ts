@@ -28,7 +28,7 @@ async function setAll(cluster: TestCluster, client: TestClient, count: number): 
   return keys
 }
 
-it('a page sees every write acknowledged before it, from memory and from the store', async () => {
+it('a scan sees every write acknowledged before it, both in memory and in the store', async () => {
   const { cluster, leader, client } = await started()
   const keys = await setAll(cluster, client, 60)
   await cluster.run(1_500)
@@ -43,7 +43,7 @@ it('a page sees every write acknowledged before it, from memory and from the sto
   expect(first.result.next).toMatchObject({ after: first.result.entries.at(-1)?.key })
 })
 
-it('a page marks an entry with evict: false only for a client that reads the mark', async () => {
+it('a scan marks entries with evict: false only for clients that support the mark', async () => {
   const { cluster, leader, client } = await started()
   const pinned = { key: Uint8Array.of(1), value: { type: 'integer', integer: 1 }, evict: false } as const
   const rest = { op: 'set', notAfter: Infinity, condition: { type: 'always' }, ttl: 0 } as const
@@ -56,7 +56,7 @@ it('a page marks an entry with evict: false only for a client that reads the mar
   expect(new Set(await marksFor(newer))).toEqual(new Set([true, false]))
 })
 
-it('an entry that expires at the time of a page is gone for it only when the log holds that time', async () => {
+it("a scan shows an entry exactly while the scan's time is before the entry's deadline", async () => {
   const { cluster, client } = await started()
   const reply = await cluster.wait(client.set('k', 'value', 'always', 400))
   const [set] = reply.type === 'answers' ? reply.answers : []
@@ -72,7 +72,7 @@ it('an entry that expires at the time of a page is gone for it only when the log
   expect(new Set(answers.map(({ result }) => result.entries.length)).size).toBe(2)
 })
 
-it('a scan is served by the leader alone, and not by one that others have left behind', async () => {
+it('a scan is served only by the current leader, not by a follower or a deposed leader', async () => {
   const { cluster, leader, client } = await started()
   await setAll(cluster, client, 5)
   const [follower] = cluster.followers()
@@ -86,7 +86,7 @@ it('a scan is served by the leader alone, and not by one that others have left b
   expect(client.notAnsweredOnce()).toEqual([])
 })
 
-it('hundreds of scans at once are each answered once, and other reads between them', async () => {
+it('hundreds of concurrent scans and gets are each answered exactly once', async () => {
   const { cluster, client } = await started()
   await setAll(cluster, client, 20)
   await cluster.run(1_500)
@@ -98,7 +98,7 @@ it('hundreds of scans at once are each answered once, and other reads between th
   expect(client.notAnsweredOnce()).toEqual([])
 })
 
-it('a page ends in front of a slot that its shard does not have, and is refused as moved where it would begin there', async () => {
+it('a scan page ends before a slot that the shard does not own, and a scan starting there is refused as MOVED', async () => {
   const cluster = new TestCluster({ shards: 2 })
   await cluster.formed()
   const firstAnswers = new Map<string, Answer>()

@@ -40,7 +40,7 @@ async function first(cluster: TestCluster, client: TestClient): Promise<void> {
   throw new Error('transactions are never taken')
 }
 
-it('the first one waits until the plan keeps older nodes out; the next leader has heard of that', async () => {
+it('the first transaction waits until the cluster level is raised, and a later leader needs no such wait', async () => {
   const cluster = new TestCluster()
   const leader = await cluster.formed()
   const client = await cluster.client(leader.name)
@@ -55,7 +55,7 @@ it('the first one waits until the plan keeps older nodes out; the next leader ha
   await cluster.converged()
 })
 
-it('whoever reads all keys at one moment sees all changes of a transaction, or none, whatever crashes', async () => {
+it('a read of several keys sees all changes of a transaction or none, even across crashes', async () => {
   const cluster = new TestCluster()
   const leader = await cluster.formed()
   let client = await cluster.client(leader.name)

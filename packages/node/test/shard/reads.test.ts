@@ -14,7 +14,7 @@ function read(): ReadRequest & { readonly heard: string[] } {
 }
 
 describe('the read queue', () => {
-  it('D1, D3: gives a read out only when it is confirmed and its index is applied', () => {
+  it('D1, D3: the read queue releases a read only when it is confirmed and its index is applied', () => {
     const queue = new ReadQueue()
     queue.arrive(read())
     const begun = queue.begin(7)
@@ -27,7 +27,7 @@ describe('the read queue', () => {
     expect(queue.count).toBe(0)
   })
 
-  it('a second confirmation of a tag and one of an unknown tag change nothing', () => {
+  it('a repeated confirmation, or a confirmation of an unknown tag, changes nothing', () => {
     const queue = new ReadQueue()
     queue.arrive(read())
     queue.begin(1)
@@ -38,7 +38,7 @@ describe('the read queue', () => {
     expect(queue.ready(5)).toHaveLength(1)
   })
 
-  it('refuses everything once when the replica ends, and gives back the rounds', () => {
+  it('refuseAll refuses each waiting read once, and returns the rounds that they waited for', () => {
     const queue = new ReadQueue()
     const [waiting, arrived] = [read(), read()]
     queue.arrive(waiting)
@@ -52,7 +52,7 @@ describe('the read queue', () => {
 })
 
 describe('read rounds', () => {
-  it('D2: a round number is never used twice, and a read waits for one that has not begun', () => {
+  it('D2: a round number is never used twice, and a read waits for a round that has not begun yet', () => {
     const rounds = new ReadRounds(() => {})
     const seen = new Set<number>()
     for (let count = 0; count < 100; count += 1) {
@@ -65,7 +65,7 @@ describe('read rounds', () => {
     }
   })
 
-  it('begins a round for waiting reads only when none with waiting reads is in flight', () => {
+  it('a new read round is due only when no round with waiting reads is in flight', () => {
     const rounds = new ReadRounds(() => {})
     rounds.wait(rounds.next, 2)
     expect(rounds.due).toBe(true)

@@ -131,7 +131,7 @@ describe('a lease read', () => {
     return one
   }
 
-  it('is answered at once while the lease holds, at L, and asks nobody', () => {
+  it("a lease read is answered at once at the leader's time while the lease holds, without a heartbeat round", () => {
     const world = new World()
     expect(lease(world).heard).toEqual([{ age: undefined }])
     expect(world.evaluated).toEqual([{ t: LEADER_TIME, appliedIndex: 7 }])
@@ -139,15 +139,15 @@ describe('a lease read', () => {
   })
 
   it.each<[string, (world: World) => void]>([
-    ['is over', (world) => (world.leaseUntil = world.now)],
-    ['never was (D1: nothing of the term is committed)', (world) => (world.confirmedSentAt = null)],
+    ['has expired', (world) => (world.leaseUntil = world.now)],
+    ['never began (D1: no entry of the term is committed)', (world) => (world.confirmedSentAt = null)],
     ['ended with a transfer (D5)', (world) => (world.leaseUntil = 0)],
     [
       'rests on a heartbeat from before a stall (D6)',
       (world) => (world.voidedAt = world.confirmedSentAt ?? 0),
     ],
-    ['ran out while the process stood still (D6)', (world) => (world.now = world.leaseUntil + 10_000)],
-  ])('waits for a round of confirmations where the lease %s', (_, change) => {
+    ['expired while the process was paused (D6)', (world) => (world.now = world.leaseUntil + 10_000)],
+  ])('a lease read waits for a round of confirmations if the lease %s', (_, change) => {
     const world = new World()
     change(world)
     expect(lease(world).heard).toEqual([])
@@ -155,7 +155,7 @@ describe('a lease read', () => {
     expect(world.rounds).toBe(1)
   })
 
-  it('counts the confirmations that a quiet leader was not stepped with, also when they depose it', () => {
+  it("a lease read first processes a quiesced leader's pending confirmations, and is refused if they depose it", () => {
     const quiet = new World()
     quiet.confirmedSentAt = null
     quiet.missed = () => (quiet.confirmedSentAt = NOW - 5)
@@ -166,7 +166,7 @@ describe('a lease read', () => {
     expect(deposed.evaluated).toEqual([])
   })
 
-  it('waits until what was committed at its arrival is applied, and shows that at the time of its arrival', () => {
+  it('a lease read waits until the commit index at its arrival is applied, and is evaluated at its arrival time', () => {
     const world = new World()
     world.commitIndex = 9
     const one = lease(world)
@@ -183,7 +183,7 @@ describe('a lease read', () => {
     expect(world.evaluated).toEqual([{ t: LEADER_TIME, appliedIndex: 9 }])
   })
 
-  it('that waits is refused when leadership ends, and one that finds none at once', () => {
+  it('a waiting lease read is refused when leadership ends, and later lease reads are refused at once', () => {
     const world = new World()
     world.commitIndex = 9
     const one = lease(world)
@@ -198,7 +198,7 @@ describe('a lease read', () => {
     expect(world.evaluated).toEqual([])
   })
 
-  it('is refused where too many wait', () => {
+  it('a lease read is refused if 4,096 reads are already waiting', () => {
     const world = new World()
     world.commitIndex = 9
     for (let count = 0; count < 4_096; count += 1) expect(lease(world).heard).toEqual([])
@@ -218,7 +218,7 @@ describe('a stale read', () => {
     return world
   }
 
-  it('is answered by any replica with the age of what it shows, evaluated at the log clock', () => {
+  it('any replica answers a stale read at the log clock, with the age of its data', () => {
     const world = follower()
     expect(stale(world, null).heard).toEqual([{ age: 30 }])
     expect(stale(world, 30).heard).toEqual([{ age: 30 }])
@@ -230,31 +230,31 @@ describe('a stale read', () => {
 
   it.each<[string, number | null, (world: World) => void]>([
     ['is too old', 29.9, () => {}],
-    ['cannot be dated', 1e9, (world) => (world.age = null)],
+    ['has an unknown age', 1e9, (world) => (world.age = null)],
     [
-      'has not caught up since the start, in spite of its age (D8, D9)',
+      'has not caught up since the start, even if it is within maxAge (D8, D9)',
       1_000,
       (world) => (world.hasCaughtUp = false),
     ],
     [
-      'has not caught up since the start, whatever may be shown (D8, D9)',
+      'has not caught up since the start, even without a maxAge (D8, D9)',
       null,
       (world) => (world.hasCaughtUp = false),
     ],
-  ])('is refused where the data %s', (_, maxAge, change) => {
+  ])("a stale read is refused if the replica's data %s", (_, maxAge, change) => {
     const world = follower()
     change(world)
     expect(stale(world, maxAge).heard).toEqual(['TOO_OLD'])
     expect(world.evaluated).toEqual([])
   })
 
-  it('without a limit shows also what cannot be dated, and says so', () => {
+  it('a stale read without a maxAge returns data of unknown age, with the age null', () => {
     const world = follower()
     world.age = null
     expect(stale(world, null).heard).toEqual([{ age: null }])
   })
 
-  it('is judged as of the moment that it shows: rows take their time', async () => {
+  it('the age of a stale read is checked again after its rows are fetched', async () => {
     const world = follower()
     world.fetching = () => (world.age = 5_000)
     const [limited, unlimited] = [stale(world, 30), stale(world, null)]
@@ -264,7 +264,7 @@ describe('a stale read', () => {
     expect(unlimited.heard).toEqual([{ age: 5_000 }])
   })
 
-  it('shows also what was committed in the same turn, and has its age from that', () => {
+  it('a stale read first applies entries committed in the same turn, and takes its age from them', () => {
     const world = follower()
     world.age = null
     world.applying = () => {
@@ -275,7 +275,7 @@ describe('a stale read', () => {
     expect(world.evaluated).toEqual([{ t: 500, appliedIndex: 8 }])
   })
 
-  it('has its age also from what was committed while rows were read', async () => {
+  it('a stale read takes its age from entries that were committed while its rows were fetched', async () => {
     const world = follower()
     world.fetching = () => {
       world.age = null
@@ -286,14 +286,14 @@ describe('a stale read', () => {
     expect(one.heard).toEqual([{ age: 20 }])
   })
 
-  it('is refused where what was committed in the same turn ends the replica', () => {
+  it('a stale read is refused if applying the entries of the same turn quarantines the replica', () => {
     const world = follower()
     world.applying = () => (world.condition = 'condemned')
     expect(stale(world, null).heard).toEqual(['REPLICA_STOPPED'])
     expect(world.evaluated).toEqual([])
   })
 
-  it('that its leader would have to refuse becomes a linearizable one there', () => {
+  it('a stale read that the leader would have to refuse becomes a linearizable read', () => {
     const world = new World()
     expect(stale(world, 1).heard).toEqual([])
     expect(world.rounds).toBe(1)
@@ -302,7 +302,7 @@ describe('a stale read', () => {
     expect(world.rounds).toBe(2)
   })
 
-  it('is refused by a replica that is no longer fit to answer, before and while it looks', async () => {
+  it('a stale read is refused if the replica is stopped or quarantined before or during the read', async () => {
     const stopped = follower()
     stopped.condition = 'stopped'
     expect(stale(stopped, null).heard).toEqual(['REPLICA_STOPPED'])

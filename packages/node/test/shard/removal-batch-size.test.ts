@@ -3,7 +3,7 @@ import { removalBatchSize } from '../../src/shard/expiry-sweeper.ts'
 
 const stats = { slots: 1, pinnedBytes: 0, unservedBytes: 0, sessions: 0 }
 
-it('one command removes as many entries as a replica can read in some milliseconds, and at least one', () => {
+it('a removal batch shrinks as entries get larger, but always holds at least one entry', () => {
   const removed = (keys: number, bytes: number): number => removalBatchSize({ ...stats, keys, bytes }, 256)
   expect(removed(0, 0)).toBe(256)
   expect(removed(1_000, 200_000)).toBe(256)

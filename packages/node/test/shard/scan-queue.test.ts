@@ -12,7 +12,7 @@ function endings(): ReadCallbacks & { readonly heard: string[] } {
   }
 }
 
-it('a few scans make their pages at a time, the others in the order in which they came, however one ends', () => {
+it('only a few scans run at a time, and a waiting scan starts whenever a running scan ends in any way', () => {
   const queue = new ScanQueue()
   const end = endings()
   const begun: ReadCallbacks[] = []
@@ -25,7 +25,7 @@ it('a few scans make their pages at a time, the others in the order in which the
   expect(end.heard).toEqual(['answers', 'tick', 'REPLICA_STOPPED'])
 })
 
-it('thousands that end at once do so one after another', () => {
+it('thousands of queued scans that end synchronously all complete', () => {
   const queue = new ScanQueue()
   const end = endings()
   const begun: ReadCallbacks[] = []

@@ -60,20 +60,20 @@ function waitingRead() {
   return { replica, outcome, arrive: () => arrivals[0]?.() }
 }
 
-it('rows answer a read of the state that asked for them', async () => {
+it('a read is answered when its fetched rows arrive', async () => {
   const { outcome, arrive } = waitingRead()
   arrive()
   expect(await outcome).toBe(found)
 })
 
-it('rows of a state that a snapshot has replaced meanwhile answer nothing (rule 27)', async () => {
+it('a read is refused if a snapshot replaced the state while its rows were fetched (rule 27)', async () => {
   const { replica, outcome, arrive } = waitingRead()
   replica.state = stateOf()
   arrive()
   expect(await outcome).toBe('NOT_LEADER')
 })
 
-it('rows that come when the replica is stopped or quarantined answer nothing', async () => {
+it('a read is refused if the replica was quarantined while its rows were fetched', async () => {
   const { replica, outcome, arrive } = waitingRead()
   replica.condition = 'condemned'
   arrive()

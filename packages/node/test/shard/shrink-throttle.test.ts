@@ -3,13 +3,13 @@ import type { ShardStats } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
 import { forecast, ShrinkThrottle, SHRINK_PAUSE_MS } from '../../src/shard/shrink-throttle.ts'
 
-it('goes on to take writes while it shrinks, but never as many as it has lost', () => {
+it('a shrinking shard still accepts writes, but its ceiling falls as it loses bytes', () => {
   const shrinking = new ShrinkThrottle()
   const ceiling = (bytes: number): number => shrinking.ceiling(100, { bytes })
   expect([125, 400, 300, 310, 120, 100].map(ceiling)).toEqual([125, 500, 375, 375, 150, 125])
 })
 
-it('pauses after each eviction that made it smaller than it was at the last pause', () => {
+it('a shrinking shard pauses after each eviction that makes it smaller than at the last pause', () => {
   const shrinking = new ShrinkThrottle()
   const pauseMs = (bytes: number): number => {
     shrinking.ceiling(100, { bytes })
@@ -18,7 +18,7 @@ it('pauses after each eviction that made it smaller than it was at the last paus
   expect([125, 400, 410, 400, 390, 100].map(pauseMs)).toEqual([0, SHRINK_PAUSE_MS, 0, 0, SHRINK_PAUSE_MS, 0])
 })
 
-it('is reported beforehand: what goes, how long it takes, and how much must stay', () => {
+it('the forecast for a lower limit gives the bytes and entries to evict, the duration and the smallest possible limit', () => {
   const stats = { slots: 8_192, keys: 5_120, bytes: 512_000, pinnedBytes: 10_000 } as ShardStats
   expect(forecast(stats, 512_000, 1)).toEqual({
     maxBytesLeast: 200_000,

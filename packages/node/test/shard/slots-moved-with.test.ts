@@ -14,15 +14,15 @@ const shardWith = (state: Owner['state'], lastMove: number): Parameters<typeof s
 const owners = Uint32Array.of(1, 2, 2, 3)
 
 describe('a hint for a refused slot', () => {
-  it('covers all slots of its move', () => {
+  it('a slot hint for a moved slot covers all slots of the same move', () => {
     expect(slotsMovedWith(1, shardWith('gone', 46), owners)).toEqual([1, 2, 3])
   })
 
-  it('covers, after the purge, those slots of its move that the map has in the same shard', () => {
+  it('after the purge, a slot hint covers the slots of the same move that the map assigns to the same shard', () => {
     expect(slotsMovedWith(1, shardWith('none', 46), owners)).toEqual([1, 2])
   })
 
-  it('covers no other slot if the slot has never been here, or is arriving', () => {
+  it('a slot hint covers no other slot if the refused slot was never on this shard or is still arriving', () => {
     expect(slotsMovedWith(1, shardWith('none', 0), owners)).toEqual([1])
     expect(slotsMovedWith(1, shardWith('arriving', 46), owners)).toEqual([1])
   })

@@ -28,18 +28,18 @@ function raise(state: SlotState, changesTo: SlotState = state) {
   return { raised: new VersionBumps().raise(1, shard, { ahead: 0, slots }), isWritten: () => isWritten }
 }
 
-it('versions have risen once the shard serves all slots that the map gives it', async () => {
+it('raising versions succeeds once the shard serves all slots that the map gives it', async () => {
   expect(await raise('owned').raised).toMatchObject({ clock: L })
   expect(await raise('leaving').raised).toMatchObject({ clock: L })
 })
 
-it('a slot that went to a shard which the map does not name yet keeps a restore waiting', async () => {
+it('raising versions is refused as not_ready while a slot has moved to a shard that the map does not name yet', async () => {
   expect(await raise('gone').raised).toBe('not_ready')
   expect(await raise('none').raised).toBe('not_ready')
   expect(await raise('owned', 'gone').raised).toBe('not_ready')
 })
 
-it('versions do not rise while a slot is on its way to the shard, as it may bring higher ones', async () => {
+it('versions are not raised while a slot is arriving, because the slot may bring higher versions', async () => {
   const { raised, isWritten } = raise('arriving')
   expect([await raised, isWritten()]).toEqual(['not_ready', false])
 })

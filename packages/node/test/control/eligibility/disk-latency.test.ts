@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { DiskLatency } from '../../../src/control/eligibility/disk-latency.ts'
 
-test('a disk that has become slow is seen within a minute, and one that has recovered is forgiven', () => {
+test('the mean write latency shows within a minute that a disk has become slow or has recovered', () => {
   let now = 0
   const durations = { counts: [0, 0], sumMs: 0 }
   const pace = new DiskLatency(() => durations, now)

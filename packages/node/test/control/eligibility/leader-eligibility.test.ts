@@ -36,20 +36,20 @@ function isFull(
   return new EligibilityMonitor(deps as EligibilityMonitorDeps).quorumIsFull(leader as unknown as Replica)
 }
 
-describe('rule 15: space keeps a quorum from taking more', () => {
+describe('rule 15: quorums without disk space', () => {
   it.each<[string, boolean, Said, Said]>([
-    ['both have room', false, 'fit', 'fit'],
-    ['one of them is full', false, 'full', 'fit'],
-    ['both are full', true, 'full', 'full'],
-    ['one is full and the other one away', true, 'full', null],
-    ['one is full and the disk of the other one stuck', true, 'full', 'unfit'],
-    ['neither is there: it is not for want of space', false, null, null],
-    ['the disks of both are stuck: it is not for want of space', false, 'unfit', 'unfit'],
-  ])('of two followers %s: %s', (_, expected, second, third) => {
+    ['both followers have room', false, 'fit', 'fit'],
+    ['one of two followers is full', false, 'full', 'fit'],
+    ['both followers are full', true, 'full', 'full'],
+    ['one follower is full and the other is unreachable', true, 'full', null],
+    ["one follower is full and the other's disk hangs", true, 'full', 'unfit'],
+    ['both followers are unreachable', false, null, null],
+    ['the disks of both followers hang', false, 'unfit', 'unfit'],
+  ])('when %s, a quorum lacks disk space: %s', (_, expected, second, third) => {
     expect(isFull({ 2: second, 3: third }, [1, 2, 3])).toBe(expected)
   })
 
-  it('counts both halves of a joint configuration, and no learner', () => {
+  it('the check for a full quorum counts both halves of a joint configuration, but no learners', () => {
     const said = { 2: 'fit', 3: 'fit', 4: 'full', 5: 'full' } as const
     expect(isFull(said, [1, 2, 3])).toBe(false)
     expect(isFull(said, [1, 4, 5], [1, 2, 3])).toBe(true)
@@ -57,7 +57,7 @@ describe('rule 15: space keeps a quorum from taking more', () => {
   })
 })
 
-it('a peer that does not know of nodes that stop hears what it does know', () => {
+it('a peer that does not know the stopping state is told that a stopping node is fit', () => {
   const all = ['fit', 'unfit', 'full', 'stopping'] as const
   expect(all.map((eligibility) => eligibilityFor(0, eligibility))).toEqual(['fit', 'unfit', 'full', 'fit'])
   expect(all.map((eligibility) => eligibilityFor(0xffff_ffff, eligibility))).toEqual(all)

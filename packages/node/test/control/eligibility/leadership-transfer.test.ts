@@ -44,19 +44,19 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
   return { requested, endedAt: now }
 }
 
-it('goes on until somebody else leads: before that the vote of this node may be the one that is missing', async () => {
+it("a leadership transfer ends only when another node leads, because the election may need this node's vote", async () => {
   const { requested, endedAt } = await course((_, at) => ({ leadsFrom: at + 60 }))
   expect(requested).toEqual([[2, 0]])
   expect(endedAt).toBe(60)
 })
 
-it('asks the next voter where the first does not take over', async () => {
+it('a leadership transfer tries the next voter if the first voter does not take over', async () => {
   const { requested, endedAt } = await course((voter, at) => (voter === 3 ? { leadsFrom: at } : null))
   expect(requested.map(([voter]) => voter)).toEqual([2, 3])
   expect(endedAt).toBeLessThan(200)
 })
 
-it('ends where nobody takes over', async () => {
+it('a leadership transfer gives up if no voter takes over', async () => {
   const { requested, endedAt } = await course(() => null)
   expect(new Set(requested.map(([voter]) => voter))).toEqual(new Set([2, 3]))
   expect(endedAt).toBeLessThan(500)

@@ -17,7 +17,7 @@ async function leaderWithClient(cluster: TestCluster): Promise<TestClient> {
   return client
 }
 
-describe('the judgement', () => {
+describe('watchdog verdicts', () => {
   it.each([
     [0, 'well'],
     [999, 'well'],
@@ -25,7 +25,7 @@ describe('the judgement', () => {
     [2_999, 'handOver'],
     [3_000, 'stepDown'],
     [60_000, 'stepDown'],
-  ] as const)('of a disk that is busy for %d ms is %s', (busyMs, verdict) => {
+  ] as const)('a disk that has been busy for %d ms gets the verdict %s', (busyMs, verdict) => {
     expect(classifyDiskStall(busyMs)).toBe(verdict)
   })
 
@@ -38,7 +38,7 @@ describe('the judgement', () => {
     [2_400, true, 'stepDown'],
     [2_400, false, 'stepDown'],
   ] as const)(
-    'of a leader that is stuck for %d ms (asked for a transfer: %s) is %s',
+    'a leader without commits for %d ms (transfer requested: %s) gets the verdict %s',
     (stuckMs, reported, verdict) => {
       expect(classifyCommitStall(stuckMs, reported)).toBe(verdict)
     },
@@ -46,7 +46,7 @@ describe('the judgement', () => {
 })
 
 describe('a disk that hangs', () => {
-  it('A15: hands leadership to a healthy node after a second, and its node does not campaign until it is well', async () => {
+  it('A15: a leader whose disk hangs transfers leadership after a second, and does not campaign until the disk recovers', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const stuck = await cluster.served()
@@ -73,7 +73,7 @@ describe('a disk that hangs', () => {
     expect(valueIn(await cluster.wait(again.get('a')))).toBe('1')
   })
 
-  it('A15: without anybody else to lead steps down after three seconds, and comes back by itself', async () => {
+  it('A15: a sole voter whose disk hangs steps down after three seconds, and leads again when the disk recovers', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const client = await leaderWithClient(cluster)
     const machine = cluster.machine('n1')
@@ -90,7 +90,7 @@ describe('a disk that hangs', () => {
     expect(valueIn(await cluster.wait(again.get('a')))).toBe('1')
   })
 
-  it('of both followers ends the leadership under which nothing commits, though they answer heartbeats', async () => {
+  it("a leader steps down if nothing commits because both followers' disks hang, although they answer heartbeats", async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const leader = await cluster.served()
@@ -104,7 +104,7 @@ describe('a disk that hangs', () => {
   })
 })
 
-describe('a quorum that needs a voter which takes a long snapshot', () => {
+describe('a quorum that depends on a long snapshot', () => {
   /** Keeps one follower away until the others have compacted what it needs. Then one of these is gone for good. */
   async function needed(gone: 'leader' | 'follower'): Promise<{ cluster: TestCluster; left: Machine }> {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 600 } })
@@ -131,49 +131,55 @@ describe('a quorum that needs a voter which takes a long snapshot', () => {
     return { cluster, left }
   }
 
-  it.each(['leader', 'follower'] as const)('gets it, and is served, without the %s', async (gone) => {
-    const { cluster, left } = await needed(gone)
-    const writer = new Writer(cluster, 1)
-    writer.start()
-    const from = cluster.time.nowMs
-    await cluster.until('it is served', () => writer.count > 0, 60_000)
-    // This is longer than any leader is given that commits nothing.
-    expect(cluster.time.nowMs - from).toBeGreaterThan(4_000)
-    expect(left.saw('stepped_down').filter(({ reason }) => reason === 'progress')).toEqual([])
-    await writer.stop()
-  })
+  it.each(['leader', 'follower'] as const)(
+    'after the %s is lost, a voter that the quorum needs finishes its long snapshot and the shard serves again',
+    async (gone) => {
+      const { cluster, left } = await needed(gone)
+      const writer = new Writer(cluster, 1)
+      writer.start()
+      const from = cluster.time.nowMs
+      await cluster.until('it is served', () => writer.count > 0, 60_000)
+      // This is longer than any leader is given that commits nothing.
+      expect(cluster.time.nowMs - from).toBeGreaterThan(4_000)
+      expect(left.saw('stepped_down').filter(({ reason }) => reason === 'progress')).toEqual([])
+      await writer.stop()
+    },
+  )
 })
 
-describe('a network that lets through one direction only', () => {
+describe('one-way network failures', () => {
   const shapes: Readonly<Record<string, (leader: string, from: string, to: string) => boolean>> = {
-    'a follower that hears nobody': (leader, _, to) => to === (leader === 'n1' ? 'n2' : 'n1'),
-    'a leader that nobody hears': (leader, from) => from === leader,
-    'a leader that hears nobody': (leader, _, to) => to === leader,
-    'two nodes that do not see each other, and a third that sees both': (_, from, to) =>
+    'a follower that cannot receive': (leader, _, to) => to === (leader === 'n1' ? 'n2' : 'n1'),
+    'a leader that cannot send': (leader, from) => from === leader,
+    'a leader that cannot receive': (leader, _, to) => to === leader,
+    'two nodes that reach only a third node': (_, from, to) =>
       `${from}${to}` === 'n1n2' || `${from}${to}` === 'n2n1',
   }
 
-  it.each(Object.keys(shapes))('A14: %s: one leader is found and stays, and writes go on', async (shape) => {
-    const cluster = new TestCluster()
-    const first = await cluster.formed()
-    const cut = shapes[shape]
-    cluster.hub.partition(
-      (from, to) =>
-        !from.startsWith('client') && !to.startsWith('client') && (cut?.(first.name, from, to) ?? false),
-    )
-    await cluster.run(5_000)
-    const leader = await cluster.served()
-    const { term } = leader.shard(1) ?? {}
-    await cluster.run(5_000)
-    expect([cluster.leader()?.name, leader.shard(1)?.term]).toEqual([leader.name, term])
-    const client = await cluster.client(leader.name)
-    await cluster.wait(client.open())
-    expect(written(await cluster.wait(client.set('a', shape)))).toBe(true)
-  })
+  it.each(Object.keys(shapes))(
+    'A14: with %s, the shard gets a stable leader and accepts writes',
+    async (shape) => {
+      const cluster = new TestCluster()
+      const first = await cluster.formed()
+      const cut = shapes[shape]
+      cluster.hub.partition(
+        (from, to) =>
+          !from.startsWith('client') && !to.startsWith('client') && (cut?.(first.name, from, to) ?? false),
+      )
+      await cluster.run(5_000)
+      const leader = await cluster.served()
+      const { term } = leader.shard(1) ?? {}
+      await cluster.run(5_000)
+      expect([cluster.leader()?.name, leader.shard(1)?.term]).toEqual([leader.name, term])
+      const client = await cluster.client(leader.name)
+      await cluster.wait(client.open())
+      expect(written(await cluster.wait(client.set('a', shape)))).toBe(true)
+    },
+  )
 })
 
 describe('a quiet shard', () => {
-  it('keeps its leader where one long turn of that process follows another', async () => {
+  it("an idle shard keeps its leader even if every turn of the leader's event loop takes 180 ms", async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     const term = leader.shard(1)?.term
@@ -183,7 +189,7 @@ describe('a quiet shard', () => {
     expect(leader.shard(1)).toMatchObject({ role: 'leader', term })
   })
 
-  it('B15: tells its followers of its last commit without any further write', async () => {
+  it('B15: the followers of an idle shard learn its last commit without a further write', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     for (const key of ['a', 'b', 'c']) {
@@ -196,7 +202,7 @@ describe('a quiet shard', () => {
     }
   })
 
-  it('D2: whose leader slept through an election answers no read with what was true before it', async () => {
+  it('D2: a leader that was paused through an election answers no read with outdated data', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const old = await cluster.served()

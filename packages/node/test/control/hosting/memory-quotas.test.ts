@@ -10,7 +10,7 @@ import { VirtualProcess } from '../../support/virtual-process.ts'
 
 const MIB = 2 ** 20
 
-it('idle shards let go of entries when another one comes, a little in each turn, and get room when it goes', async () => {
+it('idle shards shrink their caches gradually when a shard is added, and get the room back when it is removed', async () => {
   const time = new VirtualTime()
   const { timers } = new VirtualProcess(time)
   const storage = { lowOnSpace: false, sizes: { dirtyBytesMax: 256 * MIB } } as Storage

@@ -25,7 +25,7 @@ async function loaded(): Promise<{ cluster: TestCluster; writer: Writer }> {
 }
 
 describe('a removed replica', () => {
-  it('F5: that was down learns it when it comes back, deletes its rows, and no replay of its log brings it back', async () => {
+  it('F5: a replica that was removed while down deletes its rows on return, and no log replay revives it', async () => {
     const { cluster, writer } = await loaded()
     const gone = cluster.machines.find((machine) => machine.name !== 'n4' && machine !== cluster.leader(1))
     const rest = cluster.machines.filter((machine) => machine !== gone).map((machine) => machine.name)
@@ -53,7 +53,7 @@ describe('a removed replica', () => {
   })
 
   it.each([0, 1, 2, 3, 4, 5, 6])(
-    'G2: whose head in the store had rotted is not in the way of the next one, also if its node crashes at step %d of its end',
+    'G2: a removed replica with a corrupt head does not block its successor, even after a crash at step %d of removal',
     async (nth) => {
       const cluster = new TestCluster({ settings: { snapshotChunkBytes: 4_096 } })
       const leader = await cluster.formed()
@@ -92,7 +92,7 @@ describe('a removed replica', () => {
     },
   )
 
-  it('and crashes at any step of its removal is gone after the next start, rows and all', async () => {
+  it('a replica whose node crashes at any step of its removal is gone with all its rows after the restart', async () => {
     const { cluster, writer } = await loaded()
     let nodes = ['n1', 'n2', 'n3']
     let crashes = 0
@@ -122,7 +122,7 @@ describe('a removed replica', () => {
     for (const machine of cluster.machines) expect(machine.halted).toBe(null)
   })
 
-  it('leaves nothing behind in what a node counts of its memory: at the limit it would take no more writes', async () => {
+  it("a removed replica no longer counts towards its node's memory", async () => {
     const cluster = new TestCluster({ settings: { checkpointMsMin: 60_000, checkpointMsMax: 60_000 } })
     await cluster.formed()
     cluster.join('n4')
@@ -139,7 +139,7 @@ describe('a removed replica', () => {
     expect(gone?.node?.measures()?.overlayBytes).toBe(0)
   })
 
-  it('A12: that was paused through it disturbs nobody when it goes on', async () => {
+  it('A12: a replica that was paused during its removal causes no election when it resumes', async () => {
     const { cluster, writer } = await loaded()
     const gone = cluster.machines.find(
       (machine) => machine.name !== 'n4' && machine !== cluster.leader(1) && machine !== cluster.leader(0),
@@ -162,7 +162,7 @@ describe('a removed replica', () => {
     expect(await writer.lost()).toEqual([])
   })
 
-  it('F4 A12: whose node hears of no newer map is told by those whose committed configuration excludes it', async () => {
+  it('F4 A12: a removed replica whose node gets no new map learns of its removal from its former peers', async () => {
     const { cluster, writer } = await loaded()
     const gone = cluster.machines.find(
       (machine) => machine.name !== 'n4' && machine !== cluster.leader(1) && machine !== cluster.leader(0),

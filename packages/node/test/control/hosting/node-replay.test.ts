@@ -46,7 +46,7 @@ async function replaying(seed: number, away: (others: readonly Machine[]) => voi
 }
 
 it.each([1, 2, 3, 4])(
-  'a replica that still replays its log leaves the lead to one that can serve (stream %d)',
+  'a replica that is still replaying its log leaves leadership to a replica that can serve (seed %d)',
   async (seed) => {
     const { cluster, leader, returning, other } = await replaying(seed, () => {})
     const stoppedAt = cluster.time.nowMs
@@ -61,7 +61,7 @@ it.each([1, 2, 3, 4])(
   },
 )
 
-it('and leads when it is through, where nobody else has all that was acknowledged', async () => {
+it('a replaying replica leads once its replay is done, if no other replica has all acknowledged writes', async () => {
   const { cluster, leader, returning, other } = await replaying(1, ([away]) =>
     away?.crash({ powerLoss: false }),
   )

@@ -48,7 +48,7 @@ const rot = (victim: Machine): void => {
 }
 
 describe('E8: an exception in apply', () => {
-  it('stops that replica only: it votes and acknowledges, but neither leads nor serves', async () => {
+  it('an exception in apply stops only that replica, which still votes and acknowledges but neither leads nor serves', async () => {
     const { cluster, leader, victim, other, client } = await scene((machine) => {
       machine.storeFault = (call, group) => (call === 'getMany' && group === 1 ? new Error('poison') : null)
     })
@@ -76,8 +76,8 @@ describe('E8: an exception in apply', () => {
   })
 })
 
-describe('what a replica that serves no more keeps in memory', () => {
-  it('counts for nothing, as no checkpoint will ever free it: others would wait for that for ever (rule 20)', async () => {
+describe('the memory of stopped replicas', () => {
+  it('the memory of a stopped or quarantined replica is not counted, because no checkpoint will free it (rule 20)', async () => {
     const cluster = new TestCluster({ settings: { checkpointMsMin: 5_000, checkpointMsMax: 5_000 } })
     const leader = await cluster.formedBefore()
     const client = await cluster.client(leader.name)
@@ -107,7 +107,7 @@ describe('what a replica that serves no more keeps in memory', () => {
 })
 
 describe('E8: an exception in a leader', () => {
-  it('ends its leadership at once, and another one takes over', async () => {
+  it('an exception in a leader ends its leadership at once, and another replica takes over', async () => {
     const { cluster, leader, victim, other, client } = await scene(() => {})
     other.crash({ powerLoss: false })
     expect(written(await cluster.wait(client.set('b', '1')))).toBe(true)
@@ -125,7 +125,7 @@ describe('E8: an exception in a leader', () => {
   })
 })
 
-describe('E8: an exception in a leader that holds what others lack', () => {
+describe('E8: an exception in a leader whose log is ahead', () => {
   /** Stops the leader while one voter is away and the other one lacks more than a window of appends. */
   async function stoppedAhead(): Promise<Pick<Scene, 'cluster' | 'leader' | 'client'> & { other?: Machine }> {
     const cluster = new TestCluster()
@@ -140,7 +140,7 @@ describe('E8: an exception in a leader that holds what others lack', () => {
     return { cluster, leader, client, ...(other === undefined ? {} : { other }) }
   }
 
-  it('leaves a majority that elects another one, also where one voter is away', async () => {
+  it('a stopped leader whose log is ahead lets another replica be elected, even with one voter down', async () => {
     const { cluster, leader, client, other } = await stoppedAhead()
     expect(codeOf(await cluster.wait(client.get('k0')))).toBe('refused REPLICA_STOPPED')
     await cluster.until('the other one leads', () => cluster.leader() === other, 3_000)
@@ -150,7 +150,7 @@ describe('E8: an exception in a leader that holds what others lack', () => {
     expect(valueIn(await cluster.wait(reader.get('k0')))).toHaveLength(900_000)
   })
 
-  it('steps down all the same where nobody is left to take over', async () => {
+  it('a stopped leader steps down even if no replica is left to take over', async () => {
     const { cluster, leader, other } = await stoppedAhead()
     expect(leader.shard(1)?.role).toBe('leader')
     other?.crash({ powerLoss: false })
@@ -160,7 +160,7 @@ describe('E8: an exception in a leader that holds what others lack', () => {
 })
 
 describe('G2: a damaged row', () => {
-  it('quarantines its replica, which stays silent also after a restart (rule 10)', async () => {
+  it('a damaged row quarantines its replica, which stays silent even after a restart (rule 10)', async () => {
     const { cluster, leader, victim, other, client } = await scene(rot)
     expect(written(await cluster.wait(client.set('a', '2')))).toBe(true)
     await cluster.until('it is condemned', () => victim.shard(1)?.state === 'condemned')
@@ -189,7 +189,7 @@ describe('G2: a damaged row', () => {
     expect(victim.halted).toBe(null)
   })
 
-  it('met by a read of the leader quarantines it: it refuses, leads nobody and another takes over', async () => {
+  it('a leader that reads a damaged row is quarantined and refuses the read, and another replica takes over', async () => {
     const { cluster, leader, victim, other, client } = await scene(rot)
     other.crash({ powerLoss: false })
     // The victim holds more of the log than the follower that is away, so that leadership is handed to it.
@@ -207,7 +207,7 @@ describe('G2: a damaged row', () => {
     expect(valueIn(await cluster.wait(reader.get('a')))).toBe('1')
   })
 
-  it('met by a snapshot that its leader sends quarantines the leader, which sends nothing more (rule 10)', async () => {
+  it('a leader that finds a damaged row while sending a snapshot is quarantined, and its successor takes over (rule 10)', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 4_096 } })
     const leader = await cluster.formed()
     const client = await cluster.client(leader.name)
@@ -230,7 +230,7 @@ describe('G2: a damaged row', () => {
 })
 
 describe('a quarantined leader', () => {
-  it('goes on with no snapshot that it was sending (rule 10)', async () => {
+  it('a quarantined leader stops sending its snapshot (rule 10)', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 4_096 } })
     const leader = await cluster.formedBefore()
     const client = await cluster.client(leader.name)
@@ -267,7 +267,7 @@ describe('a quarantined leader', () => {
 })
 
 describe('a damaged log', () => {
-  it('G2: creates no replica anew under an incarnation that the map remembers (rule 10)', async () => {
+  it('G2: a node with a damaged log does not recreate a replica under its old incarnation (rule 10)', async () => {
     // Without a checkpoint only the log tells which replicas there were.
     const cluster = new TestCluster({ settings: { checkpointMsMin: 60_000, checkpointMsMax: 60_000 } })
     await cluster.formed()

@@ -34,7 +34,7 @@ const head = (appliedIndex: number, appliedTerm: number): ReplicaHead => ({
 })
 
 describe('recovery of a replica', () => {
-  it('goes on from the checkpoint with the log that holds it', () => {
+  it("a replica recovers from its checkpoint and keeps a log that contains the checkpoint's index", () => {
     const recovery = recoverReplica(log({}), head(7, 3))
     expect(recovery).toMatchObject({
       type: 'go',
@@ -47,14 +47,14 @@ describe('recovery of a replica', () => {
     })
   })
 
-  it('starts at nothing without a checkpoint', () => {
+  it('a replica without a checkpoint recovers at index 0 with its whole log', () => {
     expect(recoverReplica(log({}), null)).toMatchObject({
       type: 'go',
       recovered: { commitIndex: 0, appliedIndex: 0, lastIndex: 10 },
     })
   })
 
-  it('C5, C7: begins at the state where the log does not reach it (crash between flip and reset), and keeps term and vote', () => {
+  it('C5, C7: if the log ends before the checkpoint, a replica restarts its log there and keeps its term and vote', () => {
     const recovery = recoverReplica(log({}), head(50, 4))
     expect(recovery).toMatchObject({
       type: 'beginAtState',
@@ -68,11 +68,11 @@ describe('recovery of a replica', () => {
     })
   })
 
-  it('begins at the state where the log has another term at the applied index', () => {
+  it('a replica restarts its log at the checkpoint if the log has another term at the applied index', () => {
     expect(recoverReplica(log({}), head(5, 2)).type).toBe('beginAtState')
   })
 
-  it('C5 C15: a log that begins behind the newest checkpoint is damage, never an empty gap', () => {
+  it('C5 C15: a log that begins after the newest checkpoint is reported as damage', () => {
     const compacted = { index: 20, term: 3, checkpoint: 2, configuration: encoded, configurationIndex: 0 }
     for (const applied of [10, 19]) {
       const begins = log({ compacted, lastIndex: 25, terms: [{ firstIndex: 21, term: 3 }] })

@@ -7,7 +7,7 @@ import type { QueuedSection } from '../../../src/replication/group/proposals.ts'
 import type { Replica } from '../../../src/replication/group/replica.ts'
 import { Turn } from '../../../src/base/turn.ts'
 
-it('what is refused is proposed again at the next tick, and not in the same moment', async () => {
+it('the meta controller retries a refused proposal at the next tick, not immediately', async () => {
   const time = new VirtualTime()
   const turn = new Turn(time.timers, (error) => {
     throw error

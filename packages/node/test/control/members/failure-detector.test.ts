@@ -38,7 +38,7 @@ describe('the next leader of the meta group', () => {
     return next
   }
 
-  it('goes on from the silence that it was told, also behind an election', () => {
+  it("a new meta leader continues counting a node's silence from the time that its predecessor reported", () => {
     const next = successorAfter(50_000)
     next.follow(5_000)
     next.lead(3_000, true)
@@ -47,7 +47,7 @@ describe('the next leader of the meta group', () => {
     expect(next.isLost).toBe(true)
   })
 
-  it('calls nobody lost whom the members have not missed yet, and forgets who is back', () => {
+  it('a new meta leader declares no node lost that the members do not miss, and forgets a node that is back', () => {
     const next = successorAfter(59_500)
     next.lead(2_900, false)
     expect(next.isLost).toBe(false)
@@ -55,7 +55,7 @@ describe('the next leader of the meta group', () => {
     expect(next.silentMs).toBe(undefined)
   })
 
-  it('begins anew if there was no leader for so long that the node may have been back', () => {
+  it("a new meta leader restarts the count of a node's silence after a long time without a leader", () => {
     const next = successorAfter(50_000)
     next.follow(31_000)
     next.lead(5_000, true)

@@ -10,7 +10,7 @@ import { TestCluster } from '../../support/cluster.ts'
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 120_000 })
 
-it('a node that has much to apply says nothing of what it leads, so that nothing is handed to it', () => {
+it('a node that is behind with applying does not announce its leader count, so it is handed no leadership', () => {
   const said: PeerFrame[] = []
   const replica = { group: 1, isLeader: false, isBehind: true }
   let now = 0
@@ -55,7 +55,7 @@ describe('the leaders of a cluster', () => {
         machine.status()?.shards.filter((shard) => shard.group > 0 && shard.role === 'leader').length ?? 0,
     )
 
-  it('are spread within one, stay where they are then, and come back to a node that was away', async () => {
+  it('leaders are spread evenly, then stay in place, and return to a node that was down', async () => {
     const cluster = new TestCluster({ shards: 6, settings: { balanceLeadersMs: 200 } })
     cluster.start()
     const even = (): boolean => leads(cluster).join() === '2,2,2'
@@ -85,7 +85,7 @@ describe('the leaders of a cluster', () => {
     await cluster.until('it leads its share again', even, 60_000)
   })
 
-  it('go together where nodes have time, and are spread from a node that has none left', async () => {
+  it('leaders gather on one node while nodes are idle, and spread when that node is saturated', async () => {
     let fraction = 0.05
     const cluster = new TestCluster({
       shards: 6,
@@ -111,7 +111,7 @@ describe('the leaders of a cluster', () => {
     expect(isShared(), leads(cluster).join()).toBe(true)
   })
 
-  it('stay where they are where that is wanted', async () => {
+  it('leaders are not moved if balanceLeadersMs is 0', async () => {
     const cluster = new TestCluster({ shards: 4, settings: { balanceLeadersMs: 0 } })
     cluster.start()
     await cluster.until('all are led', () => leads(cluster).reduce((a, b) => a + b, 0) === 4)

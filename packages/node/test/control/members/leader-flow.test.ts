@@ -130,7 +130,7 @@ class World {
 
 const name = (node: number): string => `n${node}`
 
-it('leaders are spread from one node without going round', () => {
+it('leaders spread evenly from one node with few transfers for each shard', () => {
   for (const [nodes, shards, most] of [
     [3, 300, 2],
     [5, 1_000, 4],
@@ -146,14 +146,14 @@ it('leaders are spread from one node without going round', () => {
   }
 })
 
-it('leaders of idle nodes come together soon', () => {
+it('the leaders of idle nodes gather on one node within 40 s, with one transfer each', () => {
   const world = new World({ nodes: 3, shards: 1_000, rule: 'auto', first: (shard) => shard % 3 })
   world.run(40_000)
   expect(world.counts()).toContain(1_000)
   expect(Math.max(...world.moves)).toBe(1)
 })
 
-it('leaders with much to do never bring one node more than it has time for', () => {
+it('balancing busy leaders never overloads a node', () => {
   for (const [nodes, shards, work] of [
     [3, 256, 1],
     [5, 256, 1],
@@ -166,7 +166,7 @@ it('leaders with much to do never bring one node more than it has time for', () 
   }
 })
 
-it('a node that takes no leadership is asked for one at a time', () => {
+it('a node that refuses leadership is offered only one shard at a time', () => {
   const refusing = new Set([1, 2])
   const world = new World({ nodes: 3, shards: 300, rule: 'even', first: () => 0, refusing })
   world.run(120_000)

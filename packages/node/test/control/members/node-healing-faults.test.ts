@@ -29,8 +29,8 @@ function expectSound(cluster: TestCluster): void {
   expect(cluster.machines.flatMap((one) => one.saw('replica_condemned'))).toEqual([])
 }
 
-describe('a node that is chosen, and then', () => {
-  it('dies, too, is replaced by another one', async () => {
+describe('failures of a replacement node', () => {
+  it('if the replacement for a lost node dies too, another node is chosen', async () => {
     const cluster = new TestCluster({ names: FIVE, shards: 1, settings })
     const { target, rest } = await replacing(cluster)
     target.crash({ powerLoss: false })
@@ -38,7 +38,7 @@ describe('a node that is chosen, and then', () => {
     expectSound(cluster)
   })
 
-  it('cannot write to its disk any more is replaced by another one', async () => {
+  it('if the disk of a replacement node hangs, another node is chosen', async () => {
     const cluster = new TestCluster({ names: FIVE, shards: 1, settings })
     const { target, rest } = await replacing(cluster)
     target.disk.syncLatencyMs = [3_600_000, 3_600_000]
@@ -54,7 +54,7 @@ describe('a node that is chosen, and then', () => {
     expectSound(cluster)
   })
 
-  it('is wiped once more gets its shards all the same', async () => {
+  it('a node that is wiped again while it is being refilled still gets its shards', async () => {
     const cluster = new TestCluster({ shards: 2, settings })
     await cluster.formed()
     const machine = cluster.machine('n2')
@@ -68,7 +68,7 @@ describe('a node that is chosen, and then', () => {
     expectSound(cluster)
   })
 
-  it('dies on its way into the meta group is replaced by another one', async () => {
+  it('if a replacement node dies while it joins the meta group, another node is chosen', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 1, settings })
     await cluster.formed()
     await cluster.run(2_000)
@@ -83,8 +83,8 @@ describe('a node that is chosen, and then', () => {
   })
 })
 
-describe('other shards are repaired', () => {
-  it('where one has lost its quorum', async () => {
+describe('independent repairs', () => {
+  it('other shards are repaired while one shard has lost its quorum', async () => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8']
     const cluster = new TestCluster({ names, shards: 8, settings })
     await cluster.formed()
@@ -111,7 +111,7 @@ describe('other shards are repaired', () => {
       )
   })
 
-  it('where the leader of one cannot reach the node that is chosen', async () => {
+  it("other shards are repaired while one shard's leader cannot reach its replacement node", async () => {
     const cluster = new TestCluster({ names: [...FIVE, 'n6'], shards: 6, settings })
     await cluster.formed()
     await cluster.run(5_000)
@@ -136,34 +136,37 @@ describe('other shards are repaired', () => {
   })
 })
 
-describe('a process that takes the name of another one by mistake', () => {
-  it.each(['stays', 'is stopped'])('and %s does not cost the first one its directory', async (what) => {
-    const cluster = new TestCluster({
-      names: ['n1', 'n2', 'n3', 'n4'],
-      shards: 1,
-      settings: { replaceAfterMs: 300_000 },
-    })
-    await cluster.formed()
-    const first = hosts(cluster, 1).find((one) => one !== cluster.leader(0) && one !== cluster.leader(1))
-    if (first === undefined) throw new Error('no host')
-    const twin = cluster.extra(first.name, 'other')
-    twin.place = 'other'
-    twin.start({ bootstrap: [], join: cluster.machines.map(({ name }) => `${name}:7500`) })
-    await cluster.run(5_000)
-    expect(twin.started).toBe(true)
-    if (what === 'is stopped') twin.crash({ powerLoss: false })
-    first.crash({ powerLoss: false })
-    // The machine boots.
-    await cluster.run(30_000)
-    first.start()
-    await cluster.run(5_000)
-    expect(first.refused ?? first.halted).toBe(null)
-    expect(first.shard(1)).not.toBe(null)
-  })
+describe('duplicate node names', () => {
+  it.each(['stays', 'is stopped'])(
+    'a node keeps its directory if a second process takes its name by mistake and then %s',
+    async (what) => {
+      const cluster = new TestCluster({
+        names: ['n1', 'n2', 'n3', 'n4'],
+        shards: 1,
+        settings: { replaceAfterMs: 300_000 },
+      })
+      await cluster.formed()
+      const first = hosts(cluster, 1).find((one) => one !== cluster.leader(0) && one !== cluster.leader(1))
+      if (first === undefined) throw new Error('no host')
+      const twin = cluster.extra(first.name, 'other')
+      twin.place = 'other'
+      twin.start({ bootstrap: [], join: cluster.machines.map(({ name }) => `${name}:7500`) })
+      await cluster.run(5_000)
+      expect(twin.started).toBe(true)
+      if (what === 'is stopped') twin.crash({ powerLoss: false })
+      first.crash({ powerLoss: false })
+      // The machine boots.
+      await cluster.run(30_000)
+      first.start()
+      await cluster.run(5_000)
+      expect(first.refused ?? first.halted).toBe(null)
+      expect(first.shard(1)).not.toBe(null)
+    },
+  )
 })
 
-describe('a node whose disk is full', () => {
-  it('is relieved by a new one', async () => {
+describe('full disks', () => {
+  it("a new node gets its share of the shards while another node's disk is full", async () => {
     const cluster = new TestCluster({ shards: 4, settings: { ...settings, segmentBytes: 1024 * 1024 } })
     await cluster.formed()
     const { disk } = cluster.machine('n2')
@@ -179,7 +182,7 @@ describe('a node whose disk is full', () => {
   })
 })
 
-it('a node can be removed while another member of the meta group is lost, and nobody can take its place', async () => {
+it('a node can be removed while another meta member is lost and cannot be replaced', async () => {
   const cluster = new TestCluster({ names: FIVE, shards: 1, settings })
   await cluster.formed()
   // A host of the shard shall lead the meta group. Two of the five are none.

@@ -9,8 +9,8 @@ vi.setConfig({ testTimeout: 240_000 })
 
 const settings = { replaceAfterMs: 5_000 }
 
-describe('a cluster heals by itself', () => {
-  it('where a disk is lost: the node that comes back empty gets its shards again, and the old directory goes', async () => {
+describe('automatic healing', () => {
+  it('a node that returns with an empty disk gets its shards again, and its old directory is removed from the map', async () => {
     const cluster = new TestCluster({ shards: 2, settings })
     await cluster.formed()
     const writers = await written(cluster, [1, 2])
@@ -25,7 +25,7 @@ describe('a cluster heals by itself', () => {
     await checkNothingIsLost(cluster, writers)
   })
 
-  it('where a node is dead for good: another one takes its place, also in the meta group', async () => {
+  it('a permanently dead node is replaced in its shards and in the meta group', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4, settings })
     await cluster.formed()
     const writers = await written(cluster, [1, 2, 3, 4])
@@ -40,7 +40,7 @@ describe('a cluster heals by itself', () => {
     })
   })
 
-  it('as soon as ever where the meta group keeps changing its leader', async () => {
+  it('a dead node is replaced on time even if the meta group keeps changing its leader', async () => {
     const replaceAfterMs = 15_000
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], settings: { replaceAfterMs } })
     await cluster.formed()
@@ -60,7 +60,7 @@ describe('a cluster heals by itself', () => {
     expect(cluster.time.nowMs - diedAt).toBeLessThan(replaceAfterMs + 5_000)
   })
 
-  it('and leaves a node that is only restarted what it has', async () => {
+  it('a node that is only restarted keeps its replicas', async () => {
     const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'], shards: 4, settings })
     await cluster.formed()
     const before = hosts(cluster, 1)
@@ -74,8 +74,8 @@ describe('a cluster heals by itself', () => {
   })
 })
 
-describe('a cluster grows by itself', () => {
-  it('from one node to three copies of everything', async () => {
+describe('automatic growth', () => {
+  it('a single-node cluster grows to three copies of every shard when two nodes join', async () => {
     const cluster = new TestCluster({ names: ['n1'], shards: 2, settings })
     await cluster.formed()
     const writers = await written(cluster, [1, 2])

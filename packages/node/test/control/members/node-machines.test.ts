@@ -49,7 +49,7 @@ async function sharingUntilSpread(cluster: TestCluster): Promise<string[]> {
 
 const warnings = ({ machines }: TestCluster) => machines.flatMap((node) => node.saw('copies_share_machine'))
 
-it('nodes that share an address never share a shard, but while a machine is lost, and then the log says so', async () => {
+it('nodes at one address share a shard only while a machine is lost, and that is logged', async () => {
   const cluster = new TestCluster({ names, shards: SHARDS, settings })
   const bootstrap = names.map((name) => ({ name, address: peerOf(name) }))
   const start = (node: Machine): void => node.start({ peerListen: peerOf(node.name), bootstrap })
@@ -72,7 +72,7 @@ it('nodes that share an address never share a shard, but while a machine is lost
   expect(await cluster.time.run(60_000, () => isSpread(cluster, 3), 100)).toBe(true)
 })
 
-it('containers with addresses of their own join without sharing a shard, if they have the label host', async () => {
+it('containers with their own addresses but the same host label never share a shard', async () => {
   const cluster = new TestCluster({
     names: names.filter((name) => name.endsWith('a')),
     shards: SHARDS,
@@ -84,7 +84,7 @@ it('containers with addresses of their own join without sharing a shard, if they
   expect(await sharingUntilSpread(cluster)).toEqual([])
 })
 
-it('a listed node of the release before is among the founders, as it would never ask to join', async () => {
+it('a listed node of the previous release is made a founder, because it would never ask to join', async () => {
   const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
   const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
     this: PeerHandshake,

@@ -19,7 +19,7 @@ import { Writer } from '../../support/writer.ts'
 vi.setConfig({ testTimeout: 240_000 })
 
 describe('a cluster of three', () => {
-  it('grows to five and shrinks to three by changes of single shards under load, and nothing is lost', async () => {
+  it('a cluster grows from three nodes to five and shrinks to three under load, without losing a write', async () => {
     const cluster = new TestCluster({ shards: 2 })
     await cluster.formed()
     const writers = [new Writer(cluster, 1), new Writer(cluster, 2)]
@@ -73,7 +73,7 @@ async function loaded(
 }
 
 describe('a change of members', () => {
-  it('is refused where it is not safe or not possible, and only the leader of the meta group takes it', async () => {
+  it('an unsafe or impossible membership change is refused, and only the meta leader accepts changes', async () => {
     const { cluster } = await loaded()
     const leader = cluster.leader(0)
     const other = cluster.machines.find((machine) => machine !== leader)
@@ -98,7 +98,7 @@ describe('a change of members', () => {
     await settled(cluster, 1, ['n1', 'n2', 'n4'])
   })
 
-  it('goes on to its end when the leader, the meta leader, the one that comes or the one that goes crashes at any step', async () => {
+  it('a membership change completes if the leader, the meta leader, the new host or the old host crashes at any step', async () => {
     const { cluster, writer } = await loaded()
     const roles: ((cluster: TestCluster) => Machine | null)[] = [
       () => cluster.leader(1),
@@ -125,7 +125,7 @@ describe('a change of members', () => {
     for (const machine of cluster.machines) expect(machine.halted).toBe(null)
   })
 
-  it('to a node that never comes up can be cancelled, and what was minted for it is used by nobody', async () => {
+  it('a membership change to a node that never comes up can be cancelled, and its incarnation is never reused', async () => {
     const { cluster, writer, fourth } = await loaded()
     const change = await assign(cluster, 1, ['n2', 'n3', 'n4'])
     fourth.crash({ powerLoss: false })
@@ -150,7 +150,7 @@ describe('a change of members', () => {
     expect(await writer.lost()).toEqual([])
   })
 
-  it('B16: outlives the loss of power of everybody as soon as it is settled', async () => {
+  it('B16: a settled membership change survives a power loss on all nodes', async () => {
     const { cluster, writer } = await loaded()
     await assign(cluster, 1, ['n2', 'n3', 'n4'])
     await settled(cluster, 1, ['n2', 'n3', 'n4'])
@@ -163,7 +163,7 @@ describe('a change of members', () => {
     expect(await writer.lost()).toEqual([])
   })
 
-  it('F8: that removes the only voter is committed by it; then it steps down and serves nothing, and the new one takes over', async () => {
+  it('F8: a sole voter commits its own removal, then steps down and serves nothing, and the new voter takes over', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const first = await cluster.formed()
     const writer = new Writer(cluster, 1)
@@ -187,7 +187,7 @@ describe('a change of members', () => {
     expect(await writer.lost()).toEqual([])
   })
 
-  it('F3: that an isolated leader is asked for, to be alone in its group, never comes to pass', async () => {
+  it("F3: an isolated leader's change that would make it the sole voter never takes effect", async () => {
     const { cluster, writer } = await loaded()
     const leader = cluster.leader(0)
     cluster.isolate(leader?.name ?? '')

@@ -55,7 +55,7 @@ const incarnationAt = (machine: Machine, group: number): number => machine.shard
 
 describe('a replica that is damaged', () => {
   it.each([1, 0])(
-    'is renewed where it is, as there is no other node, and only once: group %i',
+    'a damaged replica of group %i is recreated once on its own node if there is no other node',
     async (group) => {
       const cluster = await started({ shards: 2, settings: { scrubMs: 2_000 } })
       const writers = await written(cluster, [1, 2])
@@ -83,7 +83,7 @@ describe('a replica that is damaged', () => {
 })
 
 describe('copies', () => {
-  it('go from 3 to 5, 3, 1 and 3 while they are written to', async () => {
+  it('the number of copies changes from 3 to 5, 3, 1 and 3 under load, without losing a write', async () => {
     const cluster = await started({ names: FIVE, shards: 4 })
     const groups = [1, 2, 3, 4]
     const writers = await written(cluster, groups)
@@ -102,7 +102,7 @@ describe('copies', () => {
 })
 
 describe('the plan', () => {
-  it('comes to a new member of the meta group in a snapshot, and counts when that one leads', async () => {
+  it('a new meta member gets the plan in a snapshot, and uses it when it becomes leader', async () => {
     const cluster = await started({ names: FIVE.slice(0, 4), shards: 2 })
     const labels = { n1: { zone: 'a' } }
     await change(cluster, 'n1', { copies: 5, labels, movesAtOnce: 7 })
@@ -130,7 +130,7 @@ describe('the plan', () => {
 })
 
 describe('a drained node', () => {
-  it('that leads the meta group gives that away, too', async () => {
+  it('a drained node that leads the meta group also gives up its meta replica', async () => {
     const cluster = await started({ names: FIVE.slice(0, 4), shards: 2 })
     const leader = (await cluster.served(0)).name
     await change(cluster, 'n1', { drain: [leader] })
@@ -144,7 +144,7 @@ describe('a drained node', () => {
     })
   })
 
-  it('that is dead can be emptied and removed, also where nodes are never replaced by themselves', async () => {
+  it('a dead node can be drained and removed even if automatic replacement is off', async () => {
     const cluster = await started({ names: FIVE.slice(0, 4), shards: 2, settings: { replaceAfterMs: 0 } })
     const dead = spare(cluster, 1)
     dead.crash({ powerLoss: true })
@@ -157,7 +157,7 @@ describe('a drained node', () => {
     expect(nodes.map(({ name }) => name).toSorted()).toEqual(rest)
   })
 
-  it('that is the last but two waits for another one, and says so', async () => {
+  it('draining one of three nodes waits for a fourth node, and reports that it is waiting', async () => {
     const cluster = await started({ shards: 2 })
     const view = await change(cluster, 'n1', { drain: ['n3'] })
     expect(view.waits).toMatch(/n3 cannot be drained/)
@@ -168,8 +168,8 @@ describe('a drained node', () => {
   })
 })
 
-describe('a node that the leader of the meta group alone does not hear', () => {
-  it('keeps what it has, and one that nobody hears is replaced', async () => {
+describe('nodes that the meta leader cannot hear', () => {
+  it('a node keeps its replicas if only the meta leader cannot hear it, and is replaced if no node can', async () => {
     const cluster = await started({ names: FIVE, shards: 3 })
     const leader = (await cluster.served(0)).name
     const other = cluster.machines.find(({ name }) => name !== leader)?.name ?? ''

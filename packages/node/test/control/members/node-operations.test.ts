@@ -28,7 +28,7 @@ async function viewAt(cluster: TestCluster, node: string, change?: Operation): P
 }
 
 describe('an operation', () => {
-  it('is decided by the same node, whichever is asked', async () => {
+  it('an admin operation is decided by the meta leader, whichever node receives it', async () => {
     const cluster = await started({ names: FOUR, shards: 2 })
     const leader = cluster.leader(0)?.name
     for (const node of FOUR)
@@ -38,7 +38,7 @@ describe('an operation', () => {
     expect((await viewAt(cluster, 'n1')).paused).toBe(true)
   })
 
-  it('survives the node that decided it, and a restart of all', async () => {
+  it('a plan change survives the crash of the meta leader and a restart of all nodes', async () => {
     const cluster = await started({ shards: 1 })
     const labels = { n2: { zone: 'a' } }
     await viewAt(cluster, 'n3', { do: 'change', change: { copies: 5, labels } })
@@ -59,7 +59,7 @@ describe('an operation', () => {
     await seen('n1')
   })
 
-  it('with a mistake, or for a cluster that has changed, changes nothing and says why', async () => {
+  it('an admin operation that is invalid or based on an outdated view changes nothing and returns an error code', async () => {
     const cluster = await started({ shards: 1 })
     const before = await viewAt(cluster, 'n1')
     const codes = async (...operations: readonly unknown[]): Promise<string[]> => {
@@ -105,7 +105,7 @@ describe('an operation', () => {
     expect(await codes(changed, changed)).toEqual(['ok', 'STALE'])
   })
 
-  it('is passed on by a node that has just started, as soon as that reaches another one', async () => {
+  it('a node that has just started forwards an admin operation as soon as it reaches a peer', async () => {
     const cluster = await started({ shards: 1 })
     const machine = cluster.machines.find((one) => one !== cluster.leader(0)) ?? cluster.machine('n1')
     machine.crash({ powerLoss: false })
@@ -118,7 +118,7 @@ describe('an operation', () => {
     expect(await cluster.wait(requested)).toMatchObject({ ok: true, view: { copies: 3 } })
   })
 
-  it('that changes what the cluster keeps is refused soon where a shard has no leader to say what would go', async () => {
+  it('a change of maxBytes is refused as UNSAFE if a shard has no leader to forecast its evictions', async () => {
     const cluster = await started({ names: FOUR, shards: 4 })
     const replicasOf = (group: number): readonly string[] => hosts(cluster, group).map(({ name }) => name)
     const outside = FOUR.find((name) => !replicasOf(0).includes(name)) ?? ''
@@ -136,7 +136,7 @@ describe('an operation', () => {
     }
   })
 
-  it('from another machine is refused unless the node allows it', async () => {
+  it('an admin operation from another machine is refused unless the node allows remote administration', async () => {
     const cluster = new TestCluster({ shards: 1 })
     await cluster.formed()
     const refused = { ok: false, code: 'NOT_ALLOWED' }
@@ -144,7 +144,7 @@ describe('an operation', () => {
     expect(await operate(cluster, 'n1', { do: 'change', change: { paused: true } })).toMatchObject(refused)
   })
 
-  it('that only looks is answered to everybody, without tokens', async () => {
+  it('a view-only operation is answered for any caller, but reveals no tokens', async () => {
     const cluster = new TestCluster({ shards: 1 })
     await cluster.formed()
     const token = { name: 'web', hash: tokenHash('secret'), rights: ['read' as const], prefixes: [] }
@@ -164,7 +164,7 @@ describe('an operation', () => {
     expect(await operate(cluster, 'n2', viewRequest)).toMatchObject({ ok: false, code: 'NOT_ALLOWED' })
   })
 
-  it('gives a token: the node knows its name, its rights and when it was last used', async () => {
+  it('after a token is added, the node knows its name, its rights and when it was last used', async () => {
     const cluster = await started({ shards: 1 })
     const { node } = cluster.machine('n1')
     if (node === null) throw new Error('it does not run')
@@ -191,7 +191,7 @@ describe('an operation', () => {
     expect(node.clients().at(-1)).toMatchObject({ token: null, underWay: 0, done: 0 })
   })
 
-  it('hands a shard to the node that is named', async () => {
+  it("a transfer operation moves a shard's leadership to the named node", async () => {
     const cluster = await started({ shards: 2 })
     const leader = await cluster.served(2)
     const heir = cluster.machines.find((one) => one !== leader)?.name ?? ''
@@ -204,7 +204,7 @@ describe('an operation', () => {
 })
 
 describe('a node that is drained', () => {
-  it('gives everything away while it is written to, and can then be removed; undrained it gets its share again', async () => {
+  it('a drained node gives up all replicas under load and can be removed, or gets its share back when undrained', async () => {
     const cluster = await started({
       names: FOUR,
       shards: 4,

@@ -35,7 +35,7 @@ const labelled = (name: string): Operation => ({
 })
 
 describe('operators at the same time', () => {
-  it('lose nothing of what the others say', async () => {
+  it('concurrent plan changes from several operators are all kept', async () => {
     const cluster = await started({ names: FIVE, shards: 1 })
     const clients = []
     for (const name of FIVE) clients.push(await cluster.client(name))
@@ -45,7 +45,7 @@ describe('operators at the same time', () => {
     expect(nodes.map(({ name, labels }) => labels['by'] === name)).toEqual(FIVE.map(() => true))
   })
 
-  it('who both looked at the same plan: the second one is told that it is stale', async () => {
+  it('if two operators change the plan from the same basis, the second gets STALE', async () => {
     const cluster = await started({ shards: 1 })
     const { basis } = await viewAt(cluster, 'n1')
     const clients = [await cluster.client('n2'), await cluster.client('n3')]
@@ -57,7 +57,7 @@ describe('operators at the same time', () => {
 })
 
 describe('an operation', () => {
-  it('at a node that is alone is refused in time, as nobody leads', async () => {
+  it('an admin operation at an isolated node is refused with NO_LEADER in time', async () => {
     const cluster = await started({ names: FIVE, shards: 1 })
     cluster.join('n6')
     await cluster.until('n6 is in the map', () => cluster.machine('n6').status()?.nodes.length === 6)
@@ -75,7 +75,7 @@ describe('an operation', () => {
     }
   })
 
-  it('is answered once and truly, while the node that decides comes and goes', async () => {
+  it('the answer to an admin operation matches its effect, even while the meta leader keeps changing', async () => {
     const cluster = await started({ names: FIVE, shards: 1 })
     const said = new Map<string, string>()
     for (let round = 0; round < 12; round += 1) {
@@ -104,7 +104,7 @@ describe('an operation', () => {
     for (const code of said.values()) expect(['ok', 'UNKNOWN', 'NO_LEADER']).toContain(code)
   })
 
-  it('ends quietly where the node that was asked, or the one that decides, stops', async () => {
+  it('an admin operation in flight halts no node when the receiving node or the meta leader stops', async () => {
     const cluster = await started({ shards: 1 })
     const codes: string[] = []
     for (const who of ['asked', 'decides']) {

@@ -112,7 +112,7 @@ class Growing extends TestCluster {
 const all = KEYS.map((key) => `value of ${key}`)
 
 describe('a shard', () => {
-  it('is added, split, merged and removed, and every key stays what it was', async () => {
+  it('every key keeps its value while shards are added, split, merged and removed', async () => {
     const cluster = await new Growing(1).begun()
     const { slots } = await cluster.view({ do: 'add' })
     expect(slots).toMatchObject({ left: 5_461, least: 5_461 })
@@ -134,24 +134,27 @@ describe('a shard', () => {
     expect(cluster.machines.flatMap((machine) => machine.saw('replica_condemned'))).toEqual([])
   })
 
-  it.each([1, 2])('is added and removed while the nodes that decide crash (seed %d)', async (seed) => {
-    const cluster = await new Growing(seed).begun()
-    const crash = async (machine: Machine): Promise<void> => {
-      machine.crash({ powerLoss: seed % 2 === 0 })
-      await cluster.run(700)
-      machine.start({ allowAdmin: true })
-      await cluster.until('it is back', () => machine.started)
-    }
-    for (const change of [{ do: 'add' }, { do: 'remove', shard: 1 }] as const) {
-      await cluster.view(change)
-      for (const group of [0, 2, 0, 3]) {
-        await cluster.run(40 * seed)
-        const leader = cluster.leader(group)
-        if (leader !== null) await crash(leader)
+  it.each([1, 2])(
+    'every key keeps its value if leaders crash while a shard is added and removed (seed %d)',
+    async (seed) => {
+      const cluster = await new Growing(seed).begun()
+      const crash = async (machine: Machine): Promise<void> => {
+        machine.crash({ powerLoss: seed % 2 === 0 })
+        await cluster.run(700)
+        machine.start({ allowAdmin: true })
+        await cluster.until('it is back', () => machine.started)
       }
-      await cluster.settled()
-      expect(await cluster.values()).toEqual(all)
-    }
-    expect(new Set(cluster.map.slots)).toEqual(new Set([2, 3]))
-  })
+      for (const change of [{ do: 'add' }, { do: 'remove', shard: 1 }] as const) {
+        await cluster.view(change)
+        for (const group of [0, 2, 0, 3]) {
+          await cluster.run(40 * seed)
+          const leader = cluster.leader(group)
+          if (leader !== null) await crash(leader)
+        }
+        await cluster.settled()
+        expect(await cluster.values()).toEqual(all)
+      }
+      expect(new Set(cluster.map.slots)).toEqual(new Set([2, 3]))
+    },
+  )
 })

@@ -63,9 +63,9 @@ async function changed(
 
 describe('a change of the plan', () => {
   it.each<readonly [string, readonly (number | null)[], string]>([
-    ['is taken where every node knows its level', [LEVEL, LEVEL], 'ok'],
-    ['does not wait for a node that is away', [LEVEL, null], 'ok'],
-    ['is refused while a node is older', [LEVEL, LEVEL_MIN], 'MIXED_VERSIONS'],
+    ['a level is raised if every node supports it', [LEVEL, LEVEL], 'ok'],
+    ['raising the level does not wait for an unreachable node', [LEVEL, null], 'ok'],
+    ['raising the level is refused while a node is too old', [LEVEL, LEVEL_MIN], 'MIXED_VERSIONS'],
   ])('%s', async (_, known, code) => {
     for (const plan of [noPlan, planOf(7, false)])
       expect(await changed(known, plan, { level: LEVEL })).toEqual({
@@ -76,14 +76,14 @@ describe('a change of the plan', () => {
       })
   })
 
-  it('is taken beside older nodes if these know it', async () => {
+  it('a plan change is accepted beside older nodes if they support that change', async () => {
     for (const change of [{ paused: true }, { shards: { do: 'add' } }, { transactions: true }] as const)
       expect(await changed([LEVEL_MIN, LEVEL], noPlan, change)).toMatchObject({ code: 'ok', proposed: 1 })
   })
 })
 
-describe('a change of what the cluster keeps', () => {
-  it('is refused below what its shards need, and what entries of evict: false need', async () => {
+describe('changes of maxBytes', () => {
+  it('a maxBytes below what the shards or their pinned entries need is refused as UNSAFE', async () => {
     const codes = [0, 11 * MIB, 13 * MIB, 30 * MIB].map(async (maxBytes) => {
       const { code, proposed } = await changed([LEVEL, LEVEL], noPlan, { maxBytes })
       return [code, proposed]
@@ -99,7 +99,7 @@ describe('a change of what the cluster keeps', () => {
     })
   })
 
-  it('is taken if that is more than before, though entries of evict: false have more than their part', async () => {
+  it('raising maxBytes is accepted even if pinned entries still exceed their share', async () => {
     const before = planRecord(7, serializePlan({ ...emptyPlan, level: LEVEL, maxBytes: 13 * MIB }))
     const codeOf = async (maxBytes: number): Promise<string> =>
       (await changed([LEVEL, LEVEL], before, { maxBytes })).code
@@ -128,9 +128,9 @@ function holderOf(file: File, heard: (record: PlanRecord) => void = () => {}): P
   return holder
 }
 
-describe('the plan that a node knows', () => {
+describe("a node's copy of the plan", () => {
   it.each([levels.slotMoves, levels.transactions])(
-    'is on disk from level %i on: a node that starts while nobody tells it goes on taking what needs that',
+    'a plan of level %i is stored on disk, so a restarted node knows the level before it hears a leader',
     (level) => {
       const file = noFile()
       const record = planRecord(5, serializePlan({ ...emptyPlan, level }))
@@ -139,7 +139,7 @@ describe('the plan that a node knows', () => {
     },
   )
 
-  it('is on disk once it has tokens, until a leader tells another one, be it of a recovered group that counts from less', async () => {
+  it('a plan with tokens is stored on disk until a leader sends another plan, even with a lower epoch after a recovery', async () => {
     const file = noFile()
     const first = holderOf(file)
     first.offer(planOf(5, false))
@@ -162,7 +162,7 @@ describe('the plan that a node knows', () => {
     expect(holderOf(file).record.epoch).toBe(0)
   })
 
-  it('keeps out nodes that know less, and is never replaced by an older one', () => {
+  it("a node's plan sets the level that peers need, and is never replaced by an older plan", () => {
     const heard: number[] = []
     const holder = holderOf(noFile(), ({ epoch }) => heard.push(epoch))
     expect(holder.neededLevel).toBe(LEVEL_MIN)

@@ -90,7 +90,7 @@ class Leader {
 const meta = nodes
 const onThree = (): ShardMap => mapOf(NODES, [[1, 2, 3]], meta)
 
-it('asks for a refused change again only after a second, as each try is an entry of the log', () => {
+it('placement retries a refused membership change only after a second, because each try is a log entry', () => {
   // One member of three is missing.
   const leader = new Leader(mapOf(NODES, [], [1, 2]))
   expect(leader.pass(limits.heartbeatMs)).toHaveLength(1)
@@ -99,7 +99,7 @@ it('asks for a refused change again only after a second, as each try is an entry
   expect(leader.pass(limits.heartbeatMs)).toHaveLength(1)
 })
 
-it('moves a copy off a machine that has two of three once no older node is heard, which would move it back', () => {
+it('placement moves a copy off a machine with two of three copies only once no older node would move it back', () => {
   const leader = new Leader(mapOf(NODES + 1, [[1, 2, 3]], [1, 2, 4, 5, 6]))
   leader.world.standOn([1, 2, 2, 4, 5, 6])
   leader.older.add(dirId(5))
@@ -124,13 +124,13 @@ describe('new nodes that may still report their labels', () => {
     return leader
   }
 
-  it('get no copy, and do not enlarge the meta group, for ten seconds', () => {
+  it('a new node that may still report labels gets no copy and no meta replica for ten seconds', () => {
     const leader = awaiting()
     expect(leader.pass(10_000 - limits.heartbeatMs)).toEqual([])
     expect(leader.pass(limits.heartbeatMs)).toMatchObject([{ type: 'assign', group: 0 }])
   })
 
-  it('get copies as soon as their labels are there', () => {
+  it('a new node gets copies as soon as its labels have arrived', () => {
     const leader = awaiting()
     leader.world.plan = { ...leader.world.plan, labels: { [dirId(4)]: { host: 'm1' } } }
     expect(leader.pass(1_000)).toMatchObject([
@@ -139,14 +139,14 @@ describe('new nodes that may still report their labels', () => {
   })
 })
 
-describe('a node is lost', () => {
+describe('lost nodes', () => {
   it.each<[string, string, readonly number[], readonly number[]]>([
-    ['only the one that decides misses it', 'silent', [1], []],
-    ['half of the others miss it', 'silent', [1, 2], []],
-    ['most of the others miss it', 'lost', [1, 2, 4], []],
-    ['it is missed by half of those that can tell', 'silent', [1], [4, 5]],
-    ['it is missed by most of those that can tell', 'lost', [1, 2], [4, 5]],
-  ])('or not where %s: %s', (_, state, missedBy, unheard) => {
+    ['only the meta leader misses a node', 'silent', [1], []],
+    ['half of the other nodes miss a node', 'silent', [1, 2], []],
+    ['most of the other nodes miss a node', 'lost', [1, 2, 4], []],
+    ['half of the reachable nodes miss a node', 'silent', [1], [4, 5]],
+    ['most of the reachable nodes miss a node', 'lost', [1, 2], [4, 5]],
+  ])("if %s, the node's state is %s", (_, state, missedBy, unheard) => {
     const leader = new Leader(onThree())
     for (const at of missedBy) leader.missing.set(at, [3])
     // Nodes that the one that decides does not hear cannot tell it anything.
@@ -170,7 +170,7 @@ describe('an open change', () => {
     return leader
   }
 
-  it('that leads to a lost node is given up', () => {
+  it('an open membership change towards a lost node is cancelled', () => {
     const leader = opened({ paused: true })
     for (const at of nodes) if (at !== 4) leader.missing.set(at, [4])
     const id = leader.world.map.groups[1]?.change?.id
@@ -178,7 +178,7 @@ describe('an open change', () => {
     expect(leader.pass(10_000 + SLACK_MS)).toContainEqual({ type: 'cancel', group: 1, change: id })
   })
 
-  it('that does not end keeps others waiting no longer than a lost node', () => {
+  it('a stuck membership change blocks other changes for no longer than replaceAfterMs', () => {
     const leader = opened({ movesAtOnce: 1 })
     expect(leader.pass(REPLACE_AFTER_MS - 1_000)).toEqual([])
     expect(leader.pass(SLACK_MS)).toContainEqual(expect.objectContaining({ group: 2 }))
@@ -188,7 +188,7 @@ describe('an open change', () => {
 describe('an ordered move', () => {
   const order = { group: 1, nodes: [1, 2, 4].map(dirId) }
 
-  it('stands until its change has ended, and is then forgotten', () => {
+  it('an ordered move stays in the plan until its change has ended, and is then removed', () => {
     const leader = new Leader(onThree(), { moves: [order] })
     expect(leader.pass(2_000)).toContainEqual({ type: 'assign', ...order })
     leader.world.open({ ...order, why: 'ordered' })

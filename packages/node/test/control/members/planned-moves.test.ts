@@ -14,7 +14,7 @@ const stateOf = ({ map, plan }: PlacementWorld): MetaState =>
     refused: null,
   }) as MetaState
 
-it('moves of a plan begin one after the other, without another plan for each', () => {
+it('the moves of a plan begin one after another without replanning for each move', () => {
   const drained = [dirId(6)]
   const shards = upTo(30).map(() => [6, 7, 8])
   const world = new PlacementWorld(mapOf(NODES, shards, [1, 2, 3, 4, 5]), { drained, movesAtOnce: 2 })
@@ -51,7 +51,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   expect(new Set(open).size).toBe(2)
 })
 
-it('the rest of a plan is not executed once a node falls silent, as it may have been the copy that was relied on', () => {
+it('the rest of a plan is not executed once a node falls silent, because the plan may rely on its copies', () => {
   const shards = upTo(4).map(() => [1, 2, 3])
   const world = new PlacementWorld(mapOf(4, shards, [1, 2, 3]), { movesAtOnce: 1 })
   const { isReachable, mayJoin } = world.views

@@ -89,14 +89,14 @@ class Cluster {
 }
 
 describe('the leader of the meta group', () => {
-  it('does nothing about slots before the plan says that all nodes know them', () => {
+  it("the meta leader moves no slots until the plan's level supports slot moves", () => {
     const cluster = new Cluster({ lastShard: 4, orders: [{ to: 1, slots: [0, 1, 2, 3, 4, 5] }] })
     cluster.say({ level: 1 })
     cluster.apply({ type: 'plan', text: serializePlan({ ...cluster.state.plan.plan, level: 1 }) })
     expect(cluster.pass(5_000)).toEqual([])
   })
 
-  it('tells nodes of 02fa112 that slots may move, where one of them has let transactions in', () => {
+  it('the meta leader rewrites a plan from release 02fa112 that allowed transactions, so that it also allows slot moves', () => {
     const cluster = new Cluster({})
     const { level: _, ...rest } = JSON.parse(serializePlan({ ...emptyPlan, level: 3 })) as ClusterPlan
     cluster.apply({ type: 'plan', text: JSON.stringify({ level: 1, ...rest }) })
@@ -105,7 +105,7 @@ describe('the leader of the meta group', () => {
     expect(JSON.parse(cluster.state.plan.text)).toMatchObject({ level: 3, transactions: true })
   })
 
-  it('opens the shards that are asked for, each with all of its copies', () => {
+  it('the meta leader opens a requested shard only when there are nodes for all its copies', () => {
     const cluster = new Cluster({ lastShard: 5 })
     cluster.fit = [1, 2]
     expect(cluster.pass(2_000)).toEqual([])
@@ -117,7 +117,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.waits).toBe(null)
   })
 
-  it('opens no shard with fewer copies while nodes are only to be emptied', () => {
+  it('the meta leader opens no shard with fewer copies because nodes are drained', () => {
     const drained = [2, 3].map((at) => node(at).dirId)
     const cluster = new Cluster({ lastShard: 4 }, { drained })
     expect(cluster.pass(2_000)).toEqual([])
@@ -126,7 +126,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.pass(2_000)).toMatchObject([{ type: 'openShard', nodes: { length: 3 } }])
   })
 
-  it('retires an emptied shard after two minutes, which a new leader counts anew', () => {
+  it('the meta leader retires an empty shard after two minutes, and a new leader restarts that wait', () => {
     const cluster = new Cluster({ lastShard: 4 })
     cluster.next()
     cluster.say({ slots: { ...cluster.state.plan.plan.slots, leaving: [4] } })
@@ -138,7 +138,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.pass(MINUTE_MS)).toEqual([])
   })
 
-  it('leaves slots alone that stood still for too long, for longer each time', () => {
+  it('the meta leader backs off exponentially from moving slots that were frozen for too long', () => {
     const cluster = new Cluster({})
     const slots = cluster.slotsOf(1).slice(0, 2)
     cluster.say({ slots: { ...emptyPlan.slots, orders: [{ to: 2, slots }] } })
@@ -160,7 +160,7 @@ describe('the leader of the meta group', () => {
     }
   })
 
-  it('begins nothing while it is paused, and undoes what the plan does not want any more', () => {
+  it('the meta leader starts no move while the plan is paused, and undoes a move that the plan no longer wants', () => {
     const cluster = new Cluster({}, { movesAtOnce: 2 })
     const [one = 0] = cluster.slotsOf(1)
     const [two = 0] = cluster.slotsOf(3)
@@ -184,7 +184,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.waits).toBe(null)
   })
 
-  it('says so if slots wait for others that come to their shard', () => {
+  it('the meta leader reports that slots cannot leave a shard until other slots have arrived there', () => {
     const cluster = new Cluster({}, { movesAtOnce: 2 })
     const orders = [
       { to: 2, slots: cluster.slotsOf(1).slice(0, 2) },
@@ -195,7 +195,7 @@ describe('the leader of the meta group', () => {
     expect(cluster.waits).toBe('slots cannot leave shard 2 until it has received those from shard 1')
   })
 
-  it('brings every slot to where it shall be, whoever leads and wherever the one before stopped', () => {
+  it('every slot reaches its ordered shard, at whichever steps the meta leader changes', () => {
     const turn = fc.record({
       dies: fc.boolean(),
       move: fc.nat(3),

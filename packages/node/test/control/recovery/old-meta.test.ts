@@ -30,7 +30,7 @@ async function recoverWithout(world: TestCluster, lost: readonly Machine[]): Pro
 const served = (world: TestCluster, shards: readonly number[]): number[] =>
   shards.map((group) => world.leader(group)?.shard(group)?.slots ?? -1)
 
-it('copies of a shard that have moved to other nodes are kept', async () => {
+it('recovering from an outdated meta replica keeps the copies of a shard that moved since', async () => {
   const world = new TestCluster({ names, shards: 1, settings })
   await world.formed()
   const meta = hosts(world, 0)
@@ -51,31 +51,34 @@ it('copies of a shard that have moved to other nodes are kept', async () => {
 it.each([
   ['added', { shards: { do: 'add' } }, [1, 2, 3]],
   ['removed', { shards: { do: 'remove', shard: 2 } }, [1]],
-] as const)('a shard that was %s is known', async (_, change, shards) => {
-  const world = new TestCluster({ names, shards: 2, settings })
-  await world.formed()
-  const inMeta = hosts(world, 0)
-  const shared = (machine: Machine): number =>
-    [1, 2].filter((group) => hosts(world, group).includes(machine)).length
-  const [old, ...lost] = inMeta.toSorted((left, right) => shared(left) - shared(right))
-  await operate(world, { shards: { do: 'move', from: 1, to: 2, slots: 10 } })
-  await world.run(5_000)
-  old?.crash({ powerLoss: false })
-  await world.run(1_000)
-  await operate(world, change)
-  const isDone = (): boolean => {
-    const slots = served(world, shards)
-    return slots.every((count) => count > 0) && slots.reduce((sum, count) => sum + count) === limits.slots
-  }
-  await world.until('the slots have moved', isDone, 60_000)
-  // A shard without slots is retired after two minutes.
-  if (change.shards.do === 'remove') await world.run(150_000)
-  await recoverWithout(world, lost.slice(0, 3))
-  await world.until('all slots are served', isDone, 120_000)
-  expect(served(world, shards).every((count) => count > 0)).toBe(true)
-})
+] as const)(
+  'recovering from an outdated meta replica accounts for a shard that was %s since',
+  async (_, change, shards) => {
+    const world = new TestCluster({ names, shards: 2, settings })
+    await world.formed()
+    const inMeta = hosts(world, 0)
+    const shared = (machine: Machine): number =>
+      [1, 2].filter((group) => hosts(world, group).includes(machine)).length
+    const [old, ...lost] = inMeta.toSorted((left, right) => shared(left) - shared(right))
+    await operate(world, { shards: { do: 'move', from: 1, to: 2, slots: 10 } })
+    await world.run(5_000)
+    old?.crash({ powerLoss: false })
+    await world.run(1_000)
+    await operate(world, change)
+    const isDone = (): boolean => {
+      const slots = served(world, shards)
+      return slots.every((count) => count > 0) && slots.reduce((sum, count) => sum + count) === limits.slots
+    }
+    await world.until('the slots have moved', isDone, 60_000)
+    // A shard without slots is retired after two minutes.
+    if (change.shards.do === 'remove') await world.run(150_000)
+    await recoverWithout(world, lost.slice(0, 3))
+    await world.until('all slots are served', isDone, 120_000)
+    expect(served(world, shards).every((count) => count > 0)).toBe(true)
+  },
+)
 
-it('a copy in whose place another node has come goes on, and is not deleted', async () => {
+it('a meta replica that was replaced while down can still be used for a recovery, and is not deleted', async () => {
   const world = new TestCluster({ names, shards: 1, settings })
   await world.formed()
   const [old, ...others] = hosts(world, 0)

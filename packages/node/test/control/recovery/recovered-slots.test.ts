@@ -143,31 +143,34 @@ function lose(world: World, machines: readonly Machine[]): readonly Machine[] {
 it.each([
   ['gone to', 1, 2],
   ['come from', 2, 1],
-])('a recovered shard that does not know that slots have %s another one', async (_, from, to) => {
-  const world = new World({ names: ['n1', 'n2', 'n3', 'n4', 'n5'], shards: 2, settings })
-  await world.formed()
-  await world.move(1, 2, 10)
-  const keys = await world.filled(from)
-  const [last, ...others] = hosts(world, 1)
-  last?.crash({ powerLoss: false })
-  await world.run(1_000)
-  await world.move(from, to, 4_000)
-  const [before1, before2] = [world.slotsOf(1), world.slotsOf(2)]
-  expect(await recoverAll(world, lose(world, others))).toContain(1)
-  await world.allServed()
-  expect([world.slotsOf(1), world.slotsOf(2)]).toEqual([before1, before2])
-  const missing = await world.missing(keys)
-  const named = world.named()
-  expect(missing.filter((key) => !named.has(slotAt(key)))).toEqual([])
-  // What has gone is where it went. What has come is lost with those that it came to, as far as its source has deleted it.
-  expect(missing.length > 0).toBe(to === 1)
-  expect(named.size > 0).toBe(to === 1)
-  await world.move(to, from, 500)
-  await world.allServed()
-})
+])(
+  'a recovered shard that missed that slots have %s another shard loses keys only in slots reported as lost',
+  async (_, from, to) => {
+    const world = new World({ names: ['n1', 'n2', 'n3', 'n4', 'n5'], shards: 2, settings })
+    await world.formed()
+    await world.move(1, 2, 10)
+    const keys = await world.filled(from)
+    const [last, ...others] = hosts(world, 1)
+    last?.crash({ powerLoss: false })
+    await world.run(1_000)
+    await world.move(from, to, 4_000)
+    const [before1, before2] = [world.slotsOf(1), world.slotsOf(2)]
+    expect(await recoverAll(world, lose(world, others))).toContain(1)
+    await world.allServed()
+    expect([world.slotsOf(1), world.slotsOf(2)]).toEqual([before1, before2])
+    const missing = await world.missing(keys)
+    const named = world.named()
+    expect(missing.filter((key) => !named.has(slotAt(key)))).toEqual([])
+    // What has gone is where it went. What has come is lost with those that it came to, as far as its source has deleted it.
+    expect(missing.length > 0).toBe(to === 1)
+    expect(named.size > 0).toBe(to === 1)
+    await world.move(to, from, 500)
+    await world.allServed()
+  },
+)
 
 it.each(Array.from({ length: SEEDS }, (_, at) => FIRST + at))(
-  'slots move while most nodes are lost, and the meta group with them: world %d',
+  'after most nodes and the meta group are lost during slot moves, a recovery serves all slots again (seed %d)',
   async (seed) => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5']
     const world = new World({ names, shards: 4, seed, settings })

@@ -12,7 +12,7 @@ vi.setConfig({ testTimeout: 240_000 })
 
 const settings = { replaceAfterMs: 5_000 }
 
-it('serves everything that the last copy has, and gets new ones', async () => {
+it('an unsafe recovery serves all data of the last copy, and the cluster makes new copies', async () => {
   const cluster = new TestCluster({ shards: 2, settings })
   await cluster.formed()
   const writers = await written(cluster, [1, 2])
@@ -45,7 +45,7 @@ it('serves everything that the last copy has, and gets new ones', async () => {
   expect(lost.map(({ halted }) => halted?.message)).toEqual(lost.map(() => expect.stringMatching(/removed/)))
 })
 
-it('lets a cluster that goes on take the one shard back that had lost its majority', async () => {
+it('an unsafe recovery returns a shard that lost its majority to a cluster that kept running', async () => {
   const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4', 'n5'], shards: 1, settings })
   await cluster.formed()
   const writers = await written(cluster, [1])
@@ -72,7 +72,7 @@ it('lets a cluster that goes on take the one shard back that had lost its majori
   expect(await operate(others.find((name) => name !== last.name) ?? '')).toMatchObject({ code: 'UNSAFE' })
 })
 
-it('changes nothing where a quorum is left, and refuses unknown names', async () => {
+it('an unsafe recovery changes no group that still has a quorum, and refuses unknown node names', async () => {
   const cluster = new TestCluster({ shards: 1, settings })
   await cluster.formed()
   for (const machine of cluster.machines) machine.crash({ powerLoss: false })

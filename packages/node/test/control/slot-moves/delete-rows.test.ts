@@ -9,7 +9,7 @@ const ROWS = 6_000
 const keys = Array.from({ length: ROWS }, (_, at) => new TextEncoder().encode(`{t}${at}`))
 const slots = keys.slice(0, 1).map(slotOf)
 
-it('rows of a slot are all deleted before the next checkpoint, and read about once', async () => {
+it('deleteRows empties a slot without waiting for a checkpoint, and reads each row about once', async () => {
   const replica = new StateTestReplica(0)
   const group = replica.group
   const always = { type: 'always' } as const

@@ -105,7 +105,7 @@ const expectRefused = (answers: readonly string[]): void => {
   for (const answer of answers) expect(answer).toMatch(/^(refused|open) /)
 }
 
-it('D7, H3: a leader that slept while its slot moved shows no old value, and takes no write', async () => {
+it('D7, H3: a leader that was paused while its slot moved serves no old value and accepts no write', async () => {
   const world = await started()
   const { cluster, former, client, from } = world
   former.process.pause()
@@ -116,7 +116,7 @@ it('D7, H3: a leader that slept while its slot moved shows no old value, and tak
   expectRefused(await heard(cluster, [...early, ...queryAll(client, from)]))
 })
 
-it('D7, H3: nor does one that was cut off, meanwhile and afterwards', async () => {
+it('D7, H3: a leader that was isolated while its slot moved refuses reads and writes, before and after healing', async () => {
   const world = await started()
   const { cluster, former, client, from } = world
   cluster.isolate(former.name)

@@ -49,18 +49,21 @@ async function moveUnderWrites({ world, source, to }: Scene): Promise<Set<string
   return new Set(world.requests.filter((one) => 'isFrozen' in one && one.isFrozen).map(({ type }) => type))
 }
 
-describe('a slot that moves under writes', () => {
-  it.each([1, 2, 3, 4, 5])('needs only its last changes while it is frozen (seed %i)', async (seed) => {
-    const scene = await filled(seed)
-    expect(scene.leader.dirtyKeys.isTracking).toBe(false)
-    expect(await moveUnderWrites(scene)).toEqual(new Set(['changes']))
-    expect(scene.leader.dirtyKeys.isTracking).toBe(false)
-  })
+describe('slot moves under load', () => {
+  it.each([1, 2, 3, 4, 5])(
+    'a slot that moves under writes transfers only its last changes while it is frozen (seed %i)',
+    async (seed) => {
+      const scene = await filled(seed)
+      expect(scene.leader.dirtyKeys.isTracking).toBe(false)
+      expect(await moveUnderWrites(scene)).toEqual(new Set(['changes']))
+      expect(scene.leader.dirtyKeys.isTracking).toBe(false)
+    },
+  )
 
   it.each([
     ['stage', ['changes']],
     ['freeze', ['changes', 'entries']],
-  ])('arrives if the source gets a new leader at the first %s', async (at, requests) => {
+  ])('a slot still arrives if the source gets a new leader at the first %s step', async (at, requests) => {
     const scene = await filled()
     scene.world.committedHook = (step) => {
       if (step !== at) return
@@ -71,13 +74,13 @@ describe('a slot that moves under writes', () => {
     expect(await moveUnderWrites(scene)).toEqual(new Set(requests))
   })
 
-  it('is compared if a change was missed', async () => {
+  it('the target shard falls back to comparing entries if the source missed a change', async () => {
     const scene = await filled()
     scene.leader.dirtyKeys.applied = () => {}
     expect(await moveUnderWrites(scene)).toEqual(new Set(['changes', 'entries']))
   })
 
-  it('is compared if the source is too old to know the request for changes', async () => {
+  it('the target shard falls back to comparing entries if the source is too old to list changes', async () => {
     const scene = await filled()
     scene.world.level = levels.slotChanges - 1
     expect(await moveUnderWrites(scene)).toEqual(new Set(['entries']))
@@ -88,7 +91,7 @@ describe('a slot that moves under writes', () => {
 describe('the source', () => {
   const request = { type: 'changes', move: 11, isFrozen: false, slot, since: null } as const
 
-  it('lists each key once, in the order of last changes, also after a repeated request to begin', async () => {
+  it('the source shard lists each changed key once, in order of last change, even if tracking is started twice', async () => {
     const { world, leader } = await filled()
     const since = leader.state.lastVersion
     await answerTarget(leader, request)
@@ -102,7 +105,7 @@ describe('the source', () => {
     expect(rest).toMatchObject({ first: [{ key: keyOf('a') }], totalBytes: first?.bytes })
   })
 
-  it('sends the pages of collections too, about 1 MiB at a time', async () => {
+  it("the source's changes include the pages of collections, and come about 1 MiB at a time", async () => {
     const { world, source, leader } = await filled()
     const since = leader.state.lastVersion
     await answerTarget(leader, request)
@@ -125,7 +128,7 @@ describe('the source', () => {
     expect(await pageAfter(since + 2)).toEqual([[3], false])
   })
 
-  it('refuses to list changes from before it began to track, or across a replaced state', async () => {
+  it('the source shard refuses to list changes from before it began tracking, or from before its state was replaced', async () => {
     const { leader } = await filled()
     const since = leader.state.lastVersion
     await answerTarget(leader, request)
@@ -135,7 +138,7 @@ describe('the source', () => {
     expect(await answerTarget(leader, { ...request, since })).toEqual(refused('NOT_HERE'))
   })
 
-  it('stops tracking when the move is undone, and a late request does not start it again', async () => {
+  it('the source shard stops tracking when the move is undone, and a late request does not restart the tracking', async () => {
     const { world, leader } = await filled()
     await answerTarget(leader, request)
     void answerTarget(leader, { type: 'thaw', move: 11, slots: [slot] })
@@ -147,8 +150,16 @@ describe('the source', () => {
 
 describe('the target', () => {
   it.each([
-    ['goes on while the backlog shrinks', [64, 32, 16, 8, 4, 2, 0, 9], 7],
-    ['freezes the slot if clients write as fast as it copies', [64, 64, 64, 64, 64, 64, 0], 4],
+    [
+      'the target keeps copying changes before the freeze while the backlog shrinks',
+      [64, 32, 16, 8, 4, 2, 0, 9],
+      7,
+    ],
+    [
+      'the target moves on to the freeze if clients write as fast as it copies',
+      [64, 64, 64, 64, 64, 64, 0],
+      4,
+    ],
   ])('%s', async (_, backlog, pages) => {
     let version = 0
     const changes: IncrementalCopyDeps['changes'] = async (__, since) => {

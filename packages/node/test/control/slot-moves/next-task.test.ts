@@ -14,7 +14,7 @@ const accepted = (slots: readonly number[]): MoveView => ({
   now: 0,
 })
 
-it('the source keeps all rows of a slot until the meta group knows who has it', () => {
+it("the source of a slot move keeps a slot's rows until the meta group has recorded the new owner", () => {
   expect(nextTask(accepted([7]), new SlotMoveProgress())).toEqual({ do: 'wait' })
   expect(nextTask(accepted([]), new SlotMoveProgress())).toEqual({ do: 'purge', slots: [7] })
 })

@@ -37,7 +37,7 @@ async function move(cluster: TestCluster, from: number, to: number, slots: numbe
   expect(await cluster.time.run(30_000, isDone, 50)).toBe(true)
 }
 
-it('H4: slots go to another shard and come back, with every entry', async () => {
+it('H4: slots keep every entry when they move to another shard and back', async () => {
   const { cluster, keys } = await filled()
   const read = async (key: string): Promise<string | null> => {
     for (const group of [1, 2]) {
@@ -59,7 +59,7 @@ it('H4: slots go to another shard and come back, with every entry', async () => 
   }
 })
 
-it('a shard without slots writes nothing, although the map says that it was founded with some', async () => {
+it('a shard whose slots have all moved away writes no more log entries', async () => {
   const { cluster } = await filled()
   await move(cluster, 1, 2, slotsOf(cluster, 1))
   const isTidy = (): boolean => cluster.leader(0)?.node?.slotMoves().length === 0
@@ -71,7 +71,7 @@ it('a shard without slots writes nothing, although the map says that it was foun
   expect(lastIndex()).toBe(before)
 })
 
-it('a slot of 6 MiB is copied while clients change it, and stands still for a moment only', async () => {
+it('a slot of 6 MiB moves while clients write to it, and keeps every acknowledged write', async () => {
   const { cluster, client } = await filled()
   const slot = slotOf(new TextEncoder().encode('{big}'))
   const owner = client.maps.at(-1)?.map?.slots[slot] ?? 0
@@ -121,7 +121,7 @@ it('a slot of 6 MiB is copied while clients change it, and stands still for a mo
   expect(given).toEqual([])
 })
 
-it('a marked command gets into no log before every node can read it', async () => {
+it('a retry with the settles flag stays out of the log until every node can decode that flag', async () => {
   const { cluster, client, keys } = await filled({ settings: { initialLevel: levels.plan } })
   const marked = async (): Promise<string> =>
     codeOf(

@@ -187,18 +187,21 @@ function wrongAfterReconciliation(world: World, isMetaOld: boolean): string | nu
 it.each([
   [1, 2],
   [2, 1],
-])('rule 25: after %d recoveries and %d moves a slot is where its newest rows are', (recoveries, moves) => {
-  const seen = new Set([JSON.stringify(first)])
-  const queue = [first]
-  for (const world of queue) {
-    for (const isMetaOld of world.recovered.length > 0 ? [false, true] : [true])
-      expect(wrongAfterReconciliation(world, isMetaOld)).toBeNull()
-    for (const other of worldsAfter(world, recoveries, moves)) {
-      const key = JSON.stringify(other)
-      if (seen.has(key)) continue
-      seen.add(key)
-      queue.push(other)
+])(
+  'rule 25: after %d recoveries and %d moves, a slot belongs to the shard that has its newest rows',
+  (recoveries, moves) => {
+    const seen = new Set([JSON.stringify(first)])
+    const queue = [first]
+    for (const world of queue) {
+      for (const isMetaOld of world.recovered.length > 0 ? [false, true] : [true])
+        expect(wrongAfterReconciliation(world, isMetaOld)).toBeNull()
+      for (const other of worldsAfter(world, recoveries, moves)) {
+        const key = JSON.stringify(other)
+        if (seen.has(key)) continue
+        seen.add(key)
+        queue.push(other)
+      }
     }
-  }
-  expect(queue.length).toBeGreaterThan(1_000)
-})
+    expect(queue.length).toBeGreaterThan(1_000)
+  },
+)

@@ -35,7 +35,7 @@ const fenceOf = (group: GroupId, move: number): Section => ({
 })
 
 test.each([1, 3])(
-  'rule 24: slots have one owner at most, and one in the end, after %d recoveries from old states',
+  'rule 24: a slot never has two owners and ends with one, after %d recoveries from old states',
   (recoveries) => {
     const reached = new Set<string>()
     fc.assert(
@@ -63,7 +63,7 @@ test.each([1, 3])(
   60_000 + RUNS * 100,
 )
 
-test('a recovered shard says nothing of a move that its log has accepted: that entry may never have been committed', () => {
+test('a recovered shard does not report a move as accepted, because that log entry may never have been committed', () => {
   const doubt = limits.moveMax + 7
   const move = { id: 11, from: 1, to: 2, slots: [3], back: false, maxPauseMs: 1 }
   const accepted = { state: 'owned', move: 0, epoch: 11, lastMove: 11 } as const
@@ -91,7 +91,7 @@ test('a recovered target does not end a move whose source still has rows', async
   expect(source.state.slotsIn('gone')).toEqual(moved)
 })
 
-test('a reconciliation begins once all nodes know its requests', async () => {
+test("a reconciliation begins only when the cluster's level supports its requests", async () => {
   const time = new VirtualTime()
   const requested: PeerFrame[] = []
   const group = {
@@ -136,7 +136,7 @@ test('a reconciliation begins once all nodes know its requests', async () => {
   part.close()
 })
 
-test('a recovered shard believes only a reconciliation that knows of its recovery, and then serves what it is told', async () => {
+test('a recovered shard accepts only a reconciliation that knows of its recovery, and then serves the assigned slots', async () => {
   const world = new MovingWorld({ seed: 1, nodes: 1, shards: 1 })
   const group = world.group(1)
   await world.time.run(100)

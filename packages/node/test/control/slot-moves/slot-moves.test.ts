@@ -77,7 +77,7 @@ const rest = async (world: MovingWorld, withinMs: number): Promise<void> => {
 
 describe('slots that move between shards', () => {
   it(
-    `H1: have one owner, keep every write, and are served again: ${RUNS} worlds from seed ${FIRST}`,
+    `H1: moving slots have one owner, keep every write and are served again (${RUNS} runs from seed ${FIRST})`,
     async () => {
       let moved = 0
       for (let seed = FIRST; seed < FIRST + RUNS; seed += 1) {
@@ -98,7 +98,7 @@ describe('slots that move between shards', () => {
     60_000 + 10_000 * RUNS,
   )
 
-  it('stand still for a moment only, and leave nothing behind', async () => {
+  it('moving slots are frozen for less than 100 ms, and leave no rows at their source', async () => {
     const world = await quiet()
     world.move(1, 2, slotsAt(world, 1))
     await rest(world, 2_000)
@@ -109,7 +109,7 @@ describe('slots that move between shards', () => {
     expect(slotsAt(world, 2)).toEqual([])
   })
 
-  it('were copied before the freeze, so that the target needs no room behind it if nobody has changed them', async () => {
+  it('slots are copied before the freeze, so unchanged slots move even if the target has no room afterwards', async () => {
     const world = await quiet()
     world.committedHook = (step) => {
       if (step === 'freeze')
@@ -120,7 +120,7 @@ describe('slots that move between shards', () => {
     expect(slotsAt(world, 1)).toEqual([])
   })
 
-  it('are served by the source again if the target has no room behind the freeze', async () => {
+  it('the source shard serves its slots again if the target has no room for their changes after the freeze', async () => {
     const world = await quiet()
     const own = slotsAt(world, 1)
     world.committedHook = (step) => {
@@ -138,7 +138,7 @@ describe('slots that move between shards', () => {
     )
   })
 
-  it('do not leave while the log clocks of both shards differ by an hour, and can be given back', async () => {
+  it('slots do not move while the log clocks of the two shards differ by an hour, and the move can be undone', async () => {
     const world = await quiet({ clockAheadMs: 3_600_000 })
     const own = slotsAt(world, 1)
     const move = world.move(1, 2, own)
@@ -152,7 +152,7 @@ describe('slots that move between shards', () => {
     expect(slotsAt(world, 1)).toEqual(own)
   })
 
-  it('take over what an earlier leader has copied, without rows that the source has deleted since', async () => {
+  it("a slot move reuses an earlier leader's copy, but drops rows that the source has deleted since", async () => {
     const world = await quiet()
     const [key = noKey] = world.keys.filter((one) => world.owners.get(slotOf(one)) === 1)
     const slots = [slotOf(key)]
@@ -164,7 +164,7 @@ describe('slots that move between shards', () => {
     expect(world.events).toEqual([expect.objectContaining({ code: 'slots_moved' })])
   })
 
-  it('are copied before the freeze by the next leader, too, where there is only one to expect', async () => {
+  it('a new target leader still copies a slot before the freeze, even if it is the only slot of the move', async () => {
     const world = await quiet()
     const [slot = 0] = slotsAt(world, 1)
     const steps: string[] = []
@@ -188,7 +188,7 @@ describe('slots that move between shards', () => {
     [55, 'del'],
     [80, 'del'],
   ] as const)(
-    'stand still no longer than they may if the freeze of an earlier leader comes %d ms late, behind %s',
+    "a slot's pause stays bounded if a former leader's freeze arrives %d ms late, after the command %s",
     async (lateMs, change) => {
       const world = await quiet()
       const target = world.group(2)
@@ -218,7 +218,7 @@ describe('slots that move between shards', () => {
     },
   )
 
-  it('that may stand still for 50 ms only do so although their source answers the next leader slowly', async () => {
+  it('a slot move with a maxPauseMs of 50 keeps its pause short even if the source answers the new target leader slowly', async () => {
     const world = await quiet({ maxPauseMs: 50 })
     const [, next, other] = world.nodes
     if (next === undefined || other === undefined) throw new Error('there are too few nodes')
@@ -243,7 +243,7 @@ describe('slots that move between shards', () => {
     expect(world.pauses.get(slot)).toBeLessThan(200)
   })
 
-  it('come to a shard that holds rows of an earlier move, of which no record is left', async () => {
+  it('a slot can move to a shard that still holds its rows from an earlier, forgotten move', async () => {
     const world = await quiet()
     const [key = noKey] = world.keys.filter((one) => world.owners.get(slotOf(one)) === 1)
     const slots = [slotOf(key)]
@@ -258,7 +258,7 @@ describe('slots that move between shards', () => {
   })
 
   it.each([1_000, 1_010, 1_020])(
-    'leave nothing behind although the target accepts them after %d ms, when its leader waits for that no more',
+    'a slot move finishes even if the target needs %d ms to commit the accept step and its leader stops waiting',
     async (lateMs) => {
       const world = await quiet()
       const [source, target] = [world.group(1), world.group(2)]
@@ -279,7 +279,7 @@ describe('slots that move between shards', () => {
     },
   )
 
-  it('are purged at the source although a deposed leader of the target sees nothing to purge', async () => {
+  it('moved slots are purged at the source even if a deposed leader of the target sees nothing to purge', async () => {
     const world = await quiet()
     const [target, node] = [world.group(2), world.nodes[1]]
     const old = target.leader

@@ -48,8 +48,8 @@ async function filled(): Promise<{ cluster: TestCluster; set: (key: string) => P
   return { cluster, set }
 }
 
-describe('a state that the others do not have', () => {
-  it('is recorded, and the recording comes to the very same wrong state', async () => {
+describe('diverged replicas', () => {
+  it('a replica whose state diverges is recorded, and replaying the recording reproduces the wrong state', async () => {
     const { cluster, set } = await filled()
     const [victim] = cluster.followers()
     if (victim === undefined) throw new Error('a follower')
@@ -80,8 +80,8 @@ describe('a state that the others do not have', () => {
   })
 })
 
-describe('a recording that somebody asks for', () => {
-  it('takes every replica of the node, without disturbing it, and replays', async () => {
+describe('recordings on request', () => {
+  it('a requested recording covers every replica of the node, does not disturb the node, and can be replayed', async () => {
     const { cluster, set } = await filled()
     const leader = cluster.leader()
     if (leader?.node == null) throw new Error('a leader')
@@ -100,7 +100,7 @@ describe('a recording that somebody asks for', () => {
     await expect(cluster.wait(leader.node.record(77))).rejects.toThrow(RangeError)
   })
 
-  it('keeps the newest sixteen, over boots', async () => {
+  it('a node keeps only its newest sixteen recordings, across restarts', async () => {
     const { cluster } = await filled()
     const [machine] = cluster.followers()
     if (machine?.node == null) throw new Error('a follower')
@@ -115,8 +115,8 @@ describe('a recording that somebody asks for', () => {
   })
 })
 
-describe('a recording that there is no room for', () => {
-  it('is refused while space is short, and leaves nothing behind where it does not fit', async () => {
+describe('recordings on a full disk', () => {
+  it('a recording is refused while disk space is low, and a failed recording leaves no file behind', async () => {
     const { cluster } = await filled()
     const [machine] = cluster.followers()
     if (machine?.node == null) throw new Error('a follower')
@@ -140,7 +140,7 @@ describe('a recording that there is no room for', () => {
   })
 })
 
-describe('a broken core', () => {
+describe('the flight recorder of the Raft core', () => {
   const draw = 0.5
   const newRaft = (): Raft =>
     createRaft({
@@ -178,7 +178,7 @@ describe('a broken core', () => {
     return { ring, raft }
   }
 
-  it('of many replicas that are busy one after the other keeps what it would of one, and each replays', () => {
+  it('many replicas share two input tapes, and the recording of each replica still replays to its current state', () => {
     const tape = 50
     const deck = new SharedTapes(tape * numbersPerInput)
     const rafts = Array.from({ length: 40 }, () => newRaft())
@@ -208,9 +208,9 @@ describe('a broken core', () => {
 
   it.each([
     ['many entries', 1_000, 0],
-    ['many entries, one of them a configuration', 1_000, 1],
-    ['few entries, all of them long configurations', 10, 10],
-  ])('keeps no more of appends of %s than of small inputs', (_, count, configurations) => {
+    ['many entries including a configuration', 1_000, 1],
+    ['a few entries with long configurations', 10, 10],
+  ])('the recorder keeps only a few appends that hold %s', (_, count, configurations) => {
     const raft = newRaft()
     const ring = new FlightRing(new SharedTapes(3_000), raft)
     const entries = Array.from({ length: count }, (__, at) => {
@@ -229,7 +229,7 @@ describe('a broken core', () => {
     expect(ring.flight.inputs.length).toBeLessThanOrEqual(3)
   })
 
-  it('breaks in the same way when its flight is replayed', async () => {
+  it('replaying the recording of a Raft core that broke an invariant breaks the same invariant', async () => {
     const { ring, raft } = flown(100, 200)
     const wrong: Input = { type: 'persisted', number: 1_000_000, now: 9_000, draw }
     ring.record(wrong)
@@ -254,7 +254,7 @@ describe('a broken core', () => {
     expect((await replayRecording(shorter)).same).toBe(false)
   })
 
-  it('keeps between one and two tapes of inputs, and comes to the present state from each of them', () => {
+  it('a flight recording holds at most two tapes of inputs, and replaying it reaches the current state', () => {
     fc.assert(
       fc.property(fc.integer({ min: 7, max: 50 }), fc.integer({ min: 1, max: 150 }), (tape, ticks) => {
         const { ring, raft } = flown(tape, ticks)
@@ -319,7 +319,7 @@ describe('a tape of inputs', () => {
     fc.record({ type: fc.constant('message' as const), from: whole, message, ...moment }),
   )
 
-  it('gives each owner back what it wrote, in order, and refuses only what finds no room', () => {
+  it("an InputTape returns each owner's inputs in order, and refuses an input only if it is full", () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.integer({ min: 1, max: 3 }), anyInput), { maxLength: 60 }),
@@ -343,8 +343,8 @@ describe('a tape of inputs', () => {
   })
 })
 
-describe('a file that is no recording', () => {
-  it('is refused: other bytes, a part, a flipped bit', async () => {
+describe('damaged recordings', () => {
+  it('decodeRecording refuses a truncated recording and a recording with a changed byte', async () => {
     const { cluster } = await filled()
     const leader = cluster.leader()
     if (leader?.node == null) throw new Error('a leader')

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { FrequentItems } from '../../../src/observability/hot/frequent-items.ts'
 
-it('names the heaviest of any number of names; a count lacks a thousandth of all weight at most, and never has too much', () => {
+it('FrequentItems finds the heaviest names, never overcounts, and undercounts by at most 0.1% of the total weight', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 3000, max: 30_000 }), (weight, others) => {
       const items = new FrequentItems()

@@ -9,11 +9,11 @@ vi.setConfig({ testTimeout: 60_000 })
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
 
-it('a prefix ends with the first or second separator', () => {
+it('the prefixes of a key end at its first and second separator', () => {
   expect(['a:b:c:d', 'a/b', 'a', ':'].map(prefixesOf)).toEqual([['a:', 'a:b:'], ['a/'], [], [':']])
 })
 
-it('a leader counts keys only while somebody asks, and finds the largest ones of all that it has', async () => {
+it('a leader counts key accesses only during a hotKeys call, and reports its largest keys and prefixes', async () => {
   const cluster = new TestCluster()
   const leader = await cluster.formed()
   const { node } = leader
@@ -48,7 +48,7 @@ it('a leader counts keys only while somebody asks, and finds the largest ones of
   expect((await cluster.wait(node.hotKeys(100))).operations).toBe(0)
 })
 
-it('a node that does not lead has nothing to report, and one that stops does not wait for its count', async () => {
+it('a follower reports no hot keys, and a stopping node ends a running count early', async () => {
   const cluster = new TestCluster()
   await cluster.formed()
   const [follower] = cluster.followers()

@@ -109,8 +109,8 @@ function fake(): Fake {
   }
 }
 
-describe('a checkpoint that somebody waits for', () => {
-  it('never runs ahead of the own log (rule 13), and waits without stopping the event loop', async () => {
+describe('requested checkpoints', () => {
+  it('a checkpoint waits until the log is synced up to its index, without blocking the event loop (rule 13)', async () => {
     const { time, checkpointer, written, replica, log } = fake()
     replica.appliedIndex = 9
     let done = false
@@ -126,7 +126,7 @@ describe('a checkpoint that somebody waits for', () => {
     expect(written).toEqual([[9]])
   })
 
-  it('is tried again soon for apply that waits for memory, also where the last one freed none', async () => {
+  it('checkpoints are repeated promptly while apply waits for memory, even if the last checkpoint freed none', async () => {
     const { time, checkpointer, replica, log } = fake()
     let requested = 0
     const again = (): void => {
@@ -139,15 +139,15 @@ describe('a checkpoint that somebody waits for', () => {
     expect(await time.run(100, () => requested === 3)).toBe(true)
   })
 
-  it('is refused once the node ends', async () => {
+  it('a checkpoint is refused once the node is shutting down', async () => {
     const { checkpointer } = fake()
     await checkpointer.stop()
     await expect(checkpointer.now(1)).rejects.toThrow('the node is shutting down')
   })
 })
 
-describe('the log', () => {
-  it('is let go behind a durable checkpoint as far as it asks, and no further: followers may still need the rest', async () => {
+describe('log compaction', () => {
+  it('the log is compacted only as far as it asks for, and never beyond a durable checkpoint', async () => {
     const { time, checkpointer, replica, log, wanted, compacted, sender } = fake()
     wanted.push({ group: 1, index: 4 })
     checkpointer.compact()
@@ -179,8 +179,8 @@ describe('the log', () => {
   })
 })
 
-describe('who waits for a sync', () => {
-  it('hears of it, or of the end of the node', async () => {
+describe('waiting for a sync', () => {
+  it('whenSynced resolves when its record is synced, and rejects if the node halts first', async () => {
     const waits = new Journal({} as WriteAheadLog, {} as Turn)
     const first = waits.whenSynced(1)
     const second = waits.whenSynced(2)

@@ -51,7 +51,7 @@ const set = async (
   expect(written(await cluster.wait(client.set(key, value, 'always', ttl)))).toBe(true)
 }
 
-it('a copy has everything that was acknowledged before it began, and nothing that came later', async () => {
+it('a backup copy holds every write acknowledged before it began, and no later write', async () => {
   const { cluster, client } = await started()
   for (let at = 0; at < 30; at += 1) await set(cluster, client, `k${at}`, 'before')
   // The largest value there is does not fit a page of 256 KiB.
@@ -84,7 +84,7 @@ it('a copy has everything that was acknowledged before it began, and nothing tha
   expect(await cluster.wait(client.copy({ type: 'next', copy }))).toMatchObject({ code: 'ARGUMENT_INVALID' })
 })
 
-it('only a node that proves that it leads begins a copy, and others name the leader', async () => {
+it("only a confirmed leader begins a backup copy, and a follower refuses with the leader's address", async () => {
   const { cluster, leader, client } = await started()
   await set(cluster, client, 'k', 'v')
   const [follower] = cluster.followers()
@@ -103,7 +103,7 @@ it('only a node that proves that it leads begins a copy, and others name the lea
   expect(await cluster.wait(raised)).toMatchObject({ type: 'refused', code: 'LEADERSHIP_LOST' })
 })
 
-it('a node makes a few copies at a time, and ends those whose client is gone', async () => {
+it('a node limits its concurrent backup copies, and closes the copies of a client that disconnects', async () => {
   const { cluster, leader, client } = await started()
   await set(cluster, client, 'k', 'v')
   await begin(cluster, client)
@@ -119,7 +119,7 @@ it('a node makes a few copies at a time, and ends those whose client is gone', a
   await begin(cluster, client)
 })
 
-it('no copy is open while a disk is low on space, as it keeps old files', async () => {
+it('backup copies are ended and refused while a disk is low on space, because they keep old files', async () => {
   const { cluster, leader, client } = await started()
   await set(cluster, client, 'k', 'v')
   const { copy } = await begin(cluster, client)
@@ -132,7 +132,7 @@ it('no copy is open while a disk is low on space, as it keeps old files', async 
   expect(await cluster.wait(present.copy(request))).toMatchObject({ type: 'refused', code: 'DISK_FULL' })
 })
 
-it('a node that stops ends its copies first', async () => {
+it('a node with an open backup copy stops cleanly', async () => {
   const { cluster, leader, client } = await started()
   await set(cluster, client, 'k', 'v')
   await begin(cluster, client)
@@ -141,7 +141,7 @@ it('a node that stops ends its copies first', async () => {
   expect(leader.halted).toBeNull()
 })
 
-it('versions rise above a thousand for each ms of the log clock, once, on all replicas, however many ask', async () => {
+it('concurrent requests to raise versions raise them once, on all replicas, to 1,000 for each ms of the log clock', async () => {
   const { cluster, client } = await started()
   await set(cluster, client, 'k', 'v')
   const before = (await begin(cluster, client)).lastVersion

@@ -82,8 +82,8 @@ async function crashAtStep(cluster: TestCluster, follower: Machine, nth: number)
   return !follower.process.alive
 }
 
-describe('a follower that was away while the others compacted', () => {
-  it('C16: catches up by snapshot, to the same state', async () => {
+describe('a follower behind the compacted log', () => {
+  it('C16: a follower behind the compacted log catches up by snapshot to the same state', async () => {
     const { cluster, follower, client } = await behind()
     follower.start()
     await cluster.converged()
@@ -98,7 +98,7 @@ describe('a follower that was away while the others compacted', () => {
     expect(valueIn(await cluster.wait(reader.get('k9')))?.trim()).toMatch(/^19/)
   })
 
-  it('G10: and whose disk is nearly full refuses a snapshot that would fill it until there is space', async () => {
+  it('G10: a follower with a nearly full disk refuses a large snapshot until it has space', async () => {
     const { cluster, follower } = await behind()
     const enough = follower.disk.capacityBytes
     // The follower must not get the snapshot before its disk is full.
@@ -115,7 +115,7 @@ describe('a follower that was away while the others compacted', () => {
     expect(follower.shard(1)?.snapshotsInstalled).toBe(1)
   })
 
-  it('G10: takes a small one although all disks are nearly full: deletions need a quorum', async () => {
+  it('G10: a follower accepts a small snapshot even if all disks are nearly full, because deletes need a quorum', async () => {
     const { cluster, follower } = await behind(1)
     cluster.isolate(follower.name)
     follower.start()
@@ -133,7 +133,7 @@ describe('a follower that was away while the others compacted', () => {
     expect(written(await cluster.wait(client.del('k0')))).toBe(true)
   })
 
-  it('C7 C14: and crashes at any step of the install has the old state or the new one, never a mixture', async () => {
+  it('C7 C14: a crash at any step of installing a snapshot leaves the old state or the new state, never a mixture', async () => {
     const { cluster, follower } = await behind()
     const outcomes = { old: 0, new: 0 }
     await crashAtStep(cluster, follower, Number.POSITIVE_INFINITY)
@@ -161,7 +161,7 @@ describe('a follower that was away while the others compacted', () => {
     expect(follower.halted).toBe(null)
   }, 180_000)
 
-  it('and whose disk is stuck during the install can still be stopped', async () => {
+  it('a follower whose disk hangs while it installs a snapshot can still be stopped', async () => {
     const { cluster, follower } = await behind()
     let checkpoints = 0
     follower.storeFault = (call) => {
@@ -183,8 +183,8 @@ describe('a follower that was away while the others compacted', () => {
   })
 })
 
-describe('a learner on a slow disk, under a load that fills segments while it installs a snapshot', () => {
-  it('C15: needs that one snapshot and no other, and is promoted, where the log keeps nothing for anybody', async () => {
+describe('a learner on a slow disk under heavy load', () => {
+  it('C15: a slow learner needs only one snapshot and is promoted, even if the log is compacted aggressively', async () => {
     const settings = { retainBytes: 1, checkpointMsMin: 40, checkpointMsMax: 80, checkpointLogBytes: 16_384 }
     const cluster = new TestCluster({ settings: { ...settings, snapshotChunkBytes: 16_384 } })
     await cluster.formed()
@@ -216,8 +216,8 @@ describe('a learner on a slow disk, under a load that fills segments while it in
   })
 })
 
-describe('a follower that was away while the members changed', () => {
-  it('C1: has them from the snapshot, after its own next checkpoint, compaction and restart, and sends them on', async () => {
+describe('configurations in snapshots', () => {
+  it('C1: a follower keeps the configuration from a snapshot through compaction and restart, and passes it on as leader', async () => {
     const cluster = new TestCluster({ settings: { snapshotChunkBytes: 32_768 } })
     const leader = await cluster.formed()
     cluster.join('n4')
@@ -283,8 +283,8 @@ async function fill(cluster: TestCluster, round: number): Promise<void> {
   await cluster.until('the log was compacted', () => (leader.shard(1)?.firstIndex ?? 0) > before)
 }
 
-describe('entries larger than the core takes them for after a restart', () => {
-  it('are sent in as many appends as frames need, and halt nobody', async () => {
+describe('large entries after a restart', () => {
+  it('recovered entries that are larger than their assumed size are split over several appends, and halt no node', async () => {
     const cluster = new TestCluster({
       settings: { segmentBytes: 4_194_304, retainBytes: 67_108_864 },
     })

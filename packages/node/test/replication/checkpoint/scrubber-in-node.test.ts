@@ -41,7 +41,7 @@ function singleNode() {
 }
 
 describe('a running node', () => {
-  it('G2: scrubs what it holds, quarantines the shard that lost a row, goes on with the others, and stops', async () => {
+  it("G2: a running node's scrubber quarantines a shard that lost a row, and keeps scrubbing the other shards", async () => {
     const { time, states, node, events, directory } = singleNode()
     await time.until(node.start())
     const scrubbed = () => events.filter(({ code }) => code === 'scrubbed')

@@ -16,7 +16,7 @@ function lastRow(world: ScrubWorld, group: number, kind: number) {
 }
 
 describe('the scrubber', () => {
-  it('G2: quarantines no healthy replica while checkpoints go on, pass after pass', async () => {
+  it('G2: the scrubber quarantines no healthy replica over several passes while checkpoints run', async () => {
     const world = await ScrubWorld.open([META_GROUP, 1, 2])
     const scrubber = world.scrubber()
     scrubber.start()
@@ -42,7 +42,7 @@ describe('the scrubber', () => {
   })
 
   it.each(kinds)(
-    'G2: a row of kind %i that was changed and sealed anew quarantines its replica and no other',
+    'G2: a changed row of kind %i with a valid checksum quarantines only its own replica',
     async (kind) => {
       const world = await ScrubWorld.open([1, 2])
       const { key, sealed } = lastRow(world, 2, kind)
@@ -57,7 +57,7 @@ describe('the scrubber', () => {
     },
   )
 
-  it.each(kinds)('G2: a lost row of kind %i quarantines its replica, wherever it was', async (kind) => {
+  it.each(kinds)('G2: a missing first or last row of kind %i quarantines its replica', async (kind) => {
     for (const at of [0, -1]) {
       const world = await ScrubWorld.open([1])
       const row = world.rowsOf(1, kind).at(at)
@@ -68,7 +68,7 @@ describe('the scrubber', () => {
     }
   })
 
-  it('G2: a row that came back from an older checkpoint, its seal intact, quarantines its replica', async () => {
+  it('G2: a row that reverted to an older checkpoint quarantines its replica, although its checksum is valid', async () => {
     const world = await ScrubWorld.open([1])
     const old = lastRow(world, 1, rowKind.entry)
     world.write(world.replica(1), KEYS, 2)
@@ -89,7 +89,7 @@ describe('the scrubber', () => {
     expect(world.replica(2).condition).toBe('live')
   })
 
-  it('G2: the map of the meta group is read, too', async () => {
+  it('G2: the scrubber quarantines a meta replica whose map is damaged or missing', async () => {
     const world = await ScrubWorld.open([META_GROUP])
     await world.pass()
     expect(world.replica(META_GROUP).condition).toBe('live')
@@ -103,7 +103,7 @@ describe('the scrubber', () => {
     expect(lost.replica(META_GROUP).reasons).toEqual(['scrubber: no map in the meta group'])
   })
 
-  it('G2: a bad file of the store quarantines every replica of the node, one that stopped applying included', async () => {
+  it('G2: a corrupt store file quarantines every replica of the node, including a stopped replica', async () => {
     const world = await ScrubWorld.open([META_GROUP, 1, 2])
     world.replica(2).condition = 'stopped'
     const { store } = world
@@ -121,7 +121,7 @@ describe('the scrubber', () => {
     ['installs a snapshot', (world: ScrubWorld): void => void (world.replica(1).generation += 1)],
     ['stops applying', (world: ScrubWorld): void => void (world.replica(1).condition = 'stopped')],
     ['is removed', (world: ScrubWorld): void => void world.replicas.shift()],
-  ] as const)('a walk gives no verdict when its replica %s meanwhile', async (_, change) => {
+  ] as const)('the scrubber gives no verdict if the replica %s during the walk', async (_, change) => {
     const cases = [
       { kind: rowKind.entry, at: -1, resealed: true, page: 2 },
       { kind: rowKind.entry, at: -1, resealed: false, page: 2 },
@@ -146,7 +146,7 @@ describe('the scrubber', () => {
     }
   })
 
-  it('replicas without a checkpoint, stopped and quarantined ones are left alone', async () => {
+  it('the scrubber skips replicas that are stopped, quarantined or without a checkpoint', async () => {
     const world = await ScrubWorld.open([1, 2])
     world.replica(1).condition = 'stopped'
     world.replica(2).condition = 'condemned'
@@ -158,7 +158,7 @@ describe('the scrubber', () => {
 })
 
 describe('the pace of the scrubber', () => {
-  it('keeps no view open while the disk is full, as that holds files that could go, and reads everything later', async () => {
+  it('the scrubber closes its view while the disk is full, and finishes its pass later', async () => {
     const world = await ScrubWorld.open([1, 2])
     const openViews = countViews(world)
     let isFull = false
@@ -175,7 +175,7 @@ describe('the pace of the scrubber', () => {
     expect(world.events).toMatchObject([{ code: 'scrubbed', replicas: 2 }])
   })
 
-  it('begins a pass once per scrubMs', async () => {
+  it('the scrubber begins one pass in each scrubMs', async () => {
     const world = await ScrubWorld.open([1])
     const scrubber = world.scrubber({ scrubMs: DAY_MS })
     scrubber.start()
@@ -193,7 +193,7 @@ describe('the pace of the scrubber', () => {
     { storedBytes: 999 * 65_536, expectedMs: 100, why: 'spread over scrubMs' },
     { storedBytes: 1e15, expectedMs: 10, why: 'at least 10 ms, however much there is' },
   ])(
-    'waits $expectedMs ms between pages of $storedBytes bytes: $why',
+    'with $storedBytes stored bytes, the scrubber waits $expectedMs ms between pages: $why',
     async ({ storedBytes, expectedMs }) => {
       const world = await ScrubWorld.open([1])
       const readAt: number[] = []
@@ -209,7 +209,7 @@ describe('the pace of the scrubber', () => {
     },
   )
 
-  it('begins with another replica where chance says so', async () => {
+  it('the scrubber starts its pass at a randomly chosen replica', async () => {
     const world = await ScrubWorld.open([1, 2, 3])
     const groups: number[] = []
     countViews(world, (group) => groups.push(group))
@@ -219,7 +219,7 @@ describe('the pace of the scrubber', () => {
 })
 
 describe('stopping the scrubber', () => {
-  it('in the middle of a page closes the view, gives no verdict and leaves no timer', async () => {
+  it('stopping the scrubber in the middle of a page closes its view, gives no verdict and leaves no timer', async () => {
     const world = await ScrubWorld.open([1])
     world.rewrite(lastRow(world, 1, rowKind.entry).key, null)
     const openViews = countViews(world)
@@ -236,7 +236,7 @@ describe('stopping the scrubber', () => {
     expect(world.time.armed()).toBe(0)
   })
 
-  it('between two pages and between two passes needs no time at all', async () => {
+  it('the scrubber stops immediately between two pages and between two passes', async () => {
     const world = await ScrubWorld.open([1])
     for (const events of [0, 1]) {
       const scrubber = world.scrubber()
@@ -250,7 +250,7 @@ describe('stopping the scrubber', () => {
     }
   })
 
-  it('does not wait for exclusive work or for files, which may never end on a node that halts', async () => {
+  it('stopping the scrubber does not wait for exclusive work or file checks, which may never end', async () => {
     const world = await ScrubWorld.open([1])
     const openViews = countViews(world)
     let release = (): void => {}
@@ -286,14 +286,14 @@ describe('stopping the scrubber', () => {
 })
 
 describe('a store that cannot be read', () => {
-  it('halts the node and quarantines nobody', async () => {
+  it('a store that fails during a scrub halts the node and quarantines no replica', async () => {
     const world = await ScrubWorld.open([1])
     await world.pass({ store: failing(world, new StoreFailedError('EIO')) })
     expect(world.halts).toEqual([new StoreFailedError('EIO')])
     expect(world.replica(1).condition).toBe('live')
   })
 
-  it('G2: quarantines the replica where LevelDB itself finds a row damaged', async () => {
+  it('G2: the scrubber quarantines a replica if LevelDB itself reports a corrupt row', async () => {
     const world = await ScrubWorld.open([1])
     await world.pass({ store: failing(world, new DamagedRowError(1, 'LevelDB: corruption')) })
     expect(world.halts).toEqual([])

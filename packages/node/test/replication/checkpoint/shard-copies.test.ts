@@ -47,17 +47,20 @@ function copiesOf(next: () => Promise<readonly StateRow[]>) {
 it.each([
   ['the present state', 4, ['a bad row']],
   ['a state that a snapshot has replaced since', 5, []],
-])('a damaged row of %s ends the copy', async (_, generationNow, quarantined) => {
-  const { copies, replica, failures, views } = copiesOf(async () => {
-    replica.generation = generationNow
-    throw new DamagedRowError(1, 'a bad row')
-  })
-  await expect(copies.open(1, all)).rejects.toMatchObject({ code: 'REPLICA_STOPPED' })
-  expect(failures).toEqual(quarantined)
-  expect(views.closed).toBe(1)
-})
+])(
+  'a damaged row of %s makes a backup copy fail with REPLICA_STOPPED',
+  async (_, generationNow, quarantined) => {
+    const { copies, replica, failures, views } = copiesOf(async () => {
+      replica.generation = generationNow
+      throw new DamagedRowError(1, 'a bad row')
+    })
+    await expect(copies.open(1, all)).rejects.toMatchObject({ code: 'REPLICA_STOPPED' })
+    expect(failures).toEqual(quarantined)
+    expect(views.closed).toBe(1)
+  },
+)
 
-it('a copy that nobody reads is ended after half a minute, and one that is read stays', async () => {
+it('a backup copy that is not read is closed after 30 s, and a copy that is being read stays open', async () => {
   const { copies, views, time } = copiesOf(async () => [])
   const [idle, read] = [await copies.open(1, all), await copies.open(1, all)]
   await time.run(20_000)

@@ -29,7 +29,7 @@ async function installed(world: SnapshotWorld): Promise<void> {
 const numbers = (world: SnapshotWorld): number[] => world.chunks.map(({ chunk }) => chunk)
 
 describe('a snapshot', () => {
-  it('goes over in a window of chunks, each once, and never more of them than the window holds', async () => {
+  it('each chunk of a snapshot is sent once, with no more chunks in flight than the window allows', async () => {
     const world = new SnapshotWorld(ROWS)
     world.follower.store.writeMs = 20
     let most = 0
@@ -51,7 +51,7 @@ describe('a snapshot', () => {
     expect(seen.size).toBe(1)
   })
 
-  it('goes on after an interruption behind the last chunk that the receiver has', async () => {
+  it('an interrupted snapshot resumes after the last chunk that the receiver has', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     for (let round = 1; round <= 4; round += 1) {
@@ -66,7 +66,7 @@ describe('a snapshot', () => {
     expect(world.chunks.length).toBeLessThan(CHUNKS + 4 * 18)
   })
 
-  it('that nobody answers for long has failed, once; the next one begins anew', async () => {
+  it('a snapshot that gets no answer for a long time fails once, and the next snapshot starts from the beginning', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     await world.until(() => world.chunks.length > 12)
@@ -82,7 +82,7 @@ describe('a snapshot', () => {
     expect(world.follower.store.dropped).toContain(1)
   })
 
-  it('begins anew when its receiver was restarted', async () => {
+  it('a snapshot fails if its receiver restarts, and the next snapshot succeeds', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     await world.until(() => world.chunks.length > 20)
@@ -94,7 +94,7 @@ describe('a snapshot', () => {
     await installed(world)
   })
 
-  it('C13: whose install takes long is waited for as long as its receiver is there', async () => {
+  it('C13: the sender waits for a slow installation as long as the receiver keeps answering', async () => {
     const world = new SnapshotWorld(ROWS)
     world.follower.store.checkpointMs = 5 * fixed.snapshotSilentMs
     world.want()
@@ -104,29 +104,32 @@ describe('a snapshot', () => {
   })
 
   it.each([
-    ['of which a row is not what its checksum says', (rows: StateRow[]) => void rows[0]?.value.fill(1, 0, 1)],
+    ['that has a corrupt row', (rows: StateRow[]) => void rows[0]?.value.fill(1, 0, 1)],
     ['that lacks a row', (rows: StateRow[]) => void rows.pop()],
-  ])('C9: with a chunk %s is over on both sides, and the next one succeeds', async (_what, spoil) => {
-    const world = new SnapshotWorld(ROWS)
-    world.conditions = (frame) => {
-      if (frame.type === 'snapshotChunk' && frame.chunk === 9 && frame.snapshot.id === 'snapshot-1')
-        spoil(frame.rows as unknown as StateRow[])
-      return [1]
-    }
-    world.want()
-    await world.until(() => world.reports.length > 0)
-    expect([world.reports, world.installs, world.follower.store.dropped]).toEqual([
-      ['snapshotFailed'],
-      0,
-      [1],
-    ])
-    world.leader.store.generations.get(1)?.forEach(({ value }) => value.fill(0))
-    world.leader.steps.length = 0
-    world.want()
-    await installed(world)
-  })
+  ])(
+    'C9: a snapshot with a chunk %s fails on both sides, and the next snapshot succeeds',
+    async (_what, spoil) => {
+      const world = new SnapshotWorld(ROWS)
+      world.conditions = (frame) => {
+        if (frame.type === 'snapshotChunk' && frame.chunk === 9 && frame.snapshot.id === 'snapshot-1')
+          spoil(frame.rows as unknown as StateRow[])
+        return [1]
+      }
+      world.want()
+      await world.until(() => world.reports.length > 0)
+      expect([world.reports, world.installs, world.follower.store.dropped]).toEqual([
+        ['snapshotFailed'],
+        0,
+        [1],
+      ])
+      world.leader.store.generations.get(1)?.forEach(({ value }) => value.fill(0))
+      world.leader.steps.length = 0
+      world.want()
+      await installed(world)
+    },
+  )
 
-  it('halts no node because rows that it made needless are damaged: those are left for the next start', async () => {
+  it('damage in the rows that a snapshot replaces does not halt the node', async () => {
     const world = new SnapshotWorld(ROWS)
     world.follower.store.dropGeneration = () => Promise.reject(new DamagedRowError(7, 'rot'))
     world.want()
@@ -134,7 +137,7 @@ describe('a snapshot', () => {
     expect(world.follower.events).toEqual(['snapshot_installed', 'stray_rows_damaged'])
   })
 
-  it('C8: installed already, and another one right behind it, change nothing twice', async () => {
+  it('C8: repeated and late chunks of an installed snapshot do not install it again', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     await installed(world)
@@ -156,7 +159,7 @@ describe('a snapshot', () => {
     expect([world.installs, world.rowsInstalled]).toEqual([2, ROWS])
   })
 
-  it('B14 C4: of what the receiver has already counts as installed, so that a leader whose answer was lost goes on', async () => {
+  it('B14 C4: a snapshot of a state that the receiver already has counts as installed, even if an answer was lost', async () => {
     const world = new SnapshotWorld(ROWS)
     world.conditions = (frame) =>
       frame.type === 'snapshotAnswer' && frame.outcome === 'installed' ? [] : [1]
@@ -181,10 +184,10 @@ describe('a snapshot', () => {
   })
 
   it.each([
-    ['holds its last entry keeps on disk what follows, as it may be acknowledged', 2, 'compacted'],
-    ['has another one in its place begins anew', 1, 'reset'],
-    ['ends before it begins anew', null, 'reset'],
-  ])('rules 3, 14: a log that %s; the core hears of it when that is on disk', async (_what, term, record) => {
+    ["holds a snapshot's last entry keeps the later entries", 2, 'compacted'],
+    ["conflicts with a snapshot's last entry is reset", 1, 'reset'],
+    ["ends before a snapshot's last entry is reset", null, 'reset'],
+  ])('rules 3, 14: a log that %s, and the core is told after the sync', async (_what, term, record) => {
     const world = new SnapshotWorld(ROWS)
     world.follower.termThere = term
     world.want()
@@ -192,7 +195,7 @@ describe('a snapshot', () => {
     expect(world.follower.order).toEqual([record, 'synced', 'snapshotInstalled'])
   })
 
-  it('is installed by no candidate: its own vote, durable in the middle of it, would make a leader of a log that goes', async () => {
+  it('a candidate steps down before it installs a snapshot, and a leader refuses the snapshot', async () => {
     for (const role of ['candidate', 'preCandidate'] as const) {
       const world = new SnapshotWorld(ROWS)
       world.follower.raft.role = role
@@ -208,7 +211,7 @@ describe('a snapshot', () => {
     expect([world.reports, world.follower.steps]).toEqual([['snapshotFailed'], []])
   })
 
-  it('is not disturbed by late chunks of earlier ones or of a deposed leader, nor by those of others', async () => {
+  it('a snapshot is not disturbed by late chunks from earlier snapshots, a deposed leader or other senders', async () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     await world.until(() => world.chunks.length > 12)
@@ -232,7 +235,7 @@ describe('a snapshot', () => {
     expect(world.follower.store.dropped).toEqual([1, 0])
   })
 
-  it('ends once, whatever the network does: lost, repeated and late frames, in any order', async () => {
+  it('each snapshot ends exactly once, even if frames are lost, repeated, delayed and reordered', async () => {
     await fc.assert(
       fc.asyncProperty(fc.infiniteStream(fc.integer({ min: 0, max: 99 })), async (draws) => {
         const world = new SnapshotWorld(60)
@@ -263,8 +266,8 @@ describe('a snapshot', () => {
   })
 })
 
-describe('the log behind a snapshot', () => {
-  it('is held while it is on its way, for ten minutes and for 1 GiB: then the snapshot is given up', async () => {
+describe('log retention during a snapshot', () => {
+  it('the log is retained during a snapshot for up to ten minutes or 1 GiB, and the snapshot is then abandoned', async () => {
     for (const grow of [0, SNAPSHOT_RETENTION_BYTES]) {
       const world = new SnapshotWorld(ROWS)
       // The receiver never gets to the end.
@@ -285,8 +288,8 @@ describe('the log behind a snapshot', () => {
   })
 })
 
-describe('the log behind a snapshot where there is room', () => {
-  it('is held beyond 1 GiB: what begins anew under steady writes would take as long again, for ever', async () => {
+describe('log retention with spare disk space', () => {
+  it('the log is retained beyond 1 GiB during a snapshot if the disk has room, so that large snapshots can finish', async () => {
     const world = new SnapshotWorld(ROWS)
     world.follower.store.checkpointMs = 10 * SNAPSHOT_RETENTION_MS
     world.roomBytes = 2 * SNAPSHOT_RETENTION_BYTES
@@ -301,7 +304,7 @@ describe('the log behind a snapshot where there is room', () => {
   })
 })
 
-describe('the log behind an installed snapshot', () => {
+describe('log retention after a snapshot', () => {
   /** Installs a snapshot up to index 50. What the receiver acknowledges from there on is `matchIndex`. */
   async function following(): Promise<SnapshotWorld> {
     const world = new SnapshotWorld(ROWS)
@@ -311,7 +314,7 @@ describe('the log behind an installed snapshot', () => {
     return world
   }
 
-  it('C15: is held up to where its receiver has not yet come, and no longer: a new snapshot would be as late', async () => {
+  it("C15: after a snapshot, the log is retained from the receiver's match index on while the receiver catches up", async () => {
     const world = await following()
     expect(world.sender.compactionIndexMax).toBe(50)
     for (let index = 51; index < 90; index += 1) {
@@ -321,7 +324,7 @@ describe('the log behind an installed snapshot', () => {
     }
   })
 
-  it('is held for nobody who is no peer any more, acknowledges nothing, or takes too long; nor by one who leads no more', async () => {
+  it('log retention ends if the receiver is removed, silent or too slow, or if the sender stops leading', async () => {
     const ends: ((world: SnapshotWorld) => unknown)[] = [
       (world) => (world.leader.matchIndex = null),
       (world) => world.time.run(fixed.snapshotSilentMs + 1),
@@ -346,7 +349,7 @@ describe('the log behind an installed snapshot', () => {
 })
 
 describe('the snapshots of a node', () => {
-  it('are so many at a time; who ends or gives up makes room, each once', () => {
+  it('a node sends at most four snapshots at a time, and each finished snapshot frees its place once', () => {
     const traffic = new SnapshotThrottle()
     const started: number[] = []
     const leave = Array.from({ length: 8 }, (_, at) => traffic.acquire(() => started.push(at)))
@@ -362,7 +365,7 @@ describe('the snapshots of a node', () => {
     expect(started).toHaveLength(11)
   })
 
-  it('leave no faster than their rate', () => {
+  it('a node sends snapshots no faster than their rate limit', () => {
     const traffic = new SnapshotThrottle()
     expect(traffic.throttle(SNAPSHOT_BYTES_PER_MS * 10, 1_000)).toBe(0)
     expect(traffic.throttle(SNAPSHOT_BYTES_PER_MS, 1_004)).toBeCloseTo(6)
@@ -370,7 +373,7 @@ describe('the snapshots of a node', () => {
     expect(traffic.throttle(1, 5_000)).toBe(0)
   })
 
-  it('are sent at the rate that an operator allows, as soon as it is set', () => {
+  it('a snapshot rate that an operator sets takes effect at once', () => {
     let bytesPerSecond = 1_048_576
     const traffic = new SnapshotThrottle(() => bytesPerSecond)
     expect(traffic.throttle(100 * 1_048_576, 1_000)).toBe(0)

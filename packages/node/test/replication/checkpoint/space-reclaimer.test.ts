@@ -30,7 +30,7 @@ function worldOf(ttls: readonly number[]) {
   return { world, reclaimer: new SpaceReclaimer({ storage, replicas } as unknown as SpaceReclaimerDeps) }
 }
 
-it('merges the files of shards of which much was deleted, once', async () => {
+it('the reclaimer merges the files of shards with many deleted rows, and only once', async () => {
   const { world, reclaimer } = worldOf([30, 100, 96, 50])
   reclaimer.maybeReclaim()
   await world.time.run(10)
@@ -39,7 +39,7 @@ it('merges the files of shards of which much was deleted, once', async () => {
   expect(world.merged).toEqual([1, 4])
 })
 
-it('does nothing while there is space, and merges all files once there is too little', async () => {
+it('the reclaimer does nothing while there is space, and merges the files of all shards when space is short', async () => {
   const { world, reclaimer } = worldOf([30, 30, 30])
   world.isLow = false
   reclaimer.maybeReclaim()

@@ -3,7 +3,7 @@ import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { ThrottledCheckpoints } from '../../../src/replication/checkpoint/throttled-checkpoints.ts'
 
-it('the node makes one at a time, and rests four times as long, also after one that has failed', async () => {
+it('throttled checkpoints run one at a time, each followed by a pause four times as long, even after a failure', async () => {
   const time = new VirtualTime()
   const began: number[] = []
   const checkpointer = {

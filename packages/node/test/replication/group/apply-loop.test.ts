@@ -100,18 +100,18 @@ async function apply(count: number, bytes: number, fetches: boolean = false): Pr
   return { turns, read: read() }
 }
 
-test('a replica that has much to catch up with takes a bounded part of it per turn, so that heartbeats get theirs (rule 20)', async () => {
+test('a replica applies a bounded part of its backlog in each turn, so that heartbeats are not delayed (rule 20)', async () => {
   expect((await apply(150, 100)).turns).toEqual([64, 64, 22])
   expect((await apply(3, 4 * APPLY_BYTES_PER_TURN)).turns).toEqual([1, 1, 1])
   expect((await apply(9, APPLY_BYTES_PER_TURN / 4)).turns).toEqual([4, 4, 1])
 })
 
-test('entries that have to wait for rows are read from the log once, as all others', async () => {
+test('each log entry is read from the log once, even if it has to wait for rows', async () => {
   expect((await apply(150, 100)).read).toBe(150)
   expect((await apply(150, 100, true)).read).toBe(150)
 })
 
-test('whoever needs the state at once has it applied once for the news of a turn, not a backlog', () => {
+test("flush applies newly committed entries at once, but at most one turn's share of a backlog", () => {
   const { loop, state } = rig(150, 100, false)
   loop.advance(3)
   loop.flush()
@@ -121,7 +121,7 @@ test('whoever needs the state at once has it applied once for the news of a turn
   expect(state.appliedIndex).toBe(3 + fixed.applyEntriesPerTurn)
 })
 
-test('the newest entry is applied without a look into the log, if it is the one that comes next', () => {
+test('the newest entry is applied without reading the log if it is next in order', () => {
   const course = rig(3, 100, false)
   const [, , newest] = course.log
   course.latest = newest ?? null

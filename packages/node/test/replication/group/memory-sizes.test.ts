@@ -20,7 +20,7 @@ const container = (bytes: number | null): ProcessMemory => ({
 })
 
 describe('the memory of a node', () => {
-  it('is as large as before where there is plenty, and where nothing is known of it', () => {
+  it('a node uses the default memory sizes if memory is plentiful or its size is unknown', () => {
     for (const known of [
       container(3 * GIB),
       { ...container(3 * GIB), isShared: false },
@@ -35,7 +35,7 @@ describe('the memory of a node', () => {
     }
   })
 
-  it('fits into every container that has as much as a node needs', () => {
+  it('the memory sizes fit into every container that has the minimum that a node needs', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: baseBytes(true) + neededBytes(), max: 16 * GIB - 1 }),
@@ -51,7 +51,7 @@ describe('the memory of a node', () => {
     )
   })
 
-  it('is shared evenly by the shards that are here now', () => {
+  it('the memory for entries is divided evenly among the shards that the node hosts now', () => {
     const memory = new MemoryBudget(storage, memorySizes(16 * GIB, GIB))
     expect(memory.divideAmong(4)).toBe(true)
     expect(memory.shardEntryBytes()).toBe(GIB / 4)
@@ -62,7 +62,7 @@ describe('the memory of a node', () => {
     expect(memory.shardEntryBytes()).toBe(GIB)
   })
 
-  it('lets in no writes while changed entries take all of their part', () => {
+  it('a node admits no writes while changed entries fill their share of the memory', () => {
     const memory = new MemoryBudget(storage, resolveMemorySizes(container(768 * MIB)))
     memory.setDirtyBytes(1, 40 * MIB)
     expect(memory.admission).toBe('open')
@@ -73,7 +73,7 @@ describe('the memory of a node', () => {
   })
 })
 
-it('slots that come leave room for the changes of clients, also in a small container', () => {
+it('arriving slots leave memory for the writes of clients, even in a small container', () => {
   for (const [bytes, mayStage] of [
     [64 * GIB, 60 * MIB],
     [768 * MIB, 20 * MIB],
@@ -87,7 +87,7 @@ it('slots that come leave room for the changes of clients, also in a small conta
 })
 
 describe('a container that is too small', () => {
-  it('is refused for the entries that were asked for, and named', () => {
+  it('a memory size for entries that does not fit the container or machine is refused, with both sizes in the message', () => {
     expect(() => resolveMemorySizes(container(GIB), GIB)).toThrow(
       'keeping 1024 MiB of entries in memory needs 1823 MiB in total, but the container has 1024 MiB',
     )
@@ -98,7 +98,7 @@ describe('a container that is too small', () => {
       expect(() => resolveMemorySizes(undefined, wrong)).toThrow(RangeError)
   })
 
-  it('is warned of where nothing was asked for', () => {
+  it('a node warns with memory_short if its container is smaller than the minimum', () => {
     expect(memoryShortage(container(128 * MIB))).toEqual({
       code: 'memory_short',
       limitBytes: 128 * MIB,

@@ -52,11 +52,11 @@ function send(metas: readonly EntryMeta[], written: readonly LogEntry[]): readon
   return [payloads, reads]
 }
 
-test('an append of the one entry that was just written carries it without a look into the log', () => {
+test('an append of only the newest entry is built without reading the log', () => {
   expect(send([{ index: 4, term: 2, bytes: 17 }], [entry(4)])).toEqual([['entry 4 of term 2'], 0])
 })
 
-test('an append of any other entries carries what the log has', () => {
+test('an append of any other entries reads them from the log', () => {
   expect(send([{ index: 3, term: 2, bytes: 17 }], [entry(4)])).toEqual([['entry 3 of term 2'], 1])
   // Another term has another entry there.
   expect(send([{ index: 4, term: 2, bytes: 17 }], [entry(4, 1)])).toEqual([['entry 4 of term 2'], 1])
@@ -65,7 +65,7 @@ test('an append of any other entries carries what the log has', () => {
   expect(send(both.slice(1), [entry(3), entry(4)])).toEqual([['entry 4 of term 2'], 1])
 })
 
-test('the newest entry is kept until the state has it, by apply or by a snapshot', () => {
+test('the newest entry is cached until it is applied or covered by a snapshot', () => {
   const source = new EntrySource({
     group: 1,
     clock: { stamp: () => 1 },

@@ -16,7 +16,7 @@ async function leaderWithClient(cluster: TestCluster): Promise<TestClient> {
 }
 
 describe('acknowledgement', () => {
-  it('B11: of a cluster of one waits for its own sync, and survives a power loss', async () => {
+  it('B11: a single node acknowledges a write only after its own sync, and the write survives a power loss', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const machine = cluster.machine('n1')
     const client = await leaderWithClient(cluster)
@@ -38,7 +38,7 @@ describe('acknowledgement', () => {
     expect(valueIn(await cluster.wait(again.get('a')))).toBe('1')
   })
 
-  it('D10: a single node serves what it acknowledged after every restart, with and without checkpoints', async () => {
+  it('D10: a single node serves its acknowledged writes after every restart, with and without checkpoints', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const machine = cluster.machine('n1')
     let client = await leaderWithClient(cluster)
@@ -54,7 +54,7 @@ describe('acknowledgement', () => {
     }
   })
 
-  it('D8: a node that replays its log answers no read from as much as it has replayed', async () => {
+  it('D8: a node that is replaying its log answers no read from the partly replayed state', async () => {
     const cluster = new TestCluster({
       names: ['n1'],
       settings: { checkpointMsMin: 60_000, checkpointMsMax: 60_000 },
@@ -81,7 +81,7 @@ describe('acknowledgement', () => {
     }
   })
 
-  it('G5: is not given while only one of the disks that it needs has synced', async () => {
+  it('G5: a write is not acknowledged until every disk that its quorum needs has synced', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const leader = await cluster.served()
@@ -95,7 +95,7 @@ describe('acknowledgement', () => {
 })
 
 describe('a disk that fails', () => {
-  it('G4: halts the node at a failed sync; nothing more is said and the halt is reported', async () => {
+  it('G4: a failed sync halts the node, which sends no more replies and reports the halt', async () => {
     const cluster = new TestCluster()
     const client = await leaderWithClient(cluster)
     const leader = await cluster.served()
@@ -110,7 +110,7 @@ describe('a disk that fails', () => {
     expect(leader.node?.status().state).toBe('halted')
   })
 
-  it('G4: whose sync fails during recovery makes the start reject', async () => {
+  it('G4: a sync that fails during recovery makes the start reject', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const machine = cluster.machine('n1')
     const client = await leaderWithClient(cluster)
@@ -126,7 +126,7 @@ describe('a disk that fails', () => {
     expect(failed).toBeGreaterThan(2)
   })
 
-  it('G3: of the state store halts the node at a failed checkpoint', async () => {
+  it('G3: a failed checkpoint of the state store halts the node', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     const machine = cluster.machine('n1')
     const client = await leaderWithClient(cluster)
@@ -141,8 +141,8 @@ describe('a disk that fails', () => {
   })
 })
 
-describe('a disk that is slower than those of the followers', () => {
-  it('does not keep their leader, which is always ahead of it, from checkpoints, nor its log from going', async () => {
+describe('a slow disk at the leader', () => {
+  it("a leader whose disk is slower than its followers' disks still checkpoints and compacts its log", async () => {
     const cluster = new TestCluster()
     const leader = await cluster.formed()
     const writer = new Writer(cluster, 1, { pauseMs: 1 })
@@ -162,7 +162,7 @@ describe('a disk that is nearly full (G10)', () => {
     for (const { disk } of cluster.machines) disk.capacityBytes = SMALL_DISK
   }
 
-  it('refuses sets as DISK_FULL, admits deletes and reads, and resumes by itself', async () => {
+  it('a node with a nearly full disk refuses sets as DISK_FULL, serves deletes and reads, and recovers with more space', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     small(cluster)
     const client = await leaderWithClient(cluster)
@@ -182,7 +182,7 @@ describe('a disk that is nearly full (G10)', () => {
     expect(valueIn(await cluster.wait(client.get('c')))).toBe(null)
   })
 
-  it('resumes by itself also where it was the log that filled it, as soon as a checkpoint covers that', async () => {
+  it('a node whose log filled the disk accepts writes again as soon as a checkpoint lets it compact the log', async () => {
     const cluster = new TestCluster({
       names: ['n1'],
       settings: {
@@ -204,7 +204,7 @@ describe('a disk that is nearly full (G10)', () => {
     expect(await set()).toBe('answers')
   })
 
-  it('refuses sets also where only the followers are, and resumes as soon as one of them has space', async () => {
+  it("a leader refuses sets while both followers' disks are nearly full, and resumes when one follower has space", async () => {
     const cluster = new TestCluster()
     small(cluster)
     const client = await leaderWithClient(cluster)
@@ -225,7 +225,7 @@ describe('a disk that is nearly full (G10)', () => {
     expect(valueIn(await cluster.wait(client.get('b')))).toBe(null)
   })
 
-  it('goes on where there is no byte left to note whom it met', async () => {
+  it("a node keeps running if its disk is too full to record a peer's run id", async () => {
     const cluster = new TestCluster()
     small(cluster)
     await cluster.formed()
@@ -239,7 +239,7 @@ describe('a disk that is nearly full (G10)', () => {
     expect(full.halted).toBe(null)
   })
 
-  it('gives leadership to a node with space', async () => {
+  it('a leader whose disk is nearly full transfers leadership to a node with space', async () => {
     const cluster = new TestCluster()
     small(cluster)
     const full = await cluster.formed()

@@ -14,7 +14,7 @@ function requester(): Requester & { readonly heard: string[] } {
 }
 
 describe('proposals', () => {
-  it('E3: a section whose entry was truncated stays open when leadership is lost, it is not refused', () => {
+  it('E3: when leadership is lost, an appended section gets an unknown outcome, even if its entry is truncated', () => {
     const proposals = new Proposals()
     const one = requester()
     proposals.enqueue({ bytes: new Uint8Array(10), requester: one })
@@ -24,7 +24,7 @@ describe('proposals', () => {
     expect(one.heard).toEqual(['open LEADERSHIP_LOST'])
   })
 
-  it('E2: only a different committed entry at its index refuses what was appended', () => {
+  it('E2: an appended section is refused only when a different entry is committed at its index', () => {
     const proposals = new Proposals()
     const one = requester()
     proposals.enqueue({ bytes: new Uint8Array(10), requester: one })
@@ -35,7 +35,7 @@ describe('proposals', () => {
     expect(one.heard).toEqual(['refused NOT_LEADER'])
   })
 
-  it('E9: everything queued is refused and everything appended is open when leadership is lost; nobody hears twice', () => {
+  it('E9: when leadership is lost, queued sections are refused and appended sections get an unknown outcome, each once', () => {
     const proposals = new Proposals()
     const [appended, queued] = [requester(), requester()]
     proposals.enqueue({ bytes: new Uint8Array(10), requester: appended })
@@ -48,7 +48,7 @@ describe('proposals', () => {
     expect(proposals.queuedBytes).toBe(0)
   })
 
-  it('a batch takes its first section whatever its size, and no second one beyond the entry limit', () => {
+  it('a batch takes a first section of any size, but no second section beyond the entry limit', () => {
     const proposals = new Proposals()
     const big = new Uint8Array(limits.entryBytes + 1)
     proposals.enqueue({ bytes: big, requester: requester() })
@@ -58,7 +58,7 @@ describe('proposals', () => {
     expect(proposals.queued).toBe(false)
   })
 
-  it('a section that wants to be alone shares its log entry with none before it and none behind it', () => {
+  it('a section with needsOwnEntry shares its log entry with no other section', () => {
     const proposals = new Proposals()
     for (const needsOwnEntry of [false, true, true, false, false])
       proposals.enqueue({ bytes: new Uint8Array(1), requester: requester(), needsOwnEntry })
@@ -66,7 +66,7 @@ describe('proposals', () => {
     expect(batches).toEqual([1, 1, 1, 2])
   })
 
-  it('E5: sections of one entry hear their own answers in their order', () => {
+  it('E5: each section of a log entry gets its own answers', () => {
     const proposals = new Proposals()
     const [first, second] = [requester(), requester()]
     proposals.enqueue({ bytes: new Uint8Array(1), requester: first })

@@ -114,17 +114,17 @@ function heard(change: (replica: Replica) => void): string[] {
   return steps.map((input) => (input.type === 'message' ? input.message.type : input.type))
 }
 
-it('rule 3: while a snapshot takes the place of its log, a replica follows and leads nobody, and votes', () => {
+it('rule 3: while it installs a snapshot, a replica processes only vote requests and term notices', () => {
   expect(heard(() => {})).toEqual(messages.map(({ type }) => type))
   expect(heard((replica) => (replica.installing = true))).toEqual(['voteRequest', 'termNotice'])
 })
 
-it('a replica that cannot apply any more takes over no leadership', () => {
+it('a stopped replica ignores timeoutNow, so it cannot take over leadership', () => {
   const stopped = heard((replica) => (replica.condition = 'stopped'))
   expect(stopped).toEqual(messages.map(({ type }) => type).filter((type) => type !== 'timeoutNow'))
 })
 
-it('3.10: who is asked to take over has applied the members that it knows to be committed', () => {
+it('3.10: a replica applies its committed configurations before it processes timeoutNow', () => {
   const payload = encodeConfiguration(configuration)
   const entry: LogEntry = { index: 1, term: 3, type: 'configuration', stamp: 1, payload }
   const state = {
@@ -147,7 +147,7 @@ it('3.10: who is asked to take over has applied the members that it knows to be 
   ])
 })
 
-it('is looked at again once it has applied what it had to wait for: something may wait for that at a tick', async () => {
+it('a replica asks for a tick after it has applied an entry that had to wait for rows', async () => {
   const entry: LogEntry = { index: 1, term: 3, type: 'commands', stamp: 1, payload: new Uint8Array(1) }
   const state = {
     appliedIndex: 0,
@@ -166,7 +166,7 @@ it('is looked at again once it has applied what it had to wait for: something ma
 })
 
 it.each([false, true])(
-  'rule 10: a vote leaves when it is on disk, unless that quarantines: %s',
+  'rule 10: a vote is sent once it is on disk, unless the replica was quarantined meanwhile (quarantined: %s)',
   (quarantines) => {
     const hardState = { currentTerm: 3, votedFor: 2 }
     const reply = { to: 2, message: { type: 'voteReply', term: 3, preVote: false, granted: true } } as const
@@ -184,7 +184,7 @@ it.each([false, true])(
   },
 )
 
-it('what moves slots does not wait for the log entry before it, as clients wait for those slots', () => {
+it('a section that moves slots is proposed without waiting for the previous log entry to commit', () => {
   const { replica, steps } = start(({ type }) =>
     type === 'propose' ? { ...nothing, dropped: 'transferring' } : nothing,
   )

@@ -44,8 +44,8 @@ function receiving(term = TERM): {
   }
 }
 
-describe('a replica', () => {
-  it('has caught up once it has applied the first commit index that its leader gave it whole', () => {
+describe('catching up', () => {
+  it('a replica has caught up once it has applied the first uncapped commit index from its leader', () => {
     const world = receiving()
     expect(world.receiver.hasCaughtUp(SELF, 1_000)).toBe(false)
     world.beat(50, false)
@@ -56,7 +56,7 @@ describe('a replica', () => {
     expect(world.receiver.hasCaughtUp(SELF + 1, 1_000)).toBe(false)
   })
 
-  it('D9: has not caught up with what is capped by what it is known to hold: that may be less than it showed', () => {
+  it('D9: applying a capped commit index does not count as catching up', () => {
     const world = receiving()
     world.beat(50, true)
     expect(world.receiver.hasCaughtUp(SELF, 50)).toBe(false)
@@ -66,7 +66,7 @@ describe('a replica', () => {
     expect(world.receiver.hasCaughtUp(SELF, 60)).toBe(true)
   })
 
-  it('D9: takes no word of a leader whose term is not its own: that may have missed what it showed', () => {
+  it('D9: a commit index from a leader of an older term does not count for catching up', () => {
     const world = receiving(TERM - 1)
     world.beat(50, false)
     world.beat(51, false)

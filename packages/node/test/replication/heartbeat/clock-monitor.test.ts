@@ -21,7 +21,7 @@ function watched(): {
 }
 
 describe('the clocks of a node', () => {
-  it('that run side by side void no lease', () => {
+  it('no lease is voided while the wall clock and the monotonic clock advance together', () => {
     const { watch, at, pass } = watched()
     const sentAt = at.now
     for (let ticks = 0; ticks < 20; ticks += 1) {
@@ -38,7 +38,7 @@ describe('the clocks of a node', () => {
     [-50, false],
     [-51, true],
   ])(
-    'D6: that disagree by %i ms since a heartbeat left: void is %s, at the read and without any timer',
+    'D6: a wall-clock jump of %i ms since a heartbeat was sent voids the lease: %s (checked at the read)',
     (by, isVoid) => {
       const { watch, at, pass } = watched()
       const sentAt = at.now
@@ -49,7 +49,7 @@ describe('the clocks of a node', () => {
     },
   )
 
-  it('D6: that disagree once in each direction have drifted apart by the sum since then', () => {
+  it('D6: wall-clock jumps in opposite directions do not cancel out for a heartbeat that was sent between them', () => {
     const { watch, at, pass } = watched()
     at.wall += 40
     watch.check()
@@ -59,7 +59,7 @@ describe('the clocks of a node', () => {
     expect(watch.leaseVoidedAt()).toBeGreaterThanOrEqual(sentAt)
   })
 
-  it('are believed again for what leaves later', () => {
+  it('after a wall-clock jump, leases and ages that start later are trusted again', () => {
     const { watch, at, pass } = watched()
     at.wall += 3_600_000
     const voidedAt = watch.leaseVoidedAt()
@@ -71,8 +71,8 @@ describe('the clocks of a node', () => {
   })
 })
 
-describe('a stall', () => {
-  it('D6: voids what left before its end, also for a read that is handled before the timer', () => {
+describe('event-loop stalls', () => {
+  it('D6: a stall voids the leases from before its end, even for a read that is handled before the next tick', () => {
     const { watch, at, pass } = watched()
     const sentAt = at.now
     pass(100)
@@ -84,7 +84,7 @@ describe('a stall', () => {
     expect(watch.leaseVoidedAt()).toBe(at.now - 40)
   })
 
-  it('takes nothing from an age: the clock that measures it went on', () => {
+  it('a stall does not invalidate the age of a stale read, because the monotonic clock kept running', () => {
     const { watch, pass } = watched()
     pass(5_000)
     expect(watch.trustedAge(5_000)).toBe(5_000)

@@ -63,8 +63,8 @@ class Follower {
   }
 }
 
-describe('a heartbeat', () => {
-  it('confirms no leader whose term is not on disk yet (rule 1), and confirms it when it is', () => {
+describe('received heartbeats', () => {
+  it("a follower confirms a leader's heartbeat only after the leader's term is on its disk (rule 1)", () => {
     const follower = new Follower()
     expect(follower.hear(1)).toEqual([GROUP])
     expect(follower.raft.currentTerm).toBe(3)
@@ -74,7 +74,7 @@ describe('a heartbeat', () => {
     expect(follower.receiver.isQuiesced(GROUP)).toBe(true)
   })
 
-  it('that arrives again or late is no sign of life and has no answer (rule 5)', () => {
+  it('a repeated or late heartbeat gets no answer and does not reset the election timeout (rule 5)', () => {
     const follower = new Follower()
     follower.raft.durableTerm = 3
     follower.hear(7)
@@ -88,7 +88,7 @@ describe('a heartbeat', () => {
     expect(follower.receiver.isQuiesced(GROUP)).toBe(false)
   })
 
-  it('D4: reports how old a state may be, with the time in which nobody has confirmed its leader', () => {
+  it("D4: the age of a follower's state includes the time since a quorum last confirmed its leader", () => {
     const follower = new Follower()
     const { receiver, raft } = follower
     raft.durableTerm = 3

@@ -52,7 +52,7 @@ class Sender {
 }
 
 describe('pair heartbeats', () => {
-  it('B15: send the led set again to a receiver that has forgotten it, though it had answered it', () => {
+  it('B15: the list of led groups is sent again to a peer that has forgotten it', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     sender.pairs.answered('p', answerTo(sender.beat()))
@@ -64,7 +64,7 @@ describe('pair heartbeats', () => {
     expect(again.commits).toMatchObject([{ group: 1, commitIndex: 5 }])
   })
 
-  it('report how long a peer takes to answer, and that one is of no use that does not confirm all', () => {
+  it("latencyOf reports a peer's response time, and Infinity for a peer that does not confirm all groups", () => {
     const sender = new Sender()
     expect(sender.pairs.latencyOf('p')).toBe(Infinity)
     sender.pairs.lead(1, [led(1)])
@@ -81,7 +81,7 @@ describe('pair heartbeats', () => {
     expect(sender.pairs.latencyOf('p')).toBe(0)
   })
 
-  it('name the led set by number once the receiver has answered it, and send it in full until then', () => {
+  it('heartbeats carry the full list of led groups until the peer has answered it, and then only its number', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     const first = sender.beat()
@@ -96,7 +96,7 @@ describe('pair heartbeats', () => {
     expect(changed.setNumber).toBe(second.setNumber + 1)
   })
 
-  it('confirm the groups of the set that was sent, less the exceptions, and each heartbeat only once', () => {
+  it('a heartbeat answer confirms every group in the heartbeat except the groups that it lists, and counts only once', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     sender.pairs.lead(2, [led(2)])
@@ -110,7 +110,7 @@ describe('pair heartbeats', () => {
     expect(sender.stepped).toHaveLength(1)
   })
 
-  it('an answer about another set, an unknown sequence or an unknown peer confirms nothing', () => {
+  it('a heartbeat answer with a wrong set number, an unknown sequence or an unknown sender confirms nothing', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     const heartbeat = sender.beat()
@@ -120,7 +120,7 @@ describe('pair heartbeats', () => {
     expect(sender.stepped).toEqual([])
   })
 
-  it('A6: a late answer to an older heartbeat after a newer one was answered confirms nothing', () => {
+  it('A6: a late answer to an older heartbeat confirms nothing once a newer heartbeat was answered', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     const older = sender.beat()
@@ -129,7 +129,7 @@ describe('pair heartbeats', () => {
     expect(sender.pairs.answered('p', answerTo(older))).toBe(false)
   })
 
-  it('an answer to a heartbeat that left before the group was led confirms it not', () => {
+  it('a heartbeat answer does not confirm a group that the node began to lead after the heartbeat was sent', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     sender.pairs.answered('p', answerTo(sender.beat()))
@@ -141,7 +141,7 @@ describe('pair heartbeats', () => {
     expect(sender.pairs.isQuiesced(2, 1)).toBe(false)
   })
 
-  it('step a leader with the first confirmation, and with the newest one when it is next stepped', () => {
+  it('a leader gets the first confirmation at once, and only the newest confirmation when it is next stepped', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     for (let beats = 0; beats < 5; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
@@ -152,7 +152,7 @@ describe('pair heartbeats', () => {
     expect(sender.rounds(1)).toEqual([1, 5])
   })
 
-  it('step a leader with the last confirmation before an exception, and with the first one after it', () => {
+  it("a leader is stepped with a peer's last confirmation before a gap in its confirmations, and with the first after it", () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     for (let beats = 0; beats < 3; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
@@ -164,7 +164,7 @@ describe('pair heartbeats', () => {
     expect(sender.rounds(1)).toEqual([1, 3, 6])
   })
 
-  it('step a leader with the last confirmation when the peer has been silent as long as CheckQuorum allows', () => {
+  it("a leader gets a peer's last confirmation when that peer has been silent for the CheckQuorum timeout", () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     for (let beats = 0; beats < 3; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
@@ -177,7 +177,7 @@ describe('pair heartbeats', () => {
     expect([sender.pairs.isQuiesced(1, 1), sender.ticking]).toEqual([false, [1]])
   })
 
-  it('B15: repeat a commit index until it is answered, and all of them after a reconnect', () => {
+  it('B15: heartbeats repeat a commit index until it is answered, and repeat all commit indexes after a reconnect', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1)])
     expect(sender.beat().commits).toHaveLength(1)
@@ -194,7 +194,7 @@ describe('pair heartbeats', () => {
     expect(after.sequence).toBe(5)
   })
 
-  it('report a commit index again that was reported, superseded unanswered, and is the old one again', () => {
+  it('a commit index that the peer has answered is sent again if a different, unanswered index was sent in between', () => {
     const sender = new Sender()
     sender.pairs.lead(1, [led(1, 1, 5, true)])
     sender.pairs.answered('p', answerTo(sender.beat()))

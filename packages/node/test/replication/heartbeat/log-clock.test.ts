@@ -10,7 +10,7 @@ import { agreedTime, type QuorumTime, LogClock } from '../../../src/replication/
 /** The time that all clocks show. */
 const all = (wallMs: number): QuorumTime => ({ reached: wallMs, atMost: wallMs })
 
-it('the clock of a leader carries on what its nodes agreed on, and they are looked at at most every 10 ms', () => {
+it("a leader's clock extrapolates the agreed time, and polls it at most every 10 ms", () => {
   let nowMs = 0
   let ahead = 5_000
   let polls = 0
@@ -39,7 +39,7 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
   expect([clock.read(), polls]).toEqual([9_010, 2])
 })
 
-it('a node knows by how much its own clock is off, unless nobody can tell which one is', () => {
+it('a node reports how far its clock is from the agreed time, or null if too few peers are heard', () => {
   const ahead = (own: number, ...others: readonly number[]): number | null => {
     const heard = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => own })
     heard.setMembers(new Set(others.map((_, at) => `n${at}`)))
@@ -54,7 +54,7 @@ it('a node knows by how much its own clock is off, unless nobody can tell which 
   expect(ahead(1_000)).toBe(0)
 })
 
-it('groups on the same nodes share their clock, and a leader follows its members to other nodes at once', () => {
+it("groups on the same nodes share one agreed clock, and a leader's clock follows changes of its members at once", () => {
   const peerHealth = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => 1_000 })
   peerHealth.setMembers(new Set(['a', 'b', 'c']))
   for (const [peer, wallMs] of Object.entries({ a: 1_000, b: 9_000, c: 9_000 }))
@@ -91,21 +91,21 @@ it('groups on the same nodes share their clock, and a leader follows its members
 })
 
 describe('the log clock', () => {
-  it('starts at the stamp of the last entry in the log and flows with monotonic time', () => {
+  it('the log clock starts at the stamp of the last log entry and advances with monotonic time', () => {
     const clock = new LogClock()
     clock.begin(1_000, 50)
     expect(clock.stamp(50, null)).toBe(1_000)
     expect(clock.stamp(80, null)).toBe(1_030)
   })
 
-  it('is pulled up by an agreed clock that is ahead', () => {
+  it('the log clock jumps forward to an agreed clock that is ahead', () => {
     const clock = new LogClock()
     clock.begin(1_000, 0)
     expect(clock.read(10, all(5_000))).toBe(5_000)
     expect(clock.read(20, all(5_005))).toBe(5_010)
   })
 
-  it('is held at the agreed clock plus the tolerated skew when it runs ahead', () => {
+  it('a log clock that runs fast is capped at the agreed clock plus the tolerated skew', () => {
     const clock = new LogClock()
     clock.begin(1_000, 0)
     clock.read(0, all(10_000))
@@ -121,22 +121,25 @@ describe('the log clock', () => {
     [2, 7],
     [1.083, 1],
     [1.01, 3],
-  ])('is held under steady writes by a leader whose clocks run %s times as fast', (rate, gapMs) => {
-    const clock = new LogClock()
-    clock.begin(0, 0)
-    let heard = [{ wallMs: 0, receivedAt: 0 }]
-    let worst = 0
-    for (let right = 0; right <= 60_000; right += gapMs) {
-      const now = right * rate
-      // The others report their clocks with each heartbeat. In between the leader carries them on by its own clock.
-      if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, receivedAt: now }))
-      const stamp = clock.stamp(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
-      worst = Math.max(worst, stamp - right)
-    }
-    expect(worst).toBeLessThanOrEqual(limits.clockSkewMs + 100)
-  })
+  ])(
+    "under steady writes, the log clock stays near the true time if the leader's clocks run %s times as fast",
+    (rate, gapMs) => {
+      const clock = new LogClock()
+      clock.begin(0, 0)
+      let heard = [{ wallMs: 0, receivedAt: 0 }]
+      let worst = 0
+      for (let right = 0; right <= 60_000; right += gapMs) {
+        const now = right * rate
+        // The others report their clocks with each heartbeat. In between the leader carries them on by its own clock.
+        if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, receivedAt: now }))
+        const stamp = clock.stamp(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
+        worst = Math.max(worst, stamp - right)
+      }
+      expect(worst).toBeLessThanOrEqual(limits.clockSkewMs + 100)
+    },
+  )
 
-  it('does not stand still for as long as a wrong clock is behind what was read', () => {
+  it('the log clock keeps running if a wrong clock pulls the agreed time back', () => {
     // One of the two clocks that are left is half a minute behind, and nothing was written for a minute.
     const clock = new LogClock()
     clock.begin(0, 0)
@@ -146,7 +149,7 @@ describe('the log clock', () => {
     expect(clock.read(61_700, { reached: 31_700, atMost: 61_700 })).toBe(stamp + 1_000)
   })
 
-  it('comes back to the agreed clock when it is far ahead, a tenth slower than that, and without standing still', () => {
+  it('a log clock that is far ahead runs 10% slower, without stopping, until it meets the agreed clock', () => {
     const clock = new LogClock()
     clock.begin(5_000, 0)
     let before = 5_000
@@ -160,7 +163,7 @@ describe('the log clock', () => {
     expect([Math.min(...steps), Math.max(...steps)]).toEqual([90, 90])
   })
 
-  it('never goes back, and a stamp is never below an earlier stamp, whatever the agreed clocks do', () => {
+  it('the log clock and its stamps never go back, whatever the agreed clocks do', () => {
     const step = fc.record({
       elapsed: fc.integer({ min: 0, max: 5_000 }),
       agreed: fc.option(
@@ -198,12 +201,12 @@ describe('the agreed wall clock', () => {
     receivedAt,
   })
 
-  it('is what a majority has reached, carried forward', () => {
+  it('the agreed time is the latest time that a majority of the clocks has reached, extrapolated to now', () => {
     expect(agreedTime([at(100), at(3_600_000), at(200)], 0)).toEqual(all(200))
     expect(agreedTime([at(100, 0), at(150, 50), at(90, 0)], 100)).toEqual(all(200))
   })
 
-  it('lies between two clocks where some are not heard', () => {
+  it('the agreed time is a range between two clocks if some nodes are not heard', () => {
     expect(agreedTime([at(100), at(3_600_000), null], 0)).toEqual({ reached: 100, atMost: 3_600_000 })
     expect(agreedTime([at(100), at(200), at(3_600_000), null, null], 0)).toEqual({
       reached: 100,
@@ -211,16 +214,16 @@ describe('the agreed wall clock', () => {
     })
   })
 
-  it('is unknown without a majority heard within the longest election timeout', () => {
+  it('the agreed time is unknown unless a majority was heard within the longest election timeout', () => {
     expect(agreedTime([at(100), null, null], 0)).toBeNull()
     expect(agreedTime([at(100, 1_000), at(100, 0), null], 1_000)).toBeNull()
   })
 
-  it('is the own clock in a cluster of one', () => {
+  it("in a cluster of one node, the agreed time is that node's clock", () => {
     expect(agreedTime([at(77)], 0)).toEqual(all(77))
   })
 
-  it('does not count a clock that was right or wrong long ago, and comes only now', () => {
+  it("the agreed time ignores a peer's clock reading that arrives after a long delay", () => {
     const HOUR = 3_600_000
     let nowMs = 10_000
     const heard = new PeerHealth('own', {

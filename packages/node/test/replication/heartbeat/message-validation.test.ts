@@ -9,7 +9,7 @@ const isBelieved = (currentTerm: number, term: number): boolean =>
     { group: 1, from: 2, to: 1, message: { type: 'termNotice', term }, payloads: [] },
   ) === null
 
-it('a term that one replica was talked into is believed by those some terms behind it, so that they still meet', () => {
+it('a large jump in term that one replica accepts is also accepted by replicas a few terms behind it', () => {
   for (const talkedInto of [4, 1_000])
     for (const jump of [1, limits.termsPerEra - 2_000, limits.termsPerEra, 2 * limits.termsPerEra - 2_000]) {
       expect(isBelieved(talkedInto, talkedInto + jump)).toBe(true)
@@ -17,7 +17,7 @@ it('a term that one replica was talked into is believed by those some terms behi
     }
 })
 
-it('a term that no number of elections reaches is refused', () => {
+it('a term that no realistic number of elections could reach is refused', () => {
   expect(isBelieved(1, 2 * limits.termsPerEra)).toBe(false)
   expect(isBelieved(1, limits.termMax)).toBe(false)
   expect(isBelieved(limits.termMax - 1, limits.termMax)).toBe(true)

@@ -66,8 +66,8 @@ function play({ seed, lossy, faults }: Scenario, lazy: boolean): QuietWorld {
   return world
 }
 
-describe('quiet groups', () => {
-  test('vote, lead, commit, read and step down as if every heartbeat and every answer had been stepped', () => {
+describe('quiesced groups', () => {
+  test('quiesced groups vote, lead, commit, read and step down exactly as groups that process every heartbeat', () => {
     const seen = { steps: [0, 0], elections: 0, reads: 0 }
     fc.assert(
       fc.property(scenario, (given) => {
@@ -88,7 +88,7 @@ describe('quiet groups', () => {
     expect(seen.steps[0]).toBeLessThan((seen.steps[1] ?? 0) / 2)
   })
 
-  test('report an age of what they would show to stale reads that no commit anywhere contradicts', () => {
+  test('the age that a quiesced replica reports for stale reads is never contradicted by a commit elsewhere', () => {
     const ages: number[] = []
     fc.assert(
       fc.property(scenario, (given) => {
@@ -100,7 +100,7 @@ describe('quiet groups', () => {
     expect(ages.toSorted((left, right) => left - right)[ages.length >> 1]).toBeLessThan(200)
   })
 
-  test('of an idle cluster are not stepped at all, however many they are', () => {
+  test('the groups of an idle cluster are not stepped at all, however many there are', () => {
     const world = new QuietWorld(7, true, 40, 0)
     world.run(3_000)
     const before = world.steps
@@ -109,7 +109,7 @@ describe('quiet groups', () => {
     for (let group = 1; group <= 40; group += 1) expect(world.leaders(group)).toHaveLength(1)
   })
 
-  test('A15: whose followers fall silent lose their leader after the time that CheckQuorum allows, not later', () => {
+  test('A15: a quiesced leader whose followers fall silent steps down within the CheckQuorum timeout', () => {
     const world = new QuietWorld(7, true, 5, 0)
     world.run(3_000)
     const [leader] = world.leaders(1)

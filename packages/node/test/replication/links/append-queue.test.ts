@@ -11,7 +11,7 @@ const indexOf = (queue: AppendQueue): [number, number] | null => {
 }
 
 describe('the queue of appends', () => {
-  it('never holds more than its bytes, except one message of any size', () => {
+  it('the append queue never exceeds its byte limit, except for a single message of any size', () => {
     const step = fc.oneof(fc.record({ group: fc.nat(5), bytes: fc.nat(600) }), fc.constant('take' as const))
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
@@ -42,7 +42,7 @@ describe('the queue of appends', () => {
     expect(queue.bytes).toBe(groupMessageBytesMax(append(1, 5_000)))
   })
 
-  it('gives all at once in the order in which it would give one after the other', () => {
+  it('takeAll returns the appends in the same order as repeated take calls', () => {
     const step = fc.oneof(fc.nat(4), fc.constant('take' as const))
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -62,7 +62,7 @@ describe('the queue of appends', () => {
     )
   })
 
-  it('gives each group its turn', () => {
+  it('the append queue serves its groups in round-robin order', () => {
     const queue = new AppendQueue(100_000)
     for (let index = 1; index <= 3; index += 1)
       for (const group of [7, 8]) queue.put(append(group, 10, index))
@@ -75,7 +75,7 @@ describe('the queue of appends', () => {
     expect(order).toEqual([7, 8, 9, 7, 8, 7, 8])
   })
 
-  it('takes the room for a small group from the one that holds most', () => {
+  it('a full append queue makes room for a small group by dropping from the largest group', () => {
     const queue = new AppendQueue(10_000)
     for (let index = 1; index <= 20; index += 1) queue.put(append(1, 1_000, index))
     queue.put(append(2, 100))
@@ -87,7 +87,7 @@ describe('the queue of appends', () => {
     expect(groups).toEqual(new Set([1, 2]))
   })
 
-  it('serves every one of many equal groups that all ask again and again, within a bounded number of turns', () => {
+  it('the append queue starves none of many groups that keep appending', () => {
     const queue = new AppendQueue(4 * groupMessageBytesMax(append(1, 1_000)))
     const served = new Map<number, number>()
     for (let round = 0; round < 400; round += 1) {

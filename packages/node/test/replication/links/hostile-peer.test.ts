@@ -186,11 +186,19 @@ async function formed(): Promise<{ cluster: TestCluster; leader: string; absent:
   }
 }
 
-describe('a peer that is known', () => {
+describe('bad frames from peers', () => {
   it.each([
-    ['is cut off, and nothing else happens, after', refused, ['welcome', 'BAD_FRAME', 'closed']],
-    ['is listened to on, and nothing happens, after', harmless, ['welcome']],
-  ] as const)('B3 %s', async (_, cases, expected) => {
+    [
+      "that sends an invalid frame is disconnected, and the shard's state does not change",
+      refused,
+      ['welcome', 'BAD_FRAME', 'closed'],
+    ],
+    [
+      "that sends a harmless frame stays connected, and the shard's state does not change",
+      harmless,
+      ['welcome'],
+    ],
+  ] as const)('B3 a known peer %s', async (_, cases, expected) => {
     const { cluster, leader, absent, facts } = await formed()
     const state = (): unknown => {
       const { term, lastIndex, commitIndex, role, state: condition } = cluster.machine(leader).shard(1) ?? {}
@@ -216,7 +224,7 @@ describe('a peer that is known', () => {
   })
 
   it.each(['excluded', 'claim', 'settle'] as const)(
-    'is an unknown peer, and nothing comes of its %s',
+    "an unknown peer's %s message has no effect",
     async (what) => {
       const { cluster, leader, facts } = await formed()
       const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
@@ -243,7 +251,7 @@ describe('a peer that is known', () => {
     },
   )
 
-  it('is an unknown peer, and nobody follows the newer map that it brings; a member is believed', async () => {
+  it('a node adopts a newer map from a member, but not from an unknown peer', async () => {
     const { cluster, leader, absent } = await formed()
     const held = cluster.machine(leader).status()
     const { clusterId, mapEpoch } = held ?? { clusterId: null, mapEpoch: 0 }
@@ -279,7 +287,7 @@ describe('a peer that is known', () => {
     expect(await dialsAfter(peerHello(cluster, absent, leader))).toBeGreaterThan(0)
   })
 
-  it('may not make an unknown peer of its own choice join', async () => {
+  it("an unknown peer that sends a join for another node's directory is disconnected", async () => {
     const { cluster, leader } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
     const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
@@ -306,15 +314,27 @@ describe('a peer that is known', () => {
 })
 
 const hellos: readonly (readonly [string, Partial<PeerHello>, string])[] = [
-  ['F4: of another cluster', { clusterId: 'c'.repeat(32) }, 'WRONG_CLUSTER'],
-  ['F4: that looks for another node', { to: 'd'.repeat(32) }, 'WRONG_NODE'],
-  ['of versions above', { protocolMin: 2, protocolMax: 9 }, 'PROTOCOL_VERSION'],
-  ['of a range around', { protocolMin: 1, protocolMax: 9 }, 'welcome'],
-  ['with features that nobody knows yet', { features: 0xffff_ffff }, 'welcome'],
+  [
+    'from another cluster is answered with WRONG_CLUSTER (F4)',
+    { clusterId: 'c'.repeat(32) },
+    'WRONG_CLUSTER',
+  ],
+  ['that is meant for another node is answered with WRONG_NODE (F4)', { to: 'd'.repeat(32) }, 'WRONG_NODE'],
+  [
+    'with only newer protocol versions is answered with PROTOCOL_VERSION',
+    { protocolMin: 2, protocolMax: 9 },
+    'PROTOCOL_VERSION',
+  ],
+  [
+    "whose range of versions includes the node's version is welcomed",
+    { protocolMin: 1, protocolMax: 9 },
+    'welcome',
+  ],
+  ['with unknown feature bits is welcomed', { features: 0xffff_ffff }, 'welcome'],
 ]
 
-describe('a caller at the peer port', () => {
-  it.each(hellos)('%s is answered with a word that says so', async (_, change, word) => {
+describe('callers at the peer port', () => {
+  it.each(hellos)('a hello %s', async (_, change, word) => {
     const { cluster, leader, absent } = await formed()
     const caller = new HostileCaller(cluster, 'peer', leader, [peerHello(cluster, absent, leader, change)])
     await cluster.run(10)
@@ -322,7 +342,7 @@ describe('a caller at the peer port', () => {
     expect(caller.closed).toBe(word !== 'welcome')
   })
 
-  it('F4: in the name of the very node it calls, or of an earlier boot, is refused', async () => {
+  it("F4: a hello is refused if it claims the called node's own identity or an earlier boot", async () => {
     const { cluster, leader, absent } = await formed()
     const own = new HostileCaller(cluster, 'peer', leader, [peerHello(cluster, leader, leader)])
     const old = new HostileCaller(cluster, 'peer', leader, [peerHello(cluster, absent, leader, { boot: 0 })])
@@ -332,8 +352,8 @@ describe('a caller at the peer port', () => {
   })
 })
 
-describe('a connection that says nothing', () => {
-  it('is closed after five seconds, on the peer port within a tick more; one that has said hello is not', async () => {
+describe('silent connections', () => {
+  it('a connection that sends no hello is closed after five seconds, or one tick later on the peer port', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     await cluster.formed()
     const client = new HostileCaller(cluster, 'client', 'n1', [])
@@ -351,19 +371,22 @@ describe('a connection that says nothing', () => {
   })
 })
 
-describe('a client', () => {
+describe('clients', () => {
   it.each([
     ['above', { protocolMin: 2, protocolMax: 3 }, ['PROTOCOL_VERSION', 'closed']],
     ['around', { protocolMin: 1, protocolMax: 3 }, ['welcome']],
-  ] as const)('of versions %s ours', async (_, range, heard) => {
-    const cluster = new TestCluster({ names: ['n1'] })
-    await cluster.formed()
-    const caller = new HostileCaller(cluster, 'client', 'n1', [clientHello(range)])
-    await cluster.run(10)
-    expect(caller.heard).toEqual(heard)
-  })
+  ] as const)(
+    "a client whose protocol versions lie %s the node's version is welcomed only if the ranges overlap",
+    async (_, range, heard) => {
+      const cluster = new TestCluster({ names: ['n1'] })
+      await cluster.formed()
+      const caller = new HostileCaller(cluster, 'client', 'n1', [clientHello(range)])
+      await cluster.run(10)
+      expect(caller.heard).toEqual(heard)
+    },
+  )
 
-  it('is refused as LATE, with the time, what may happen more than 60 s from now or is an open in the past', async () => {
+  it('a write whose notAfter is over 60 s ahead, or an openSession whose notAfter has passed, is refused as LATE', async () => {
     const cluster = new TestCluster({ names: ['n1'] })
     await cluster.formed()
     const client = await cluster.client('n1')

@@ -23,7 +23,7 @@ async function untilHeartbeatOf(cluster: TestCluster, name: string): Promise<voi
   await cluster.until('a heartbeat has arrived', () => cluster.followers(1).every(hasHeard))
 }
 
-it('nodes at rest send each other five heartbeats a second, and little else', async () => {
+it('idle nodes send each other five heartbeats a second, and few other frames', async () => {
   const cluster = await resting(1, ['n1', 'n2', 'n3'])
   const frames = new Map<string, number>()
   cluster.hub.setFault((_from, _to, bytes) => {
@@ -40,7 +40,7 @@ it('nodes at rest send each other five heartbeats a second, and little else', as
 })
 
 it.each([[['n1', 'n2']], [['n1', 'n2', 'n3']]])(
-  'a leader at rest goes on leading after 400 ms without a peer: %j',
+  'an idle leader keeps its term after 400 ms of isolation, with the nodes %j',
   async (names) => {
     for (let seed = 1; seed <= 4; seed += 1) {
       const cluster = await resting(seed, names)
@@ -57,7 +57,7 @@ it.each([[['n1', 'n2']], [['n1', 'n2', 'n3']]])(
   },
 )
 
-it('a node keeps its link to a living peer, far away, whose own link back is dead', async () => {
+it("a node keeps its link to a distant live peer, even if that peer's own link back is dead", async () => {
   for (let seed = 1; seed <= 4; seed += 1) {
     const cluster = await resting(seed, ['n1', 'n2', 'n3'], 110)
     const [first] = cluster.machines

@@ -81,21 +81,21 @@ function predateAddressHints(name: string): void {
 const MAP_SAVED_MS = 2_000
 const elsewhere = { n1: 'x1', n2: 'x2', n3: 'x3' }
 
-describe('a cluster whose nodes come back elsewhere', () => {
-  it('all at once, with a bootstrap list that names where they are now, finds itself', async () => {
+describe('nodes that restart at new addresses', () => {
+  it('the cluster reconnects if all nodes move at once and the bootstrap list names their new addresses', async () => {
     const cluster = await withValue()
     for (const machine of move(cluster, elsewhere)) machine.start()
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('all at once, with addresses to join that name where they are now, finds itself', async () => {
+  it('the cluster reconnects if all nodes move at once and the join list names their new addresses', async () => {
     const cluster = await withValue()
     const join = Object.values(elsewhere).map(peerAddress)
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [], join })
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('all at once, each told of one other only, finds itself', async () => {
+  it('the cluster reconnects if all nodes move at once and each knows the new address of only one other node', async () => {
     const cluster = await withValue()
     const machines = move(cluster, elsewhere)
     for (const [at, machine] of machines.entries())
@@ -103,19 +103,19 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('two of three at once, while the third stays and was told of nothing, finds itself', async () => {
+  it('the cluster reconnects if two of three nodes move at once and the third is not told', async () => {
     const cluster = await withValue()
     for (const machine of move(cluster, { n1: 'x1', n2: 'x2' })) machine.start()
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('all that vote, while a node without a vote stays and nobody was told of anything, finds itself', async () => {
+  it('the cluster reconnects without any new flags if all voters move and a node without a vote stays', async () => {
     const cluster = await withBystander()
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('at their first addresses finds itself through a node that has missed both moves', async () => {
+  it('nodes that move away and back reconnect through a node that missed both moves', async () => {
     const cluster = await withBystander()
     const bystander = cluster.machine('n4')
     bystander.crash({ powerLoss: false })
@@ -131,7 +131,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('finds a member through a node that learns of that member only after its call', async () => {
+  it('a node finds a member through a third node that learns of the member only after the first node has called', async () => {
     const cluster = await withBystander()
     const bystander = cluster.machine('n4')
     bystander.crash({ powerLoss: false })
@@ -151,7 +151,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect(cluster.leader(META_GROUP)).toBeNull()
   })
 
-  it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
+  it('the cluster finds a moved node of an older release, and sends it no address hints, which it cannot read', async () => {
     predateAddressHints('n1')
     const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
     const reported = new Set<string>()
@@ -164,7 +164,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect([...reported].toSorted()).toEqual(['n2', 'n3', 'n4'])
   })
 
-  it('finds a node of an older release that another node had reached before the others started', async () => {
+  it('the cluster finds a moved node of an older release that reached one node before the others started', async () => {
     predateAddressHints('n1')
     const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
     const [older, ...later] = move(cluster, elsewhere)
@@ -178,7 +178,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('having swapped their addresses finds itself, whatever the flags say', async () => {
+  it('the cluster reconnects after its nodes swap addresses, with or without a bootstrap list', async () => {
     for (const bootstrap of [undefined, []]) {
       const cluster = await withValue()
       const machines = move(cluster, { n1: 'n2', n2: 'n3', n3: 'n1' })
@@ -187,7 +187,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     }
   })
 
-  it('behind names that mean other places now finds itself', async () => {
+  it('the cluster reconnects if the advertised host names now resolve to other addresses', async () => {
     const cluster = new TestCluster()
     const named = (name: string) => ({
       peerAdvertise: peerAddress(`name-${name}`),
@@ -209,7 +209,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
       expect(reported).toBe(peerAddress(`name-${name}`))
   })
 
-  it('while the network is apart is whole when that has healed', async () => {
+  it('nodes that move during a partition reconnect when the partition heals', async () => {
     const cluster = await withValue({ names: ['n1', 'n2', 'n3', 'n4', 'n5'] })
     const machines = move(cluster, { ...elsewhere, n4: 'x4', n5: 'x5' })
     cluster.hub.partition((from, to) => ['n1', 'n2'].includes(from) !== ['n1', 'n2'].includes(to))
@@ -222,7 +222,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('that can only be called, or only call, finds itself', async () => {
+  it('the cluster reconnects if only one node knows the new addresses of the others', async () => {
     const cluster = await withValue()
     for (const machine of move(cluster, elsewhere))
       machine.start(machine.name === 'n1' ? {} : { bootstrap: [] })
@@ -240,8 +240,8 @@ async function areUnmoved(cluster: TestCluster, unknownPeer: Machine): Promise<v
   expect([ids.size, ids.has(unknownPeer.status()?.clusterId)]).toEqual([1, false])
 }
 
-describe('an old address', () => {
-  it('at which another cluster has a node now changes nothing for either', async () => {
+describe('old addresses', () => {
+  it("a node of another cluster at a member's old address affects neither cluster", async () => {
     const cluster = await withValue()
     const moved = move(cluster, elsewhere)
     const unknownPeer = cluster.extra('n1', 'stranger')
@@ -252,7 +252,7 @@ describe('an old address', () => {
     expect(unknownPeer.status()?.nodes).toMatchObject([{ name: 'n1', peerAddress: peerAddress('n1') }])
   })
 
-  it('at which a blank node waits changes nothing', async () => {
+  it("a blank node at a member's old address does not affect the cluster and does not join it", async () => {
     const cluster = await withValue()
     const moved = move(cluster, elsewhere)
     const unknownPeer = cluster.extra('n1', 'stranger')
@@ -262,7 +262,7 @@ describe('an old address', () => {
     expect(unknownPeer.status()?.clusterId).toBe(null)
   })
 
-  it('at which an old copy of the directory runs changes nothing: the copy halts', async () => {
+  it("an old copy of a member's directory at its old address halts, and the cluster keeps its data", async () => {
     const cluster = await withValue()
     const victim = cluster.machine('n1')
     const unknownPeer = cluster.extra('n1', 'stranger')
@@ -279,7 +279,7 @@ describe('an old address', () => {
     expect(await kept(cluster)).toBe('yes')
   })
 
-  it('at which an old copy runs when all come back elsewhere changes nothing, whoever meets it first', async () => {
+  it("an old copy at a member's old address halts even if the other nodes meet it before the real member", async () => {
     const cluster = await withValue()
     const victim = cluster.machine('n1')
     const unknownPeer = cluster.extra('n1', 'stranger')
@@ -297,26 +297,30 @@ describe('an old address', () => {
   })
 })
 
-describe('a node that reports a wrong address of itself', () => {
-  it.each(['nowhere', 'n2'])('(%s) is found all the same, also by who comes back later', async (wrong) => {
-    const cluster = await withValue()
-    const [first, second, third] = cluster.machines
-    const peerAdvertise = peerAddress(wrong)
-    first?.crash({ powerLoss: false })
-    first?.start({ peerAdvertise })
-    const isReported = (): boolean =>
-      third?.status()?.nodes.some((node) => node.name === 'n1' && node.peerAddress === peerAdvertise) === true
-    await cluster.until('the others were told', isReported)
-    second?.crash({ powerLoss: false })
-    second?.start()
-    await cluster.until('the other one hears it', () => hears(second, 'n1'))
-    third?.crash({ powerLoss: false })
-    expect((await cluster.served()).name).not.toBe('n3')
-  })
+describe('a node that advertises a wrong address', () => {
+  it.each(['nowhere', 'n2'])(
+    'a node that advertises a wrong peer address (%s) is still found, even by a node that restarts later',
+    async (wrong) => {
+      const cluster = await withValue()
+      const [first, second, third] = cluster.machines
+      const peerAdvertise = peerAddress(wrong)
+      first?.crash({ powerLoss: false })
+      first?.start({ peerAdvertise })
+      const isReported = (): boolean =>
+        third?.status()?.nodes.some((node) => node.name === 'n1' && node.peerAddress === peerAdvertise) ===
+        true
+      await cluster.until('the others were told', isReported)
+      second?.crash({ powerLoss: false })
+      second?.start()
+      await cluster.until('the other one hears it', () => hears(second, 'n1'))
+      third?.crash({ powerLoss: false })
+      expect((await cluster.served()).name).not.toBe('n3')
+    },
+  )
 })
 
-describe('nodes of which one cannot be called', () => {
-  it('by another are a cluster all the same', async () => {
+describe('one-way reachability', () => {
+  it('the cluster works even if one node cannot dial another node', async () => {
     const cluster = await withValue()
     const machines = move(cluster, elsewhere)
     cluster.machine('n2').outOfReach.add('x1')
@@ -329,8 +333,8 @@ describe('nodes of which one cannot be called', () => {
   })
 })
 
-describe('a node that finds none of the others', () => {
-  it('says once where it looked and what to do, and no more when it has found them', async () => {
+describe('peers that cannot be found', () => {
+  it('a node that finds no peers logs once which addresses it tried and what to do', async () => {
     const cluster = await withValue()
     const [first, ...others] = move(cluster, elsewhere)
     if (first === undefined) throw new Error('a node')

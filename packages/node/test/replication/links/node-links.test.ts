@@ -47,7 +47,7 @@ async function behind(chunkMs: number) {
 }
 
 describe('client traffic', () => {
-  it('E10: of 1 MiB values over a slow network delays no heartbeat, so that nobody is elected', async () => {
+  it('E10: 1 MiB values on a slow network delay no heartbeat and cause no election', async () => {
     const cluster = new TestCluster({ settings: LARGE })
     const { leader, client } = await leaderWithClient(cluster)
     const before = terms(cluster)
@@ -93,7 +93,7 @@ describe('client traffic', () => {
 
 describe('one of the three connections to a follower', () => {
   for (const channel of channels)
-    it(`that dies in silence (${channel}) is replaced with the others, and the follower keeps up`, async () => {
+    it(`if the ${channel} connection dies silently, all three connections are replaced and the follower keeps up`, async () => {
       const cluster = new TestCluster()
       const { leader, client } = await leaderWithClient(cluster)
       const [follower, other] = cluster.followers()
@@ -126,7 +126,7 @@ describe('one of the three connections to a follower', () => {
 })
 
 describe('a snapshot', () => {
-  it('C13 F10: that takes many election timeouts unseats nobody, also if its receiver is the only other one there', async () => {
+  it('C13 F10: a snapshot that lasts many election timeouts causes no election, even if the quorum needs its receiver', async () => {
     const { cluster, leader, client, follower, other, chunks } = await behind(300)
     const before = leader.shard(1)?.term
     follower.start()
@@ -143,7 +143,7 @@ describe('a snapshot', () => {
     expect(valueIn(await cluster.wait(client.get('k0')))).toBe('after')
   })
 
-  it('leaves appends and heartbeats their way: writes go on at their speed meanwhile', async () => {
+  it('writes keep their speed while a snapshot is being sent', async () => {
     const { cluster, client, follower, chunks } = await behind(200)
     follower.start()
     await cluster.until('chunks are on their way', () => chunks.length > 2)
@@ -155,7 +155,7 @@ describe('a snapshot', () => {
     await cluster.converged()
   })
 
-  it('goes on where it was after its connections broke, again and again', async () => {
+  it('a snapshot resumes from its last chunk after each of several broken connections', async () => {
     const { cluster, leader, follower, chunks } = await behind(150)
     follower.start()
     for (let round = 1; round <= 4; round += 1) {
@@ -167,7 +167,7 @@ describe('a snapshot', () => {
     expect(new Set(chunks.map(({ id }) => id)).size).toBe(1)
   })
 
-  it('begins anew for a receiver that crashed in the middle', async () => {
+  it('a snapshot starts over if its receiver crashes midway', async () => {
     const { cluster, follower, chunks } = await behind(100)
     let staged = 0
     follower.storeFault = (call, group) => {

@@ -32,8 +32,8 @@ async function greeted(
   return { control, append: appending, bulk }
 }
 
-describe('a caller', () => {
-  it('is here when its three connections are, and gone when one of them is', async () => {
+describe('calling peers', () => {
+  it('a peer counts as connected when all three of its connections are open, and as gone when any of them closes', async () => {
     const world = await listening()
     new RawPeer(world.hub).send(helloOf(A, 1))
     new RawPeer(world.hub).send(helloOf(A, 1, { channel: 'append' }))
@@ -47,14 +47,14 @@ describe('a caller', () => {
     expect([world.left.length, world.acceptor.callers(), bulk.closed]).toEqual([1, [], false])
   })
 
-  it('that speaks before all three are there is sent away', async () => {
+  it('a peer that sends a frame before all three of its connections are open is refused', async () => {
     const world = await listening()
     const control = new RawPeer(world.hub).send(helloOf(A, 1), heartbeat(1))
     await world.time.run(10)
     expect([control.refusal, control.closed, world.received]).toEqual(['BAD_FRAME', true, []])
   })
 
-  it('of a version that lacks what the cluster uses is sent away, also if it was here before', async () => {
+  it("a peer whose version lacks the cluster's level is refused, even if it was already connected", async () => {
     const world = await listening()
     const older = await greeted(world, 1, { features: peerFeatures(3) })
     const newer = await greeted(world, 1, { features: peerFeatures(4) }, B.replace('b', 'c'))
@@ -81,7 +81,7 @@ describe('a caller', () => {
     ['a progress', 'append', { type: 'progress', received: 1, done: 1 }],
   ]
   for (const [what, channel, frame] of wrong)
-    it(`that sends ${what} on the ${channel} connection is sent away, on all three`, async () => {
+    it(`a peer that sends ${what} on the ${channel} connection has all three connections closed`, async () => {
       const world = await listening()
       const link = await greeted(world, 1)
       link[channel].send(frame)
@@ -91,7 +91,7 @@ describe('a caller', () => {
       expect([world.received, world.left.length]).toEqual([[], 1])
     })
 
-  it('with a newer link ends its older one; what that still delivers, or says late, changes nothing', async () => {
+  it("a peer's newer link replaces its older link, and late frames or hellos of the older link are ignored", async () => {
     const world = await listening()
     const first = await greeted(world, 7)
     // This heartbeat is on its way when the newer link begins.
@@ -115,7 +115,7 @@ describe('a caller', () => {
     expect(world.received).toEqual([heartbeat(2)])
   })
 
-  it('whose link has ended cannot go on with it by one connection', async () => {
+  it('a peer cannot revive an ended link by reopening one of its connections', async () => {
     const world = await listening()
     const link = await greeted(world, 3)
     link.bulk.send(heartbeat(1))
@@ -125,7 +125,7 @@ describe('a caller', () => {
     expect([again.heard, again.closed]).toEqual([[], true])
   })
 
-  it('with one connection twice is sent away', async () => {
+  it('a peer that opens the same connection of a link twice is refused', async () => {
     const world = await listening()
     const link = await greeted(world, 3)
     const twice = new RawPeer(world.hub).send(helloOf(A, 3, { channel: 'bulk' }))
@@ -133,7 +133,7 @@ describe('a caller', () => {
     expect([twice.refusal, link.control.refusal]).toEqual(['BAD_FRAME', 'BAD_FRAME'])
   })
 
-  it('of a higher boot has left as the one that it was', async () => {
+  it("a hello with a higher boot number ends the peer's earlier boot, which is refused from then on", async () => {
     const world = await listening()
     await greeted(world, 3)
     const control = new RawPeer(world.hub).send(helloOf(A, 1, { boot: 2 }))
@@ -144,7 +144,7 @@ describe('a caller', () => {
     expect(older.refusal).toBe('RESTORED')
   })
 
-  it('whose newer link is never complete has left when that ends', async () => {
+  it('a peer whose newer link never completes counts as gone when that link closes', async () => {
     const world = await listening()
     await greeted(world, 1)
     const half = new RawPeer(world.hub, 'half').send(helloOf(A, 2))
@@ -155,7 +155,7 @@ describe('a caller', () => {
     expect(world.left).toHaveLength(1)
   })
 
-  it('of the same boot in another run is an old copy, though nothing was heard of the run before but its hello, and stays one when it starts again (A11, rule 10)', async () => {
+  it('a peer with a known boot but another run id is refused as an old copy, even after it restarts (A11, rule 10)', async () => {
     const world = await listening()
     const first = await greeted(world, 7)
     const copies = [await greeted(world, 1, { runId: 2 }), await greeted(world, 8, { runId: 2 })]
@@ -172,14 +172,14 @@ describe('a caller', () => {
     expect([again, copy, next].map(({ control }) => control.refusal)).toEqual([null, 'RESTORED', null])
   })
 
-  it('that was removed from the cluster is sent away (F4)', async () => {
+  it('a peer that was removed from the cluster is refused (F4)', async () => {
     const world = await listening()
     world.removed.add(A)
     const { control } = await greeted(world, 1)
     expect([control.refusal, control.closed, world.arrived]).toEqual(['REMOVED', true, []])
   })
 
-  it('that is a member is known to this node also after a restart, and its old copy with it (A11, rule 10)', async () => {
+  it("a node remembers a member's run across its own restart, and still refuses the member's old copy (A11, rule 10)", async () => {
     const world = await listening()
     world.members.add(A)
     await greeted(world, 1, { boot: 3, runId: 30 })
@@ -195,7 +195,7 @@ describe('a caller', () => {
     expect(world.met?.length).toBeLessThan(100)
   })
 
-  it('that has begun more runs than it tells is believed: the one in which it was met may be among them', async () => {
+  it('a peer whose list of earlier runs is full is accepted, because the known run may have dropped off the list', async () => {
     const world = await listening()
     await greeted(world, 1, { boot: 3, runId: 30 })
     const runIds = (newest: number, count: number) =>
@@ -206,7 +206,7 @@ describe('a caller', () => {
     expect([copy, original].map(({ control }) => control.refusal)).toEqual(['RESTORED', null])
   })
 
-  it('that in a new boot lacks what it reported to be synced is an old copy (A11, rule 10)', async () => {
+  it('a peer that restarts with less log than it reported as synced is refused as an old copy (A11, rule 10)', async () => {
     const world = await listening()
     const { control } = await greeted(world, 1)
     control.send({ ...heartbeat(1), syncedLog: 50 } as PeerFrame)
@@ -225,7 +225,7 @@ describe('a caller', () => {
     expect([old, again, whole].map((link) => link.control.refusal)).toEqual(['RESTORED', 'RESTORED', null])
   })
 
-  it('that falls silent on one connection is gone after some seconds, whatever the others say', async () => {
+  it('a peer that is silent on one connection is dropped after a few seconds, even if its other connections are active', async () => {
     const world = await listening()
     const link = await greeted(world, 1)
     for (let second = 0; second < 8; second += 1) {
@@ -237,7 +237,7 @@ describe('a caller', () => {
     expect(world.events).toMatchObject([{ code: 'peer_silent', channel: 'bulk' }])
   })
 
-  it('that ignores its credit is sent away', async () => {
+  it('a peer that sends more appends than its credit allows is refused', async () => {
     const world = await listening()
     world.syncs = false
     const link = await greeted(world, 1)
@@ -253,7 +253,7 @@ describe('a caller', () => {
   })
 
   for (const sent of [limits.appendCreditBytes + 1, Number.MAX_SAFE_INTEGER])
-    it(`whose count of what it sent is far off (${sent}) is sent away`, async () => {
+    it(`a peer whose count of sent bytes is far off (${sent}) is refused`, async () => {
       const world = await listening()
       const link = await greeted(world, 1)
       link.control.send({ type: 'probe', sent })
@@ -261,7 +261,7 @@ describe('a caller', () => {
       expect(link.control.refusal).toBe('BAD_FRAME')
     })
 
-  it('is told what arrived at once, and what is done when the log has synced it', async () => {
+  it('a peer is told at once which bytes were received, and which are done once the log has synced them', async () => {
     const world = await listening()
     const link = await greeted(world, 1)
     world.syncs = false
@@ -296,8 +296,8 @@ describe('a caller', () => {
   })
 })
 
-describe('what is kept of callers', () => {
-  it('are so many connections that have not said who they are, for so long', async () => {
+describe('limits on callers', () => {
+  it('connections that have not sent a hello are limited in number and in time', async () => {
     const world = await listening()
     const peers = Array.from({ length: PENDING_HANDSHAKES_MAX + 10 }, () => new RawPeer(world.hub))
     await world.time.run(10)
@@ -307,7 +307,7 @@ describe('what is kept of callers', () => {
     expect((await greeted(world, 1)).bulk.closed).toBe(false)
   })
 
-  it('are so many unknown peers, the oldest of which is forgotten with its connections; and every member of the map', async () => {
+  it('the acceptor drops the oldest unknown peer beyond its limit, but remembers every member of the map', async () => {
     const world = await listening()
     const member = dirIdOf(1)
     world.members.add(member)
@@ -329,7 +329,7 @@ describe('what is kept of callers', () => {
     expect(old.map(({ refusal }) => refusal)).toEqual(['RESTORED', null])
   })
 
-  it('is nothing of itself, of other clusters, or of who means another', async () => {
+  it('the acceptor refuses its own identity, a hello for another node, an unsupported version and bad frames', async () => {
     const world = await listening()
     const peers = [
       new RawPeer(world.hub).send(helloOf(B, 1)),

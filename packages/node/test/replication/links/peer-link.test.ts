@@ -19,7 +19,7 @@ async function linked(latencyMs?: number) {
 describe('a link to a peer', () => {
   for (const channel of channels)
     for (const direction of ['there', 'back'] as const)
-      it(`is not ready while its ${channel} connection gets no answer (${direction})`, async () => {
+      it(`a link is not ready while its ${channel} connection gets no answer (${direction})`, async () => {
         const world = new LinkWorld()
         await world.listen()
         world.blackHole(channel, direction, null)
@@ -34,7 +34,7 @@ describe('a link to a peer', () => {
 
   for (const channel of channels)
     for (const direction of ['there', 'back', 'both'] as const)
-      it(`notices within an election timeout of asking that its ${channel} connection died in silence (${direction}), and dials all three anew`, async () => {
+      it(`a link notices in time that its ${channel} connection died silently (${direction}), and redials all three`, async () => {
         const { world, link } = await linked()
         await world.time.run(1_000)
         world.blackHole(channel, direction, 1)
@@ -48,7 +48,7 @@ describe('a link to a peer', () => {
         expect([world.lost.length, world.received, world.welcomed]).toEqual([1, [heartbeat(1)], [1, 2]])
       })
 
-  it('whose peer is gone at once is dialled until it is there again', async () => {
+  it('a link notices a crashed peer at once, and redials until the peer is back', async () => {
     const { world, link } = await linked()
     world.hub.disconnect('b')
     expect(await world.time.run(100, () => world.lost.length === 1)).toBe(true)
@@ -58,7 +58,7 @@ describe('a link to a peer', () => {
     await world.ready(link)
   })
 
-  it('that is idle stays, and costs few frames: with heartbeats 15 a second', async () => {
+  it('an idle link stays open, and needs at most 15 frames a second besides its heartbeats', async () => {
     const { world, link } = await linked()
     let frames = 0
     world.tap((frame) => {
@@ -77,7 +77,7 @@ describe('a link to a peer', () => {
     expect([world.lost, link.ready]).toEqual([[], true])
   })
 
-  it('on which heartbeats flow notices that nobody answers them', async () => {
+  it('a link times out if its heartbeats get no answer', async () => {
     const { world, link } = await linked()
     world.blackHole('control', 'back', 1)
     const begun = world.time.nowMs
@@ -89,7 +89,7 @@ describe('a link to a peer', () => {
     expect(world.time.nowMs - begun).toBeLessThanOrEqual(NOTICED_MS)
   })
 
-  it('is not lost because its own process stood still', async () => {
+  it('a link is not declared lost because its own process was paused', async () => {
     const { world, link } = await linked()
     world.near.pause()
     await world.time.run(3_000)
@@ -98,7 +98,7 @@ describe('a link to a peer', () => {
     expect([world.lost, link.ready]).toEqual([[], true])
   })
 
-  it('is lost when the other process stands still, and comes back with it', async () => {
+  it("a link is lost when the peer's process is paused, and reconnects when the peer resumes", async () => {
     const { world, link } = await linked()
     world.far.pause()
     expect(await world.time.run(NOTICED_MS, () => world.lost.length > 0)).toBe(true)
@@ -110,7 +110,7 @@ describe('a link to a peer', () => {
     expect([world.lost.length, world.received]).toEqual([1, [heartbeat(1)]])
   })
 
-  it('is alive while a slow network makes progress, however much is on its way', async () => {
+  it('a link stays alive while a slow network makes progress, however much data is in flight', async () => {
     const { world, link } = await linked()
     // Data passes at 8 MiB/s, one frame after the other.
     let freeAt = 0
@@ -128,7 +128,7 @@ describe('a link to a peer', () => {
     expect(world.lost).toEqual([])
   })
 
-  it('sends what one turn has to say in one frame for each connection, cut at the frame limit', async () => {
+  it('a link batches the messages of one turn into one frame for each connection, split at the frame limit', async () => {
     const { world, link } = await linked()
     const sent: { frame: PeerFrame; bytes: number }[] = []
     world.tap((frame, bytes, from) => {
@@ -147,7 +147,7 @@ describe('a link to a peer', () => {
     ).toEqual(messages.map(({ group }) => group))
   })
 
-  it('E10: lets heartbeats and votes pass what data waits in the other connections', async () => {
+  it('E10: heartbeats and votes overtake the data that waits in the other connections', async () => {
     const { world, link } = await linked()
     // Data crawls, so that nothing large arrives during this test.
     world.hub.setFault((_from, _to, bytes) => [bytes.length > 10_000 ? 500 : 1])
@@ -159,7 +159,7 @@ describe('a link to a peer', () => {
     expect(world.received[1]).toMatchObject({ messages: Array.from({ length: 16 }, (_, at) => vote(at)) })
   })
 
-  it('survives a network that loses, repeats and reorders frames of open connections', async () => {
+  it('a link keeps working on a network that loses, repeats and reorders frames', async () => {
     const { world, link } = await linked()
     let at = 0
     world.hub.setFault(
@@ -194,7 +194,7 @@ describe('the credit for appends', () => {
     }
   }
 
-  it('bounds what is sent and not synced by 64 MiB and what waits behind it by a queue; it keeps the link', async () => {
+  it('a link sends at most 64 MiB of unsynced appends, queues a bounded amount more, and stays connected', async () => {
     const { world, link } = await linked()
     world.syncs = false
     let sent = 0
@@ -217,14 +217,14 @@ describe('the credit for appends', () => {
     expect(world.received.length).toBeGreaterThan(before)
   })
 
-  it('comes back as the log syncs, for as long as it likes', async () => {
+  it("the append credit is replenished as the peer's log syncs", async () => {
     const { world, link } = await linked()
     await sendMany(world, () => link.send({ type: 'messages', messages: [append(1, 1_000_000)] }), 200)
     await world.time.run(1_000)
     expect(world.received.filter(({ type }) => type === 'messages')).toHaveLength(200)
   })
 
-  it('of a new link is whole again', async () => {
+  it('a new link starts with the full append credit', async () => {
     const { world, link } = await linked()
     world.syncs = false
     await sendMany(world, () => link.send({ type: 'messages', messages: [append(1, 1_000_000)] }), 80)
@@ -237,7 +237,7 @@ describe('the credit for appends', () => {
     expect(world.received).toHaveLength(1)
   })
 
-  it('does not hold back anything but appends', async () => {
+  it('an exhausted append credit does not delay votes or heartbeats', async () => {
     const { world, link } = await linked()
     world.syncs = false
     await sendMany(world, () => link.send({ type: 'messages', messages: [append(1, 1_000_000)] }), 80)
@@ -248,7 +248,7 @@ describe('the credit for appends', () => {
     expect(world.received.map(({ type }) => type)).toEqual(['heartbeat', 'messages'])
   })
 
-  it('fits every frame', () => {
+  it('the append credit is at least four times the largest frame', () => {
     const { length } = encodePeerFrame({ type: 'messages', messages: [append(1, 3_000_000)] })
     expect(length).toBeLessThan(limits.frameBytes)
     expect(limits.appendCreditBytes).toBeGreaterThanOrEqual(4 * limits.frameBytes)

@@ -27,15 +27,18 @@ async function keptTwice(
   return { writes, failures }
 }
 
-it('writes once what is no news', async () => {
+it('unchanged run ids of peers are written to disk only once', async () => {
   expect(await keptTwice(null)).toEqual({ writes: 1, failures: [] })
 })
 
-it.each(['ENOSPC', 'EDQUOT'])('writes again what a full disk did not take (%s)', async (code) => {
-  expect(await keptTwice(new DiskError(code, 'full'))).toEqual({ writes: 2, failures: [] })
-})
+it.each(['ENOSPC', 'EDQUOT'])(
+  'run ids of peers are written again after a full disk refused them (%s)',
+  async (code) => {
+    expect(await keptTwice(new DiskError(code, 'full'))).toEqual({ writes: 2, failures: [] })
+  },
+)
 
-it('reports any other failure, and does not try it again', async () => {
+it('any other failure to write the run ids of peers is reported and not retried', async () => {
   const broken = new DiskError('EIO', 'broken')
   expect(await keptTwice(broken)).toEqual({ writes: 1, failures: [broken] })
 })

@@ -179,7 +179,7 @@ async function pairOf(level: number = LEVEL): Promise<PairWorld> {
 }
 
 describe('a pair of nodes', () => {
-  it('at rest sends heartbeats seldom, and answers each at once with its own', async () => {
+  it('two idle nodes send five heartbeats a second, and answer a heartbeat with their own heartbeat', async () => {
     const world = await pairOf()
     expect(await world.heartbeats()).toEqual([5, 5])
     expect(await world.answers()).toEqual([0, 0])
@@ -189,14 +189,14 @@ describe('a pair of nodes', () => {
     expect(world.a.heard.isEligible(B)).toBe(true)
   })
 
-  it('sends heartbeats as often as ever where one of them has something to do', async () => {
+  it('two nodes send heartbeats at the full rate if either of them is busy', async () => {
     const world = await pairOf()
     world.b.rests = false
     await world.time.run(2 * limits.heartbeatMs, () => false)
     expect(Math.min(...(await world.heartbeats()))).toBeGreaterThan(18)
   })
 
-  it('answers at once where somebody may wait for it', async () => {
+  it('the heartbeats of a busy node are answered at once with separate answers', async () => {
     const world = await pairOf()
     world.a.rests = false
     const [fromA, fromB] = await world.answers()
@@ -205,14 +205,14 @@ describe('a pair of nodes', () => {
     expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.heartbeatMs + 5)
   })
 
-  it('answers at once where there is more to say than that all is well', async () => {
+  it('an idle node sends a separate answer to a heartbeat if it has a problem to report, such as a full disk', async () => {
     const world = await pairOf()
     world.b.disk.reported = 'full'
     expect(await world.answers()).toEqual([0, 5])
     expect(world.a.heard.eligibilityOf(B)).toBe('full')
   })
 
-  it('sends what belongs into logs only to a peer that has said that it can read it', async () => {
+  it("a node sends snapshot chunks only to a peer that supports the cluster's level", async () => {
     const world = await pairOf(LEVEL_MIN)
     const sent = async (neededLevel: number): Promise<unknown> => {
       world.a.neededLevel = neededLevel
@@ -229,7 +229,7 @@ describe('a pair of nodes', () => {
     expect(await sent(LEVEL)).toBe(undefined)
   })
 
-  it('far from each other confirms heartbeats however often reads ask for some', async () => {
+  it('heartbeats to a distant peer are still confirmed when reads request heartbeats very often', async () => {
     const world = await pairOf()
     const { a, time } = world
     world.latencyMs = 150
@@ -243,7 +243,7 @@ describe('a pair of nodes', () => {
     expect(a.confirmedAge(B)).toBeLessThan(500)
   })
 
-  it('begins the next round for reads where those of the last one wait for something else than an answer', async () => {
+  it('a new read round begins once the last round is answered, even if its reads still wait for a commit', async () => {
     const { a, time } = await pairOf()
     const { rounds, pairs } = a
     a.rests = false

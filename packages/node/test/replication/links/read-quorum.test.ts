@@ -11,7 +11,7 @@ import { type TestClient, valueIn, written } from '../../support/test-client.ts'
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 60_000 })
 
-it('chooses a quorum for each configuration that has one, prefers the best, and leaves out all that it can', () => {
+it('minimalQuorum picks a minimal set of the preferred peers that gives a quorum wherever a quorum is possible', () => {
   const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', null)
   const members = fc.uniqueArray(node, { maxLength: 5 })
   const voterConfigs = fc.array(fc.record({ voters: members, outgoing: members }), { maxLength: 6 })
@@ -71,7 +71,7 @@ async function read({ cluster, client }: Started, times: number): Promise<number
   return took
 }
 
-it('asks one of two followers', async () => {
+it('a read asks only one of two followers for a confirmation', async () => {
   const world = await started()
   const requested = new Map<string, number>()
   const types = new Set<PeerFrame['type']>(['heartbeat'])
@@ -90,7 +90,7 @@ it('asks one of two followers', async () => {
   expect(total).toBeLessThanOrEqual(100 + 2 * ticks)
 })
 
-it('asks the others at once when the one that it asked is slow, and prefers them from then on', async () => {
+it('a read asks the other follower at once if the first is slow, and later reads prefer the faster follower', async () => {
   const world = await started()
   const { cluster, leader } = world
   for (const slow of cluster.followers()) {
@@ -103,7 +103,7 @@ it('asks the others at once when the one that it asked is slow, and prefers them
   }
 })
 
-it('asks the nearer one after a while without reads, in which answers took their time', async () => {
+it('after a period without reads, a read asks the nearer follower', async () => {
   // An idle node gets its answers with the next heartbeat, so they reveal when the others tick.
   for (const offsetMs of [7, 19, 31, 43]) {
     const world = await started(offsetMs)
@@ -121,7 +121,7 @@ it('asks the nearer one after a while without reads, in which answers took their
   }
 })
 
-it('asks the others as soon as the one that it asked has answered that it does not follow', async () => {
+it('a read asks the other follower as soon as the first answers that it does not follow', async () => {
   const cluster = new TestCluster({ settings: { balanceLeadersMs: 0 } })
   const leader = await cluster.formedBefore()
   const client = await cluster.client(leader.name)
@@ -142,7 +142,7 @@ it('asks the others as soon as the one that it asked has answered that it does n
   expect(Math.max(...(await read(world, 10)))).toBeLessThan(50)
 })
 
-it('answers while one follower is gone, and once both are back', async () => {
+it('reads stay fast while one follower is unreachable, and after it returns', async () => {
   const world = await started()
   const { cluster } = world
   for (const gone of cluster.followers()) {

@@ -53,7 +53,7 @@ const rightsOf = (access: AccessControl, remote: string, token?: string): string
 }
 
 describe('without --tokens', () => {
-  it('everybody may read and write, and who connects from this machine may administer', () => {
+  it("without --tokens, every caller may read and write, and callers on the node's machine may also administer", () => {
     const open = accessWith({ isRequired: false }, ['key'])
     expect(rightsOf(open, here)).toBe('read,write,admin')
     expect(rightsOf(open, elsewhere)).toBe('read,write')
@@ -67,7 +67,7 @@ describe('without --tokens', () => {
 })
 
 describe('with --tokens', () => {
-  it('a token counts, and never where somebody is', () => {
+  it("with --tokens, a caller's rights depend only on its token, never on its address", () => {
     const access = accessWith({ adminToken: 'first', allowAdmin: true }, ['key'])
     expect(rightsOf(access, here)).toBe('NOT_ALLOWED')
     expect(rightsOf(access, here, 'other')).toBe('NOT_ALLOWED')
@@ -75,12 +75,12 @@ describe('with --tokens', () => {
     expect(rightsOf(access, elsewhere, 'first')).toBe('admin')
   })
 
-  it('a node that knows no plan yet sends clients on, and refuses nobody for good', () => {
+  it('a node that has no plan yet answers NO_LEADER instead of rejecting a token', () => {
     expect(rightsOf(accessWith({}, null), here, 'key')).toBe('NO_LEADER')
   })
 })
 
-it('a caller may write a section if it may write each of its keys, and likewise for reads', () => {
+it('a caller may write or read several keys only if its prefixes cover every key', () => {
   const key = fc.stringMatching(/^[ab]{1,3}$/)
   fc.assert(
     fc.property(
@@ -116,7 +116,7 @@ it('a caller may write a section if it may write each of its keys, and likewise 
   )
 })
 
-it('a transaction needs the right to each of its keys', () => {
+it('a transaction needs the right to write each of its keys', () => {
   const caller: Caller = {
     name: 'one',
     signingKey: null,
@@ -137,7 +137,7 @@ it('a transaction needs the right to each of its keys', () => {
   expect([mayChange('{t}a', '{t}ab'), mayChange('{t}a', '{t}b')]).toEqual([true, false])
 })
 
-describe('the companions of a key', () => {
+describe('companion keys', () => {
   const callerWith = (prefix: string): Caller => ({
     name: 'one',
     signingKey: null,
@@ -160,18 +160,18 @@ describe('the companions of a key', () => {
     ['keyv:users:', 'keyv/apart/0//users:1', false],
     // Deleting the generation would clear the entries of other users.
     ['keyv:users:1', 'keyv/generation/users', false],
-  ])('a token for %j may read and write %j: %s', (prefix, name, expected) => {
+  ])('the access of a token with the prefix %j to the key %j is %s', (prefix, name, expected) => {
     const [caller, key] = [callerWith(prefix), Buffer.from(name)]
     expect([mayRead(caller, [key]), mayWrite(caller, key)]).toEqual([expected, expected])
   })
 
-  it('a scan or a watch may not reach the companions of other keys', () => {
+  it('a token for a prefix may not scan or watch the companion keys of other prefixes', () => {
     const may = (prefix: string): boolean => mayReadPrefix(callerWith('keyv:users:'), Buffer.from(prefix))
     expect(['\0db3\0keyv:users:', 'keyv/apart/5/users/'].map(may)).toEqual([true, true])
     expect(['\0db3\0', 'ended/', 'keyv/apart/5/users', 'keyv/generation/users'].filter(may)).toEqual([])
   })
 
-  it('channels have no companions', () => {
+  it("a token's prefix gives no access to channels that are named like companion keys", () => {
     const [caller, channel] = [callerWith('app:'), Buffer.from('ended/app:1')]
     const message = { kind: 'channel', channel, payload: channel, key: null } as const
     expect([
@@ -182,7 +182,7 @@ describe('the companions of a key', () => {
   })
 })
 
-it('a caller who is refused again and again does not fill the log, and what is left out is counted', () => {
+it('the audit log rate-limits repeated refusals, and counts the refusals that it leaves out', () => {
   let now = 0
   const events: NodeEvent[] = []
   const audit = new AuditLog(
@@ -198,7 +198,7 @@ it('a caller who is refused again and again does not fill the log, and what is l
   expect(events[100]).toMatchObject({ leftOut: 900 })
 })
 
-describe('a session', () => {
+describe('session grants', () => {
   const callerWith = (secret: string | undefined, sessionSecret = 'nodes know it'): Caller => {
     const tokens = ['one', 'two'].map((name) => ({
       name,
@@ -229,7 +229,7 @@ describe('a session', () => {
     return first
   }
 
-  it('is used at another node with the grant of the token that opened it, and with nothing else', () => {
+  it('another node accepts a session only with the grant for the token that opened it', () => {
     const grants = granted(one)
     expect(grants).toHaveLength(1)
     expect(mayUse(one, grants)).toBe(true)
@@ -246,7 +246,7 @@ describe('a session', () => {
     expect(mayUse(callerWith('one', 'of another cluster'), grants)).toBe(false)
   })
 
-  it('is granted as soon as its node hears of the token', () => {
+  it('a session that was opened without a token gets one grant when its connection authenticates', () => {
     const node = new SessionOwnership()
     node.opened(session, nobody)
     expect([...node.takeGrants()]).toEqual([])
@@ -256,12 +256,12 @@ describe('a session', () => {
     expect(mayUse(one, grants)).toBe(true)
   })
 
-  it('needs no grant where nobody has a token', () => {
+  it('a session needs no grant if no tokens are in use', () => {
     expect(granted(nobody)).toEqual([])
     expect(mayUse(nobody, [])).toBe(true)
   })
 
-  it('is granted in frames that clients take, and the oldest of very many are forgotten', () => {
+  it('grants are sent in frames of at most 1,000, and the oldest sessions beyond 10,000 are forgotten', () => {
     const node = new SessionOwnership()
     const sessions = Array.from({ length: 10_001 }, (_, at) => ({ group: 1, version: at + 1 }))
     for (const each of sessions) node.opened(each, one)
@@ -271,7 +271,7 @@ describe('a session', () => {
   })
 })
 
-it('only a token that may restore can write an owner record', () => {
+it('only a token that may restore a backup can write the owner record of a collection', () => {
   const key = ownerKey(0, new Uint8Array(8))
   const changes = [{ op: 'del', key, condition: { type: 'ifAbsent' } }] as const
   const commands: Command[] = [{ op: 'transact', key, changes, sequence: 1, notAfter: 1 }]

@@ -4,7 +4,7 @@ import type { OperationAnswer } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { LevelCheck } from '../../../src/server/access/level-check.ts'
 
-it('asks once for it to be allowed, and says soon that a node is too old', async () => {
+it('the level check asks once to raise the level, and soon reports MIXED_VERSIONS if a node is too old', async () => {
   let [requested, nowMs] = [0, 0]
   const recordOf = (level: number) => ({ ...noPlan, plan: { ...noPlan.plan, level } })
   const plan = { record: recordOf(1) }

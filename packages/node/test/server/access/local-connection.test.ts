@@ -10,7 +10,7 @@ test.each([
   ['127.0.0.1:9', '10.0.0.1'],
   ['10.0.0.1:9', '10.0.0.1'],
   ['[fd00::1]:9', 'fd00::1'],
-])('%s is this machine where the port is open at %s', (remote, listensAt?: string) =>
+])('a connection from %s counts as local if the port listens at %s', (remote, listensAt?: string) =>
   expect(isLocalConnection({ remote, listensAt })).toBe(true),
 )
 
@@ -28,6 +28,6 @@ test.each([
   [''],
   [':'],
   [':', ''],
-])('%s is not known to be this machine where the port is open at %s', (remote, listensAt?: string) =>
+])('a connection from %s does not count as local if the port listens at %s', (remote, listensAt?: string) =>
   expect(isLocalConnection({ remote, listensAt })).toBe(false),
 )

@@ -121,7 +121,7 @@ function openNode() {
   }
 }
 
-it('a frame full of requests for another leader is refused over several turns, each request once', async () => {
+it('a frame of many requests for another leader is refused over several turns, with one reply for each request', async () => {
   const { time, greedy, fairQueuing } = openNode()
   const section = { group: LED_ELSEWHERE, keys: [new Uint8Array(1)] }
   const requests = Array.from(
@@ -135,10 +135,10 @@ it('a frame full of requests for another leader is refused over several turns, e
 })
 
 it.each([
-  ['the first half of many reads is sent before the turn ends', 12, 0, 4],
-  ['the second half is not split again', 48, 0, 4],
+  ['the replies to the first half of many reads are sent before the turn ends', 12, 0, 4],
+  ['the replies to the second half of many reads are not split again', 48, 0, 4],
   ['a few reads are answered in one frame', 2, 0, 0],
-  ['a client that has not read its replies gets none early', 12, 1, 0],
+  ['a client with unread replies gets no early replies', 12, 1, 0],
 ])('%s', async (_, keys, bufferedBytes, early) => {
   const { time, greedy, reads } = openNode()
   greedy.socket.bufferedBytes = bufferedBytes
@@ -152,7 +152,7 @@ it.each([
   }
 })
 
-it('large requests begin one after the other with their own keys, while small ones and refusals do not wait', async () => {
+it('large requests begin one after another, while small requests and refusals do not wait', async () => {
   const { time, shop, greedy, reads, begun } = openNode()
   for (const id of [1, 2, 3, 4]) greedy.read(id)
   greedy.read(5, MANY_KEYS, LED_ELSEWHERE)
@@ -165,7 +165,7 @@ it('large requests begin one after the other with their own keys, while small on
   expect(begun()).toEqual([1, 2, 101, 3])
 })
 
-it('requests that a shard does not answer stop counting, and those that have waited too long are refused', async () => {
+it('requests that a shard never answers stop blocking the queue, and requests that wait too long are refused', async () => {
   const { time, fairQueuing, events, acceptor, shop, greedy, reads, begun } = openNode()
   for (let id = 1; id <= 80; id += 1) greedy.read(id)
   for (let ms = 10; ms < WAIT_MS_MAX; ms += 10) {
@@ -192,7 +192,7 @@ it('requests that a shard does not answer stop counting, and those that have wai
   expect(events).toEqual([{ code: 'client_held_back', by: 'batch', from: 'batch:1', protocol: 'quorate' }])
 })
 
-it('a request that has waited needs the rights that its token has when it begins', async () => {
+it('a queued request is checked against the rights that its token has when the request begins', async () => {
   const { time, callers, acceptor, greedy, begun } = openNode()
   for (const id of [1, 2, 3]) greedy.read(id)
   callers.set('batch', { ...anonymousAdmin, name: 'batch', rights: new Set(['write']) })
@@ -202,7 +202,7 @@ it('a request that has waited needs the rights that its token has when it begins
   expect(greedy.replies).toMatchObject([{ requestId: 3, code: 'NOT_ALLOWED' }])
 })
 
-it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', async (how) => {
+it.each(['is revoked', 'hangs up'])('queued requests never begin for a client that %s', async (how) => {
   const { time, fairQueuing, callers, acceptor, greedy, reads, begun } = openNode()
   for (const id of [1, 2, 3]) greedy.read(id)
   callers.set('batch', { code: 'NOT_ALLOWED', message: 'revoked' })
@@ -214,7 +214,7 @@ it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', 
   expect(fairQueuing.metrics.waiting).toBe(0)
 })
 
-it('a frame of many requests that are answered at once is spread over several turns', async () => {
+it('a frame of many quickly answered requests is processed over several turns', async () => {
   const { time, greedy, reads } = openNode()
   const section = { group: LED_HERE, keys: [Uint8Array.of(1)] }
   const requests = Array.from(
@@ -228,26 +228,29 @@ it('a frame of many requests that are answered at once is spread over several tu
   expect(greedy.replies.map(({ requestId }) => requestId)).toEqual(requests.map(({ requestId }) => requestId))
 })
 
-it.each(['room', 'stop'])('a Redis connection that fills its port is resumed after %s', async (cause) => {
-  const { time, fairQueuing } = openNode()
-  const resume = vi.fn<() => void>()
-  const [other, pipeline] = [
-    fairQueuing.openRedis('other:1', resume, String),
-    fairQueuing.openRedis('pipeline:1', resume, String),
-  ]
-  expect(other.mayBegin()).toBe(true)
-  const periods: number[] = []
-  while (pipeline.mayBegin()) periods.push(pipeline.begin(8))
-  expect(periods).toHaveLength(CAPACITY / 8)
-  expect([other.mayBegin(), fairQueuing.metrics.waiting]).toEqual([true, 1])
-  await time.run(10)
-  expect(resume).not.toHaveBeenCalled()
-  if (cause === 'room') pipeline.end(8, periods[0] ?? 0)
-  else fairQueuing.stop()
-  await time.run(1)
-  expect(resume).toHaveBeenCalledOnce()
-  expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.metrics.waiting]).toEqual([true, 10, 0])
-})
+it.each(['room', 'stop'])(
+  'a Redis connection that has used up the port\'s capacity is resumed on "%s"',
+  async (cause) => {
+    const { time, fairQueuing } = openNode()
+    const resume = vi.fn<() => void>()
+    const [other, pipeline] = [
+      fairQueuing.openRedis('other:1', resume, String),
+      fairQueuing.openRedis('pipeline:1', resume, String),
+    ]
+    expect(other.mayBegin()).toBe(true)
+    const periods: number[] = []
+    while (pipeline.mayBegin()) periods.push(pipeline.begin(8))
+    expect(periods).toHaveLength(CAPACITY / 8)
+    expect([other.mayBegin(), fairQueuing.metrics.waiting]).toEqual([true, 1])
+    await time.run(10)
+    expect(resume).not.toHaveBeenCalled()
+    if (cause === 'room') pipeline.end(8, periods[0] ?? 0)
+    else fairQueuing.stop()
+    await time.run(1)
+    expect(resume).toHaveBeenCalledOnce()
+    expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.metrics.waiting]).toEqual([true, 10, 0])
+  },
+)
 
 it('Redis clients may connect while the node starts, and are queued fairly afterwards', async () => {
   const cluster = new TestCluster({ names: ['n1'], shards: 1 })

@@ -91,7 +91,7 @@ const step = fc.oneof(
   fc.record({ do: fc.constant('reconnect'), who }),
 )
 
-it('each request begins or is refused once, in the order of its client, and none waits beside an idle port', () => {
+it("each request begins or is refused exactly once, in its client's order, and none waits while the port is idle", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const bench = new Bench()
@@ -125,7 +125,7 @@ it('each request begins or is refused once, in the order of its client, and none
   )
 })
 
-it('however many connections ask, at most twice the capacity and one request are under way', () => {
+it('at most twice the capacity plus one request is in flight, however many connections send requests', () => {
   const requests = fc.array(fc.tuple(fc.nat(39), anyCost, fc.boolean()), { maxLength: 300, size: 'max' })
   fc.assert(
     fc.property(requests, (steps) => {
@@ -141,7 +141,7 @@ it('however many connections ask, at most twice the capacity and one request are
   )
 })
 
-it('nothing waits while the port has room, whoever else asks', () => {
+it('no request waits while the port has spare capacity', () => {
   const bench = new Bench()
   const [busy, light] = [bench.join(), bench.join()]
   for (let cost = 0; cost < CAPACITY; cost += 16) bench.sendRequest(cost % 1_024 === 0 ? light : busy, 16)
@@ -149,7 +149,7 @@ it('nothing waits while the port has room, whoever else asks', () => {
   expect(bench.fairQueuing.metrics).toEqual({ waiting: 0, tokens: [] })
 })
 
-it('a client that is alone may have more under way, until another asks, and again a while after that', () => {
+it('a lone client may have more in flight, loses that allowance when another client appears, and regains it later', () => {
   const bench = new Bench()
   const [busy, light] = [bench.join(), bench.join()]
   const taken = (): number => {
@@ -166,7 +166,7 @@ it('a client that is alone may have more under way, until another asks, and agai
   expect(taken()).toBe(CAPACITY_ALONE)
 })
 
-it('small requests pass a full port, but a token gains no more than its part by opening connections', () => {
+it('small requests bypass a full port, but a token cannot exceed its share by opening more connections', () => {
   const bench = new Bench()
   const [shop, many] = [bench.join('shop'), Array.from({ length: 256 }, () => bench.join('batch'))]
   bench.greet(shop, ...many)
@@ -177,7 +177,7 @@ it('small requests pass a full port, but a token gains no more than its part by 
   expect(sum(bench.open) - before).toBe(CAPACITY / 2)
 })
 
-it('while they wait, tokens are served alike, and so are the clients of a token', () => {
+it('under overload, tokens get equal shares, and so do the clients of one token', () => {
   fc.assert(
     fc.property(fc.array(fc.constantFrom(QUANTUM, 100, 1_000), { minLength: 9, maxLength: 9 }), (costs) => {
       const bench = new Bench()
@@ -201,7 +201,7 @@ it('while they wait, tokens are served alike, and so are the clients of a token'
   )
 })
 
-it('a request that is larger than its part waits for one request of another token, however many connections that has', () => {
+it('a request above its share waits for only one request of another token, even if that token has many connections', () => {
   const bench = new Bench()
   const [shop, many] = [bench.join('shop'), Array.from({ length: 50 }, () => bench.join('batch'))]
   bench.greet(shop, ...many)
@@ -212,7 +212,7 @@ it('a request that is larger than its part waits for one request of another toke
   expect(large.ends).toEqual(['begun'])
 })
 
-it('a full backlog refuses the client that has filled it, and not the others', () => {
+it('a full backlog refuses only the client that has filled it', () => {
   const bench = new Bench()
   const [greedy, other] = [bench.join(), bench.join()]
   bench.greet(greedy, other)
@@ -222,9 +222,9 @@ it('a full backlog refuses the client that has filled it, and not the others', (
 })
 
 it.each([
-  ['is named beside another client', true],
-  ['is not named while it is alone', false],
-])('a client that is held back for seconds %s', (_, hasCompany) => {
+  ['is reported if another client is active', true],
+  ['is not reported if it is the only client', false],
+])('a client that is throttled for seconds %s', (_, hasCompany) => {
   const bench = new Bench()
   const [greedy, light] = [bench.join('batch'), bench.join('shop')]
   for (let ms = 0; ms < 3_000; ms += 50) {

@@ -54,7 +54,7 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
   })
 }
 
-it('a client that waits for a slow answer is never left in silence, and a node without requests has no timer for that', async () => {
+it('a client that waits for a slow answer gets keep-alives, and their timer stops when no request is left', async () => {
   const time = new VirtualTime()
   let answer = (): void => expect.fail('nothing was asked')
   const shard: ServedShard = {
@@ -96,7 +96,7 @@ it('a client that waits for a slow answer is never left in silence, and a node w
   expect(time.armed()).toBe(atRest)
 })
 
-it('the connection after the 10,000th is told the reason, and counted', () => {
+it('the connection after the 10,000th is refused with its reason, and counted', () => {
   const overloads = new OverloadCounts()
   const acceptor = acceptorOf(new VirtualTime(), null, overloads)
   const heard: unknown[] = []

@@ -222,7 +222,7 @@ const requested: fc.Arbitrary<ShardCall> = fc.record({
 
 type Reply = Omit<ClientReply, 'requestId'>
 
-it('E11: a request is answered as it is alone, whatever came before it or in its frame, refused or not, and once', () => {
+it('E11: each request gets exactly one reply, which does not depend on earlier requests or on the rest of its frame', () => {
   const known = new Map<string, readonly Reply[] | undefined>()
   const alone = (one: ShardCall): readonly Reply[] | undefined => {
     const name = JSON.stringify(one)
@@ -267,7 +267,7 @@ it('E11: a request is answered as it is alone, whatever came before it or in its
   ])
 })
 
-it('refuses reads beyond what one client may have waiting, instead of closing its connection: it asks again', () => {
+it("reads beyond a client's limit of unsent replies are refused as OVERLOADED, and the connection stays open", () => {
   const { sendRequest, settle, overloads } = connected(new Uint8Array(900_000))
   /** Returns the reads that were refused. */
   const refusedOf = (ids: number[]): number[] => {
@@ -284,7 +284,7 @@ it('refuses reads beyond what one client may have waiting, instead of closing it
   expect(refusedOf(refused)).toEqual([])
 })
 
-it('counts how long a request took from its arrival to its reply, by kind, unless it was refused', () => {
+it("the time from a request's arrival to its reply is recorded by kind, except for refused requests", () => {
   const { sendRequest, settle, counts, pass } = connected()
   sendRequest([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
   pass(3)
@@ -309,7 +309,7 @@ it('counts how long a request took from its arrival to its reply, by kind, unles
   expect(read.counts[durationBoundsMs.indexOf(25)]).toBe(1)
 })
 
-it('sends a keep-alive to a client that waits for an answer and has received nothing for a while', () => {
+it('a keep-alive is sent only to a client that waits for an answer and has received nothing for a while', () => {
   const { connection, sendRequest, heard, settle } = connected()
   const atFirst = heard()
   connection.sendKeepalive(NOW)
@@ -337,14 +337,17 @@ it.each<[string, Partial<Caller>, number]>([
   ['loses the right to read', { rights: new Set(['write']) }, 1],
   ['may read fewer keys', { prefixes: [Buffer.from('public:')] }, 1],
   ['loses only other rights', { rights: new Set(['read']) }, 0],
-])('ends the holders of a token if it may read other keys: one that %s', (_, change, resetCount) => {
-  const { sendRequest, nearCallers, become } = connected()
-  sendRequest([[remembering]])
-  become({ ...anonymousAdmin, ...change })
-  expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { resetCount } }])
-})
+])(
+  "a client's near cache is reset only if its read rights change, here for a token that %s",
+  (_, change, resetCount) => {
+    const { sendRequest, nearCallers, become } = connected()
+    sendRequest([[remembering]])
+    become({ ...anonymousAdmin, ...change })
+    expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { resetCount } }])
+  },
+)
 
-it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown invalidation', () => {
+it('a client may release unknown holders, but confirming an unknown invalidation closes its connection', () => {
   const { connection, sendRequest, nearCallers, heard } = connected()
   sendRequest([[remembering]])
   const atFirst = heard()

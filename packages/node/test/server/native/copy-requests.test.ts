@@ -63,7 +63,7 @@ function desk(
 
 const codeOf = (answer: CopyAnswer): string => (answer.type === 'refused' ? answer.code : answer.type)
 
-it('a copy takes a token that may read all keys, a restore one that may administer and write all keys', async () => {
+it('a backup needs the right to read all keys, and a restore needs the rights to administer and write all keys', async () => {
   const cases: readonly [Caller, string, string][] = [
     [anonymousAdmin, 'begun', 'raised'],
     [holder(['read']), 'begun', 'NOT_ALLOWED'],
@@ -83,7 +83,7 @@ it('a copy takes a token that may read all keys, a restore one that may administ
   }
 })
 
-it('a copy that begins for a client that has gone meanwhile is given back', async () => {
+it('a backup copy that opens after its client has disconnected is closed at once', async () => {
   let open = (): void => undefined
   const { requests, closed } = desk(new Promise((resolve) => (open = resolve)))
   const answer = requests.answer(begin, anonymousAdmin)
@@ -94,7 +94,7 @@ it('a copy that begins for a client that has gone meanwhile is given back', asyn
   expect(closed).toEqual([7])
 })
 
-it('a token that may no longer read all keys gets no more of its copy', async () => {
+it('a backup copy is closed when its token loses the right to read all keys', async () => {
   const { requests, closed } = desk()
   expect(codeOf(await requests.answer(begin, holder(['read'])))).toBe('begun')
   const next: ShardCopyRequest = { type: 'next', copy: 1 }
@@ -103,7 +103,7 @@ it('a token that may no longer read all keys gets no more of its copy', async ()
   expect(closed).toEqual([7])
 })
 
-it('whoever lets versions rise hears first of shards that have taken slots meanwhile', async () => {
+it('a client that raises versions is first sent the newest map, unless the request is refused', async () => {
   const { requests, shown } = desk()
   expect(codeOf(await requests.answer(raise, anonymousAdmin))).toBe('raised')
   expect(shown).toEqual(['the newest map'])

@@ -60,7 +60,7 @@ function openHandler(levelRefusal: ErrorCode | null = null): {
   return { handler, keeper, answers }
 }
 
-test('every request needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
+test('every lock request needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
   const { handler, keeper, answers } = openHandler()
   const renew: LockRequest = { ...about, number: 2, type: 'renew', token: 5 }
   const release: LockRequest = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
@@ -75,7 +75,7 @@ test('every request needs the right to write the key, and a waiter that loses th
   )
 })
 
-test('a waiter beyond the bound fails, a repeated request takes no room, and a closed connection leaves none behind', () => {
+test('lock waiters are limited, a repeated request counts once, and closing a connection removes its waiters', () => {
   const { handler, keeper, answers } = openHandler()
   handler.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
   expect([keeper.waiters, answers]).toMatchObject([
@@ -93,7 +93,7 @@ test('a waiter beyond the bound fails, a repeated request takes no room, and a c
   expect(keeper.waiters).toBe(0)
 })
 
-test('no lock is taken while a node is too old', () => {
+test('a lock request fails with MIXED_VERSIONS while a node is too old', () => {
   const { handler, keeper, answers } = openHandler('MIXED_VERSIONS')
   handler.receive([acquire(1)], writer('jobs/'))
   expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'failed', code: 'MIXED_VERSIONS' }]])

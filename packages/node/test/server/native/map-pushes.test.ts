@@ -20,7 +20,7 @@ const hostsIn = ({ nodes, groups }: ShardMap): Set<string> =>
     ),
   )
 
-it('while every replica of 64 shards moves, a client gets a map a second, and the newest before its node has stopped', async () => {
+it('while all replicas of 64 shards move, a client gets at most one map a second, and the newest before its node stops', async () => {
   const cluster = new TestCluster({ shards: SHARDS })
   const poll = async (condition: () => boolean): Promise<void> =>
     expect(await cluster.time.run(120_000, condition, 50)).toBe(true)
@@ -111,8 +111,8 @@ class MapPushServer {
   }
 }
 
-describe('a client', () => {
-  it('gets the first map at once, and then the newest after a second', async () => {
+describe('map pushes', () => {
+  it('a client gets the first changed map at once, and then only the newest map a second later', async () => {
     const server = new MapPushServer()
     server.change([1, 2])
     expect(server.got).toEqual([])
@@ -127,7 +127,7 @@ describe('a client', () => {
     expect(server.got).toEqual(['3 at 0', '5 at 1000'])
   })
 
-  it('gets nothing for the steps of a change, and replies name no newer epoch than it has', async () => {
+  it('a client gets no map for the intermediate steps of a change, and replies name no newer epoch than its map has', async () => {
     const server = new MapPushServer()
     server.client.welcomed(server.map)
     server.change([1, 2, 3, 4], [2, 3, 4])
@@ -138,7 +138,7 @@ describe('a client', () => {
     expect([server.got, server.client.epoch]).toEqual([['4 at 5000'], 4])
   })
 
-  it('gets no map that it has from another node, and each that it lacks', async () => {
+  it('a client is not sent a map that it got from another node, but is sent any map that it lacks', async () => {
     const server = new MapPushServer()
     server.client.welcomed(server.map)
     server.change([1, 2])
@@ -154,7 +154,7 @@ describe('a client', () => {
     expect(server.got.slice(1)).toEqual(['10 at 6000'])
   })
 
-  it('gets the map that it waits for when the node stops, and none later', async () => {
+  it('a stopping node sends a client its pending map at once, and no map afterwards', async () => {
     const server = new MapPushServer()
     server.client.welcomed(server.map)
     server.change([1, 2])

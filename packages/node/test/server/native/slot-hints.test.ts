@@ -137,28 +137,33 @@ const slotsOf = (...keys: readonly string[]): number[] => keys.map((key) => slot
 it.each([
   ['commands', { said: [moved, done, moved] }, write(1, ['a', 'b', 'c']), slotsOf('a', 'c')],
   [
-    'commands that its leader refuses before the log',
+    'commands that the leader refuses before the log',
     { said: 'MOVED' },
     write(1, ['a', 'b']),
     slotsOf('a', 'b'),
   ],
-  ['commands, and of those that left with them', { said: [moved, moved] }, write(1, ['e', 'f']), movedWith],
-  ['keys that the leader refuses at once', { said: 'MOVED' }, read(['a', 'b']), slotsOf('a', 'b')],
-  ['keys', { said: [done, moved] }, read(['a', 'b']), slotsOf('b')],
-  ['a page', { said: [moved] }, scan(4_711), [4_711]],
-] as const)('reports where the slots went of %s', (_what, options, request, slots) => {
+  [
+    'commands, including the other slots of the same move',
+    { said: [moved, moved] },
+    write(1, ['e', 'f']),
+    movedWith,
+  ],
+  ['a read that the leader refuses at once', { said: 'MOVED' }, read(['a', 'b']), slotsOf('a', 'b')],
+  ['a read', { said: [done, moved] }, read(['a', 'b']), slotsOf('b')],
+  ['a scan', { said: [moved] }, scan(4_711), [4_711]],
+] as const)('a client gets a slot hint before the MOVED reply to %s', (_what, options, request, slots) => {
   const [first, second, ...more] = notify({ ...options, features }, request)
   expect([first, second?.type, more]).toEqual([hint(slots), 'replies', []])
 })
 
-it('reports of a shard that is no more where its slots are now, whatever else comes for it', () => {
+it('a request for a retired shard gets a hint to the new owner of its slots, even beside a malformed request', () => {
   const rubbish = { type: 'write', requestId: 2, group: 7, section: bytes('rubbish') } as const
   const [first, second] = notify({ features }, write(7, ['a']), rubbish)
   expect(first).toEqual(hint(slotsOf('a'), 7))
   expect(second).toMatchObject({ replies: [{ code: 'WRONG_SHARD' }, { code: 'WRONG_SHARD' }] })
 })
 
-it('reports nothing that it does not know, and nothing to a client that knows no hints', () => {
+it('no slot hint is sent if the new owner is unknown, if no slot has moved, or if the client does not support hints', () => {
   expect(notify({ features, said: [moved] }, read(['lost'])).map(({ type }) => type)).toEqual(['replies'])
   expect(notify({ features: 0, said: [moved] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
   expect(notify({ features, said: [done] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])

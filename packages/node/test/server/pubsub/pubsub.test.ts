@@ -69,7 +69,7 @@ function world(level = 6): World {
 
 const names = (count: number): Buffer[] => Array.from({ length: count }, (_, at) => Buffer.from(`*${at}`))
 
-test('a message that meets many patterns is matched over many turns', async () => {
+test('matching a message against many patterns is spread over many turns', async () => {
   const { client, turn } = world(5)
   client.subscribe('pattern', [...names(300), Buffer.from('*')])
   const published = client.publish(messageOf(1))
@@ -79,7 +79,7 @@ test('a message that meets many patterns is matched over many turns', async () =
   expect(await published).toBe(1)
 })
 
-test('a client that subscribes anew while a message is being delivered does not get it twice', () => {
+test('a client that resubscribes while a message is being delivered does not get the message twice', () => {
   const { client, open, turn } = world(5)
   let heard = 0
   const first = open(() => (heard += 1))
@@ -97,7 +97,7 @@ test('a client that subscribes anew while a message is being delivered does not 
 test.each([
   ['begins another stream', 1],
   ['has restarted', 2],
-])('the topics of a peer that %s are forgotten over many turns', (_, boot) => {
+])('the topics of a peer that %s are removed gradually over many turns', (_, boot) => {
   const { broker, turn } = world()
   const busMessages = names(300).map((name): BusMessage => ({
     type: 'topic',
@@ -116,7 +116,7 @@ test.each([
   expect(known()).toBe(0)
 })
 
-test('a node of the release before gets no frame, and keeps notifications from being switched on', async () => {
+test('a node of the previous release gets no pub/sub frames, and blocks enabling keyspace notifications', async () => {
   const { client, turn, sent } = world(5)
   client.subscribe('channel', names(1))
   const refused = client.setEvents(parseKeyspaceEvents('KEA') ?? 0)
@@ -125,7 +125,7 @@ test('a node of the release before gets no frame, and keeps notifications from b
   expect(sent).toEqual([])
 })
 
-test('a message of 3 MiB fits a frame beside smaller messages, and a larger one is refused', async () => {
+test('a message of 3 MiB fits a frame beside smaller messages, and a larger message is refused', async () => {
   const { client, turn, sent } = world(9)
   void client.publish(messageOf(130_000))
   void client.publish(messageOf(3_145_728))
@@ -140,7 +140,7 @@ test('a message of 3 MiB fits a frame beside smaller messages, and a larger one 
   )
 })
 
-test('a node that takes only 1 MiB never gets a larger message', async () => {
+test('an older node with a limit of 1 MiB is never sent a larger message', async () => {
   const { broker, client, turn, sent } = world(8)
   const large = messageOf(1_048_577)
   await expect(client.publish(large)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
@@ -155,7 +155,7 @@ test('a node that takes only 1 MiB never gets a larger message', async () => {
   expect(await published).toBe(0)
 })
 
-test('a subscription beyond a bound is refused whole, and its room comes back', () => {
+test('a subscribe call beyond a limit is refused as a whole, and unsubscribing frees the room', () => {
   const { client, turn } = world(5)
   expect(() => client.subscribe('channel', [Buffer.from('a'), Buffer.alloc(2_049)])).toThrow('2048 bytes')
   expect(() => client.subscribe('pattern', names(10_001))).toThrow('10000 subscriptions to patterns')
@@ -172,7 +172,7 @@ test('a subscription beyond a bound is refused whole, and its room comes back', 
 test.each([
   ['a peer', 6],
   ['the links of a node that has just started', -1],
-])('publishers are refused while 64 MiB wait for %s', async (_, level) => {
+])('publishers are refused while 64 MiB of messages are queued for %s', async (_, level) => {
   const { client, turn } = world(level)
   const large = messageOf(1_048_576)
   for (let count = 0; count < 63; count += 1) void client.publish(large)
@@ -184,7 +184,7 @@ test.each([
   })
 })
 
-test('a stream keeps 1 MiB in flight, repeats it unchanged, and gives a silent peer up', () => {
+test('a bus stream keeps about 1 MiB in flight, resends it unchanged, and gives up on a silent peer', () => {
   const stream = new BusStream(1)
   const sequences = (): number[] => stream.take().map(({ sequence }) => sequence)
   for (let count = 0; count < 4; count += 1) stream.enqueue({ type: 'message', message: messageOf(600_000) })
@@ -201,7 +201,7 @@ test.each([
   ['channel', ['app:1', '__keyspace@0__:app:1', '__keyevent@0__:set'], ['app', 'b', '__keyspace@0__:b']],
   ['pattern', ['*', 'a*', 'app:?', '__key*', '__keyspace@0__:*'], ['b*', '__keyspace@0__:b*']],
 ] as const)(
-  'a token for app: may subscribe to a %s that can bring it something',
+  'a token for the prefix app: may subscribe only to a %s that can match its keys',
   (kind, allowed, refused) => {
     const caller = { ...anonymousAdmin, prefixes: [Buffer.from('app:')] }
     const all = [...allowed, ...refused]
@@ -209,7 +209,7 @@ test.each([
   },
 )
 
-test('a token hears only the notifications of its own keys', () => {
+test('a token receives only the notifications for its own keys', () => {
   const caller = { ...anonymousAdmin, prefixes: [Buffer.from('app:')] }
   const channel = Buffer.from('__keyevent@0__:set')
   const hears = (key: string): boolean =>
@@ -217,7 +217,7 @@ test('a token hears only the notifications of its own keys', () => {
   expect(['app:1', 'secret'].filter(hears)).toEqual(['app:1'])
 })
 
-test('a token whose prefix begins like the channels of notifications learns no other keys from their names', () => {
+test('a token whose prefix also matches notification channels cannot list the channels of other keys', () => {
   const caller = { ...anonymousAdmin, prefixes: [Buffer.from('_')] }
   const all = ['_own', '__keyspace@0__:_own', '__keyspace@0__:secret', '__keyspace@1__:secret']
   expect(all.filter((name) => mayList(caller, Buffer.from(name)))).toEqual(all.slice(0, 2))

@@ -87,7 +87,7 @@ class Scene {
   }
 }
 
-test('the requests of one turn share a read, so that a crowd leaves room for the reads of others', async () => {
+test('the lock requests of one turn share one read', async () => {
   const scene = new Scene()
   const answers = [1, 2, 3].map((name) => scene.acquire(name))
   await scene.time.run(1)
@@ -98,14 +98,14 @@ test('the requests of one turn share a read, so that a crowd leaves room for the
   expect(late).toEqual([])
 })
 
-test('a request that has not had its read is refused when the term ends', () => {
+test('a lock request that still waits for its read is refused when the term ends', () => {
   const scene = new Scene()
   const renewal = scene.sendRequest((reply) => scene.keeper.renewAfterRead(1, reply))
   scene.keeper.end('NOT_LEADER')
   expect(renewal).toMatchObject([{ type: 'refused', code: 'NOT_LEADER' }])
 })
 
-test('a waiter hears of its turn although the read of an overtaken request finds the grant first', async () => {
+test("a lock waiter's newest request is told of its turn, even if the read of an older request sees the grant first", async () => {
   const scene = new Scene()
   scene.acquire(1)
   await scene.time.run(1)
@@ -120,7 +120,7 @@ test('a waiter hears of its turn although the read of an overtaken request finds
   expect(newest).toEqual([{ type: 'queued', place: 1 }, { type: 'turn' }])
 })
 
-test('a renewal that crosses the deletion is refused', async () => {
+test('a lock renewal is refused once the deletion of the expired lock has been proposed', async () => {
   const { time, keeper, proposals } = new Scene()
   await time.run(TTL - 1)
   expect([keeper.renew(1), proposals]).toEqual([true, []])
@@ -131,7 +131,7 @@ test('a renewal that crosses the deletion is refused', async () => {
   expect(keeper.renew(1)).toBe(false)
 })
 
-test('a grant that its waiter has confirmed is no offer any more, also if the proposal is answered later', async () => {
+test('a lock grant that its waiter has confirmed does not time out as an offer, even if the proposal is answered later', async () => {
   const scene = new Scene()
   const answers = scene.acquire(1)
   await scene.release(0)
@@ -143,7 +143,7 @@ test('a grant that its waiter has confirmed is no offer any more, also if the pr
   expect(scene.proposals).toEqual([])
 })
 
-test('a waiter that takes an offer has the whole ttl', async () => {
+test('a lock waiter that accepts an offer gets the full ttl', async () => {
   const scene = new Scene()
   scene.acquire(1)
   await scene.answerRead()

@@ -31,14 +31,14 @@ function renewing() {
   return { table, owner, outcomes, answerRead: () => reads[0]?.answers([]) }
 }
 
-test('a renewal is confirmed only after a read has proved that the node leads', () => {
+test('a lock renewal is confirmed only after a read has proved that the node still leads', () => {
   const { outcomes, answerRead } = renewing()
   expect(outcomes).toEqual([])
   answerRead()
   expect(outcomes).toEqual([{ type: 'held', token: 7 }])
 })
 
-test('a renewal is refused if the slot has left during its read', () => {
+test("a lock renewal is refused as MOVED if its slot leaves during the renewal's read", () => {
   const { table, owner, outcomes, answerRead } = renewing()
   owner.state = 'gone'
   table.slotsChanged()

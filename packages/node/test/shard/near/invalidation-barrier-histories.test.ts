@@ -126,7 +126,7 @@ class History {
   }
 }
 
-test('no near cache is stale, every request ends once, and no holder is left', async () => {
+test('in random histories, no near cache is stale, every request ends exactly once, and no holder is leaked', async () => {
   const total = { copies: 0, waits: 0 }
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const history = new History(seed)

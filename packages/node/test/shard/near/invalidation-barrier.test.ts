@@ -36,7 +36,7 @@ function vacate({ barrier }: BarrierWorld, key: string): { outcome: Outcome; pro
 }
 
 describe('answers', () => {
-  test('a write, and a read of its value, wait until every holder has confirmed', () => {
+  test('a write, and a read of its value, wait until every near cache with that key has confirmed the invalidation', () => {
     const { world, near } = remembering('k', 'other')
     const second = world.near()
     world.read('k', second)
@@ -48,7 +48,7 @@ describe('answers', () => {
     expect(waiting.map(({ is }) => is)).toEqual(['answered', 'answered'])
   })
 
-  test('a key is invalidated when its write arrives, and granted to nobody until the write is applied', () => {
+  test('a key is invalidated when its write arrives, and is not granted again until the write is applied', () => {
     const { world, near } = remembering('k')
     const write = world.propose(['k'])
     expect(near.invalidated).toEqual(['k'])
@@ -59,7 +59,7 @@ describe('answers', () => {
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a key that is granted while its write is in the log is invalidated when the write is applied', () => {
+  test('a key that is granted to a near cache while its write is in the log is invalidated when the write is applied', () => {
     const { world, near } = remembering()
     const write = world.propose(['k'])
     expect(isGranted(world.read('k', near))).toBe(true)
@@ -67,7 +67,7 @@ describe('answers', () => {
     expect([near.invalidated, write.is]).toEqual([['k'], 'waiting'])
   })
 
-  test('an answer that has waited brings no grant', () => {
+  test('an answer that had to wait for an invalidation carries no near-cache grant', () => {
     const { world, near } = remembering('k')
     world.write(['k'])
     const read = world.read('k', world.near())
@@ -76,14 +76,14 @@ describe('answers', () => {
     expect(read).toMatchObject({ is: 'answered', grant: undefined })
   })
 
-  test('an answer passes the invalidations to its own client, and no others', () => {
+  test('an answer waits for the invalidations of other clients, but not for those sent to its own client', () => {
     const { world, near } = remembering('k')
     expect(world.write(['k'], near).is).toBe('answered')
     expect(world.read('k', world.near()).is).toBe('waiting')
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a confirmation ends no later invalidation, and one of an invalidation that was never sent is refused', () => {
+  test('a confirmation does not end later invalidations, and confirming an unsent invalidation is refused', () => {
     const { world, near } = remembering('a', 'b')
     const writes = [world.write(['a']), world.write(['b'])]
     expect(near.client.confirm(3)).toBe(false)
@@ -91,23 +91,26 @@ describe('answers', () => {
     expect(writes.map(({ is }) => is)).toEqual(['answered', 'waiting'])
   })
 
-  test('an evicted key is invalidated', () => {
+  test('an evicted key is invalidated in near caches', () => {
     const { world, near } = remembering('k')
     world.applyEntry({ evicts: ['k'] })
     expect([near.invalidated, world.read('k').is]).toEqual([['k'], 'waiting'])
   })
 
-  test.each(['read', 'scan'] as const)('an expired key is invalidated before a %s misses it', (kind) => {
-    const { world, near } = remembering()
-    world.entries.set('k', { version: 1, expiresAt: 100 })
-    world.read('k', near)
-    world.state.clock = 99
-    expect(world[kind]('k').is).toBe('answered')
-    world.state.clock = 100
-    expect([world[kind]('k').is, near.invalidated]).toEqual(['waiting', ['k']])
-  })
+  test.each(['read', 'scan'] as const)(
+    'an expired key is invalidated in near caches before a %s misses it',
+    (kind) => {
+      const { world, near } = remembering()
+      world.entries.set('k', { version: 1, expiresAt: 100 })
+      world.read('k', near)
+      world.state.clock = 99
+      expect(world[kind]('k').is).toBe('answered')
+      world.state.clock = 100
+      expect([world[kind]('k').is, near.invalidated]).toEqual(['waiting', ['k']])
+    },
+  )
 
-  test('a transaction ties its slot until its invalidations have ended', () => {
+  test("reads of a transaction's slot wait until the transaction's invalidations are confirmed", () => {
     const { world, near } = remembering('{t}a')
     world.write(['{t}a', '{t}b'])
     const read = world.read('{t}b')
@@ -116,7 +119,7 @@ describe('answers', () => {
     expect([read.is, world.read('{t}b').is]).toEqual(['answered', 'answered'])
   })
 
-  test('a page waits for the invalidations of its prefix, and later writes wait with it', () => {
+  test('a scan waits for the invalidations under its prefix, and later writes under that prefix wait too', () => {
     const { world, near } = remembering('user:a')
     world.write(['user:a'])
     expect([world.scan('page:').is, world.write(['user:b']).is]).toEqual(['answered', 'answered'])
@@ -126,7 +129,7 @@ describe('answers', () => {
     expect(waiting.map(({ is }) => is)).toEqual(['answered', 'answered'])
   })
 
-  test('when the lead is lost, waiting writes are open and waiting reads are refused, for good', async () => {
+  test('when leadership is lost, waiting writes get an unknown outcome and waiting reads are refused', async () => {
     const { world, near } = remembering('k')
     const waiting = [world.write(['k']), world.read('k'), vacate(world, 'k').outcome]
     const fetching = world.admit('k', near)
@@ -156,7 +159,7 @@ describe('answers', () => {
 })
 
 describe('holders', () => {
-  test('a silent holder is waited for until the time that it had when it was told', async () => {
+  test("a write waits for a silent near cache only until that cache's time runs out, which later renewals do not extend", async () => {
     const { world, near } = remembering('k')
     await world.pass(200)
     near.renew()
@@ -169,7 +172,7 @@ describe('holders', () => {
     expect(write.is).toBe('answered')
   })
 
-  test('a holder whose time has run out delays nothing, and is told before it is renewed', async () => {
+  test('a near cache whose time has run out delays no write, and gets the invalidation before its next renewal', async () => {
     const { world, near } = remembering('k')
     await world.pass(WAIT_MS + 1)
     expect(world.write(['k']).is).toBe('answered')
@@ -177,7 +180,7 @@ describe('holders', () => {
     expect(near.notices.map(({ type }) => type)).toEqual(['invalidation', 'renewed'])
   })
 
-  test('a client that never confirms gets no grant and no renewal until it does', async () => {
+  test('a client with an overdue invalidation gets no near-cache grant and no renewal until it confirms', async () => {
     const { world, near } = remembering('a', 'b')
     world.write(['a'])
     await world.pass(WAIT_MS + 1)
@@ -188,13 +191,13 @@ describe('holders', () => {
     expect(isGranted(world.read('a', near))).toBe(true)
   })
 
-  test('a client with much unread gets no grant', () => {
+  test('a client with many unread bytes gets no near-cache grant', () => {
     const { world, near } = remembering()
     near.wire.bufferedBytes = 2_000_000
     expect(isGranted(world.read('k', near))).toBe(false)
   })
 
-  test('a closed connection confirms nothing, and only its own token releases its holder', () => {
+  test('closing a connection does not confirm its invalidations, and only the same token can release its holder', () => {
     const { world, near } = remembering('k')
     const ids = [...near.client.holders].map(({ id }) => id)
     near.client.closed()
@@ -205,7 +208,7 @@ describe('holders', () => {
     expect([write.is, world.clients.status.holders]).toEqual(['answered', 0])
   })
 
-  test('a read that was allowed before a change of rights gets no grant after it', () => {
+  test("a read admitted before its client's rights changed gets no near-cache grant afterwards", () => {
     const { world, near } = remembering('k')
     const evaluate = world.admit('secret', near)
     near.client.endHolders()
@@ -214,7 +217,7 @@ describe('holders', () => {
     expect(isGranted(world.read('k', near))).toBe(true)
   })
 
-  test('a full table invalidates its oldest keys', () => {
+  test('a full tracking table invalidates its oldest keys', () => {
     const keys = Array.from({ length: 1_000 }, (_, at) => String(at).padEnd(800, '.'))
     const { world, near } = remembering(...keys)
     expect(near.invalidated.length).toBeGreaterThan(100)
@@ -223,7 +226,7 @@ describe('holders', () => {
     expect(world.write(keys.slice(0, 1)).is).toBe('waiting')
   })
 
-  test('a renewal waits for a read of its own shard, and nothing is remembered below the level', () => {
+  test('a near-cache renewal waits for a read of its shard, and no key is tracked below the required cluster level', () => {
     const { world } = remembering()
     const reads: ReadRequest[] = []
     const shard = { leaderTime: 7, relaxedRead: (read: ReadRequest) => reads.push(read) }
@@ -243,8 +246,8 @@ describe('holders', () => {
   })
 })
 
-describe('the mark', () => {
-  test('nothing is granted until the mark is applied', () => {
+describe('the tracking mark', () => {
+  test('no key is granted to a near cache until the tracking mark is applied', () => {
     const world = new BarrierWorld().lead()
     const near = world.near()
     expect([isGranted(world.read('k', near)), isGranted(world.read('k', near))]).toEqual([false, false])
@@ -252,7 +255,7 @@ describe('the mark', () => {
     expect([world.state.isTracked, isGranted(world.read('k', near))]).toEqual([true, true])
   })
 
-  test('a new leader that finds the mark holds writes, misses and young hits for the whole wait', async () => {
+  test('a new leader that finds the tracking mark delays writes, misses and reads of recent entries for the full wait', async () => {
     const world = await following()
     world.applyEntry({ sets: ['young'] })
     await world.pass(WAIT_MS - 100)
@@ -266,7 +269,7 @@ describe('the mark', () => {
     expect([...waiting.map(({ is }) => is), proposed.length]).toEqual([...Array(4).fill('answered'), 1])
   })
 
-  test('an entry is young from the moment at which it is applied, as is all of a snapshot', async () => {
+  test('an entry counts as recent from when it is applied, and so does every entry of an installed snapshot', async () => {
     const world = await following()
     await world.pass(10)
     world.applyEntry()
@@ -279,7 +282,7 @@ describe('the mark', () => {
     expect([world.read('young').is, world.read('installed').is]).toEqual(['waiting', 'waiting'])
   })
 
-  test('a new leader looks for the mark only when it has applied the entries of its predecessors', () => {
+  test('a new leader checks the tracking mark only after it has applied the entries of its predecessors', () => {
     const world = new BarrierWorld().lead()
     world.depose()
     world.elect()
@@ -290,7 +293,7 @@ describe('the mark', () => {
     expect(world.write(['k']).is).toBe('waiting')
   })
 
-  test('a leader that hands over during its own wait leaves the mark to its successor', async () => {
+  test('a leader that transfers leadership during its own wait leaves the tracking mark set for its successor', async () => {
     const world = (await following()).lead()
     let transfers = 0
     world.barrier.prepareTransfer(() => (transfers += 1))
@@ -298,7 +301,7 @@ describe('the mark', () => {
     expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
 
-  test('a hand-over grants nothing, and clears the mark when all holders have confirmed', () => {
+  test('a leadership transfer stops grants, and clears the tracking mark when all holders have confirmed', () => {
     const { world, near } = remembering('k')
     let transfers = 0
     world.barrier.prepareTransfer(() => (transfers += 1))
@@ -310,7 +313,7 @@ describe('the mark', () => {
     expect(world.state.isTracked).toBe(false)
   })
 
-  test('a hand-over with a silent holder goes ahead once, and leaves the mark', async () => {
+  test('a leadership transfer goes ahead despite a silent holder, and leaves the tracking mark set', async () => {
     const { world } = remembering('k')
     let transfers = 0
     world.barrier.prepareTransfer(() => (transfers += 1))
@@ -321,7 +324,7 @@ describe('the mark', () => {
     expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
 
-  test('the mark stays while a holder is renewed, and is cleared when the last one has been idle', async () => {
+  test('the tracking mark stays while a holder renews, and is cleared after the last holder has gone idle', async () => {
     const { world, near } = remembering('k')
     for (let second = 0; second < 15; second += 1) {
       await world.pass(1_000)
@@ -337,7 +340,7 @@ describe('the mark', () => {
 })
 
 describe('slots that leave', () => {
-  test('a slot is frozen after its invalidations, and nothing is granted until then', () => {
+  test('a leaving slot is frozen only after its invalidations are confirmed, and its keys are not granted meanwhile', () => {
     const { world, near } = remembering('k', 'stays')
     const { proposed } = vacate(world, 'k')
     expect([near.invalidated, proposed.length]).toEqual([['k'], 0])
@@ -347,7 +350,7 @@ describe('slots that leave', () => {
     expect(isGranted(world.read('stays', near))).toBe(true)
   })
 
-  test('no page is tied to a slot whose freeze is under way', () => {
+  test('a scan that would have to wait is refused while the freeze of a slot is in flight', () => {
     const { world, near } = remembering('a')
     expect(vacate(world, 'b').proposed).toHaveLength(1)
     world.write(['a'])

@@ -14,7 +14,7 @@ function open(): { clients: NearClients; events: NodeEvent[]; time: { now: numbe
 
 const shop = { address: '10.0.0.7:51234', token: 'shop' }
 
-test('a client that delays answers is logged once, and again after ten quiet minutes', () => {
+test('a client whose near cache delays answers is logged once, and again after ten quiet minutes', () => {
   const { clients, events, time } = open()
   for (const ms of [99, 600, 150]) clients.delayed(shop, ms)
   expect(events).toEqual([{ code: 'near_cache_delays', ...shop, waitedMs: 600 }])
@@ -26,7 +26,7 @@ test('a client that delays answers is logged once, and again after ten quiet min
   expect(clients.status.delays).toEqual([{ ...shop, recalls: 1, longestMs: 120, lastMsAgo: 0 }])
 })
 
-test('the metrics count every wait by token, and name at most 32 tokens', () => {
+test('the near-cache metrics count every wait by token, and name at most 32 tokens', () => {
   const { clients } = open()
   clients.delayed({ ...shop, token: null }, 1)
   clients.delayed(shop, 2)

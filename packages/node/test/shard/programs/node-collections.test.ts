@@ -36,7 +36,7 @@ async function expectEntries(world: ProgramWorld, keys: number): Promise<void> {
   expect(world.shard.keys).toBe(keys)
 }
 
-it('the pages of a collection are freed however its head disappears, and those of others stay', async () => {
+it('the pages of a collection are freed however its head disappears, and other collections keep their pages', async () => {
   const world = await ProgramWorld.start()
   await write(world, '{t}', () => collection('{t}kept', 1, 8))
   const create = async (number: number, pages = 5) => {
@@ -67,7 +67,7 @@ it('a renamed collection keeps its pages', async () => {
   await expectEntries(world, 10)
 })
 
-it('the pages of an unfinished restore stay until their time, and a later leader frees them', async () => {
+it('the pages of an unfinished restore are kept until keepUntil, and a later leader then frees them', async () => {
   const world = await ProgramWorld.start()
   await write(world, 'c', ({ now }) => collection('c', 1, 8, { keepUntil: now + 6_000 }).slice(1))
   await world.restart()
@@ -76,7 +76,7 @@ it('the pages of an unfinished restore stay until their time, and a later leader
   await expectEntries(world, 0)
 })
 
-it('a scan shows the head only, and does not walk through the pages', async () => {
+it('a scan returns only the head of a collection and skips its pages', async () => {
   const world = await ProgramWorld.start()
   await write(world, 'c', () => collection('c', 1, 500))
   await world.restart()
@@ -90,7 +90,7 @@ it('a scan shows the head only, and does not walk through the pages', async () =
 })
 
 it.each(['memory', 'disk'])(
-  'eviction from %s takes one whole collection, and nothing else while its pages are freed',
+  'eviction from %s removes one whole collection, and nothing more while its pages are being freed',
   async (where) => {
     const world = await ProgramWorld.start({ maxBytes: 200_000 })
     const names = ['a', 'b', 'c']

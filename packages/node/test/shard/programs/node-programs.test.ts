@@ -10,7 +10,7 @@ vi.setConfig({ testTimeout: 60_000 })
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at))
 
-it('programs on one key see each other, and share log entries', async () => {
+it("programs on one key see each other's effects, and share log entries", async () => {
   const world = await ProgramWorld.start()
   const before = world.shard.appliedIndex
   const replies = await world.wait(Promise.all(times(50, () => world.write('n', increment('n')))))
@@ -19,7 +19,7 @@ it('programs on one key see each other, and share log entries', async () => {
   await world.cluster.converged()
 })
 
-it('a retry gets the first reply, also from the next leader, and also if the program changed nothing', async () => {
+it('a retried program gets its first reply, even from a new leader and even if it changed nothing', async () => {
   const world = await ProgramWorld.start()
   const pop = (host) => ({
     reply: read(host, 'q') || 'empty',
@@ -34,7 +34,7 @@ it('a retry gets the first reply, also from the next leader, and also if the pro
   expect(world.runs).toBe(2)
 })
 
-it('no reply leaves before the commit', async () => {
+it("a program's reply is not sent before its effects are committed", async () => {
   const world = await ProgramWorld.start()
   for (const follower of world.cluster.followers()) follower.crash({ powerLoss: false })
   const ran = world.write('n', increment('n'))
@@ -46,7 +46,7 @@ it('no reply leaves before the commit', async () => {
   ])
 })
 
-it('a write that arrives during a long script follows it, and keeps its whole time to live', async () => {
+it('a write that arrives during a long script is applied after it, and keeps its full time to live', async () => {
   const world = await ProgramWorld.start()
   const script = world.write('n', increment('n', 900))
   await world.cluster.run(800)
@@ -72,7 +72,7 @@ it('a stream of long scripts does not starve other writes', async () => {
   expect((await world.wait(Promise.all(scripts))).at(-1)).toBe('20')
 })
 
-it('a batch starts over if a configuration enters the log while it is suspended', async () => {
+it('a batch of programs starts over if a configuration enters the log while the batch is suspended', async () => {
   const world = await ProgramWorld.start()
   const spare = world.cluster.join('n4')
   await world.cluster.until(
@@ -91,7 +91,7 @@ it('a batch starts over if a configuration enters the log while it is suspended'
   expect(world.running).toBe(0)
 })
 
-it('a leadership transfer abandons the batch', async () => {
+it('a leadership transfer abandons the running batch of programs', async () => {
   const world = await ProgramWorld.start()
   const script = world.write('n', increment('n', 5_000))
   await world.cluster.until('the script runs', () => world.running === 1)
@@ -101,7 +101,7 @@ it('a leadership transfer abandons the batch', async () => {
   await world.wait(stopped)
 })
 
-it('programs find rows that are only on disk, and run again only after a wrong guess', async () => {
+it('programs can read rows that are only on disk, and rerun only if they wrongly assumed a row was absent', async () => {
   const world = await ProgramWorld.start()
   for (const [key, value] of [
     ['{t}a', '{t}b'],
@@ -133,7 +133,7 @@ it('a program draws the same random numbers when it runs again after a fetch', a
   expect(draws.map((draw) => draws.indexOf(draw))).toEqual([0, 1, 0, 1, 4, 5, 4, 5])
 })
 
-it('a read-only program takes no log entry, and is given up if it yields', async () => {
+it('a read-only program uses no log entry, and is abandoned if it yields', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('k', 'v'))
   const { appliedIndex } = world.shard
@@ -143,7 +143,7 @@ it('a read-only program takes no log entry, and is given up if it yields', async
   expect([world.shard.appliedIndex, world.running]).toEqual([appliedIndex, 0])
 })
 
-it('a read-only program shows an expiry only after the log has passed it', async () => {
+it('a read-only program sees a key as expired only after the log clock has passed its deadline', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('k', 'v', 'always', 100))
   // The script holds back the sweep, and then extends the entry that it saw alive.
@@ -170,7 +170,7 @@ it('a blocked program is answered when its key changes, or after a second, and w
   expect(await world.cluster.wait(blocked, 20)).toBe('ready')
 })
 
-it('the reply of a program, of its retry and of a later reader all wait for a silent near cache', async () => {
+it('the replies to a program, its retry and a later reader all wait for a silent near cache', async () => {
   const world = await ProgramWorld.start()
   await world.cacheSilently('{t}k')
   const answered: string[] = []
@@ -191,7 +191,7 @@ it('the reply of a program, of its retry and of a later reader all wait for a si
   expect(answered.toSorted()).toEqual(['first 1', 'reader 1', 'retry 1', 'writer 1'])
 })
 
-it('a large reply is never cut: its program waits until the session has space', async () => {
+it('a large reply is never truncated, and its program is refused until the session has room for it', async () => {
   const world = await ProgramWorld.start()
   const large = (length) => (host) => ({ ...increment('n')(host), reply: 'x'.repeat(length) })
   expect(await world.wait(world.write('n', large(1_500_000)))).toHaveLength(1_500_000)
@@ -201,7 +201,7 @@ it('a large reply is never cut: its program waits until the session has space', 
   expect(valueIn(await world.wait(world.native.get('n')))).toBe('2')
 })
 
-it('a program is admitted by its growth, against the size limit and the quota for pinned entries', async () => {
+it('a program is admitted according to the bytes that it adds, against the size limit and the pinned quota', async () => {
   const world = await ProgramWorld.start({ maxBytes: 100_000 })
   const store = (key, length, pinned) =>
     world.wait(world.write(key, () => ({ effects: [put(key, 'x'.repeat(length), { pinned })] })))
@@ -211,7 +211,7 @@ it('a program is admitted by its growth, against the size limit and the quota fo
   expect(await store('lock', 9_000, true)).toBe('OK')
 })
 
-it('a pinned database has a quota of its own, and can be drained when it is full', async () => {
+it('a pinned database has its own quota, and still accepts programs that remove data when it is full', async () => {
   const world = await ProgramWorld.start({ maxBytes: 100_000 })
   const store = (key, length, removesFirst = false) =>
     world.wait(
@@ -241,7 +241,7 @@ it('a pinned database has a quota of its own, and can be drained when it is full
   expect(world.shard.evictions).toBe(0)
 })
 
-it('full disks refuse a program that stores a value, but not one that shrinks or deletes one', async () => {
+it('with full disks, a program that stores a value is refused, but a program that shrinks or deletes a value runs', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('k', 'v'))
   await world.cluster.fill(...world.cluster.machines.map(({ disk }) => disk))
@@ -254,7 +254,7 @@ it('full disks refuse a program that stores a value, but not one that shrinks or
   )
 })
 
-it('the oldest program of a session does not wait for the large replies after it', async () => {
+it('the oldest program of a session is not blocked by the large replies of later programs', async () => {
   const world = await ProgramWorld.start()
   const send = (sequence, length) =>
     world.wait(world.write('n', () => ({ reply: 'x'.repeat(length) }), { sequence }))
@@ -263,7 +263,7 @@ it('the oldest program of a session does not wait for the large replies after it
   expect(await send(1, 200_000)).toHaveLength(200_000)
 })
 
-it('a program is not given up for the work of others in its batch', async () => {
+it('a program is not abandoned because of the work that other programs in its batch do', async () => {
   const world = await ProgramWorld.start()
   await world.wait(world.native.set('cold', '1'))
   await world.restart()

@@ -73,7 +73,7 @@ function shard(programsOf = coalesce) {
 
 const textOf = ({ code, result }) => code ?? (Buffer.from(result.reply).toString() || result.status)
 
-it('whatever names a client sends, each is executed at most once, and always gets the same reply', () => {
+it('each program with a given session and sequence number runs at most once, and always gets the same reply', () => {
   const attempt = fc.record({
     version: fc.constantFrom(1, 1, 1, 2, 3),
     key: fc.constantFrom('n', 'n', 'n', 'elsewhere'),
@@ -104,13 +104,13 @@ it('whatever names a client sends, each is executed at most once, and always get
   expect(executed).toBeGreaterThan(100)
 })
 
-it('a marked program in a slot that is not served can never run afterwards', () => {
+it('a program whose retry (with the settles flag) was refused as MOVED can never run afterwards', () => {
   const { run } = shard()
   expect(run(1, { key: 'elsewhere', sequence: 1, settles: true })).toEqual(['MOVED'])
   expect(run(1, { body: increment('n'), sequence: 1 })).toEqual(['MOVED'])
 })
 
-it('effects apply only directly after their base', () => {
+it('effects are applied only directly after the state that they were computed from, and are otherwise LATE', () => {
   const { apply, plan, value } = shard()
   const tick = { kind: 'tick', group }
   const section = plan(1, { body: increment('n') })
@@ -119,14 +119,14 @@ it('effects apply only directly after their base', () => {
   expect(value()).toHaveLength(0)
 })
 
-it('a program runs at the log clock if that is ahead of the stamp', () => {
+it("a program sees the log clock as its time if the log clock is ahead of the entry's stamp", () => {
   const { apply, run } = shard()
   run(1, { body: () => ({ effects: [put('n', 'v', { expiresAt: 50 })] }) })
   apply(100, { kind: 'tick', group })
   expect(run(2, { body: (host) => ({ reply: `${host.now}:${read(host, 'n')}` }) })).toEqual(['100:'])
 })
 
-it('a change by an earlier program of the batch gives the key another version', () => {
+it('a program sees a new version of a key that an earlier program in its batch has changed', () => {
   const { run } = shard()
   const version = { body: (host) => ({ reply: String(host.read(bytes('n')).version) }) }
   run(1, { body: increment('n') })
@@ -134,7 +134,7 @@ it('a change by an earlier program of the batch gives the key another version', 
   expect(after).not.toBe(before)
 })
 
-it('a program that does not fit into the section begins the next batch, and one that fits none fails', () => {
+it('a program that does not fit the current section starts the next batch, and fails if it fits no section', () => {
   const { run } = shard()
   const store = (name: string, count: number) => ({
     body: () => ({
@@ -145,7 +145,7 @@ it('a program that does not fit into the section begins the next batch, and one 
   expect(run(1, store('c', 4), store('b', 3))).toEqual(['tooLarge', 'OK'])
 })
 
-it('the log holds only the changed part of a value, and apply rebuilds the whole', () => {
+it('the log holds only the changed part of a value, and apply rebuilds the whole value', () => {
   const { apply, plan, value } = shard()
   const edit = fc.tuple(fc.nat(2_000), fc.nat(300), fc.uint8Array({ max: 1, maxLength: 700, size: 'max' }))
   const property = fc.property(edit, ([offset, removed, inserted]) => {
@@ -168,7 +168,7 @@ it("watchers get each program's changes as one transaction, without the rows of 
   expect(changes).toEqual(['n false', '{n}a false', '{n}b true'])
 })
 
-it('the programs of all shards share one slice of each turn, in the order of their arrival', () => {
+it('the programs of all shards share one time slice in each turn, and run in order of arrival', () => {
   const due = { admit: new Set<() => void>(), clients: new Set<() => void>() }
   const executor = new ProgramExecutor({ at: (phase, work) => void due[phase].add(work) })
   const ran: number[] = []
@@ -189,7 +189,7 @@ function valueWith(at: number, isHead: boolean, length = 300): Uint8Array {
   return value
 }
 
-it('coalescing keeps the entries, and hides only lone rewrites of a head from watchers', () => {
+it('coalescing effects gives the same entries, and hides from watchers only standalone rewrites of a head', () => {
   const keys = [bytes('n'), bytes('{n}2'), pageKey(slotOf(bytes('n')), id, 0)]
   const kinds = fc.constantFrom('head', 'head', 'head', 'head', 'head', 'string', 'dated', 'expire', 'delete')
   const change = fc.record({ index: fc.constantFrom(0, 0, 0, 1, 2, 2), kind: kinds, at: fc.nat(299) })
@@ -226,7 +226,7 @@ it('coalescing keeps the entries, and hides only lone rewrites of a head from wa
   expect(saved).toBeGreaterThan(100)
 })
 
-it('rewrites are not coalesced if their splices would outgrow the section', () => {
+it('rewrites of a page are not coalesced if the resulting splices would not fit the section', () => {
   const { plan, run } = shard()
   const page = pageKey(slotOf(bytes('n')), id, 0)
   const write = (value: Uint8Array) => ({ body: () => ({ effects: [put(page, value)] }) })

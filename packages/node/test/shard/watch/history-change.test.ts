@@ -7,7 +7,7 @@ const facts = { move: 0, at: 0, isRenewal: false, transactionVersion: 0 }
 /** Lengths of values: tiny ones, those around the limit for shared chunks, and those beyond a whole chunk. */
 const valueLength = fc.oneof(fc.nat(100), fc.integer({ min: 1_980, max: 2_060 }), fc.nat(40_000))
 
-test('changes keep their keys and records across chunks, also when the log entry is overwritten', () => {
+test("changes in the watch history keep their keys and records even if the log entry's bytes are overwritten", () => {
   fc.assert(
     fc.property(fc.array(valueLength, { minLength: 60, maxLength: 100 }), (lengths) => {
       const chunks = new ChunkAllocator()
@@ -34,7 +34,7 @@ test('changes keep their keys and records across chunks, also when the log entry
 test.each([
   [100, 221],
   [3_000, 721],
-])('a change with a value of %i bytes counts %i bytes beside its key and value', (length, beside) => {
+])('a change with a value of %i bytes is counted with %i bytes of overhead', (length, beside) => {
   const [key, value] = [new Uint8Array(10), new Uint8Array(length)]
   const kept = new HistoryChange(
     { type: 'set', version: 1, index: 1, key, value, expiresAt: 0 },

@@ -48,7 +48,7 @@ class FakeNode {
   }
 }
 
-describe('after a wave to the watchers', () => {
+describe('pauses between waves to watchers', () => {
   it.each([
     { node: 'an idle node', before: 0.1, waveMs: 20, after: 0.1, pauseMs: 20 },
     { node: 'an idle node with very many watchers', before: 0.1, waveMs: 200, after: 0.1, pauseMs: 200 },
@@ -57,14 +57,14 @@ describe('after a wave to the watchers', () => {
     { node: 'a busy node with one watcher', before: 0.8, waveMs: 0.02, after: 0.8, pauseMs: 0 },
     { node: 'a node whose load has just ended', before: 0.8, waveMs: 20, after: 0, pauseMs: 50 },
     { node: 'a node whose load has just begun', before: 0, waveMs: 100, after: 0.5, pauseMs: 1_000 },
-  ])('$node pauses for $pauseMs ms', ({ before, waveMs, after, pauseMs }) => {
+  ])('after a wave to its watchers, $node pauses for $pauseMs ms', ({ before, waveMs, after, pauseMs }) => {
     const node = new FakeNode()
     node.pass(100, before)
     node.wave(waveMs)
     expect(node.pause(after)).toBe(pauseMs)
   })
 
-  it('a busy node adds up the waves of several feeds', () => {
+  it('a busy node adds up the waves of several feeds to compute its pause', () => {
     const node = new FakeNode()
     node.pass(100, 0.8)
     node.wave(5)

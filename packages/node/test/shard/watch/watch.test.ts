@@ -160,7 +160,7 @@ class Leader {
   }
 }
 
-test('a stream ends when its credit is used up or its client does not read, and goes on from the window', async () => {
+test('a watch stream ends when its credit is used up or its client stops reading, and can resume from the history window', async () => {
   const leader = await Leader.watched(100)
   leader.set('a:1', new Uint8Array(100))
   expect(await leader.heard()).toEqual(['set a:1'])
@@ -175,7 +175,7 @@ test('a stream ends when its credit is used up or its client does not read, and 
   expect(leader.watches.counts).toMatchObject({ streams: 1, changes: 3, gaps: 0 })
 })
 
-test('the window keeps to its bytes, and a stream that is further behind gets a gap', async () => {
+test('the history window stays within its byte limit, and a watch stream that is further behind gets a gap', async () => {
   const leader = await Leader.watched()
   leader.requests.close()
   const value = new Uint8Array(limits.valueBytes)
@@ -185,7 +185,7 @@ test('the window keeps to its bytes, and a stream that is further behind gets a 
   expect(leader.watches.counts).toMatchObject({ streams: 0, gaps: 1 })
 })
 
-test('the window outlives its last watcher by five minutes, and then the shard pays nothing', async () => {
+test('the history window is kept for five minutes after its last watcher, and is then dropped', async () => {
   const leader = await Leader.watched()
   leader.requests.close()
   leader.set('a:1')
@@ -202,7 +202,7 @@ test('the window outlives its last watcher by five minutes, and then the shard p
   expect([await leader.sendRequest(), await leader.sendRequest()]).toEqual([['OVERLOADED'], ['gap']])
 })
 
-test('a recovery is a gap, and so is a position that the leader has not reached', async () => {
+test('a watch stream gets a gap after a recovery, or if its position is ahead of the leader', async () => {
   const leader = await Leader.watched()
   const slots = [0]
   leader.append({ kind: 'move', group, step: 'fence', move: 9, slots, digests: [], lastVersion: 0, clock: 0 })
@@ -211,7 +211,7 @@ test('a recovery is a gap, and so is a position that the leader has not reached'
   expect(await leader.sendRequest()).toEqual(['gap'])
 })
 
-test('a value that a placeholder replaces is gone, and the placeholder itself is no news', async () => {
+test('a value that a placeholder replaces is reported as gone, and the placeholder itself is not reported', async () => {
   const leader = await Leader.watched()
   const placeholder = new Uint8Array(PLACEHOLDER_BYTES)
   placeholder.set(PLACEHOLDER_MARK)
@@ -222,7 +222,7 @@ test('a value that a placeholder replaces is gone, and the placeholder itself is
   expect(await leader.heard()).toEqual(['expired a:old', 'deleted a:live'])
 })
 
-test('a leader that steps down tells a quiet stream how far it has come', async () => {
+test('a leader that steps down sends an idle watch stream its current position', async () => {
   const leader = await Leader.watched()
   leader.set('b')
   await leader.heard()
@@ -232,7 +232,7 @@ test('a leader that steps down tells a quiet stream how far it has come', async 
   expect(leader.origin).toMatchObject({ version: leader.state.lastVersion })
 })
 
-test('a stream needs the right to read its prefix, for as long as it is open', async () => {
+test('a watch stream needs the right to read its prefix for as long as it is open', async () => {
   const leader = await Leader.watched()
   leader.requests.checkAccess(reader('a:'))
   expect(await leader.heard()).toEqual([])
@@ -247,14 +247,14 @@ test('a stream needs the right to read its prefix, for as long as it is open', a
   expect(await leader.heard()).toEqual(['NOT_ALLOWED'])
 })
 
-test('a node refuses a stream beyond its limit', async () => {
+test('a node refuses a watch stream beyond its limit of streams', async () => {
   const leader = await Leader.watched()
   leader.watches.counts.streams = limits.watchStreams
   expect(await leader.sendRequest(1, 2)).toEqual(['full'])
   expect(leader.overloads.byReason.watch_limit).toBe(1)
 })
 
-test('a change waits for the pause of the node, and leaves in a wave that the node times', async () => {
+test("a watched change waits for the node's pause, and is then sent in a timed wave", async () => {
   const leader = await Leader.watched()
   const { throttle, counts } = leader.watches
   const soon = vi.spyOn(throttle, 'soon').mockImplementation(() => {})

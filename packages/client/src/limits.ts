@@ -125,6 +125,13 @@ export const FILL_RENEWALS = 4
 export const FILL_LOAD_MS = 20_000
 /** `getOrSet` waits `timeout / FILL_TIMEOUT_DIVISOR` for the cluster, then runs the loader without the cluster in the remaining time. */
 export const FILL_TIMEOUT_DIVISOR = 3
+/**
+ * The most loads of one key that a client runs while it cannot store their values. A late caller waits `timeout / FILL_LOADS_MAX` before it
+ * starts another, so this many suffice for every loader that fits into the rest of the timeout.
+ */
+export const FILL_LOADS_MAX = 10
+/** A late caller expects a loader to take up to this many times as long as it did last time. */
+export const FILL_SLOWDOWN = 1.25
 /** How long a key stays marked as uncacheable, in ms. Each further load of an uncacheable value restarts this period. */
 export const FILL_UNCACHEABLE_MS = 10_000
 /**

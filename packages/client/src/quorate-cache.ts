@@ -108,7 +108,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     this.#access = new KeyAccess(this, this.#operations, decoder)
     this.#reads = new TaggedReads(options, decoder, policy)
     this.#tagged = new TaggedWrites(options, this.#reads)
-    this.#readThrough = new ReadThrough(options, this.#access, this.#reads)
+    this.#readThrough = new ReadThrough(options, this.#access, this.#reads, policy.codec)
     this.#defaultRead = this.#readBody(none)
     this.admin = options.admin
   }

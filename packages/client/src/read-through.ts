@@ -18,16 +18,19 @@ import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/revalidate.ts'
 import type { KeyAccess } from './key-access.ts'
 import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
+import type { Codec } from './values/codec.ts'
 
 export class ReadThrough {
   readonly #options: QuorateCacheOptions
   readonly #access: KeyAccess
   readonly #reads: TaggedReads
+  readonly #codec: Codec
 
-  constructor(options: QuorateCacheOptions, access: KeyAccess, reads: TaggedReads) {
+  constructor(options: QuorateCacheOptions, access: KeyAccess, reads: TaggedReads, codec: Codec) {
     this.#options = options
     this.#access = access
     this.#reads = reads
+    this.#codec = codec
   }
 
   async getOrSet<V>(
@@ -74,7 +77,10 @@ export class ReadThrough {
         ttlMs: times.ttl ?? 0,
       })
     return scopes.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (scope) =>
-      getOrSet({ key, waiters, scopes, events, access, loader, times, tags, stale }, scope),
+      getOrSet(
+        { key, waiters, scopes, events, access, codec: this.#codec, loader, times, tags, stale },
+        scope,
+      ),
     )
   }
 

@@ -31,8 +31,8 @@ export interface GetOrSetOptions<Time extends Duration = number>
   /**
    * What to do while the cluster does not answer or refuses writes.
    *
-   * - `load` (default): run the loader anyway, after a third of the `timeout`, or at once during a known outage. One loader runs per key in
-   * this process, and its value is returned but not stored.
+   * - `load` (default): run the loader anyway, after a third of the `timeout`, or at once during a known outage. Its value is returned but
+   * not stored. The callers of a key in this process share a load that starts after their calls, and up to ten such loads overlap.
    * - `fail`: reject like any other operation. Use this for a loader that must not run in two processes at once.
    */
   readonly whenAway?: WhenAway | undefined
@@ -61,7 +61,7 @@ export interface LoaderContext {
 
 /** The argument with which `getOrSet` calls its loader. */
 export interface LoadContext extends LoaderContext {
-  /** Adds tags to the value. Invalidations since the start of the load count. */
+  /** Adds tags to the value. Invalidations since the start of the load count. Beyond the limits of tags, the value is not stored. */
   readonly tag: (...tags: (string | readonly string[])[]) => void
   /** Replaces the call's `ttl` for this value. With 0 or less, the value is returned but not stored. */
   readonly setTtl: (ttl: Duration) => void

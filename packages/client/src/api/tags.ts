@@ -27,16 +27,22 @@ export const NO_TAGS: readonly string[] = []
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless `tags` is an array of strings. */
+export function checkTagTypes(tags: readonly string[]): void {
+  if (!Array.isArray(tags)) throw argumentInvalid(`tags must be an array of strings, got ${typeof tags}`)
+  for (const tag of tags as readonly unknown[])
+    if (typeof tag !== 'string') throw argumentInvalid(`a tag must be a string, got ${typeof tag}`)
+}
+
 /** Returns a copy of the list. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedTags(tags: readonly string[]): string[] {
-  if (!Array.isArray(tags)) throw argumentInvalid(`tags must be an array of strings, got ${typeof tags}`)
-  for (const tag of tags as readonly unknown[]) {
-    if (typeof tag !== 'string') throw argumentInvalid(`a tag must be a string, got ${typeof tag}`)
+  checkTagTypes(tags)
+  for (const tag of tags) {
     if (tag.length === 0 || tag.length > TAG_LENGTH_MAX)
       throw argumentInvalid(`a tag must have 1 to ${TAG_LENGTH_MAX} characters, got ${tag.length}`)
     if (LONE_SURROGATE.test(tag)) throw argumentInvalid('a tag must be well-formed Unicode')
   }
-  return (tags as readonly string[]).slice()
+  return tags.slice()
 }
 
 /** Adds the user's tags to a validated list, without duplicates. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */

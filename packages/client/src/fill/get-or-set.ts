@@ -5,6 +5,7 @@ import { isUnavailable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Events } from '../observe/events.ts'
+import type { Codec } from '../values/codec.ts'
 import { leaseUntilOf } from './lease.ts'
 import type { FillTags } from './load-metadata.ts'
 import { Load } from './load.ts'
@@ -18,6 +19,8 @@ export interface Fill<V> {
   readonly scopes: DeadlineScopes
   readonly events: Events
   readonly access: KeyHandle<V>
+  /** The codec as reads use it, for copies of a value that was not stored. */
+  readonly codec: Codec
   readonly loader: Loader<V, LoadContext>
   readonly tags: FillTags
   readonly times: FillTimes
@@ -35,9 +38,10 @@ export interface Fill<V> {
  * al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
  */
 export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<V> {
-  const { key, waiters, access, times } = fill
+  const { key, waiters, access, codec, times } = fill
+  const calledAt = scope.now
   const knownLoads = waiters.loads
-  let holder = { load: 0, since: scope.now }
+  let holder = { load: 0, since: calledAt }
   let waiter: Waiter | null = null
   let failure: unknown
   try {
@@ -51,11 +55,16 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       if (waiter === null) checkNotRecursive(waiters, key)
       waiter ??= waiters.join(key, times.timeoutMs)
       const missed = waiter.sharedOutcomeSince(knownLoads)
-      if (missed !== null) return missed() as V
+      if (missed !== null) return missed(codec) as V
       const leaseUntil = seen === null ? 0 : leaseUntilOf(seen)
       // `leaseUntil` and `seen.t` are both log clock times, so lease expiry never depends on a client's clock.
       const isFree = seen === null ? !waiter.isLoading : leaseUntil <= seen.t && waiter.isFreeSince(readAt)
-      if (isFree) {
+      // A load without a lease stores nothing for later callers, and they must not share it. Waiting for it could use up their time.
+      const mayOverlap = times.loadsIfUnavailable && (seen === null || leaseUntil <= seen.t)
+      const waitMs = mayOverlap
+        ? calledAt + waiter.waitLimitMs(knownLoads, times.timeoutMs) - scope.now
+        : Number.POSITIVE_INFINITY
+      if (isFree || waitMs <= 0) {
         // The read may have ended after the deadline, for example in a paused process. This then throws TIMEOUT.
         const { timeout } = scope.callOptions(times.requestTimeoutMs)
         const load = new Load({ ...fill, waiter, isAborted: () => scope.isAborted })
@@ -67,15 +76,15 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
       }
       const load = leaseUntil % 1
       if (load !== holder.load) holder = { load, since: scope.now }
-      const waitedMs = seen === null ? null : scope.now - holder.since
-      await scope.race(waiter.next(waitedMs), () => waiterTimeout(times.timeoutMs))
+      const woken = seen === null ? waiter.nextEnd(waitMs) : waiter.nextPoll(scope.now - holder.since)
+      await scope.race(woken, () => waiterTimeout(times.timeoutMs))
       const end = waiter.sharedOutcomeSince(knownLoads)
-      if (end !== null) return end() as V
+      if (end !== null) return end(codec) as V
     }
   } catch (error) {
     // If the value was loaded and only its write is taking too long, return the value anyway.
     const loaded = scope.isAborted ? null : waiter?.loadedSince(knownLoads)
-    if (loaded) return loaded.value as V
+    if (loaded) return loaded(codec) as V
     failure = error
     throw error
   } finally {

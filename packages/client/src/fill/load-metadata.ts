@@ -1,8 +1,9 @@
 // Collects what a loader says about its value, its tags and time to live, and decides whether that value may be stored.
+import { QuorateError } from '@quorate/protocol'
 import { type Duration, durationMs } from '../api/duration.ts'
 import type { FillTimes, LoadContext } from '../api/get-or-set-options.ts'
 import type { TagOptions, TtlOption } from '../api/options.ts'
-import { withTags } from '../api/tags.ts'
+import { checkTagTypes, withTags } from '../api/tags.ts'
 import { checkedTtl } from '../api/ttl.ts'
 import { isUnavailable } from '../calls/failures.ts'
 import type { KeyState } from '../compound/key-handle.ts'
@@ -37,6 +38,8 @@ export class LoadMetadata {
   #stamp: TagStamp | null = null
   /** The reason why `takeMoment` failed. */
   #failure: unknown = null
+  /** Why no entry can have the tags or the time to live that the loader gave, or null. */
+  #refusal: QuorateError | null = null
 
   constructor(deps: LoadMetadataDeps) {
     this.#deps = deps
@@ -70,22 +73,40 @@ export class LoadMetadata {
     return {
       signal,
       tag: (...tags) => {
-        this.#tags = withTags(this.#tags, tags.flat())
+        const added = tags.flat()
+        // A tag of the wrong type is a mistake in the program, so it throws.
+        checkTagTypes(added)
+        if (this.#refusal === null) this.#unlessRefused(() => (this.#tags = withTags(this.#tags, added)))
       },
       setTtl: (ttl: Duration) => {
         const ms = Math.ceil(durationMs(ttl, 'ttl'))
-        this.#ttl = ms <= 0 ? 0 : checkedTtl(ms + this.#deps.times.staleMs)
+        const change = (): void => void (this.#ttl = ms <= 0 ? 0 : checkedTtl(ms + this.#deps.times.staleMs))
+        // NaN is a mistake in the program too.
+        if (Number.isNaN(ms)) change()
+        else this.#unlessRefused(change)
       },
+    }
+  }
+
+  /** Remembers a refusal instead of failing the loader. Tags and times come from the loaded data, and the value is usable without them. */
+  #unlessRefused(change: () => void): void {
+    try {
+      change()
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error
+      this.#refusal ??= new QuorateError('VALUE_INVALID', 'not-done', error.message, { cause: error })
     }
   }
 
   /**
    * Resolves with the options for writing the loaded value, or null if it must not be stored. Storing a dead value would be safe, but every
    * waiter would then miss and load in turn. `acceptsStale` also accepts a value that was softly invalidated during its load.
+   * @throws QuorateError `VALUE_INVALID`, `not-done`, if the loader's tags or time to live break a limit.
    */
   async writeOptions(acceptsStale: boolean): Promise<(TtlOption & TagOptions) | null> {
     const [tags, ttl, stamp] = [this.#tags, this.#ttl, this.#stamp]
     if (ttl === 0) return null
+    if (this.#refusal !== null) throw this.#refusal
     if (tags.length === 0) return { ttl }
     if (stamp === null) {
       if (this.#failure === null) this.#deps.waiters.hasUnexpectedTags = true

@@ -7,10 +7,12 @@ import { isUnavailable, isUncacheable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
+import type { Codec } from '../values/codec.ts'
 import { callLoader } from './call-loader.ts'
 import { type Fence, isMarkedUncacheable, FillLease, UncacheableMarker } from './lease.ts'
 import { type FillTags, LoadMetadata } from './load-metadata.ts'
 import { whileLoading } from './recursion-guard.ts'
+import { type SharedOutcome, shareError, shareValue } from './shared-outcome.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 import { markUncacheable, notCachedError } from './uncacheable.ts'
 import type { RunningLoad, Waiter, Waiters } from './waiters.ts'
@@ -21,6 +23,7 @@ export interface LoadDeps<V> {
   readonly waiters: Waiters
   readonly waiter: Waiter
   readonly access: KeyHandle<V>
+  readonly codec: Codec
   readonly loader: Loader<V, LoadContext>
   readonly tags: FillTags
   readonly times: FillTimes
@@ -37,11 +40,10 @@ export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
 
 export class Load<V> implements RunningLoad {
   heldAt: number = Number.POSITIVE_INFINITY
+  number: number = Number.POSITIVE_INFINITY
   readonly #deps: LoadDeps<V>
   readonly #metadata: LoadMetadata
   readonly #controller = new AbortController()
-  /** The sequence number of this load within the client. */
-  #number = 0
   /** The timeout timer for the loader, and then for the write of its value. */
   #limit: Timer | null = null
 
@@ -103,17 +105,17 @@ export class Load<V> implements RunningLoad {
    * is null, nothing is written.
    */
   async #load(fence: Fence | null, needsMoment = false): Promise<V> {
-    const { waiters, waiter } = this.#deps
-    this.#number = waiters.nextLoadNumber()
+    const { waiters, waiter, codec } = this.#deps
+    this.number = waiters.nextLoadNumber()
     try {
       if (needsMoment) await this.#metadata.takeMoment()
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
-      waiter.ended(this.#number, () => value)
+      waiter.ended(this.number, shareValue(value, codec))
       this.#wakeAfter(fence?.release())
       return value
     } catch (error) {
-      if (this.#isShared(error)) waiter.ended(this.#number, rethrow(error))
+      if (this.#isShared(error)) waiter.ended(this.number, shareError(error))
       this.#wakeAfter(fence?.release())
       throw error
     }
@@ -124,17 +126,20 @@ export class Load<V> implements RunningLoad {
    * is usable even if the write fails.
    */
   async #store(fence: Fence, value: V): Promise<V> {
-    const { waiters, waiter, times } = this.#deps
+    const { waiters, waiter, times, codec } = this.#deps
     // Limit the wait, because a lease renewal may have to finish before the write. After the timeout the write continues in the background,
     // still guarded by its version condition.
-    const writeTimeout = new Promise<null>((resolve) => {
-      this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve(null))
+    const writeTimeout = new Promise<'unfinished'>((resolve) => {
+      this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve('unfinished'))
     })
     const write = waiters.held(this.#write(fence, value))
-    const stored = await waiter.writing(this.#number, value, Promise.race([write, writeTimeout]))
+    // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
+    const copy: SharedOutcome = (callerCodec) => shareValue(value, codec)(callerCodec)
+    const stored = await waiter.writing(this.number, copy, Promise.race([write, writeTimeout]))
     this.#limit?.cancel()
-    if (stored === null) waiter.ended(this.#number, () => value)
+    if (stored === null || stored === 'unfinished') waiter.ended(this.number, shareValue(value, codec))
     waiter.wake()
+    if (stored === 'unfinished') return copy(codec) as V
     return stored === null ? value : stored.value
   }
 
@@ -191,6 +196,7 @@ export class Load<V> implements RunningLoad {
       )
     } finally {
       this.#limit?.cancel()
+      waiter.loaderTook(clock.monotonicMs() - startedAt)
     }
   }
 
@@ -206,10 +212,6 @@ export class Load<V> implements RunningLoad {
     const { waiters, waiter } = this.#deps
     void waiters.held(released).then(() => waiter.wake())
   }
-}
-
-const rethrow = (error: unknown) => (): never => {
-  throw error
 }
 
 const isAbort = (error: unknown): boolean =>

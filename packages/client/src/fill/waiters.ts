@@ -3,16 +3,16 @@
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '../api/key.ts'
-import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
+import { FILL_LOADS_MAX, FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN, FILL_SLOWDOWN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
-
-/** Replays the outcome of a load that stored nothing: throws the loader's error, or returns its value. */
-export type SharedOutcome = () => unknown
+import type { SharedOutcome } from './shared-outcome.ts'
 
 /** A load that this client runs for the callers of a key. */
 export interface RunningLoad {
   /** When the fill lease was confirmed, in monotonic ms. Infinity until then, and for a load without a lease. */
   readonly heldAt: number
+  /** The sequence number of the load within the client. Infinity until the load starts, because it then follows every call so far. */
+  readonly number: number
   abort(reason: unknown): void
 }
 
@@ -22,12 +22,14 @@ interface WaitedKey {
   callers: number
   /** The longest `timeout` of any caller so far, in ms. */
   maxMs: number
-  /** The running loads. There can be several if the key was deleted or a lease expired during a load. */
+  /** The running loads. There are several if the key was deleted or a lease expired during a load, or if a late caller could not wait. */
   readonly loads: Set<RunningLoad>
+  /** How long the latest loader took, in ms. Infinity until one has ended. */
+  loaderMs: number
   /** The outcome of this client's latest load that stored nothing in the cluster. */
   sharedOutcome: { readonly load: number; readonly end: SharedOutcome } | null
   /** The value from the latest load, while it is being written. */
-  loaded: { readonly load: number; readonly value: unknown } | null
+  loaded: { readonly load: number; readonly copy: SharedOutcome } | null
   /** The promise resolvers of the callers that are waiting to read again. */
   waiting: (() => void)[]
   /** Fires when the waiting callers should read again; null if no caller is waiting. */
@@ -97,6 +99,7 @@ export class Waiters {
       callers: 0,
       maxMs: 0,
       loads: new Set(),
+      loaderMs: Number.POSITIVE_INFINITY,
       sharedOutcome: null,
       loaded: null,
       waiting: [],
@@ -137,6 +140,8 @@ export class Waiters {
 export class Waiter {
   readonly #waiters: Waiters
   readonly #waited: WaitedKey
+  /** The timer of the latest `nextEnd`. */
+  #timer: Timer | null = null
 
   constructor(waiters: Waiters, waited: WaitedKey) {
     this.#waiters = waiters
@@ -153,13 +158,37 @@ export class Waiter {
     return this.#waited.loads.size > 0
   }
 
-  /**
-   * Resolves when the caller should read again. `waitedMs` is how long it has waited for the current loader. Pass null when polling is
-   * pointless, to wait until this client's own load ends.
-   */
-  next(waitedMs: number | null): Promise<void> {
-    if (waitedMs !== null) this.#waiters.schedulePoll(this.#waited, waitedMs)
+  /** Resolves when the caller should read again. `waitedMs` is how long it has waited for the current loader. */
+  nextPoll(waitedMs: number): Promise<void> {
+    this.#waiters.schedulePoll(this.#waited, waitedMs)
     return new Promise((resolve) => void this.#waited.waiting.push(resolve))
+  }
+
+  /** Resolves when one of this client's loads ends, or after `maxMs`, which may be Infinity. For callers that cannot poll the cluster. */
+  nextEnd(maxMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waited.waiting.push(resolve)
+      this.#timer?.cancel()
+      if (maxMs < Number.POSITIVE_INFINITY) this.#timer = this.#waiters.runtime.timers.after(maxMs, resolve)
+    })
+  }
+
+  /**
+   * Returns how long after its call a caller may wait for running loads that will not be stored, before it starts another one beside them
+   * (decision 20). `loads` is the load count at the start of the call.
+   */
+  waitLimitMs(loads: number, timeoutMs: number): number {
+    const { loads: running, loaderMs } = this.#waited
+    if (running.size >= FILL_LOADS_MAX) return Number.POSITIVE_INFINITY
+    for (const { number } of running) if (number > loads) return Number.POSITIVE_INFINITY
+    const leastMs = timeoutMs / FILL_LOADS_MAX
+    const expectedMs = FILL_SLOWDOWN * loaderMs
+    // If the loader is known to fit into the timeout twice, the caller has time to let the running load end first.
+    return 2 * expectedMs <= timeoutMs ? Math.max(leastMs, expectedMs) : leastMs
+  }
+
+  loaderTook(ms: number): void {
+    this.#waited.loaderMs = ms
   }
 
   /** Wakes all callers waiting for the key, so that they read again immediately. */
@@ -186,9 +215,9 @@ export class Waiter {
     }
   }
 
-  /** Records the outcome of a load that stored nothing in the cluster. */
+  /** Records the outcome of a load that stored nothing in the cluster, unless a later load has ended first: more callers may use that one. */
   ended(load: number, end: SharedOutcome): void {
-    this.#waited.sharedOutcome = { load, end }
+    if (load > (this.#waited.sharedOutcome?.load ?? 0)) this.#waited.sharedOutcome = { load, end }
   }
 
   /**
@@ -201,8 +230,8 @@ export class Waiter {
   }
 
   /** Exposes a loaded value while it is being written, so that a caller that times out during the write still gets the value. */
-  async writing<T>(load: number, value: unknown, write: Promise<T>): Promise<T> {
-    const loaded = { load, value }
+  async writing<T>(load: number, copy: SharedOutcome, write: Promise<T>): Promise<T> {
+    const loaded = { load, copy }
     this.#waited.loaded = loaded
     try {
       return await write
@@ -215,13 +244,14 @@ export class Waiter {
    * Returns the value that is being written, or null unless its load started after the call. `loads` is the load count at the start of the
    * call.
    */
-  loadedSince(loads: number): { readonly value: unknown } | null {
+  loadedSince(loads: number): SharedOutcome | null {
     const { loaded } = this.#waited
-    return loaded !== null && loaded.load > loads ? loaded : null
+    return loaded !== null && loaded.load > loads ? loaded.copy : null
   }
 
   /** Stops waiting. `reason` is the caller's error, or undefined if it got its value. */
   leave(reason: unknown): void {
+    this.#timer?.cancel()
     this.#waiters.leave(this.#waited, reason)
   }
 }

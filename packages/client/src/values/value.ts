@@ -103,7 +103,7 @@ export function encodeUserValue(value: unknown, codec: Codec): Value {
 }
 
 /** Encodes with the codec, and converts exceptions from a proxy, a getter or a custom codec to `VALUE_INVALID`. */
-function encodedBy(codec: Codec, value: unknown): Uint8Array {
+export function encodedBy(codec: Codec, value: unknown): Uint8Array {
   try {
     const encoded: unknown = codec.encode(value)
     if (isBytes(encoded)) return encoded

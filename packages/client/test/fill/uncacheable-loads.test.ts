@@ -1,7 +1,7 @@
 // What a loader brings reaches its callers, also if no cluster can keep it.
 import process from 'node:process'
 import { beforeEach, expect, type MockInstance, test, vi } from 'vitest'
-import { type Cache, connect } from '../../src/index.ts'
+import { type Cache, connect, type LoadContext } from '../../src/index.ts'
 import { openTwo as open, slow } from '../support/loaders.ts'
 
 const row = { homepage: new URL('https://example.org') }
@@ -105,4 +105,47 @@ test('getOrSet caches a row that contains a Date', async () => {
   const user = { id: 1, createdAt: new Date(5), deletedAt: undefined }
   await run(cache.getOrSet('user', () => user))
   expect(await run(other.getOrSet('user', () => 'loaded again'))).toStrictEqual(user)
+})
+
+const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `row:${at}`)
+
+/** What a loader may derive from its data, but no entry can have. */
+const beyondLimits: readonly (readonly [string, (context: LoadContext) => void, string])[] = [
+  ['a 1,001st tag', ({ tag }) => numbered(1_001).forEach((one) => tag(one)), 'at most 1000 tags'],
+  ['a tag of 4,097 characters', ({ tag }) => tag('x'.repeat(4_097)), '1 to 4096 characters'],
+  ['an empty tag', ({ tag }) => tag('row:1', ''), '1 to 4096 characters'],
+  ['a tag with half an emoji', ({ tag }) => tag('\u{1F3D6}'.slice(0, 1)), 'well-formed'],
+  ['a time to live of eleven years', ({ setTtl }) => setTtl('4015d'), 'ttl must be from'],
+]
+
+test.each(beyondLimits)(
+  'a value whose loader gives it %s is returned and not stored, and replaces a stale value',
+  async (_, describe, reason) => {
+    const { cluster, cache, other, run } = await open()
+    const errors: unknown[] = []
+    cache.on('error', ({ error }) => errors.push(error))
+    const load = (context: LoadContext): string => (describe(context), 'new')
+    const options = { ttl: 1_000, staleWhileRevalidate: 60_000, tags: [] }
+    const callers = [1, 2, 3].map(() => cache.getOrSet('key', load, options))
+    expect(await run(Promise.all(callers))).toEqual(['new', 'new', 'new'])
+    expect(await run(other.get('key'))).toBeUndefined()
+
+    await run(cache.getOrSet('stale', () => 'old', options))
+    await cluster.time.run(1_500)
+    expect(await run(cache.getOrSet('stale', load, options))).toBe('old')
+    await cluster.time.run(50)
+    expect(await run(other.get('stale'))).toBeUndefined()
+    const reported = { code: 'VALUE_INVALID', message: expect.stringContaining(reason) as unknown }
+    expect(errors).toMatchObject([reported, reported])
+  },
+)
+
+test('a tag that is no string, or a time to live that is no duration, still fails the call', async () => {
+  const { cache, run } = await open()
+  const mistakes = [
+    ({ tag }: LoadContext) => tag(7 as unknown as string),
+    ({ setTtl }: LoadContext) => setTtl('soon' as '1s'),
+  ]
+  for (const load of mistakes)
+    await expect(run(cache.getOrSet('key', load))).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
 })

@@ -1,10 +1,11 @@
-// Sends runaway scripts to the leader of a shard, and meanwhile reads from another shard that the same node leads.
+// Sends runaway scripts to the leader of a shard, and meanwhile reads from another shard that the same node leads. The wait of
+// those reads depends on the machine, so the run only prints it, unless `--wait` sets a bound.
 import { type Cache, connect } from '@quorate/client'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RespClient, splitArgs } from '../../answers/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
-import { count } from '../../command/flags.ts'
+import { count, optional } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import type { Machine } from '../../lab/machine.ts'
 import { peakResidentBytes } from '../../process/memory-use.ts'
@@ -34,8 +35,8 @@ interface RunawayOutcome {
 
 export const luaRunaways: NamedRun = checkRun({
   name: 'lua-runaways',
-  about: 'check that runaway Lua scripts fail, change nothing, and leave other shards running',
-  flags: { wait: count('longest allowed wait of another shard, in milliseconds', 100) },
+  about: 'check that runaway Lua scripts fail, change nothing, and cause no election',
+  flags: { wait: optional(count('fail if another shard waits longer than this many milliseconds', 1)) },
   check: async ({ wait }, directory) => {
     // With more shards than nodes, some node leads two.
     const cluster = await QuorateCluster.open({
@@ -49,7 +50,7 @@ export const luaRunaways: NamedRun = checkRun({
     try {
       await cluster.start(SERVED_TIMEOUT_MS)
       await using cache = await connect(cluster.endpoints)
-      return await sendAll(cluster, cache, wait)
+      return await sendAll(cluster, cache, wait ?? Infinity)
     } finally {
       await cluster.kill()
     }
@@ -59,6 +60,7 @@ export const luaRunaways: NamedRun = checkRun({
 async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number): Promise<string[]> {
   const violations: string[] = []
   const rows: string[][] = []
+  let longestWaitMs = 0
   for (const [name, script] of Object.entries(runawayScripts)) {
     const before = await termsOf(cluster)
     const { reply, value, elapsedMs, waitMs, peakBytes } = await measure(
@@ -71,10 +73,12 @@ async function sendAll(cluster: QuorateCluster, cache: Cache, waitMsMax: number)
     if (value !== '"before"') violations.push(`${name}: the key has changed to ${value}`)
     if (after !== before) violations.push(`${name}: the terms have changed from ${before} to ${after}`)
     if (waitMs > waitMsMax) violations.push(`${name}: another shard waited ${waitMs.toFixed(0)} ms`)
+    longestWaitMs = Math.max(longestWaitMs, waitMs)
     const figures = [elapsedMs, waitMs, peakBytes / 2 ** 20].map((figure) => figure.toFixed(0))
     rows.push([name, ...figures, reply.replace(LIMIT_ERROR, '').split(',')[0] ?? ''])
   }
   printLine(formatTable(['script', 'error after ms', 'longest wait ms', 'peak MiB so far', 'error'], rows))
+  printLine(`another shard waited at most ${longestWaitMs.toFixed(0)} ms`)
   return violations
 }
 

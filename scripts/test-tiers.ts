@@ -36,6 +36,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/end-to-end/watch.test.ts',
   'harness/test/simulation/near-cache-scenario.test.ts',
   'harness/test/simulation/virtual-lab.test.ts',
+  'harness/test/workload/limits.test.ts',
   'harness/test/workload/workloads.test.ts',
   'linearizability/test/agreement.test.ts',
   'linearizability/test/minimise.test.ts',

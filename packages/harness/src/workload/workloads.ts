@@ -4,6 +4,7 @@ import { combined } from './combined.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
+import { limits } from './limits.ts'
 import { locks } from './locks.ts'
 import { overload } from './overload.ts'
 import { queues } from './queues.ts'
@@ -58,6 +59,7 @@ export const workloads: readonly Workload[] = [
   ),
   readers,
   windows,
+  limits,
   set,
   scan,
   transfers,

@@ -154,10 +154,10 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
   return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
-/** The memory store has no tags or programs, so tags-workload.test.ts and program-workloads.test.ts cover those workloads. */
+/** The memory store has no tags, programs or rate limits, so other files in this folder run those workloads on a simulated cluster. */
 const names = workloads
   .map(({ name }) => name)
-  .filter((name) => !['tags', 'scripts', 'queues'].includes(name))
+  .filter((name) => !['tags', 'scripts', 'queues', 'limits'].includes(name))
 
 it('each workload has a test with a broken store', () => {
   expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))

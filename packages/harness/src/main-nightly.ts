@@ -5,9 +5,9 @@ import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { addFlags, amount, count, optional, text, type Values } from './command/flags.ts'
 import { checkout } from './install/package.ts'
-import { allJobs, foreignSuites, plannedJobs } from './nightly/jobs.ts'
+import { allJobs, foreignSuites, isSelected, plannedJobs, seedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
-import { commandOf, type JobResult, summarize } from './nightly/summary.ts'
+import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
 import { EXIT_USAGE, HarnessUsageError } from './process/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
@@ -19,7 +19,9 @@ const FRESH_SEED_MAX = 1_000_000_000
 const flags = {
   minutes: amount('time limit; a job that is still running is stopped', 240),
   seed: count('the first seed (default: a fresh one)', randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), 0),
-  only: optional(text('comma-separated job names: seeds, properties, mutants, a named run, ...')),
+  only: optional(
+    text('comma-separated job names: seeds, seeds:WORKLOAD, properties, mutants, a named run, ...'),
+  ),
   out: text('the directory for the output of each job, and for the files of failing seeds', 'nightly'),
 }
 
@@ -34,8 +36,9 @@ await runMain(async () => {
   const { minutes, seed, ...given } = parseFlags()
   const [out, only] = [path.resolve(given.out), given.only?.split(',')]
   const planned = plannedJobs(seed, runs)
-  const names = ['seeds', ...planned.map(({ name }) => name)]
-  const unknown = only?.find((name) => !names.includes(name))
+  const jobs = [...seedJobs(seed, 0, out), ...planned]
+  const names = [...new Set(jobs.map(({ name }) => name))]
+  const unknown = only?.find((one) => !names.some((name) => isSelected(name, [one])))
   if (unknown !== undefined)
     throw new HarnessUsageError(`unknown job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
   mkdirSync(out, { recursive: true })
@@ -53,9 +56,14 @@ await runMain(async () => {
     printLine(`${outcome.padEnd(11)} ${seconds.padStart(5)} s  ${commandOf(job)}`)
   }
 
+  const wanted = jobs.filter(({ name }) => isSelected(name, only))
+  for (const line of describeSeeds(results, wanted)) printLine(line)
   if (only === undefined)
     printLine(`LEFT OUT: the runs ${foreignSuites.join(' and ')}, which need foreign source code`)
-  const { lines, isOk } = summarize(results, only ?? names)
+  const { lines, isOk } = summarize(
+    results,
+    names.filter((name) => isSelected(name, only)),
+  )
   for (const line of lines) printLine(line)
   return isOk ? 0 : 1
 })

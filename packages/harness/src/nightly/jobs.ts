@@ -1,5 +1,7 @@
 // Defines the jobs of `npm run test:nightly` and their order (docs/contributing/testing.md, "The three tiers"). This module does no I/O.
 import type { NamedRun } from '../command/named-run.ts'
+import { workloads } from '../workload/workloads.ts'
+import { workloadWeights } from './workload-weights.ts'
 
 export interface Job {
   /** The name by which `--only` selects the job. */
@@ -8,15 +10,18 @@ export interface Job {
   readonly script: string
   readonly args: readonly string[]
   readonly environment?: Readonly<Record<string, number>>
+  /** The seeds that the job gives to a workload, from `first` to `last` inclusive. Absent for all other jobs. */
+  readonly seeds?: { readonly workload: string; readonly first: number; readonly last: number }
 }
 
 /** These harness runs need the source code of Redis or BullMQ, which the user has to supply. */
 export const foreignSuites: readonly string[] = ['redis-suite', 'bullmq-suite']
 
-const SEEDS_PER_JOB = 20
 const FUZZ_SECONDS = 1_200
-/** Simulator jobs alternate between these flag sets: the first lets each seed pick its features, and the second enables all features. */
-const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']] as const
+/** Each workload has its own range of this many seeds, because equal seeds would draw equal faults. No night uses up a range. */
+const SEEDS_PER_WORKLOAD = 1_000_000
+/** These rounds precede the planned jobs, so that even a short run tries each workload with both of its sets of flags. */
+const FIRST_ROUNDS = 2
 
 /** Long versions of tests that CI runs with only a few iterations. The test files read these environment variables. */
 const repetitions = (seed: number): Job[] => [
@@ -43,12 +48,26 @@ function tests(name: string, project: string, file: string, environment: Record<
   return { name, script: 'test', args: ['--project', project, `test/${file}`], environment }
 }
 
-/** Returns the simulator job with the given zero-based number. The seed ranges of different jobs do not overlap. */
-export function seedsJob(seed: number, number: number, out: string): Job {
-  const first = seed + number * SEEDS_PER_JOB
-  const flags = SEED_FLAGS[number % SEED_FLAGS.length] ?? []
-  const seeds = `${first}..${first + SEEDS_PER_JOB - 1}`
-  return { name: 'seeds', script: 'sim', args: ['--seeds', seeds, ...flags, '--jobs', '2', '--out', out] }
+/** Returns the jobs that give each workload as many seeds as its weight. Each round continues the seeds of the previous round. */
+export function seedJobs(seed: number, round: number, out: string): Job[] {
+  return workloads.flatMap(({ name: workload, overloads }, index): Job[] => {
+    const row = workloadWeights[workload]
+    if (row === undefined) throw new Error(`the workload ${workload} has no row in workload-weights.ts`)
+    const name = `seeds:${workload}`
+    const first = seed + index * SEEDS_PER_WORKLOAD + round * row.weight
+    const last = first + row.weight - 1
+    const flags = ['--workload', workload, ...(row.flagSets[round % row.flagSets.length] ?? [])]
+    if (overloads !== true) {
+      const args = ['--seeds', `${first}..${last}`, ...flags, '--jobs', '2', '--out', out]
+      return [{ name, script: 'sim', args, seeds: { workload, first, last } }]
+    }
+    return Array.from({ length: row.weight }, (_, offset) => first + offset).map((one) => ({
+      name,
+      script: 'harness',
+      args: ['run', '--seed', `${one}`, ...flags],
+      seeds: { workload, first: one, last: one },
+    }))
+  })
 }
 
 function namedRunJob({ name, flags }: NamedRun, seed: number): Job {
@@ -77,14 +96,20 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
   return [...jobs.slice(first), ...jobs.slice(0, first)]
 }
 
-/** Yields two simulator jobs, then the planned jobs, and then further simulator jobs indefinitely. `only` selects jobs by name. */
+/** Returns whether `--only` selects the job with this name. `seeds` selects the seeds of all workloads. */
+export const isSelected = (name: string, only: readonly string[] | undefined): boolean =>
+  only === undefined || only.some((one) => name === one || name.startsWith(`${one}:`))
+
+/** Yields two rounds of seeds, then the planned jobs, and then further rounds indefinitely. `only` selects jobs by name. */
 export function* allJobs(
   planned: readonly Job[],
   { seed, out, only }: { seed: number; out: string; only: readonly string[] | undefined },
 ): Generator<Job> {
-  const isSelected = (name: string): boolean => only === undefined || only.includes(name)
-  const firstSeeds = SEED_FLAGS.map((_, number) => seedsJob(seed, number, out))
-  yield* [...firstSeeds, ...planned].filter(({ name }) => isSelected(name))
-  if (!isSelected('seeds')) return
-  for (let number = firstSeeds.length; ; number += 1) yield seedsJob(seed, number, out)
+  const selected = (jobs: readonly Job[]): Job[] => jobs.filter(({ name }) => isSelected(name, only))
+  for (let round = 0; ; round += 1) {
+    if (round === FIRST_ROUNDS) yield* selected(planned)
+    const jobs = selected(seedJobs(seed, round, out))
+    if (round >= FIRST_ROUNDS && jobs.length === 0) return
+    yield* jobs
+  }
 }

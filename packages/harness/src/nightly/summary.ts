@@ -20,6 +20,18 @@ export function commandOf({ script, args, environment = {} }: Job): string {
   return [...variables, 'npm run', script, '--', ...args.map(quote)].join(' ')
 }
 
+/** Returns a line for each workload of the `wanted` jobs, with the seeds of its jobs that passed or failed. */
+export function describeSeeds(results: readonly JobResult[], wanted: readonly Job[]): string[] {
+  const judged = results.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed')
+  const ranges = judged.flatMap(({ job }) => job.seeds ?? [])
+  return [...new Set(wanted.flatMap(({ seeds }) => seeds?.workload ?? []))].map((workload) => {
+    const own = ranges.filter((range) => range.workload === workload)
+    const count = own.reduce((sum, { first, last }) => sum + last - first + 1, 0)
+    const span = count === 0 ? '' : ` (${own[0]?.first}..${own.at(-1)?.last})`
+    return `seeds of ${workload}: ${count}${span}`
+  })
+}
+
 /** `wanted` lists the jobs that should have run at least once. A run in which no job passed proves nothing, so it fails. */
 export function summarize(
   results: readonly JobResult[],

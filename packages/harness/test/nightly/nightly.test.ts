@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkout } from '../../src/install/package.ts'
-import { allJobs, plannedJobs } from '../../src/nightly/jobs.ts'
+import { allJobs, plannedJobs, seedJobs } from '../../src/nightly/jobs.ts'
 import { runJob } from '../../src/nightly/run-job.ts'
-import { summarize } from '../../src/nightly/summary.ts'
+import { describeSeeds, summarize } from '../../src/nightly/summary.ts'
+import { workloadWeights } from '../../src/nightly/workload-weights.ts'
 import { runs } from '../../src/runs/runs.ts'
+import { parseSimArguments } from '../../src/sim-command/arguments.ts'
+import { workloads } from '../../src/workload/workloads.ts'
 
 function firstJobs(count, only?) {
   const jobs = []
@@ -16,17 +19,47 @@ function firstJobs(count, only?) {
   return jobs
 }
 
+/** Returns the seeds on the command line of a job. */
+const seedsOf = ({ script, args }) =>
+  script === 'sim' ? parseSimArguments(args).seeds : [Number(args[args.indexOf('--seed') + 1])]
+
+describe('workload weights', () => {
+  it('the table of weights has a row for every workload, and no other row', () => {
+    expect(Object.keys(workloadWeights).toSorted()).toEqual(workloads.map(({ name }) => name).toSorted())
+  })
+
+  it.each(workloads.map(({ name }) => name))('a round runs %s with as many seeds as its weight', (name) => {
+    const jobs = seedJobs(500, 1, 'out').filter(({ args }) => args[args.indexOf('--workload') + 1] === name)
+    expect(workloadWeights[name].weight).toBeGreaterThan(0)
+    expect(jobs.flatMap(seedsOf)).toHaveLength(workloadWeights[name].weight)
+  })
+
+  it('the summary lists the seeds of each workload, without those of an interrupted job', () => {
+    const [first, second, third] = firstJobs(3, ['seeds:tags'])
+    const results = [
+      { job: first, outcome: 'passed', logFile: '' },
+      { job: second, outcome: 'failed', logFile: '' },
+      { job: third, outcome: 'interrupted', logFile: '' },
+    ] as const
+    const seeds = [first, second].flatMap(seedsOf)
+    expect(describeSeeds(results, firstJobs(2, ['seeds:tags', 'seeds:queues']))).toEqual([
+      `seeds of tags: ${seeds.length} (${seeds[0]}..${seeds.at(-1)})`,
+      'seeds of queues: 0',
+    ])
+  })
+})
+
 describe('planned jobs', () => {
   it('the nightly jobs cover the mutants, every named run except the foreign suites, and seeds that never repeat', () => {
-    const jobs = firstJobs(100)
+    const jobs = firstJobs(200)
     const names = new Set(jobs.map(({ name }) => name))
     expect(runs.filter(({ name }) => !names.has(name)).map(({ name }) => name)).toEqual([
       'redis-suite',
       'bullmq-suite',
     ])
     expect(names).toContain('mutants')
-    const ranges = jobs.filter(({ name }) => name === 'seeds').map(({ args }) => args[1])
-    expect(ranges).toEqual(ranges.map((_, number) => `${500 + 20 * number}..${519 + 20 * number}`))
+    const seeds = jobs.flatMap((job) => (job.seeds === undefined ? [] : seedsOf(job)))
+    expect(new Set(seeds).size).toBe(seeds.length)
     expect(jobs.find(({ name }) => name === 'kill').args).toEqual(['run', 'kill', '--seed', '500'])
   })
 
@@ -37,12 +70,13 @@ describe('planned jobs', () => {
 
   it('the job list ends after the selected jobs, unless the seeds job is selected', () => {
     expect(firstJobs(5, ['mutants']).map(({ name }) => name)).toEqual(['mutants'])
-    expect(firstJobs(4, ['mutants', 'seeds']).map(({ name }) => name)).toEqual([
-      'seeds',
-      'seeds',
+    expect(firstJobs(4, ['mutants', 'seeds:tags']).map(({ name }) => name)).toEqual([
+      'seeds:tags',
+      'seeds:tags',
       'mutants',
-      'seeds',
+      'seeds:tags',
     ])
+    expect(firstJobs(workloads.length, ['seeds'])).toEqual(seedJobs(500, 0, 'out').slice(0, workloads.length))
   })
 
   it('each repetition job sets an environment variable that its test file reads', () => {

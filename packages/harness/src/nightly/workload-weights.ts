@@ -1,0 +1,46 @@
+// How many fresh seeds each workload gets in the nightly tier (docs/contributing/testing.md, "The three tiers"). A test fails unless this
+// table has exactly one row for each workload of `workload/workloads.ts`.
+
+export interface WeightedWorkload {
+  /** The number of seeds in each round. At least 1. */
+  readonly weight: number
+  /** The flags of its runs. Rounds take these sets in turn. */
+  readonly flagSets: readonly (readonly string[])[]
+}
+
+/** In the first set each seed picks its features, and the second enables all features. */
+const whole = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']]
+/** For workloads whose operations `combined` also has, so that shorter runs suffice. */
+const brief = whole.map((flags) => ['--time', '20', ...flags])
+/** For workloads that run alone. Their clients hardly pause, so many short runs reach more orders of faults than a few long ones. */
+const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', '2', ...flags])
+
+export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
+  register: { weight: 1, flagSets: brief },
+  cas: { weight: 1, flagSets: brief },
+  counter: { weight: 1, flagSets: brief },
+  deadlines: { weight: 2, flagSets: brief },
+  readers: { weight: 1, flagSets: brief },
+  windows: { weight: 2, flagSets: whole },
+  limits: { weight: 4, flagSets: whole },
+  set: { weight: 2, flagSets: whole },
+  scan: { weight: 2, flagSets: brief },
+  transfers: { weight: 2, flagSets: whole },
+  fills: { weight: 2, flagSets: whole },
+  tags: { weight: 30, flagSets: dense },
+  scripts: { weight: 30, flagSets: dense },
+  queues: { weight: 30, flagSets: dense },
+  locks: { weight: 4, flagSets: whole },
+  watch: { weight: 2, flagSets: whole },
+  large: { weight: 1, flagSets: brief },
+  // Only real processes can be overloaded, so these are flags of `quorate-harness run`.
+  overload: {
+    weight: 1,
+    flagSets: [
+      ['--nemesis', 'none', '--time', '30'],
+      ['--nemesis', 'crash', '--time', '30'],
+    ],
+  },
+  mixed: { weight: 1, flagSets: brief },
+  combined: { weight: 10, flagSets: whole },
+}

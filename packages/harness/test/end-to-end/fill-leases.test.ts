@@ -4,6 +4,7 @@ import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../../src/simulation/simulated-client.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
+import { smallSegments } from '../support/small-segments.ts'
 
 const LOAD_MS = 300
 const BUDGET_MS = 30_000
@@ -39,7 +40,14 @@ class Loaders {
   constructor({ seed, clients, callersOfEach }: Crowd) {
     this.callersOfEach = callersOfEach
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
-    const options = { nodes: 3, spares: 0, shards: 1, settings: {}, maxBytes: 0, removed: () => {} }
+    const options = {
+      nodes: 3,
+      spares: 0,
+      shards: 1,
+      settings: smallSegments,
+      maxBytes: 0,
+      removed: () => {},
+    }
     this.nodes = new SimulatedCluster(this.world, options)
     for (const { name } of this.nodes.machines) this.nodes.startNode(name)
     this.clients = Array.from({ length: clients }, (_, at) =>

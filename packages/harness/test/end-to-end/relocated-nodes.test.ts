@@ -5,6 +5,7 @@ import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient } from '../../src/simulation/simulated-client.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
+import { smallSegments } from '../support/small-segments.ts'
 
 const BUDGET_MS = 30_000
 
@@ -13,7 +14,14 @@ class Relocated {
   readonly cluster: SimulatedCluster
 
   constructor() {
-    const options = { nodes: 3, spares: 0, shards: 2, settings: {}, maxBytes: 0, removed: () => {} }
+    const options = {
+      nodes: 3,
+      spares: 0,
+      shards: 2,
+      settings: smallSegments,
+      maxBytes: 0,
+      removed: () => {},
+    }
     this.cluster = new SimulatedCluster(this.world, { ...options, relocations: true })
   }
 

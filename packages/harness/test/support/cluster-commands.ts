@@ -9,6 +9,7 @@ import type { Operation } from '../../src/workload/history.ts'
 import type { PlannedOperation } from '../../src/workload/plan.ts'
 import { unanswered, type WorkloadClient } from '../../src/workload/worker.ts'
 import type { Answered, ClusterModel } from './cluster-model.ts'
+import { smallSegments } from './small-segments.ts'
 
 export const KEYS = ['key-0', 'key-1', 'counter-0'] as const
 const NODES = 3
@@ -40,7 +41,7 @@ export class Cluster {
       nodes: NODES,
       spares: 0,
       shards: 1,
-      settings: {},
+      settings: smallSegments,
       maxBytes: 0,
       removed: () => {},
     })

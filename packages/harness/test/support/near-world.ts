@@ -9,6 +9,7 @@ import { clientAddressOf, type SimulatedMachine } from '../../src/simulation/sim
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
+import { smallSegments } from './small-segments.ts'
 
 export interface Program {
   readonly cache: Cache
@@ -24,7 +25,7 @@ export class NearWorld {
 
   private constructor({ seed = 1, shards = 1, maxBytes = 0 }) {
     this.world = new World(seed, new Trace(), (host) => host.startsWith('n'))
-    const settings = { balanceLeadersMs: 0 }
+    const settings = { ...smallSegments, balanceLeadersMs: 0 }
     this.cluster = new SimulatedCluster(this.world, {
       nodes: 3,
       spares: 0,

@@ -2,6 +2,7 @@
 import type { DirId } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { movesToStart, placeReplicas } from '../src/index.ts'
 import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
@@ -72,6 +73,6 @@ it('replica moves stay safe while nodes fail and return, and end in an evenly lo
         expect(hostsOf(group).filter((node) => world.plan.drained.includes(node))).toEqual([])
       }
     }),
-    { numRuns: 500 },
+    { numRuns: runsOf(500) },
   )
 })

@@ -2,6 +2,7 @@
 import type { ClusterPlan } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { movesToStart, type PlannedMove } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
 import { dirId, hostsOf, mapOf, PlacementWorld } from './placement-world.ts'
@@ -75,7 +76,7 @@ describe('starting moves', () => {
           for (const move of begun) world.take(move)
         }
       }),
-      { numRuns: 300 },
+      { numRuns: runsOf(300) },
     )
   })
 })

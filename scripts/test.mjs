@@ -6,7 +6,10 @@ import process from 'node:process'
 import { root, runHarness, runTool, startScript, startToolInBackground } from './steps.mjs'
 import { addReports, printFailures, readReport, reportFileOf, writeReport } from './test-report.mjs'
 
-const VERIFY_STEPS = { quick: ['types', 'lint', 'format', 'wrap'], slow: ['unused', 'catalogue', 'mutants'] }
+const VERIFY_STEPS = {
+  quick: ['types', 'lint-changed', 'format', 'wrap'],
+  slow: ['lint', 'unused', 'catalogue', 'mutants'],
+}
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
 const [tier, ...args] = process.argv.slice(2)
@@ -26,7 +29,7 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
 
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []
-// The linter leaves a core idle for much of its time, so it runs beside the tests.
+// These steps leave a core idle for much of their time, so they run beside the tests.
 const endVerify = isWhole ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
 const hasParts = isWhole && tier === 'slow'
 const reports = hasParts
@@ -76,8 +79,8 @@ function printLeftOut() {
   const others = `${countTestFiles() - report.files} test files`
   console.log(
     tier === 'quick'
-      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the search for unused code and a few mutants`
-      : `LEFT OUT: \`npm test\` has types, lint and ${others}`,
+      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the lint of unchanged files, the search for unused code and a few mutants`
+      : `LEFT OUT: \`npm test\` has types, formatting and ${others}`,
   )
   console.log(
     'LEFT OUT: `npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, all mutants and the named runs',

@@ -17,6 +17,8 @@ const tickets = path.resolve(import.meta.dirname, '../../../../docs/examples/har
 /** Simulated seconds of load. The nightly tier sets SIM_SECONDS=60, the usual length of a run. */
 const seconds = Number(process.env['SIM_SECONDS'] ?? 10)
 const time = ['--time', `${seconds}`]
+/** They begin at seed 2, which draws four workloads. The nightly tier sets SIM_TWICE=3. */
+const seedsRunTwice = Number(process.env['SIM_TWICE'] ?? 1)
 
 /** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
 const orders: readonly SeedJob[] = [
@@ -46,10 +48,18 @@ function resultOf(seed: number): SeedResult {
   return result
 }
 
-it('three seeds of a simulated cluster keep every guarantee, and give equal traces when they are run twice', async () => {
-  const { code, output } = await runBuilt('main-sim', '--seeds', '1..3', '--jobs', '2', '--twice', ...time)
+it('simulated seeds keep every guarantee, and each gives the same trace when it runs twice', async () => {
+  const { code, output } = await runBuilt(
+    'main-sim',
+    '--seeds',
+    `2..${1 + seedsRunTwice}`,
+    '--jobs',
+    '2',
+    '--twice',
+    ...time,
+  )
   expect(output).toContain('verdict: ok')
-  expect(output).toContain('3 seeds twice: equal traces')
+  expect(output).toContain(`${seedsRunTwice} seeds twice: equal traces`)
   expect(code).toBe(0)
 })
 

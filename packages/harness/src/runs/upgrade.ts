@@ -1,9 +1,9 @@
 // Upgrades a cluster node by node from the last release to the current build, and back, while clients of all versions write the same keys.
 // Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
-// upgraded, the slots of these keys are then moved to another shard, the upgrade is finalized, and the release must refuse to start.
-// Redis clients run scripts and transactions throughout.
+// upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
+// if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
 import { connect } from '@quorate/client'
-import { limits } from '@quorate/protocol'
+import { LEVEL, limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -118,11 +118,12 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   let movesFromMs = Infinity
   return {
     play: async (steps) => {
+      const releasedLevel = await supportedLevelOf(cluster)
       const upgraded = await changeVersions(cluster, steps, clients, plan)
       if (upgraded === cluster.machines.length) {
         movesFromMs = performance.now()
         await moveSlotsToOneShard(cluster, steps, [...keys, ...(redis?.keys ?? [])])
-        await finalize(cluster, steps, clients, plan)
+        await finalize(cluster, steps, clients, plan, releasedLevel)
         await waitForWork(cluster, clients)
       }
       await stopRedis()
@@ -135,6 +136,12 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
     allowsFailure: ({ process: client, type, callMs }) =>
       type === 'info' && /^c\d/.test(client) && callMs > movesFromMs - limits.operationTimeoutMsDefault,
   }
+}
+
+/** Resolves with the highest level that the running nodes support, or with 0 if they are too old to report it. */
+async function supportedLevelOf(cluster: QuorateCluster): Promise<number> {
+  const [status] = await cluster.waitFor('a node answers', SERVED_TIMEOUT_MS, (all) => all.length > 0)
+  return status?.level?.supported ?? 0
 }
 
 /** Resolves with the number of nodes that end up running the current build. */
@@ -164,13 +171,15 @@ async function changeVersions(
   return upgraded.size
 }
 
-/** Raises the cluster's level, which no client may have done, and checks that a node can no longer go back. */
+/** Finalizes the upgrade, and checks that a node can go back only if the release has the level of the current build. */
 async function finalize(
   cluster: QuorateCluster,
   steps: ScriptSteps,
   clients: Clients,
   { released }: Plan,
+  releasedLevel: number,
 ): Promise<void> {
+  const hasNewLevel = releasedLevel < LEVEL
   await steps.run('the upgrade is finalized', [], async () => {
     const args = ['finalize-upgrade', '--yes', '-o', 'json', '--endpoints', cluster.endpoints.join()]
     const output = await outputOf(process.execPath, [
@@ -180,7 +189,7 @@ async function finalize(
       `${SERVED_TIMEOUT_MS}ms`,
     ])
     const { from, to } = JSON.parse(output) as { from: number; to: number }
-    if (from >= to) throw new Error(`the level had risen to ${from} without an operator`)
+    if (hasNewLevel && from >= to) throw new Error(`the level had risen to ${from} without an operator`)
     await cluster.waitFor('all nodes know the level', SERVED_TIMEOUT_MS, (all) =>
       all.every(({ level }) => level?.cluster === to),
     )
@@ -188,15 +197,30 @@ async function finalize(
   await waitForWork(cluster, clients)
   const node = cluster.machine('n1')
   await clients.redis?.disconnect(node)
-  await steps.run(`${node.name} refuses to start as ${released.name}`, [node.name], async () => {
-    await restartAs(cluster, node, released)
-    await waitUntil(() => !node.running, `${released.name} runs on a directory of a higher level`)
-    if (!node.logTail().includes('NEWER_FORMAT')) throw node.unexpectedExitError()
-    cluster.install(node, { launcher: currentBuild.launcher })
-    node.start()
-    await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
-  })
+  await steps.run(
+    `${node.name} ${hasNewLevel ? 'refuses to start' : 'still starts'} as ${released.name}`,
+    [node.name],
+    async () => {
+      await restartAs(cluster, node, released)
+      await (hasNewLevel
+        ? waitUntilRefused(cluster, node, released)
+        : waitUntilHealthy(cluster, node, currentBuild, released))
+    },
+  )
   clients.redis?.connect(node)
+}
+
+/** Waits until the release has refused the node's directory, and starts the node as the current build again. */
+async function waitUntilRefused(
+  cluster: QuorateCluster,
+  node: Machine,
+  released: ReleasedBuild,
+): Promise<void> {
+  await waitUntil(() => !node.running, `${released.name} runs on a directory of a higher level`)
+  if (!node.logTail().includes('NEWER_FORMAT')) throw node.unexpectedExitError()
+  cluster.install(node, { launcher: currentBuild.launcher })
+  node.start()
+  await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
 }
 
 /** Moves the slots of all the clients' keys to a single shard. */

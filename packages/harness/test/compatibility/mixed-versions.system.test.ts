@@ -1,7 +1,9 @@
 // A feature works as soon as all nodes know it, and waits until then. Once it was used, an older node stays outside, and does no harm.
 import { type Cache, connect } from '@quorate/client'
+import { levels } from '@quorate/protocol'
+import { Redis } from 'ioredis'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { lastRelease, unpackRelease } from '../../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-directory.ts'
 import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
@@ -31,8 +33,24 @@ async function gatherLeaders(leader: string): Promise<void> {
   })
 }
 
+/** Returns a client of the node's database 16, which waits for the node while it restarts. */
+function redisOf(name: string): Redis {
+  const redis = new Redis(`redis://${cluster.machine(name).address('redis').listen}/16`, {
+    maxRetriesPerRequest: null,
+  })
+  redis.on('error', () => {})
+  onTestFinished(() => redis.disconnect())
+  return redis
+}
+
 beforeAll(async () => {
-  cluster = await QuorateCluster.open({ nodes: 3, shards: 2, directory })
+  cluster = await QuorateCluster.open({
+    nodes: 3,
+    shards: 2,
+    directory,
+    extraPorts: ['redis'],
+    flags: (machine) => ({ redis: machine.address('redis').listen }),
+  })
   cluster.install(cluster.machine('n3'), { launcher: released })
   await cluster.start(TIMEOUT_MS)
   cache = await connect(cluster.endpoints, { timeout: 30_000 })
@@ -79,8 +97,8 @@ test('a new size limit is refused until the last node is upgraded, and then keep
   expect(await cache.get('while it is outside')).toBe(1)
 }, 240_000)
 
-test('locks, watches and near caches keep working while leadership moves between the last release and this build', async () => {
-  await restart(unpackRelease(lastRelease, path.join(directory, 'last')).launcher)
+test('locks, watches and near caches keep working while leadership moves between release 66dfe779 and this build', async () => {
+  await restart(unpackRelease('66dfe779', path.join(directory, 'third')).launcher)
   await cluster.waitUntilServed(TIMEOUT_MS)
   const near = await connect(cluster.endpoints, {
     timeout: 30_000,
@@ -118,6 +136,40 @@ test('rate limits are refused while a node runs release 66dfe779, whichever node
   await restart(launcher)
   await cluster.waitUntilServed(TIMEOUT_MS)
   await expect.poll(() => limit().catch(() => null), { timeout: TIMEOUT_MS }).toMatchObject({ remaining: 1 })
+}, 180_000)
+
+test('the first collection raises the level, and the last release and this build then share collections, scripts, tags and rate limits', async () => {
+  const [today, last] = [redisOf('n1'), redisOf('n3')]
+  // Each push fills several pages.
+  const elements = Array.from({ length: 100 }, (_, index) => `${index}`.padStart(60, '.'))
+  const clusterLevels = async (): Promise<unknown[]> =>
+    (await cluster.statuses()).map(({ level }) => level?.cluster)
+  expect(await clusterLevels()).not.toContain(levels.programs)
+  await today.rpush('jobs', ...elements)
+  await expect
+    .poll(clusterLevels, { timeout: TIMEOUT_MS })
+    .toEqual([levels.programs, levels.programs, levels.programs])
+
+  await restart(unpackRelease(lastRelease, path.join(directory, 'last')).launcher)
+  await cluster.waitUntilServed(TIMEOUT_MS)
+  for (const [round, leader] of ['n3', 'n1'].entries()) {
+    await gatherLeaders(leader)
+    for (const redis of [last, today]) {
+      expect(await redis.eval("return redis.call('LPOP', KEYS[1], 100)", 1, 'jobs')).toEqual(elements)
+      await redis.rpush('jobs', ...elements)
+    }
+    expect(await Promise.all([last.brpop('wake', 0), today.lpush('wake', leader)])).toEqual([
+      ['wake', leader],
+      1,
+    ])
+    expect(await Promise.all([today.brpop('wake', 0), last.lpush('wake', leader)])).toEqual([
+      ['wake', leader],
+      1,
+    ])
+    expect(await cache.getOrSet('tagged', () => leader, { tags: ['leader'] })).toBe(leader)
+    await cache.invalidate('leader')
+    expect(await cache.limit('shared', { max: 2, window: '1h' })).toMatchObject({ remaining: 1 - round })
+  }
 }, 180_000)
 
 test('an upgraded node cannot join nodes of release 507e88b, and rejoins them after a downgrade', async () => {

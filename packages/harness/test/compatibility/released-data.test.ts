@@ -11,6 +11,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { isDeepStrictEqual, promisify } from 'node:util'
+import { brotliDecompressSync } from 'node:zlib'
 import { createStorage } from 'unstorage'
 import { afterEach, describe, expect, test } from 'vitest'
 import {
@@ -28,6 +29,19 @@ const released = path.join(import.meta.dirname, '../released')
 const releases = readdirSync(released, { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
+
+test('the stored data and files of the releases name no path of the machine that made them', () => {
+  const stored = readdirSync(released, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /[\\/](?:data|files)[\\/].*\.(?:br|bak|jsonl?|csv)$/.test(file),
+  )
+  const namesPath = (file: string): boolean => {
+    const bytes = readFileSync(path.join(released, file))
+    const text = (file.endsWith('.br') ? brotliDecompressSync(bytes) : bytes).toString('latin1')
+    return /file:\/\/\/|\/(?:home|tmp|Users)\//.test(text)
+  }
+  expect(stored.length).toBeGreaterThan(releases.length)
+  expect(stored.filter(namesPath)).toEqual([])
+})
 
 describe.each(releases)('data directories of release %s', (release) => {
   const data = path.join(released, release, 'data')
@@ -76,7 +90,8 @@ describe.each(releases)('data directories of release %s', (release) => {
       for await (const { key } of byCodec.raw.scan(new Uint8Array()))
         if (!keys.delete(Buffer.from(key).toString('hex'))) others.push(Buffer.from(key).toString())
       expect(keys).toEqual(new Set())
-      expect(others.filter((key) => !key.startsWith('called')).toSorted()).toEqual(
+      const unlisted = ['called', ...(contents.features?.prefixes ?? [])]
+      expect(others.filter((key) => !unlisted.some((prefix) => key.startsWith(prefix))).toSorted()).toEqual(
         [
           contents.counted.key,
           'keyv/generation/users',
@@ -99,6 +114,7 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkLocks(cache, contents)
       await checkFollowed(cluster, contents)
       await checkRedis(cluster, contents)
+      await checkFeatures(cluster, cache, contents)
     },
   )
 
@@ -211,8 +227,9 @@ async function checkSince(cache: Cache, { since = [], moved = {}, plan }: Conten
 }
 
 /** Returns the keys that the releases after the first one have added to its contents. */
-function laterKeys({ since = [], locks = [], followed = [], redis = [] }: Contents): string[] {
+function laterKeys({ since = [], locks = [], followed = [], redis = [], features }: Contents): string[] {
   return [
+    ...(features?.keys ?? []),
     ...[...since, ...followed].map(({ key }) => key),
     ...locks.map(({ held }) => held),
     ...redis.map(({ database, key }) => (database === 0 ? key : `\0db${database}\0${key}`)),
@@ -252,6 +269,14 @@ async function checkRedis(cluster: ReleasedDataCluster, { redis: written }: Cont
       expect([await redis.get(key), (await redis.pttl(key)) > 0], key).toEqual([value, flags.includes('PX')])
     }
   })
+}
+
+async function checkFeatures(
+  cluster: ReleasedDataCluster,
+  cache: Cache,
+  { features }: Contents,
+): Promise<void> {
+  if (features !== undefined) await cluster.withRedis((redis) => features.check({ cache, redis }))
 }
 
 const framesOf = (frames: Frames, direction: 'sent' | 'received'): Uint8Array[] =>

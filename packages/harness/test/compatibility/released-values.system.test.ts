@@ -24,7 +24,9 @@ const readable = [
   // The seconds of this date begin like a byte order mark.
   new Date(0xef_bb_bf_00 * 1_000),
 ]
-const unreadable = [new Map(), new Map([['a', 1]]), new Set(), { roles: [new Set(['admin'])] }]
+/** The releases that fail on maps and sets. */
+const withoutMaps: ReadonlySet<PackedRelease> = new Set(['507e88b', '02fa112', '66dfe779'])
+const mapsAndSets = [new Map(), new Map([['a', 1]]), new Set(), { roles: [new Set(['admin'])] }]
 
 /** Runs at the end of the release's module that has the codec, because the bundle does not export it. */
 const SCRIPT = `;{
@@ -64,13 +66,15 @@ test.each(packedReleases)(
   "the client of %s decodes today's values correctly or refuses them, and writes the same bytes",
   (release) => {
     const msgpack = resolveCodec('msgpack')
-    const stored = [...plain, ...readable, ...unreadable].map((value) =>
+    const stored = [...plain, ...readable, ...mapsAndSets].map((value) =>
       Buffer.from(msgpack.encode(value)).toString('hex'),
     )
     const results = readWith(release, stored)
     expect(results.map(({ read }) => read)).toEqual([
       ...[...plain, ...readable].map((value) => inspect(value, { depth: null })),
-      ...unreadable.map(() => 'VALUE_INVALID'),
+      ...mapsAndSets.map((value) =>
+        withoutMaps.has(release) ? 'VALUE_INVALID' : inspect(value, { depth: null }),
+      ),
     ])
     expect(results.slice(0, plain.length).map(({ written }) => written)).toEqual(
       stored.slice(0, plain.length),

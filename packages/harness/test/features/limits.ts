@@ -97,13 +97,6 @@ export const limits: readonly Limit[] = [
     sentence: 'A full cluster can evict a rate limit, which then starts again from zero.',
   },
   {
-    columns: ['upgrade'],
-    rows: /Rate limit/,
-    outcome: 'refused',
-    page: 'guide/rate-limits.md',
-    sentence: 'While a node runs 0.3.0 or older, `limit` rejects with `MIXED_VERSIONS`.',
-  },
-  {
     columns: ['full cluster'],
     rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis (script|database (?!16|31))/,
     outcome: 'lost',

@@ -6,8 +6,6 @@ export interface Row {
   readonly name: string
   /** The prefix that the data's user would give to `--prefix`, for a filter or a token. */
   readonly prefix: string
-  /** True if the last release cannot hold this data, so that the column `upgrade` writes it only after the restart. */
-  readonly isUnreleased?: boolean
   /** Writes the data as its user would, and returns the function that reads it back. */
   readonly write: (app: App) => Promise<Read>
   /** What the read returns if the data is `kept`, if it is `lost`, and in any other outcome that a limit names. */

@@ -60,8 +60,8 @@ export class Scenario {
   }
 
   /** Has the rows written. A write that fails does not reject here, so that it fails only its own cell. */
-  async write(appOf: AppOf, rows: readonly Row[] = this.rows): Promise<void> {
-    for (const row of rows) this.#written.set(row, row.write(appOf(row)))
+  async write(appOf: AppOf): Promise<void> {
+    for (const row of this.rows) this.#written.set(row, row.write(appOf(row)))
     await Promise.allSettled(this.#written.values())
   }
 

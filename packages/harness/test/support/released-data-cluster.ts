@@ -67,6 +67,13 @@ export interface Contents {
   readonly locks?: readonly Readonly<{ held: string; released: string; options: LockOptions }>[]
   readonly followed?: readonly Readonly<{ key: string; value: unknown }>[]
   readonly redis?: readonly Readonly<{ database: number; key: string; value: string; flags: unknown[] }>[]
+  /** From fe3f977b on: values, tags, rate limits, collections and queues, with the release's own check of them. */
+  readonly features?: {
+    readonly keys: readonly string[]
+    /** Cover the keys that the release did not list. */
+    readonly prefixes: readonly string[]
+    check(clients: { cache: Cache; redis: Redis }): Promise<void>
+  }
 }
 
 /** The nodes of a cluster, which go on where they were killed, at a later time of their wall clocks. */

@@ -12,19 +12,12 @@ export const upgrade: Column = {
     const cluster = await scenario.install({ launcher: released.launcher })
     await cluster.start(TIMEOUT_MS)
     const app = await scenario.connect(cluster)
-    await scenario.write(
-      () => app,
-      scenario.rows.filter(({ isUnreleased }) => !isUnreleased),
-    )
+    await scenario.write(() => app)
     for (const node of cluster.machines) {
       await node.stop()
       cluster.install(node, { launcher })
       await cluster.start(TIMEOUT_MS)
     }
-    await scenario.write(
-      () => app,
-      scenario.rows.filter(({ isUnreleased }) => isUnreleased),
-    )
     return () => app
   },
 }

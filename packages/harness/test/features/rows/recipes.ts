@@ -43,18 +43,15 @@ const rateLimit = recipe('Rate limit', (use) => ({
   prefix: 'rate:',
   write: async (writer) => {
     // These calls count for an hour, so that they outlast a busy machine.
-    const code = await writer.cache.limit('rate:ada', { max: 100, window: '1h', cost: 99 }).then(
-      () => null,
-      (error: unknown) => (error as { code: string }).code,
-    )
+    await writer.cache.limit('rate:ada', { max: 100, window: '1h', cost: 99 })
     const visit = (app: App): Promise<unknown> =>
       new Promise((resolve) => {
         const response = { writeHead: (status: number) => ({ end: () => resolve(status) }) }
         void use('rateLimit', app)({ ip: 'ada' }, response, (error: unknown) => resolve(error ?? 200))
       })
-    return async (app) => [code, await visit(app), await visit(app)]
+    return async (app) => [await visit(app), await visit(app)]
   },
-  outcomes: { kept: [null, 200, 429], lost: [null, 200, 200], refused: ['MIXED_VERSIONS', 200, 200] },
+  outcomes: { kept: [200, 429], lost: [200, 200] },
 }))
 
 // This recipe is one call, and declares no function.

@@ -89,11 +89,12 @@ function collections(number: number): Row {
   }
 }
 
-const newer = [database(16), database(31), collections(0), collections(16)]
-
 export const redis: readonly Row[] = [
   mark,
   script,
   ...Array.from({ length: 16 }, (_, number) => database(number)),
-  ...newer.map((row) => Object.assign(row, { isUnreleased: true })),
+  database(16),
+  database(31),
+  collections(0),
+  collections(16),
 ]

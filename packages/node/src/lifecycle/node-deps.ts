@@ -57,6 +57,7 @@ import { IdleGc } from './idle-gc.ts'
 import { AddressAnnouncer } from './address-announcer.ts'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
 import { ClusterJoiner, type JoinerOptions } from './cluster-joiner.ts'
+import { TransferTracker } from '../observability/transfer-tracker.ts'
 import { LeaderChangeLogger } from './leader-change-logger.ts'
 import type { NodeAddresses } from './node-address.ts'
 import { PeerDispatcher, raiseFormat } from './peer-dispatcher.ts'
@@ -147,6 +148,7 @@ export class NodeDeps implements NodeContext {
 
   readonly #announcer: AddressAnnouncer
   readonly #idleGc: IdleGc
+  readonly transfers: TransferTracker = new TransferTracker(() => this.now())
   readonly #leaderChangeLogger: LeaderChangeLogger
 
   constructor(start: NodeStart) {
@@ -319,6 +321,7 @@ export class NodeDeps implements NodeContext {
     const hosted = this.replicas.get(group)
     if (hosted === undefined) return
     if (!hosted.replica.isLeader) hosted.sender.stop()
+    this.transfers.changed(hosted.replica)
     this.#leaderChangeLogger.changed(hosted.replica)
   }
 

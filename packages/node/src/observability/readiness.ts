@@ -24,6 +24,8 @@ export interface ReadinessInfo {
   readonly replicaOf: (group: number) => HostedReplica | undefined
   /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
+  /** Returns true if a transfer of the group's leadership has just begun. */
+  readonly isTransferring: (group: number) => boolean
   readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
   /** True while this node is new and the cluster relies on it to host missing replicas. */
   readonly isFilling: boolean
@@ -51,6 +53,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
       const replica = deps.replicas.get(group)?.replica
       return replica !== undefined && deps.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
     },
+    isTransferring: (group) => deps.transfers.isRecent(group),
     quarantined: deps.replicas.quarantined(),
     isFilling: deps.copies.isFilling,
     isArriving: (group) => deps.copies.isArriving(group),
@@ -97,7 +100,7 @@ function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {
 }
 
 function groupCheck(
-  { replicaOf, hasCaughtUp, quarantined }: ReadinessInfo,
+  { replicaOf, hasCaughtUp, isTransferring, quarantined }: ReadinessInfo,
   group: number,
   isArriving: boolean,
 ): ReadinessCheck {
@@ -111,6 +114,9 @@ function groupCheck(
   // A replica that is still applying its log is not ready. If a rolling restart moved on to the next node, this replica might become leader
   // and be unable to answer.
   if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'still applying its log')
+  // All replicas lack a serving leader during a transfer. If they failed this check, a load balancer could drop all nodes at once.
+  if (!found.ok && replica?.condition === 'live' && isTransferring(group) && hasCaughtUp(group))
+    return healthCheck(name, true, 'its leadership is being transferred')
   return found
 }
 

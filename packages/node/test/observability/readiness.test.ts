@@ -2,11 +2,14 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import type { Machine } from '../support/machine.ts'
+import { TRANSFER_MS_MAX } from '../../src/observability/transfer-tracker.ts'
 import { type HostedReplica, type ReadinessInfo, readinessOf } from '../../src/observability/readiness.ts'
 
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
 const isReady = (machine: Machine): boolean => machine.node !== null && failing(machine).length === 0
+
+const TRANSFERRING = 'its leadership is being transferred'
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -54,6 +57,55 @@ describe('readiness', () => {
     await cluster.until('it is ready again', () => isReady(joined))
   })
 
+  it.each([0, 1])('all nodes stay ready while the leadership of group %i is transferred', async (group) => {
+    const cluster = new TestCluster()
+    await cluster.formed()
+    await cluster.until('all are ready', () => cluster.machines.every(isReady))
+    await cluster.run(TRANSFER_MS_MAX)
+    const old = cluster.leader(group)
+    expect(old?.node?.transferLeadership(group)).toBe(true)
+    const [failures, details] = [new Set<string>(), new Set<string>()]
+    await cluster.until('all nodes know the new leader', () => {
+      for (const why of cluster.machines.flatMap(failing)) failures.add(why)
+      const now = cluster.machines.flatMap(({ node }) => node?.readiness() ?? []).map(({ detail }) => detail)
+      for (const detail of now) details.add(detail)
+      return old?.shard(group)?.role === 'follower' && !now.includes(TRANSFERRING)
+    })
+    expect([...failures]).toEqual([])
+    expect(details).toContain(TRANSFERRING)
+  })
+
+  it('a node stops being ready if a transfer of leadership produces no leader', async () => {
+    const cluster = new TestCluster()
+    const old = await cluster.formed()
+    await cluster.until('all are ready', () => cluster.machines.every(isReady))
+    old.node?.transferLeadership(1)
+    await cluster.until('the leader has stepped down', () => old.shard(1)?.role === 'follower')
+    cluster.isolate(old.name)
+    expect(failing(old)).toEqual([])
+    await cluster.run(TRANSFER_MS_MAX)
+    expect(failing(old)).toContain('shard 1: no contact with a leader')
+  })
+
+  it('a leader that loses its quorum stops being ready as soon as it steps down', async () => {
+    const cluster = new TestCluster()
+    const old = await cluster.formed()
+    await cluster.run(TRANSFER_MS_MAX)
+    cluster.isolate(old.name)
+    await cluster.until('the leader has stepped down', () => old.shard(1)?.role !== 'leader')
+    expect(failing(old)).toContain('shard 1: no contact with a leader')
+  })
+
+  it('a transfer of leadership does not excuse a replica that has stopped or has never caught up', () => {
+    const leaderless: HostedReplica = { ...replica, raft: { ...replica.raft, leader: null } }
+    const during = { isTransferring: () => true, replicaOf: () => leaderless }
+    expect(wrong(during)).toEqual([])
+    expect(wrong({ ...during, hasCaughtUp: () => false })).toEqual(['shard 1: no contact with a leader'])
+    expect(wrong({ ...during, replicaOf: () => ({ ...leaderless, condition: 'stopped' }) })).toEqual([
+      'shard 1: stopped',
+    ])
+  })
+
   const replica: HostedReplica = {
     group: 1,
     condition: 'live',
@@ -69,6 +121,7 @@ describe('readiness', () => {
     isReachable: () => true,
     replicaOf: () => replica,
     hasCaughtUp: () => true,
+    isTransferring: () => false,
     quarantined: [],
     isFilling: false,
     isArriving: () => false,

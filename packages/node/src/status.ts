@@ -163,7 +163,7 @@ export interface HotReport {
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
   /** Up to 20, as for `busiestKeys`. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
-  /** Total entries in `shards`. */
+  /** Total entries in `shards`, and at least `entriesSeen`. A Redis collection is one entry, which makes this an estimate if the sample is partial. */
   readonly entries: number
   /** How many entries were sampled to find the largest. Up to a few thousand are sampled per second. */
   readonly entriesSeen: number

@@ -29,7 +29,8 @@ export interface Row {
 }
 
 export function summarizeHot(reports: readonly HotReport[]): HotSummary {
-  const entries = sum(reports.map((report) => report.entries))
+  // A node of 0.4.0 or older reports fewer entries than it has seen if some were deleted meanwhile.
+  const entries = sum(reports.map((report) => Math.max(report.entries, report.entriesSeen)))
   return {
     nodes: reports.filter(({ shards }) => shards.length > 0).map(({ node }) => node),
     shards: new Set(reports.flatMap(({ shards }) => shards)).size,

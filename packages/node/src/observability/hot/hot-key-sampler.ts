@@ -5,15 +5,16 @@ import type { NodeDeps } from '../../lifecycle/node-deps.ts'
 import type { HotReport } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
-import { type SampledShard, SizeSample } from './size-sample.ts'
+import { type SampledShard, type ShardCoverage, SizeSample } from './size-sample.ts'
 
 /** The length of each list of keys or prefixes in a report. */
 const TOP_COUNT = 20
 
 interface LedShard extends SampledShard {
-  /** The number of entries in the shard. `bytes` is their total size. */
+  /** The number of entries in the shard, with the pages and owner records of collections. `bytes` is their total size. */
   readonly keys: number
   readonly bytes: number
+  readonly hasHadPages: boolean
 }
 
 type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
@@ -60,9 +61,10 @@ export class HotKeySampler {
     this.counts = null
     sample.end()
     const shards = ledShards(this.#deps)
-    const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
+    const bytes = shards.reduce((sum, shard) => sum + shard.bytes, 0)
+    const entries = shards.reduce((sum, shard) => sum + entriesOf(shard, sample.coverageOf(shard.group)), 0)
     // Extrapolate from the sample to all entries.
-    const scale = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
+    const scale = sample.bytes === 0 ? 0 : Math.max(1, bytes / sample.bytes)
     return {
       seconds: Math.round(now() - startedAt) / 1000,
       shards: shards.map(({ group }) => group),
@@ -73,7 +75,8 @@ export class HotKeySampler {
       busiestPrefixes: counts.prefixes
         .top(TOP_COUNT)
         .map(({ name, weight }) => ({ prefix: keyOf(name), operations: weight })),
-      entries: sum('keys'),
+      // The sample may have seen entries that were deleted since, or whose shard has another leader by now.
+      entries: Math.max(entries, sample.entries),
       entriesSeen: sample.entries,
       largestKeys: sample.largest(TOP_COUNT).map(({ name, weight }) => ({ key: keyOf(name), bytes: weight })),
       largestPrefixes: sample.prefixes
@@ -83,12 +86,19 @@ export class HotKeySampler {
   }
 }
 
+/** Returns the number of entries without pages and owner records. A shard does not count those apart, so the sample has to tell. */
+function entriesOf({ keys, bytes, hasHadPages }: LedShard, seen: ShardCoverage | undefined): number {
+  if (!hasHadPages || seen === undefined) return keys
+  if (seen.openRanges === 0) return seen.entries
+  return seen.bytes === 0 ? keys : Math.min(keys, Math.round((seen.entries * bytes) / seen.bytes))
+}
+
 function ledShards({ map, replicas }: HotKeySamplerDeps): LedShard[] {
   const owners = map.map?.slots ?? new Uint32Array()
   return [...replicas.all()].flatMap(({ replica: { group, isLeader }, shard }) => {
     if (!isLeader || shard === null || group === META_GROUP) return []
     const { keys, bytes } = shard.state.stats
     const slots = [...owners.keys()].filter((slot) => owners[slot] === group)
-    return [{ group, shard, slots, keys, bytes }]
+    return [{ group, shard, slots, keys, bytes, hasHadPages: shard.state.hasHadPages }]
   })
 }

@@ -35,19 +35,30 @@ export interface SampledShard {
 
 type SampleDeps = Pick<NodeContext, 'timers' | 'random'>
 
+/** The part of one shard that the sample has read. */
+export interface ShardCoverage {
+  readonly entries: number
+  /** The size of these entries, with the pages of collections. */
+  readonly bytes: number
+  /** The ranges that have not been read to their end. At 0, the sample has seen the whole shard. */
+  readonly openRanges: number
+}
+
+type Coverage = { -readonly [Name in keyof ShardCoverage]: number }
+
 interface ScanRange extends Pick<SampledShard, 'group' | 'shard'> {
   /** A bitmap of the slots that remain to be scanned. */
   readonly slots: Uint8Array
   readonly after: Uint8Array
+  readonly coverage: Coverage
 }
 
 export class SizeSample {
   readonly prefixes: FrequentItems = new FrequentItems()
   readonly #deps: SampleDeps
   readonly #left: ScanRange[]
+  readonly #coverage = new Map<GroupId, Coverage>()
   #largest: WeightedItem[] = []
-  #entries = 0
-  #bytes = 0
   #readBytes = 0
   #pauseTimer: Timer | null = null
   #hasEnded = false
@@ -56,26 +67,35 @@ export class SizeSample {
     this.#deps = deps
     const halves = shards.map(({ group, shard, slots }) => {
       const from = Math.floor(deps.random.next() * slots.length)
+      const coverage = { entries: 0, bytes: 0, openRanges: 0 }
+      this.#coverage.set(group, coverage)
       return [slots.slice(from), slots.slice(0, from)].map((some) => ({
         group,
         shard,
         slots: bitsOf(some),
         after: none,
+        coverage,
       }))
     })
     this.#left = [0, 1]
       .flatMap((half) => halves.flatMap((both) => both[half] ?? []))
       .filter(({ slots }) => slots.some((bits) => bits !== 0))
+    for (const { coverage } of this.#left) coverage.openRanges += 1
     this.#next()
   }
 
   /** The number of entries sampled. `bytes` is their total size. */
   get entries(): number {
-    return this.#entries
+    return [...this.#coverage.values()].reduce((sum, { entries }) => sum + entries, 0)
   }
 
   get bytes(): number {
-    return this.#bytes
+    return [...this.#coverage.values()].reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
+  /** Returns undefined for a shard that the node did not lead when the sample began. */
+  coverageOf(group: GroupId): ShardCoverage | undefined {
+    return this.#coverage.get(group)
   }
 
   largest(count: number): WeightedItem[] {
@@ -101,7 +121,7 @@ export class SizeSample {
       keys: [],
       scan: { group: range.group, slots: range.slots, after: range.after, prefix: none, limit: PAGE_ENTRIES },
       answers: ([answer]) => {
-        const cursor = this.#take(answer)
+        const cursor = this.#take(answer, range.coverage)
         if (cursor !== null)
           this.#left.push({ ...range, slots: bitsFrom(range.slots, cursor.slot), after: cursor.after })
         ended()
@@ -111,21 +131,22 @@ export class SizeSample {
     })
   }
 
-  #take(answer: Answer | undefined): ScanCursor | null {
+  #take(answer: Answer | undefined, coverage: Coverage): ScanCursor | null {
     if (answer?.type !== 'applied' || answer.result.type !== 'page' || this.#hasEnded) return null
-    for (const entry of answer.result.entries) this.#add(entry)
+    for (const entry of answer.result.entries) this.#add(entry, coverage)
+    if (answer.result.next === null) coverage.openRanges -= 1
     return answer.result.next
   }
 
-  #add({ key, value }: ScannedEntry): void {
+  #add({ key, value }: ScannedEntry, coverage: Coverage): void {
     const valueBytes = value.type === 'bytes' ? value.bytes.length : INTEGER_BYTES
     // A scan skips the pages of a collection, so its head stands for them.
     const pageBytes = value.type === 'bytes' ? (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0) : 0
     const bytes = key.length + valueBytes + ENTRY_OVERHEAD_BYTES + pageBytes
     this.#readBytes += bytes - pageBytes
     const name = nameOf(key)
-    this.#entries += 1
-    this.#bytes += bytes
+    coverage.entries += 1
+    coverage.bytes += bytes
     for (const prefix of prefixesOf(name)) this.prefixes.add(prefix, bytes)
     this.#largest.push({ name, weight: bytes })
     if (this.#largest.length > 2 * KEPT) this.#largest = this.largest(KEPT)

@@ -1,7 +1,16 @@
 // What a node reports of its busiest and largest keys, in a cluster of real nodes.
+import {
+  COLLECTION_HEADER_BYTES,
+  encodeOwnerRecord,
+  ownerKey,
+  pageKey,
+  slotOf,
+  writeCollectionHeader,
+} from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { prefixesOf } from '../../../src/observability/hot/key-name.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { bytes as bytesOf, ProgramWorld, put } from '../../support/program-world.ts'
 import { written } from '../../support/test-client.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -59,4 +68,37 @@ it('a follower reports no hot keys, and a stopping node ends a running count ear
   await cluster.wait(node.stop())
   expect((await cluster.wait(counted)).seconds).toBeLessThan(10)
   await expect(node.hotKeys(100)).rejects.toThrow('is not running')
+})
+
+/** Writes a collection whose pages count as 100 bytes each. */
+async function writeCollection(world: ProgramWorld, number: number, pages: number): Promise<void> {
+  const key = `list:${number}`
+  const [slot, id] = [slotOf(bytesOf(key)), new Uint8Array(8).fill(number)]
+  const head = new Uint8Array(COLLECTION_HEADER_BYTES)
+  writeCollectionHeader(head, { type: 'list', id, length: pages, pageBytes: 100 * pages })
+  const effects = [
+    put(key, head),
+    put(ownerKey(slot, id), encodeOwnerRecord({ key: bytesOf(key), isDead: false, keepUntil: 0 })),
+    ...Array.from({ length: pages }, (_, at) => put(pageKey(slot, id, at), 'twelve bytes')),
+  ]
+  expect(await world.wait(world.write(key, () => ({ effects })))).toBe('OK')
+}
+
+it('a hot key report counts a collection as one entry, exactly after a whole sample and approximately after a part', async () => {
+  const world = await ProgramWorld.start()
+  for (let number = 1; number <= 40; number += 1) await writeCollection(world, number, 30)
+  expect(world.shard.keys).toBe(40 * 32)
+  expect(await world.wait(world.leader.node.hotKeys(3_000))).toMatchObject({ entries: 40, entriesSeen: 40 })
+  const { entries, entriesSeen } = await world.wait(world.leader.node.hotKeys(10))
+  expect(entriesSeen).toBeLessThan(40)
+  expect(entries).toBeOneOf([39, 40, 41, 42])
+})
+
+it('a hot key report has at least as many entries as its sample, although entries are deleted meanwhile', async () => {
+  const world = await ProgramWorld.start()
+  for (const key of ['a', 'b']) await world.wait(world.native.set(key, 'x'))
+  const counted = world.leader.node.hotKeys(3_000)
+  await world.cluster.run(1_000)
+  await world.wait(world.native.del('a'))
+  expect(await world.wait(counted)).toMatchObject({ entries: 2, entriesSeen: 2 })
 })

@@ -58,7 +58,6 @@ async function writeFullBatches(
   const batch: CopiedEntry[] = []
   let [bytes, hasStarted] = [0, false]
   for await (const page of pages) {
-    counts.entries += 1
     batch.push(page)
     bytes += sizeOf(page)
     if (batch.length < BATCH_PAGES && bytes < BATCH_BYTES) continue

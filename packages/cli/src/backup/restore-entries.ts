@@ -16,7 +16,7 @@ import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, si
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
 import { RedisContent, type RestoreTarget } from './restore-target.ts'
-import { pageBytesOf } from './saved-collections.ts'
+import { countWithoutPages, pageBytesOf } from './saved-collections.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type SkipReason, type Selection } from './selection.ts'
 import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
@@ -25,6 +25,7 @@ import type { Source } from './source.ts'
 /** The result of validating a whole backup file. */
 export interface CheckedBackup {
   readonly header: BackupHeader
+  /** Unlike the totals in the file, these count a collection as one entry. */
   readonly totals: BackupTotals
   /** The totals of the entries selected for restore, including any that have expired since the backup. */
   readonly wanted: BackupTotals
@@ -87,6 +88,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
   let header: BackupHeader | null = null
   let [totals, wanted, partTotals] = [EMPTY_TOTALS, EMPTY_TOTALS, EMPTY_TOTALS]
   let [ahead, clock] = [0, 0]
+  let [count, partCount] = [0, 0]
   let part: BackupPart | null = null
   // The slots of an abandoned shard copy appear again later in the file, so generations recorded from that copy get overwritten.
   const generations = new SavedGenerations()
@@ -97,9 +99,11 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
     else if (item.type === 'part') {
       part = item.part
       partTotals = EMPTY_TOTALS
+      partCount = 0
       partContent = new RedisContent()
       parts.push(false)
     } else if (item.type === 'entries') {
+      partCount += countWithoutPages(item.entries)
       let { entries, bytes } = partTotals
       for (const entry of item.entries) {
         if (isCollectionKey(entry.key) || select(entry) !== null) continue
@@ -111,11 +115,12 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
       partTotals = { entries, bytes }
     } else if (item.type === 'partEnd' && part !== null) {
       parts[parts.length - 1] = true
+      count += partCount
       content.addPart(partContent)
       wanted = { entries: wanted.entries + partTotals.entries, bytes: wanted.bytes + partTotals.bytes }
       ahead = Math.max(ahead, part.lastVersion - part.clock * VERSIONS_PER_MS)
       clock = Math.max(clock, part.clock)
-    } else if (item.type === 'end') ({ totals } = item)
+    } else if (item.type === 'end') totals = { entries: count, bytes: item.totals.bytes }
   }
   if (header === null) throw new Error('a complete backup must have a header')
   return { header, totals, wanted, parts, ahead, clock, generations, content }

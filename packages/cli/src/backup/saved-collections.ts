@@ -27,6 +27,10 @@ export const headerOf = ({ key, value }: CopiedEntry): CollectionHeader | null =
 
 export const pageBytesOf = (entry: CopiedEntry): number => headerOf(entry)?.pageBytes ?? 0
 
+/** Counts entries as a user does: a collection is one, without its pages and its owner record. */
+export const countWithoutPages = (entries: readonly CopiedEntry[]): number =>
+  entries.reduce((count, { key }) => count + (isCollectionKey(key) ? 0 : 1), 0)
+
 /** Returns true for an entry that releases up to 0.3.0 can neither restore nor serve. */
 export const needsPrograms = ({ key, value }: CopiedEntry): boolean =>
   isCollectionHead(value, 1) || isCollectionKey(key) || pinnedDatabaseOf(key) !== undefined

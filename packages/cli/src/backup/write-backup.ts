@@ -6,13 +6,14 @@ import { copyCluster, type CopyStep } from './copy-cluster.ts'
 import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
-import { withPagesOf } from './saved-collections.ts'
+import { countWithoutPages, withPagesOf } from './saved-collections.ts'
 import type { Selection } from './selection.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
 export interface BackupCounts {
   /** The number of completed shard copies. It can exceed the number of shards if slots moved during the backup. */
   parts: number
+  /** A collection is one entry, here and in `leftOut`, however many pages it has. */
   entries: number
   leftOut: number
   /** Bytes written so far. */
@@ -85,8 +86,9 @@ function recordOf(
       return writer.part(step.part)
     case 'entries': {
       const taken = step.entries.filter(isSelected)
-      counts.entries += taken.length
-      counts.leftOut += step.entries.length - taken.length
+      const count = countWithoutPages(taken)
+      counts.entries += count
+      counts.leftOut += countWithoutPages(step.entries) - count
       return writer.entries(taken)
     }
     case 'partEnd':

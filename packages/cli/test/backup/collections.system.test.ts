@@ -209,6 +209,15 @@ test('a restore writes complete collections under new ids, and writes no garbage
   expect(found.filter(({ key }) => isCollectionKey(key) && savedKeys.has(key.join()))).toEqual([])
 })
 
+test('backup, restore and restore --check count a collection as one entry', async () => {
+  const entries = [...collection('many', 1, MANY), ...collection('few', 2, 2), ...collection('none', 3, 0)]
+  expect(await restore(entries, '--check')).toMatchObject({ entries: 3, wanted: 3 })
+  expect(await restore(entries)).toMatchObject({ entries: 3, written: 3 })
+  const { out } = await typed('backup', file, '--force', '--rate', '0', '--except', 'few', '-o', 'json')
+  expect(JSON.parse(out)).toMatchObject({ entries: 2, leftOut: 1 })
+  expect((await typed('restore', '--check', file)).out).toMatch(/^whole: 2 entries, .* takes 2\n$/)
+})
+
 test('--prefix selects pages by the key of their collection, and only a file with collections has format 2', async () => {
   const [one, two] = [collection(`${DB16}one`, 1, 3), collection(`${DB16}two`, 2, 4)]
   await restore([...one, ...two, ...collection('three', 3, 1)], '--except', 'three')

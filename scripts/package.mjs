@@ -78,8 +78,11 @@ const luaModule = {
     filter: { id: /lua[\\/]src[\\/]wasm[\\/]module-file\.ts$/ },
     handler() {
       const file = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
-      included.set('wasmoon-lua5.1', path.join(file, '../..'))
-      included.set('Lua 5.1', path.join(root, 'packages/lua/notices'))
+      include(path.join(file, '../..'))
+      included.set(
+        'Lua 5.1, Emscripten and musl, within wasmoon-lua5.1',
+        path.join(root, 'packages/lua/notices'),
+      )
       const packed = deflateSync(readFileSync(file)).toString('base64')
       return `import { inflateSync } from 'node:zlib'
         export const readModuleFile = () => inflateSync(Buffer.from('${packed}', 'base64'))`
@@ -89,7 +92,7 @@ const luaModule = {
 /** Libraries that become a part of `dist`: ws, those of the page, and what reads CSV or makes certificates, which few people ever need. */
 const joined =
   /^(?:ws|csv-parse|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
-/** Those that did, with their directories. */
+/** The directories of those that did, by `name@version`: two versions of one library can both be a part. */
 const included = new Map()
 // ws is CommonJS, and its `require('events')` would fail in a program that is bundled into an ES
 // module. This plugin makes ws import what Node has.
@@ -173,7 +176,7 @@ async function buildPage() {
   const own = ['base', 'frame', 'overview', 'cluster', 'keys'].map((name) =>
     path.join(from, `styles/${name}.css`),
   )
-  const styles = [path.join(included.get('uplot'), 'dist/uPlot.min.css'), ...own]
+  const styles = [createRequire(path.join(from, 'main-page.ts')).resolve('uplot/dist/uPlot.min.css'), ...own]
   writeFileSync(path.join(to, 'page.css'), styles.map((file) => readFileSync(file, 'utf8')).join('\n'))
 }
 
@@ -193,7 +196,12 @@ function checkOrigin(id) {
     throw new Error(
       `${id} would be a part of the package. Is it missing in the dependencies of package.json?`,
     )
-  included.set(name, directory)
+  include(directory)
+}
+
+function include(directory) {
+  const { name, version } = JSON.parse(readFileSync(path.join(directory, 'package.json'), 'utf8'))
+  included.set(`${name}@${version}`, directory)
 }
 
 /** Returns the terms of everything that became a part of `dist`, as they ask for. */

@@ -211,3 +211,15 @@ test('the package depends on exactly the modules that it imports, in the version
       new Set([version]),
     )
 })
+
+test('dist/LICENSES names the version of each bundled library', () => {
+  const sections = readFileSync(path.join(installed, 'dist/LICENSES'), 'utf8').split(/^-{80}\n\n/m)
+  const headings = sections.map((section) => section.slice(0, section.indexOf('\n')))
+  const { devDependencies } = JSON.parse(readFileSync(path.join(checkout, 'package.json'), 'utf8')) as {
+    devDependencies: Record<string, string>
+  }
+  for (const name of ['ws', 'wasmoon-lua5.1']) expect(headings).toContain(`${name}@${devDependencies[name]}`)
+  expect(headings.filter((heading) => !/.@\d+\.\d+\.\d+$/.test(heading))).toEqual([
+    'Lua 5.1, Emscripten and musl, within wasmoon-lua5.1',
+  ])
+})

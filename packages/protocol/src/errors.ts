@@ -12,7 +12,7 @@ export const errorCodes = [
   /**
    * An election is running, or too few of the shard's replicas can reach each other.
    * @outcome not-done
-   * @do An election takes about 0.4 s. If the error persists, run `quorate status` and start the missing nodes.
+   * @do An election ends by itself. If the error persists for more than a few seconds, run `quorate status` and start the missing nodes.
    */
   'NO_LEADER',
   /**

@@ -195,10 +195,11 @@ export class Draft {
         continue
       }
       const { value, expiresAt, pinned } = written
-      // Values are compared by identity. Writing equal bytes is still a change, which WATCH must see.
+      // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
+      // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
       if (value !== stored?.value || pinned !== stored.pinned)
         effects.push({ op: 'put', key, value, expiresAt, pinned })
-      else if (expiresAt !== stored.expiresAt) effects.push({ op: 'expire', key, expiresAt })
+      else effects.push({ op: 'expire', key, expiresAt })
     }
     return effects
   }

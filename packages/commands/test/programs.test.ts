@@ -155,3 +155,23 @@ it('a NOPERM error names the key that the script has built', () => {
   host.may = () => false
   expect(host.send('eval', "redis.call('get', '{a}' .. 7)", '0')).toMatch(/^-NOPERM .* read the key "\{a\}7"/)
 })
+
+it.each([
+  ['a hash is renamed away and back', 'hset {a}1 f v', ['rename {a}1 {a}2', 'rename {a}2 {a}1']],
+  ['a string is renamed away and back', 'set {a}1 v', ['renamenx {a}1 {a}2', 'renamenx {a}2 {a}1']],
+  ['a string is replaced by its own copy', 'set {a}1 v', ['copy {a}1 {a}2', 'copy {a}2 {a}1 replace']],
+  ['a deadline is set and removed', 'set {a}1 v', ['expire {a}1 9', 'persist {a}1']],
+  ['a deadline is set to the same time', 'set {a}1 v ex 9', ['expire {a}1 9']],
+])('a watcher is aborted if %s in one transaction', (_, first, lines) => {
+  const host = new MemoryHost()
+  host.send(...first.split(' '))
+  const key = bytes('{a}1')
+  const watched = [{ key, version: host.read(key)?.version ?? 0 }]
+  const exec = () => host.run([['ping']], { isTransaction, watched }).reply.type
+  expect(exec()).toBe('ran')
+  host.run(
+    lines.map((line) => line.split(' ')),
+    { isTransaction },
+  )
+  expect(exec()).toBe('watchFailed')
+})

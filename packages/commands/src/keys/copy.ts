@@ -3,9 +3,17 @@ import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { parseDatabase, storedKey } from '../databases.ts'
+import type { DraftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
 import { OK, type Reply } from '../reply.ts'
 import { isString } from '../strings/access.ts'
+
+/** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
+const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
+  value: { ...value },
+  expiresAt,
+  pinned: false,
+})
 
 function rename(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER]: readonly Buffer[],
@@ -20,28 +28,38 @@ function rename(
   if (!source.equals(target)) {
     discardPages(context, target)
     if (!isString(entry.value)) transferPages(context, source, target)
-    draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+    draft.put(target, copyOf(entry))
     draft.delete(source)
   }
   return keepsTarget ? 1 : OK
 }
 
-function copy(
+/**
+ * Returns the stored keys of a COPY, whose target may be in another database than the `selected` one.
+ * @throws CommandError
+ */
+export function parseCopy(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER, ...rest]: readonly Buffer[],
-  context: CommandContext,
-): Reply {
-  const { draft } = context
+  selected: number,
+): { source: Buffer; target: Buffer; replaces: boolean } {
   const options = parseOptions(rest, { REPLACE: 'flag', DB: 'value' } as const)
   const database = options.get('DB')
-  const source = keyOf(context, from)
-  const target = storedKey(Buffer.isBuffer(database) ? parseDatabase(database) : context.database, to)
+  return {
+    source: storedKey(selected, from),
+    target: storedKey(Buffer.isBuffer(database) ? parseDatabase(database) : selected, to),
+    replaces: options.has('REPLACE'),
+  }
+}
+
+function copy(args: readonly Buffer[], context: CommandContext): Reply {
+  const { draft } = context
+  const { source, target, replaces } = parseCopy(args, context.database)
   draft.checkKey(target)
   if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
   const entry = draft.get(source)
-  if (entry === null || (!options.has('REPLACE') && draft.get(target) !== null)) return 0
+  if (entry === null || (!replaces && draft.get(target) !== null)) return 0
   discardPages(context, target)
-  if (isString(entry.value))
-    draft.put(target, { value: entry.value, expiresAt: entry.expiresAt, pinned: false })
+  if (isString(entry.value)) draft.put(target, copyOf(entry))
   else {
     copyCollection(context, source, target)
     if (entry.expiresAt > 0) draft.expire(target, entry.expiresAt - context.host.now)

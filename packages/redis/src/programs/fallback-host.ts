@@ -78,7 +78,12 @@ export class FallbackHost implements ProgramHost {
     const { key } = effect
     if (effect.op === 'delete') return { op: 'del', key }
     const ttl = effect.expiresAt === 0 ? null : effect.expiresAt - this.now
-    if (effect.op === 'expire') return ttl === null ? { op: 'persist', key } : { op: 'touch', key, ttl }
+    if (effect.op === 'expire') {
+      if (ttl !== null) return { op: 'touch', key, ttl }
+      // After EXPIRE and PERSIST, a `persist` would change nothing, and WATCH would miss both commands.
+      const isUnchanged = read?.stored !== undefined && this.#deadlineOf(read) === 0
+      return isUnchanged ? { op: 'replace', key, value: clientValueOf(read.stored) } : { op: 'persist', key }
+    }
     const value = clientValueOf(effect.value)
     // An unchanged deadline is not written again, because it would move by the time that the commit takes.
     if (read?.entry !== undefined && !effect.pinned && effect.expiresAt === this.#deadlineOf(read))

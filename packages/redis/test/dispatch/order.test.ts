@@ -258,3 +258,11 @@ test('a throttled connection stops reading only when its buffer limit is reached
   expect(await answers()).toEqual([...sets, ...sets, ...sets].map(() => '+OK'))
   expect(socket.isPaused()).toBe(false)
 })
+
+test('in the fallback, EXPIRE and PERSIST in one MULTI give the key a new version for WATCH', async () => {
+  const { sendRequest, cluster } = await quietPort()
+  await sendRequest('SET a 1')
+  expect((await sendRequest('MULTI', 'EXPIRE a 9', 'PERSIST a', 'EXEC')).slice(-2)).toEqual([':1', ':1'])
+  // A real shard keeps the version at a `persist` of an entry without a deadline.
+  expect(sectionsIn(cluster).at(-1)).toMatchObject([{ changes: [{ op: 'set', keeps: true }] }])
+})

@@ -1,4 +1,5 @@
 // What a program does as a whole. The replies of single commands are compared with a real Redis in packages/redis/suite.
+import { limits } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeProgram, encodeProgram, programBytes, shaOf } from '../src/index.ts'
@@ -174,4 +175,19 @@ it.each([
     { isTransaction },
   )
   expect(exec()).toBe('watchFailed')
+})
+
+it.each([
+  'set a v ex 2147483647',
+  'set a v pxat 9223372036854775807',
+  'setex a 2147483647 v',
+  'psetex a 315576000001 v',
+  'getex a exat 99999999999',
+  'expire a 2147483647 nx',
+  'pexpireat a 9223372036854775807',
+])('%s clamps the time to live to ten years', (line) => {
+  const host = new MemoryHost()
+  host.send('set', 'a', 'v')
+  host.send(...line.split(' '))
+  expect(host.send('pttl', 'a')).toBe(limits.ttlMs)
 })

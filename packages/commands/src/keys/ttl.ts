@@ -1,9 +1,9 @@
 // Parses the expiry arguments of Redis commands.
+import { limits } from '@quorate/protocol'
 import { parseInt64 } from '../arguments.ts'
 import { CommandError } from '../errors.ts'
 
-/** Ten years, the longest ttl that an entry can have. */
-const TTL_MS_MAX = 315_360_000_000n
+const TTL_MS_MAX = BigInt(limits.ttlMs)
 /** Redis uses signed 64-bit integers for times. */
 const MAX = 2n ** 63n - 1n
 
@@ -15,7 +15,8 @@ const invalid = (command: string): never => {
 }
 
 /**
- * Returns the ttl in ms, which is 0 or negative if the time is in the past.
+ * Returns the ttl in ms, which is 0 or negative if the time is in the past. A ttl above the limit of ten years is clamped, because programs
+ * use values such as 2^31 - 1 seconds for "never".
  * @throws CommandError
  */
 export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, command: string): number {
@@ -25,7 +26,7 @@ export function ttlOf(unit: Unit, given: Buffer | undefined, now: number, comman
   const start = BigInt(Math.floor(now))
   if (ms > MAX || ms < -MAX - 1n || (!isAbsolute && ms + start > MAX)) return invalid(command)
   const ttl = isAbsolute ? ms - start : ms
-  return ttl > TTL_MS_MAX ? invalid(command) : Number(ttl)
+  return ttl > TTL_MS_MAX ? limits.ttlMs : Number(ttl)
 }
 
 /** Like `ttlOf`, but rejects a zero or negative argument, which makes no sense when writing a value. */

@@ -259,6 +259,18 @@ test('a throttled connection stops reading only when its buffer limit is reached
   expect(socket.isPaused()).toBe(false)
 })
 
+test('direct commands clamp a time to live of more than ten years', async () => {
+  const { sendRequest, cluster } = await quietPort()
+  const replies = await sendRequest(
+    'SET a 1 EX 2147483647',
+    'EXPIREAT a 99999999999',
+    'SET b 1 NX EX 2147483647',
+  )
+  expect(replies).toEqual(['+OK', ':1', '+OK'])
+  const ttls = sectionsIn(cluster).flatMap((commands) => commands.map((one) => 'ttl' in one && one.ttl))
+  expect(ttls).toEqual([limits.ttlMs, limits.ttlMs, limits.ttlMs])
+})
+
 test('in the fallback, EXPIRE and PERSIST in one MULTI give the key a new version for WATCH', async () => {
   const { sendRequest, cluster } = await quietPort()
   await sendRequest('SET a 1')

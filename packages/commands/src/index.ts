@@ -9,6 +9,7 @@ export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
 export type { ProgramHost, ProgramOutcome } from './host.ts'
 export { timeReply } from './keyless.ts'
+export { parseCopy } from './keys/copy.ts'
 export { belongsToNativeLock } from './keys/native-locks.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
 export {

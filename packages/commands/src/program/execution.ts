@@ -1,8 +1,9 @@
 // One run of a program, from the check of its watched keys to its effects.
 import { type LuaEngine, scriptLimits, WorkBudget } from '@quorate/lua'
-import { programLimits } from '@quorate/protocol'
+import { programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
-import { acceptsCount } from '../command.ts'
+import { acceptsCount, keysIn } from '../command.ts'
+import { storedKey } from '../databases.ts'
 import { Draft } from '../draft.ts'
 import {
   CommandError,
@@ -141,7 +142,7 @@ export class ProgramExecution {
       if (error instanceof ScriptMissing) return { type: 'scriptMissing' }
       if (error instanceof CrossSlotError && mayChangeSlot && draft.accesses === accesses)
         return { type: 'otherSlot', key: error.key }
-      if (!(error instanceof CommandError) || (isTransaction && error instanceof TransactionAbort))
+      if (!(error instanceof CommandError) || (isTransaction && this.#abortsTransaction(error, command)))
         throw error
       reply = error.failure
     }
@@ -150,6 +151,14 @@ export class ProgramExecution {
     this.#replies.push(reply)
     this.#replySize.add(reply)
     return null
+  }
+
+  /** A script that declares keys of several slots gets to run, because it may use only one slot. If it uses more, no command may commit. */
+  #abortsTransaction(error: CommandError, { database, argv }: ProgramCommand): boolean {
+    if (!(error instanceof CrossSlotError)) return error instanceof TransactionAbort
+    const spec = evalCommands.get(commandNameOf(argv))
+    const declared = spec === undefined ? [] : keysIn(spec, argv.slice(1))
+    return declared.some((name) => name.length > 0 && slotOf(storedKey(database, name)) !== this.#host.slot)
   }
 
   *#call({ database, argv }: ProgramCommand): Generator<void, Reply> {

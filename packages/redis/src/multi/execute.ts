@@ -1,6 +1,7 @@
 // Executes the plan for a MULTI and assembles the replies. Each slot commits at most once (docs/correctness.md, rule 32).
 import {
   CommandError,
+  crossSlot,
   ErrorReply,
   NULL_ARRAY,
   OK,
@@ -24,11 +25,11 @@ import { tryAgain } from '../keyspace/retry.ts'
 import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
-import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
+import { type Part, type Plan, planOf, type Step, type Transaction } from './plan.ts'
 
 /**
  * Resolves with the reply to EXEC.
- * @throws CommandError or QuorateError if the MULTI runs as a single transaction and that transaction fails.
+ * @throws CommandError if a command needs several slots, and also QuorateError if the MULTI runs as a single transaction that fails.
  */
 export async function executeMulti(
   requests: readonly Request[],
@@ -83,7 +84,7 @@ class Execution {
   }
 
   /** Resolves with false if a watched key has changed. */
-  async run({ steps, last }: Plan): Promise<boolean> {
+  async run({ steps, trial, last }: Plan): Promise<boolean> {
     const { watched } = this.#context.client
     const transactions = steps.flatMap((step) => step.transactions)
     const [only = { slot: undefined, parts: [] }] = transactions
@@ -96,13 +97,29 @@ class Execution {
       checkSlots([...transactions.flatMap(keysOf), ...watchedKeys])
       if (!(await this.#commitWhole(only))) return false
     } else if (steps.length === 1 && transactions.length === 1) await this.#commitWhole(only)
-    else
-      for (const step of steps) {
-        await inBatches(step.transactions, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
-        if (step.wide !== null) await this.#runAlone(step.wide, this.#wideContext(step.wide))
-      }
+    else {
+      if (trial !== null) await this.#commitTrial(trial)
+      for (const step of steps) await this.#runStep(step, trial)
+    }
     for (const part of last) await this.#runAlone(part, this.#context)
     return true
+  }
+
+  async #runStep({ transactions, wide }: Step, trial: Transaction | null): Promise<void> {
+    const left = transactions.filter((one) => one !== trial)
+    await inBatches(left, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
+    if (wide !== null) await this.#runAlone(wide, this.#wideContext(wide))
+  }
+
+  /** Commits `Plan.trial`. If its script uses several slots, the whole EXEC fails. */
+  async #commitTrial(transaction: Transaction): Promise<void> {
+    try {
+      await this.#commit(transaction)
+    } catch (error) {
+      const reply = errorReplyOf(error)
+      if (reply.text === crossSlot.text) throw error
+      this.#fail(transaction, reply)
+    }
   }
 
   /**

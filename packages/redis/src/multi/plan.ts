@@ -1,7 +1,7 @@
 // Groups the commands of a MULTI into one transaction per slot (decision 32). Planning does no reads or writes.
-import { CommandError, parseDatabase } from '@quorate/commands'
+import { CommandError, crossSlot, parseCopy, parseDatabase } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
-import { type Piece, splitBySlot } from '../cluster/slots.ts'
+import { checkSlots, commonSlotOf, type Piece, splitBySlot } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'
 
 /** A command, or the part of a command that concerns one slot. */
@@ -28,6 +28,11 @@ export interface Step {
 export interface Plan {
   /** Invariant: each slot has one transaction, in the step of its first command. */
   readonly steps: readonly Step[]
+  /**
+   * The transaction with a script that declares keys of several slots. Only the run shows whether the script uses them, so this transaction
+   * commits before all others. Invariant: it belongs to the first step.
+   */
+  readonly trial: Transaction | null
   /** Connection and server commands. They run after all commits, because a transaction may be retried and they must run only once. */
   readonly last: readonly Part[]
 }
@@ -40,7 +45,7 @@ const SPANNED_MAX = 16
 
 /**
  * `selected` is the database before the first command.
- * @throws CommandError
+ * @throws CommandError if a command needs several slots. The other commands must not run then, because the client relies on all of them.
  */
 export function planOf(requests: readonly Request[], selected: number): Plan {
   const planner = new MultiPlanner()
@@ -50,6 +55,7 @@ export function planOf(requests: readonly Request[], selected: number): Plan {
     const { definition } = request
     for (const piece of splitBySlot(request, database)) {
       const part = { ...piece, commandIndex, database }
+      if (definition?.script === undefined) checkSlots(usedKeysOf(part))
       if (definition?.databaseWide !== undefined) planner.addWide(part)
       else if (part.keys.length > 0) planner.add(part)
       else if (definition?.pubsub === 'publish' || definition?.script !== undefined) planner.addKeyless(part)
@@ -57,7 +63,31 @@ export function planOf(requests: readonly Request[], selected: number): Plan {
     }
     database = databaseAfter(request, database)
   }
-  return { steps: planner.finish(), last }
+  const steps = planner.finish()
+  return { steps, trial: trialOf(steps), last }
+}
+
+function usedKeysOf({ request: { name, args }, keys, database }: Part): readonly Buffer[] {
+  if (name !== 'copy') return keys
+  try {
+    const { source, target } = parseCopy(args, database)
+    return [source, target]
+  } catch (error) {
+    // The COPY reports the error itself when it runs.
+    if (error instanceof CommandError) return keys
+    throw error
+  }
+}
+
+/** Refuses a trial that could not run first, because a commit before it could not be undone. */
+function trialOf(steps: readonly Step[]): Transaction | null {
+  const [trial, second] = steps
+    .flatMap(({ transactions }) => transactions)
+    .filter(({ parts }) => parts.some(({ keys }) => keys.length > 1 && commonSlotOf(keys) === null))
+  if (trial === undefined) return null
+  if (second !== undefined || steps[0]?.transactions.includes(trial) !== true)
+    throw new CommandError(crossSlot)
+  return trial
 }
 
 class MultiPlanner {
@@ -75,7 +105,7 @@ class MultiPlanner {
   #host: Transaction | null = null
   readonly #keyless: Part[] = []
 
-  /** A command that cannot be split is assigned to the slot of its first key, and fails during execution if it uses another slot. */
+  /** A script that declares keys of several slots is assigned to the slot of its first key. */
   add(part: Part): void {
     const slot = slotOf(part.keys[0] ?? Buffer.alloc(0))
     const step = this.#steps.length - 1

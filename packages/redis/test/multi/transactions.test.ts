@@ -4,6 +4,15 @@ import { describe, expect, it } from 'vitest'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore, places } from '../support/model-store.ts'
 
+const crossSlot = expect.stringMatching(/^-CROSSSLOT/)
+const setFirst = (...keys: string[]) => ['eval', `redis.call('set', KEYS[1], 5)`, '2', ...keys]
+const setEach = (...keys: string[]) => [
+  'eval',
+  `for _, key in ipairs(KEYS) do redis.call('set', key, 5) end`,
+  '2',
+  ...keys,
+]
+
 describe.each(places)('%s', (place) => {
   function open() {
     const store = new ModelStore(place)
@@ -25,18 +34,52 @@ describe.each(places)('%s', (place) => {
     expect([await send('client', 'getname'), await send('get', '{w}a')]).toEqual([null, '2'])
   })
 
-  it('a command in MULTI that needs two slots fails without affecting the other commands', async () => {
+  it('a script in MULTI that uses an undeclared key of another slot fails alone', async () => {
     const { store, multi } = open()
     const both = `redis.call('set', KEYS[1], 5) redis.call('set', '{y}b', 5)`
-    const crossSlot = expect.stringMatching(/^-CROSSSLOT/)
-    const replies = await multi(
-      ['incr', '{x}a'],
-      ['eval', both, '1', '{x}a'],
-      ['rename', '{x}a', '{y}a'],
-      ['incr', '{x}a'],
-    )
-    expect(replies).toEqual([1, crossSlot, crossSlot, 2])
+    const replies = await multi(['incr', '{x}a'], ['eval', both, '1', '{x}a'], ['incr', '{x}a'])
+    expect(replies).toEqual([1, crossSlot, 2])
     expect([store.state, store.commits.length]).toEqual([new Map([['{x}a', 2]]), 1])
+  })
+
+  it.each([
+    ['RENAME', [['rename', '{x}next', '{y}live']]],
+    ['MSETNX', [['msetnx', '{x}a', '1', '{y}a', '1']]],
+    ['SUNIONSTORE', [['sunionstore', '{x}a', '{x}b', '{y}b']]],
+    ['BRPOP', [['brpop', '{x}a', '{y}a', '0']]],
+    ['COPY to another database', [['copy', 'a', 'a', 'DB', '1']]],
+    ['a script', [setEach('{x}a', '{y}a')]],
+    ['a script after DBSIZE', [['dbsize'], setEach('{z}a', '{y}a')]],
+    ['the second of two scripts', [setFirst('{x}a', '{y}a'), setEach('{z}a', '{y}a')]],
+  ])('a MULTI commits nothing if %s names keys of two slots', async (_, commands) => {
+    const { store, multi, messages } = open()
+    store.write([['{y}live', 'old']])
+    const before = [
+      ['del', '{y}live'],
+      ['set', '{x}next', 'new'],
+      ['publish', 'news', 'replaced'],
+    ]
+    expect(await multi(...before, ...commands)).toEqual(crossSlot)
+    expect([store.commits, messages]).toEqual([[], []])
+  })
+
+  it('a MULTI of one slot commits nothing if its script uses declared keys of two slots', async () => {
+    const { store, multi } = open()
+    expect(await multi(['incr', '{x}a'], setEach('{x}a', '{y}a'))).toEqual(crossSlot)
+    expect(await multi(setEach('{x}a', '{y}a'))).toEqual(crossSlot)
+    expect(store.commits).toEqual([])
+  })
+
+  it('a script in MULTI may declare a key of another slot that it does not use', async () => {
+    const { multi } = open()
+    const replies = await multi(['incr', '{y}a'], setFirst('{x}a', '{y}a'), ['mget', '{x}a', '{y}a'])
+    expect(replies).toEqual([1, null, ['5', '1']])
+  })
+
+  it('a MULTI checks the slots of a command in the database that its SELECT has chosen', async () => {
+    const { multi } = open()
+    expect(await multi(['select', '16'], ['msetnx', 'a', '1', 'b', '2'])).toEqual(['OK', 1])
+    expect(await multi(['select', '0'], ['msetnx', 'a', '1', 'b', '2'])).toEqual(crossSlot)
   })
 
   it('KEYS and SCAN in MULTI list the keys as of their position in the transaction', async () => {

@@ -35,6 +35,8 @@ const WITHIN_LIMIT = 32
 const OVER_LIMIT = 33
 const WRONG_TYPE = 34
 const PROGRAM = 35
+const PLACEHOLDER_DELETED = 36
+const PLACEHOLDER_TOUCHED = 37
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
@@ -162,6 +164,7 @@ function resultCodeOf(result: Result) {
     case 'lost':
       return LOST
     case 'deleted':
+      if (result.isPlaceholder) return PLACEHOLDER_DELETED
       return result.existed ? DELETED : NOT_DELETED
     case 'counted':
       return COUNTED
@@ -182,7 +185,7 @@ function resultCodeOf(result: Result) {
     case 'absent':
       return ABSENT
     case 'touched':
-      return TOUCHED
+      return result.isPlaceholder ? PLACEHOLDER_TOUCHED : TOUCHED
     case 'program':
       return PROGRAM
     case 'page':
@@ -298,6 +301,10 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
       return { type: 'absent' }
     case TOUCHED:
       return { type: 'touched', version: reader.natural() }
+    case PLACEHOLDER_DELETED:
+      return { type: 'deleted', existed: true, isPlaceholder: true }
+    case PLACEHOLDER_TOUCHED:
+      return { type: 'touched', version: reader.natural(), isPlaceholder: true }
     case UNCHANGED:
       return { type: 'unchanged', version: reader.natural() }
     case PROGRAM:

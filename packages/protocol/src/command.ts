@@ -383,9 +383,13 @@ export type Result =
       readonly value: Value | null
       readonly valueOmitted: boolean
     }
-  | { readonly type: 'deleted'; readonly existed: boolean }
+  /**
+   * `isPlaceholder` is set, here and in `touched`, if an unconditional command found a placeholder. A session does not store it, so the answer
+   * to a retry lacks it. Only clients that announced `FEATURE_PLACEHOLDER_ANSWERS` get it.
+   */
+  | { readonly type: 'deleted'; readonly existed: boolean; readonly isPlaceholder?: true }
   /** Result of touch and persist: the entry's version now; 0 if there was no entry. */
-  | { readonly type: 'touched'; readonly version: number }
+  | { readonly type: 'touched'; readonly version: number; readonly isPlaceholder?: true }
   | { readonly type: 'counted'; readonly version: number; readonly integer: number }
   | { readonly type: 'notANumber' }
   | { readonly type: 'overflow' }

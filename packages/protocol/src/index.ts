@@ -25,7 +25,7 @@ export { assertKey, borrowKey, encodeKey, quotedKey } from './key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export * from './companion-keys.ts'
 export * from './tags.ts'
-export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
+export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
 export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength } from './value.ts'
 export { ABORT_IF_REFUSED } from './abort-if-refused.ts'
 export { VACANT } from './vacant.ts'
@@ -169,6 +169,7 @@ export {
   FEATURE_PACKED_MAPS,
   FEATURE_OVERLOAD_REASONS,
   FEATURE_PINNED_IN_PAGES,
+  FEATURE_PLACEHOLDER_ANSWERS,
   FEATURE_PROGRAMS,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,

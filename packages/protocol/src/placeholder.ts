@@ -1,4 +1,5 @@
 // Recognizes the placeholder that a key holds while `getOrSet` loads the real value. Users never see a placeholder.
+import type { Answer } from './command.ts'
 
 /** No real value starts with these bytes, because 0xc1 is unused in MessagePack and invalid in UTF-8. */
 export const PLACEHOLDER_MARK: Uint8Array = Uint8Array.of(0xc1, ...new TextEncoder().encode('quorate fill'))
@@ -11,4 +12,13 @@ export function isPlaceholder(bytes: Uint8Array): boolean {
     bytes[0] === PLACEHOLDER_MARK[0] &&
     PLACEHOLDER_MARK.every((byte, index) => bytes[index] === byte)
   )
+}
+
+/** Returns the answer as sessions store it, and as clients without `FEATURE_PLACEHOLDER_ANSWERS` read it. */
+export function withoutPlaceholderFlag<Given extends Answer>(answer: Given): Given {
+  if (answer.type !== 'applied') return answer
+  const { result } = answer
+  if ((result.type !== 'deleted' && result.type !== 'touched') || result.isPlaceholder !== true) return answer
+  const { isPlaceholder: _, ...plain } = result
+  return { ...answer, result: plain }
 }

@@ -86,6 +86,11 @@ export const FEATURE_PROGRAMS = 2_097_152
  * @sender node
  */
 export const FEATURE_NEAR_READ_COUNTS = 4_194_304
+/**
+ * The client reads the answers 36 and 37, which say that a command found a placeholder.
+ * @sender client
+ */
+export const FEATURE_PLACEHOLDER_ANSWERS = 8_388_608
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =

@@ -319,6 +319,12 @@ const result: fc.Arbitrary<Result> = fc.oneof(
     valueOmitted: fc.constant(true),
   }),
   fc.record({ type: fc.constant('deleted' as const), existed: fc.boolean() }),
+  fc.constant({ type: 'deleted', existed: true, isPlaceholder: true } as const),
+  fc.record({
+    type: fc.constant('touched' as const),
+    version: natural,
+    isPlaceholder: fc.constant(true as const),
+  }),
   fc.record({ type: fc.constant('counted' as const), version: natural, integer }),
   fc.record({
     type: fc.constant('limited' as const),

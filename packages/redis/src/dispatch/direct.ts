@@ -141,8 +141,8 @@ function written(
 function replyOf(result: Result | undefined): PortReply {
   if (result?.type === 'written') return OK
   if (result?.type === 'counted') return result.integer
-  if (result?.type === 'deleted') return Number(result.existed)
-  if (result?.type === 'touched') return Number(result.version > 0)
+  if (result?.type === 'deleted') return Number(result.existed && !result.isPlaceholder)
+  if (result?.type === 'touched') return Number(result.version > 0 && !result.isPlaceholder)
   assert.equal(result?.type, 'overflow', 'unexpected result type for a direct write')
   return overflow
 }

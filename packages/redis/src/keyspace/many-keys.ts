@@ -1,5 +1,7 @@
 // Reads and deletes many keys, atomically within each slot. A key that is the only one in its slot needs no consistency check.
+import assert from 'node:assert/strict'
 import { type Change, QuorateError } from '@quorate/client'
+import { bufferOf } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
 import { groupBySlot } from '../cluster/slots.ts'
 import type { Context } from '../context.ts'
@@ -90,9 +92,16 @@ export async function deleteMany({ cache }: Context, args: readonly Buffer[]): P
   return results.flat()
 }
 
-const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknown[]> => [
-  ...(await cache.delMany(keys)).values(),
-]
+/** A placeholder is deleted too, but does not count. */
+async function deleteEach(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
+  const placeholders = new Set<string>()
+  const results = await cache.delMany(keys, {
+    observer: ({ key, result }) => {
+      if (result?.type === 'deleted' && result.isPlaceholder) placeholders.add(nameOf(bufferOf(key)))
+    },
+  })
+  return [...results].map(([key, result]) => (placeholders.has(nameOf(key)) ? false : result))
+}
 
 /**
  * Deletes the keys of one slot in a transaction. A transaction does not report which keys it deleted, so this first reads which keys exist,
@@ -101,14 +110,14 @@ const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknow
 async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
   try {
     for (let conflicts = 0; ; conflicts += 1) {
-      const present = await presenceOf(cache, keys)
+      const found = await presenceOf(cache, keys)
       const changes = keys.map((key, at): Change => {
         if (conflicts === DELETE_CONFLICTS_MAX) return { op: 'del', key }
-        return present[at] === true
-          ? { op: 'del', key, ifPresent: true }
-          : { op: 'check', key, ifAbsent: true }
+        const one = found[at]
+        if (typeof one === 'number') return { op: 'del', key, ifVersion: one }
+        return one === true ? { op: 'del', key, ifPresent: true } : { op: 'check', key, ifAbsent: true }
       })
-      if ((await cache.transact(changes)).applied) return present
+      if ((await cache.transact(changes)).applied) return found.map((one) => one === true)
     }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
@@ -117,10 +126,14 @@ async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknow
   }
 }
 
-async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<boolean[]> {
+/** Resolves with whether each key exists, or with the version of its placeholder. */
+async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<(boolean | number)[]> {
   try {
     const reads = await readSnapshot(cache, keys, { withValues: false })
-    return keys.map((key) => reads.get(nameOf(key))?.version !== 0)
+    return keys.map((key) => {
+      const { entry, version } = reads.get(nameOf(key)) ?? assert.fail('a key was not read')
+      return version > 0 && (entry !== undefined || version)
+    })
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
     // A write-only token cannot read, but it can test for existence with conditions.

@@ -13,7 +13,10 @@ import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const TIMEOUT_MS = 900
 
-export async function connectFake(cluster: FakeCluster, deps: Partial<ConnectionDeps> = {}) {
+export async function connectFake(
+  cluster: Pick<FakeCluster, 'time' | 'runtime' | 'addresses'>,
+  deps: Partial<ConnectionDeps> = {},
+) {
   const { time, runtime, addresses } = cluster
   const cache = await time.until(connect(addresses, { runtime, codec: redisCodec, timeout: TIMEOUT_MS }))
   /** The first line of each reply, or its text if it has one. */
@@ -57,5 +60,5 @@ export async function connectFake(cluster: FakeCluster, deps: Partial<Connection
     await new Promise((resolve) => void setImmediate(resolve))
     return replies.splice(0)
   }
-  return { cache, socket, writes, send, answers }
+  return { cache, client: connection.client, socket, writes, send, answers }
 }

@@ -1,12 +1,12 @@
 // Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
 import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
-import { limits } from '@quorate/protocol'
+import { limits, withoutPlaceholderFlag } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { applyEffects } from './apply-effects.ts'
 import { applySet } from './apply-set.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { isExpired } from '../entries/entry.ts'
-import { reportChange } from './entry-change.ts'
+import { contentOf, reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
 import { changeKinds, execute, isUnknownCommand, type SingleCommand } from './execute.ts'
 import { applyLock } from './lock.ts'
@@ -151,7 +151,8 @@ function applySlowPath(
   const result =
     command.op === 'transact' ? transact(command, slot, context) : executeAt(command, hash, slot, context)
   const answer: AppliedAnswer = { type: 'applied', position: positionOf(context, epoch), result }
-  context.sessions.store(session, command.sequence, answer)
+  // A replica that restores the session from disk would not have the flag, and all replicas must give a retry the same answer.
+  context.sessions.store(session, command.sequence, withoutPlaceholderFlag(answer))
   return context.needsAnswers ? limitReturnedValue(answer, context) : discardedAnswer
 }
 
@@ -167,7 +168,12 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
     putEntry(hashedKey, before, execution.entry, context)
     reportChange(changeKinds[command.op], hashedKey, before, execution.entry, context)
   }
-  return execution.result
+  const { result } = execution
+  if (result.type !== 'deleted' && result.type !== 'touched') return result
+  const isUnconditional = 'condition' in command && command.condition.type === 'always'
+  return isUnconditional && seen !== null && contentOf(seen.value) === 'placeholder'
+    ? { ...result, isPlaceholder: true }
+    : result
 }
 
 /**

@@ -27,7 +27,7 @@ import {
 import { type Connection, messageOf } from '@quorate/runtime'
 import { admitWrite } from './admit-write.ts'
 import { CopyRequests } from './copy-requests.ts'
-import { fitCommandAnswers } from './fit-answers.ts'
+import { commandAnswersFor } from './fit-answers.ts'
 import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
 import type { MapFrames } from './map-frames.ts'
 import { ClientMapState } from './map-pushes.ts'
@@ -91,7 +91,8 @@ export class ClientConnection {
   /** Null if the client does not support slot hints. */
   #hints: SlotHints | null = null
   #slotForm: SlotEncoding = 'runs'
-  #readsPinned = false
+  /** The bits of the client's hello. */
+  #features = 0
   readonly #sessions = new SessionOwnership()
   /** Null until the client requests a shard copy, which most clients never do. */
   #copies: CopyRequests | null = null
@@ -241,7 +242,7 @@ export class ClientConnection {
     this.map.welcomed(map)
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
-    this.#readsPinned = (hello.features & FEATURE_PINNED_IN_PAGES) !== 0
+    this.#features = hello.features
     this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
     const features = NODE_FEATURES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
@@ -330,7 +331,7 @@ export class ClientConnection {
       reply: end.reply,
       refused,
       reserve,
-      readsPinned: this.#readsPinned,
+      readsPinned: (this.#features & FEATURE_PINNED_IN_PAGES) !== 0,
     })
   }
 
@@ -440,7 +441,8 @@ export class ClientConnection {
       answers: (whole) => {
         this.#hints?.answered(group, own, whole)
         this.#noteOpened(whole, caller)
-        reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: fitCommandAnswers(whole) })
+        const answers = commandAnswersFor(this.#features, whole)
+        reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers })
       },
       refused: (code) => {
         if (code === 'MOVED') this.#hints?.refused(group, own)

@@ -1,6 +1,13 @@
 // The answers to one request must fit in one frame. If they do not, optional values are omitted from command answers, and reads are
 // refused.
-import { type Answer, clientReplyBytesMax, limits, REPLIES_HEADER_BYTES } from '@quorate/protocol'
+import {
+  type Answer,
+  clientReplyBytesMax,
+  FEATURE_PLACEHOLDER_ANSWERS,
+  limits,
+  REPLIES_HEADER_BYTES,
+  withoutPlaceholderFlag,
+} from '@quorate/protocol'
 
 /** Returns the size of a frame that contains only these answers. */
 export const answersFrameBytes = (answers: readonly Answer[]): number =>
@@ -8,13 +15,19 @@ export const answersFrameBytes = (answers: readonly Answer[]): number =>
 
 const fits = (answers: readonly Answer[]): boolean => answersFrameBytes(answers) <= limits.frameBytes
 
+/** Returns the answers to commands in a form that a client with these features can read. */
+export function commandAnswersFor(features: number, answers: readonly Answer[]): readonly Answer[] {
+  const readsFlag = (features & FEATURE_PLACEHOLDER_ANSWERS) !== 0
+  return fitCommandAnswers(readsFlag ? answers : answers.map(withoutPlaceholderFlag))
+}
+
 /**
  * Shrinks command answers to fit a frame. Refusing is not an option, because the commands were already executed.
  *
  * Failed conditional writes lose the key's current value, starting with the last answer. Replayed answers over 1 KiB omit that value too
  * (docs/internals/sessions.md).
  */
-export function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
+function fitCommandAnswers(answers: readonly Answer[]): readonly Answer[] {
   if (fits(answers)) return answers
   const cut = [...answers]
   for (let at = cut.length - 1; at >= 0; at -= 1) {

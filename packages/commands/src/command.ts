@@ -28,8 +28,17 @@ export interface CommandSpec {
     | 'all but the last'
     | 'every second'
     | 'first two'
-    | ((args: readonly Buffer[]) => readonly Buffer[])
+    | KeySelector
   readonly isReadOnly?: true
+}
+
+/** Finds keys whose positions depend on the arguments. Its fields tell `COMMAND INFO` how it finds them. */
+export interface KeySelector {
+  (args: readonly Buffer[]): readonly Buffer[]
+  /** The index of `numkeys`, or the keyword after which half of the arguments are keys. */
+  readonly after: number | string
+  /** True if the first argument is a key too. */
+  readonly hasTarget: boolean
 }
 
 export interface KeyCommand extends CommandSpec {
@@ -58,7 +67,16 @@ export function keysIn({ keyAt, keys }: CommandSpec, args: readonly Buffer[]): r
 }
 
 /** Builds the key selector for a command of the form `numkeys key...`, where `numkeys` is the argument at index `countAt`. */
-export const countedKeys =
-  (countAt: number) =>
-  (args: readonly Buffer[]): readonly Buffer[] =>
-    args.slice(countAt + 1, countAt + 1 + Math.max(0, Number(args[countAt]?.toString('latin1')) || 0))
+export function countedKeys(
+  countAt: number,
+  { hasTarget = false }: { hasTarget?: boolean } = {},
+): KeySelector {
+  const select = (args: readonly Buffer[]): readonly Buffer[] => {
+    const keys = args.slice(
+      countAt + 1,
+      countAt + 1 + Math.max(0, Number(args[countAt]?.toString('latin1')) || 0),
+    )
+    return hasTarget ? [...args.slice(0, 1), ...keys] : keys
+  }
+  return Object.assign(select, { after: countAt, hasTarget })
+}

@@ -1,5 +1,6 @@
 // The package's entry point. A node needs only `ProgramRunner` and the host's types; the rest serves the Redis port.
 export * from './arguments.ts'
+export { commandsByCategory } from './categories.ts'
 export { parseTimeout } from './collections/commands/parsing.ts'
 export { parseStreamRead } from './collections/commands/stream-arguments.ts'
 export { collectionCommands, leftOutCommands } from './collections/table.ts'

@@ -100,7 +100,8 @@ function redisTarget(
     open: async (directory) => {
       const port = await openPort(directory)
       const redis = new Redis(port, HOST)
-      const names = ((await redis.call('command', 'list')) as string[]).toSorted()
+      const listed = (await redis.call('command', 'list')) as string[]
+      const names = listed.filter((one) => one !== 'quit' && !one.includes('|')).toSorted()
       return async (random) => {
         // Reset the cluster so that inputs are independent of each other. This also verifies that the node is still serving.
         await redis.config('SET', 'notify-keyspace-events', '')

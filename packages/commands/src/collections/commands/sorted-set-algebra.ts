@@ -139,7 +139,7 @@ function withStore(name: string, combine: Combine, options: readonly string[]): 
     storeMembers(host, destination, combine(parseQuery(host, `${name}store`, args, options), host))
   return {
     [name]: reading(2, Infinity, read, countedKeys(0)),
-    [`${name}store`]: writing(3, Infinity, store, (args) => [...args.slice(0, 1), ...countedKeys(1)(args)]),
+    [`${name}store`]: writing(3, Infinity, store, countedKeys(1, { hasTarget: true })),
   }
 }
 

@@ -206,6 +206,6 @@ export const streamCommands: KeyCommands = {
   xlen: reading(1, 1, ([key], host) => openStream(host, key).tree.length),
   xrange: reading(3, Infinity, range('ascending')),
   xrevrange: reading(3, Infinity, range('descending')),
-  xread: reading(3, Infinity, read, streamKeys),
+  xread: reading(3, Infinity, read, Object.assign(streamKeys, { after: 'STREAMS', hasTarget: false })),
   xinfo: reading(1, Infinity, info, 1),
 }

@@ -1,0 +1,132 @@
+// What Redis 7.0 reports about commands beyond the facts in their definitions. Only COMMAND reads these tables, and
+// test/introspection/command.test.ts compares them with a real server. Each row has traits, and the commands that have them.
+
+/** Turns rows into the traits of each command, in the order of the rows. */
+function byCommand(
+  rows: Readonly<Record<string, string>>,
+  separator: string,
+): ReadonlyMap<string, readonly string[]> {
+  const traits = new Map<string, string[]>()
+  for (const [row, names] of Object.entries(rows))
+    for (const name of names.split(/\s+/))
+      traits.set(name, [...(traits.get(name) ?? []), ...row.split(separator)])
+  return traits
+}
+
+/** Flags, and ACL categories with their `@`. */
+export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
+  {
+    denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
+    setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
+    zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
+    brpoplpush lmove blmove lset linsert xadd xsetid`,
+    fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
+    readonly readwrite dbsize unlink exists touch type expire pexpire expireat pexpireat ttl pttl
+    expiretime pexpiretime persist renamenx get setnx getset getdel delex delifeq getex mget append
+    strlen incr decr incrby decrby incrbyfloat getbit bitfield_ro hset hmset hsetnx hincrby hincrbyfloat
+    hdel hget hmget hexists hstrlen hlen sadd srem spop smove scard sismember smismember zadd zincrby
+    zrem zpopmin zpopmax bzpopmin bzpopmax zcard zscore zmscore zrank zrevrank zcount zlexcount lpush
+    rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen`,
+    write: 'function|flush',
+    admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set`,
+    pubsub: `pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
+    noscript: `role wait subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe multi exec discard
+    watch unwatch blpop brpop brpoplpush blmove bzpopmin bzpopmax client|setname client|getname
+    client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
+    client|reply client|list config|get config|set script|load script|exists script|kill script|flush
+    function|flush function|list`,
+    'loading stale': `echo select info role time readonly readwrite sentinel multi exec discard watch unwatch command
+    command|count command|list command|getkeys command|docs command|info client|setname client|getname
+    client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
+    client|reply client|list config|get config|set pubsub|channels pubsub|shardchannels pubsub|numsub
+    pubsub|shardnumsub pubsub|numpat pubsub|help`,
+    'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
+    stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
+    skip_slowlog: 'exec',
+    allow_busy: 'multi discard watch unwatch script|kill',
+    '@connection': `ping echo hello auth select reset quit wait readonly readwrite command command|count command|list
+    command|getkeys command|docs command|info client|setname client|getname client|id client|setinfo
+    client|no-evict client|no-touch client|info client|kill client|unblock client|reply client|list`,
+    '@transaction': 'multi exec discard watch unwatch',
+    '@scripting': 'script|load script|exists script|kill script|flush function|flush function|list',
+    '@admin': 'role',
+    '@dangerous': 'info role keys flushdb flushall',
+  },
+  ' ',
+)
+
+/** Tips tell a cluster client which nodes get a command, and how to merge their replies. */
+export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
+  {
+    nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
+    xtrim client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
+    object|encoding object|refcount object|idletime`,
+    'request_policy:all_nodes': 'config|set script|load script|flush',
+    'request_policy:all_shards': `ping info wait keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
+    'request_policy:multi_shard': 'del unlink exists touch mget mset msetnx',
+    'request_policy:special': 'scan',
+    'response_policy:all_succeeded':
+      'ping flushdb flushall mset config|set script|load script|flush function|flush',
+    'response_policy:one_succeeded': 'script|kill',
+    'response_policy:agg_logical_and': 'script|exists',
+    'response_policy:agg_min': 'wait msetnx',
+    'response_policy:agg_sum': 'dbsize del unlink exists touch',
+    'response_policy:special': 'info',
+    nondeterministic_output_order: `keys hkeys hvals hgetall smembers sinter sunion sdiff command command|docs command|list command|info
+    function|list`,
+  },
+  ' ',
+)
+
+/**
+ * What a command does with its keys. A comma separates the first key from the others. An unlisted command has `RO access` if it only reads,
+ * and otherwise `RW update`.
+ */
+export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
+  {
+    RO: `watch exists touch type strlen hexists hstrlen hlen scard sismember zcard llen xlen memory|usage
+    object|encoding object|refcount object|idletime`,
+    'RM delete': 'del unlink',
+    'RW insert': 'append hsetnx sadd lpush rpush lpushx rpushx linsert',
+    'RW delete': `delex delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel`,
+    'RW access update': `getset getex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
+    'RW access update variable_flags': 'set bitfield',
+    'RW access delete': `getdel spop zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop lpop rpop blpop brpop lmpop blmpop`,
+    'OW insert': 'setnx msetnx',
+    'OW update': 'setex psetex mset',
+    'RW access delete, OW update': 'rename',
+    'RW access delete, OW insert': 'renamenx',
+    'RW access delete, RW insert': 'smove rpoplpush brpoplpush lmove blmove',
+    'RO access, OW update': 'copy',
+    'RW update, RO access': 'sinterstore',
+    'OW update, RO access': 'bitop sunionstore sdiffstore zrangestore zunionstore zinterstore zdiffstore',
+    not_key: 'spublish ssubscribe sunsubscribe',
+  },
+  ', ',
+)
+
+/** The subcommands that the port serves, with their arity. */
+export const subcommands: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  client: {
+    setname: 3,
+    getname: 2,
+    id: 2,
+    setinfo: 4,
+    'no-evict': 3,
+    'no-touch': 3,
+    info: 2,
+    kill: -3,
+    unblock: -3,
+    reply: 3,
+    list: -2,
+  },
+  cluster: { keyslot: 3, slots: 2, shards: 2, nodes: 2, info: 2, myid: 2 },
+  command: { count: 2, list: -2, getkeys: -4, docs: -2, info: -2 },
+  config: { get: -3, set: -4 },
+  function: { flush: -2, list: -2 },
+  memory: { usage: -3 },
+  object: { encoding: 3, refcount: 3, idletime: 3 },
+  pubsub: { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2, help: 2 },
+  script: { load: 3, exists: -3, kill: 2, flush: -2 },
+  xinfo: { stream: -3, groups: 3 },
+}

@@ -123,6 +123,10 @@ export interface Command extends CommandSpec {
   readonly prefersNative?: true
   /** Returns true if `run` may wait for other clients. */
   readonly mayBlock?: (args: readonly Buffer[]) => boolean
+  /** Set for a *push*, which can wake a blocked client. It waits for its connection's earlier writes of a lower rank. Other writes have 0. */
+  readonly pushRank?: 1 | 2
+  /** Set if the command takes an element out of a collection, and only its reply tells a client which element that was. */
+  readonly isPop?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */

@@ -21,6 +21,7 @@ import { connectionCommands } from '../commands/connection.ts'
 import { splitPaths } from '../commands/multi-key.ts'
 import { nativePaths } from '../commands/native.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
+import { queueRoles } from '../commands/queue-roles.ts'
 import { scanCommands } from '../commands/scans.ts'
 import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
@@ -48,6 +49,7 @@ const programCommands: Commands = Object.fromEntries(
       ...(name in nativePaths && { prefersNative: true, ...nativePaths[name] }),
       ...splitPaths[name],
       ...blockingPaths[name],
+      ...queueRoles[name],
     },
   ]),
 )

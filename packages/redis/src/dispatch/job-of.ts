@@ -33,5 +33,7 @@ export function jobOf(request: Request, { queue, database }: ClientState): Job {
   if (key !== null && definition.isReadOnly && definition.script === undefined)
     return new Job(request, key, null, true)
   const slot = commonSlotOf(storedKeysOf(request, database))
-  return new Job(request, slot, null, slot !== null)
+  const job = new Job(request, slot, null, slot !== null)
+  job.rank = definition.pushRank ?? 0
+  return job
 }

@@ -3,6 +3,7 @@
 // - Commands on the same key run in order.
 // - Commands on different keys run concurrently, as if each key had its own connection.
 // - A command that takes a whole slot, such as a script, runs in order with all commands on that slot.
+// - A push, such as LPUSH, also waits for earlier writes of a lower rank in other slots, because its worker is going to read them.
 // - A command on several slots waits for all earlier commands.
 // - A pub/sub command also waits for earlier commands. However, consecutive commands of one kind, such as PUBLISH, form a *lane* and do not
 //   wait for each other.
@@ -41,11 +42,13 @@ export class Job {
   /** Undefined until the job has finished. */
   reply: PortReply | undefined = undefined
   next: Job | null = null
-  /** The next job with the same `key`. Invariant: it waits for no job but this one, so the two may share a call. */
+  /** The `pushRank` of a push, or of the unfinished push whose key this job also uses. Otherwise 0, as always in a pinned database. */
+  rank = 0
+  /** The next job with the same `key`. Invariant: unless it is a push, it waits for no job but this one, so the two may share a call. */
   nextOfKey: Job | null = null
   /** The jobs with another `key` that wait for this job. */
   dependents: Job[] | null = null
-  /** The number of unfinished jobs that have this job among their `dependents`. */
+  /** The number of unfinished jobs that have this job among their `dependents`, or as their `nextOfKey`. */
   awaited = 0
   /** The slot of the job's key. It is computed only if a job that takes a whole slot is in flight at the same time. */
   slot: number | null = null
@@ -58,6 +61,11 @@ export class Job {
     this.request = request
     this.key = key
     this.lane = lane
+  }
+
+  /** For the `nextOfKey` of an unfinished job: true if it may not share that job's call, because it waits for other jobs too. */
+  get waitsForOtherSlots(): boolean {
+    return this.awaited > 1
   }
 }
 
@@ -143,12 +151,16 @@ export class Pipeline {
     const before = this.#byKey.get(key)
     this.#byKey.set(key, job)
     if (before !== undefined) {
-      before.nextOfKey = job
+      chain(before, job)
+      inheritRank(job, before)
       return
     }
     const holder = this.#bySlot.size === 0 ? undefined : this.#bySlot.get(this.#slotOf(job))
     if (holder === undefined) this.#ready.push(job)
-    else waitFor(job, holder)
+    else {
+      waitFor(job, holder)
+      inheritRank(job, holder)
+    }
   }
 
   #addToSlot(job: Job, slot: number): void {
@@ -160,13 +172,24 @@ export class Pipeline {
       this.#byKey.delete(key)
     }
     // The jobs that this job waits for already wait for `before`, so no direct dependency is needed.
-    if (job.awaited > 0) return
-    if (before === undefined) this.#ready.push(job)
-    else before.nextOfKey = job
+    if (before !== undefined && job.awaited === 0) chain(before, job)
+    if (job.rank > 0) this.#waitForWrites(job, slot, before)
+    if (before !== undefined) inheritRank(job, before)
+    if (job.awaited === 0) this.#ready.push(job)
+  }
+
+  /** Makes a push wait for the unfinished writes of a lower rank in other slots. `before` is the previous job that takes its slot. */
+  #waitForWrites(push: Job, slot: number, before: Job | undefined): void {
+    // If `before` is such a push too, it already waits for the jobs in front of it.
+    const isCovered = before !== undefined && (before.request.definition?.pushRank ?? 0) >= push.rank
+    for (let job = isCovered ? before : this.#first; job !== null; job = job.next) {
+      if (job.rank >= push.rank || job.reply !== undefined || job.key === null) continue
+      if (job.request.definition?.isReadOnly !== true && this.#slotOf(job) !== slot) waitFor(push, job)
+    }
   }
 
   #slotOf(job: Job): number {
-    job.slot ??= this.#owner.slotOfKey(job)
+    job.slot ??= typeof job.key === 'number' ? job.key : this.#owner.slotOfKey(job)
     return job.slot
   }
 
@@ -182,18 +205,19 @@ export class Pipeline {
   finish(job: Job, reply: PortReply): void {
     job.reply = reply
     const { key, nextOfKey, dependents } = job
-    if (dependents !== null)
-      for (const dependent of dependents.splice(0)) {
-        dependent.awaited -= 1
-        if (dependent.awaited === 0) this.#ready.push(dependent)
-      }
-    if (nextOfKey === null) {
-      // A single-key job that has a dependent was already removed from `#byKey`.
-      if (typeof key === 'string' && dependents === null) this.#byKey.delete(key)
-      else if (typeof key === 'number' && this.#bySlot.get(key) === job) this.#bySlot.delete(key)
-    } else if (!nextOfKey.isStarted) this.#ready.push(nextOfKey)
+    if (dependents !== null) for (const dependent of dependents.splice(0)) this.#release(dependent)
+    if (nextOfKey !== null) this.#release(nextOfKey)
+    else if (typeof key === 'string') {
+      // Only a dependent can have removed the job from `#byKey`, by taking its slot.
+      if (dependents === null || this.#byKey.get(key) === job) this.#byKey.delete(key)
+    } else if (key !== null && this.#bySlot.get(key) === job) this.#bySlot.delete(key)
     // Unlink the job. If it was promoted to V8's old space, it would otherwise keep all later jobs in its chain alive.
     job.nextOfKey = null
+  }
+
+  #release(job: Job): void {
+    job.awaited -= 1
+    if (job.awaited === 0 && !job.isStarted) this.#ready.push(job)
   }
 
   /** Starts all ready jobs, and sends the finished replies in command order. */
@@ -231,6 +255,21 @@ export class Pipeline {
       this.#waiters.set(number, [...(this.#waiters.get(number) ?? []), resolve])
     })
   }
+}
+
+function chain(before: Job, job: Job): void {
+  before.nextOfKey = job
+  job.awaited += 1
+}
+
+/**
+ * A command on the key of an unfinished push, such as the LTRIM after an LPUSH, counts as a part of that push. Otherwise the push on the
+ * next key would wait for it, and a pipeline of such pairs would take one commit after the other.
+ */
+function inheritRank(job: Job, earlier: Job): void {
+  if (earlier.rank <= job.rank || job.request.definition?.script !== undefined) return
+  const pushed = earlier.request.keys.at(-1)
+  if (job.request.keys.every((key) => pushed?.equals(key))) job.rank = earlier.rank
 }
 
 function waitFor(job: Job, earlier: Job): void {

@@ -25,7 +25,7 @@ export function startShared(first: Job, context: Context, owner: DirectOwner): b
   let { bytes } = first.request
   for (let job = first.nextOfKey; job !== null && jobs.length < COMMANDS_MAX; job = job.nextOfKey) {
     bytes += job.request.bytes
-    const next = bytes > BYTES_MAX ? null : commandOf(job, context)
+    const next = bytes > BYTES_MAX || job.waitsForOtherSlots ? null : commandOf(job, context)
     if (next === null) break
     job.isStarted = true
     jobs.push(job)

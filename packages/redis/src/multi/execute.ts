@@ -25,7 +25,7 @@ import { tryAgain } from '../keyspace/retry.ts'
 import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
-import { type Part, type Plan, planOf, type Step, type Transaction } from './plan.ts'
+import { type Part, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
 
 /**
  * Resolves with the reply to EXEC.
@@ -106,8 +106,8 @@ class Execution {
   }
 
   async #runStep({ transactions, wide }: Step, trial: Transaction | null): Promise<void> {
-    const left = transactions.filter((one) => one !== trial)
-    await inBatches(left, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
+    for (const wave of wavesOf(transactions.filter((one) => one !== trial)))
+      await inBatches(wave, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
     if (wide !== null) await this.#runAlone(wide, this.#wideContext(wide))
   }
 

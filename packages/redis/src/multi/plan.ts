@@ -19,7 +19,7 @@ export interface Transaction {
   readonly parts: Part[]
 }
 
-/** Transactions that run concurrently, followed by an optional database-wide command (`wide`). */
+/** Transactions that run concurrently unless they push (`wavesOf`), followed by an optional database-wide command (`wide`). */
 export interface Step {
   readonly transactions: Transaction[]
   wide: Part | null
@@ -42,6 +42,8 @@ export interface Plan {
  * of them adds a `Part` to that slot's transaction.
  */
 const SPANNED_MAX = 16
+/** The number of values of `Command.pushRank`, including 0. */
+const RANKS = 3
 
 /**
  * `selected` is the database before the first command.
@@ -88,6 +90,25 @@ function trialOf(steps: readonly Step[]): Transaction | null {
   if (second !== undefined || steps[0]?.transactions.includes(trial) !== true)
     throw new CommandError(crossSlot)
   return trial
+}
+
+/**
+ * Groups transactions into waves, which commit one after the other. As in a pipeline, a push comes after the writes of a lower rank. Of two
+ * slots with equal pushes, one that also has such writes comes first.
+ */
+export function wavesOf(transactions: readonly Transaction[]): Transaction[][] {
+  const waves: Transaction[][] = []
+  for (const transaction of transactions) {
+    const ranks = new Set<number>()
+    for (const {
+      request: { definition },
+    } of transaction.parts)
+      if (definition?.fitsProgram && !definition.isReadOnly) ranks.add(definition.pushRank ?? 0)
+    const wave = ranks.size === 0 ? 0 : RANKS * Math.max(...ranks) + Math.min(...ranks)
+    waves[wave] ??= []
+    waves[wave].push(transaction)
+  }
+  return Object.values(waves)
 }
 
 class MultiPlanner {

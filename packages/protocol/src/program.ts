@@ -12,6 +12,11 @@ export interface Program {
   readonly isReadOnly: boolean
   /** If true, a writing program raises the cluster's level if necessary. Set it for a program that has no fallback. */
   readonly raisesLevel?: boolean
+  /**
+   * Asked at the deadline of a writing program whose outcome is still open. While it returns true, the client keeps sending the program
+   * under the same name, for as long as a session can last. Set it if the reply is the only copy of something.
+   */
+  readonly awaitsReply?: (() => boolean) | undefined
 }
 
 export const programLimits = {

@@ -47,7 +47,7 @@ export abstract class Call implements DraftOwner {
   readonly op: OperationBody['op'] | 'scan' | 'open' | 'program'
   /** Null unless the call is a command of the log. */
   readonly form: CommandForm | null
-  /** The deadline in monotonic ms. It is extended if a blocked event loop delays the first attempt. */
+  /** The deadline in monotonic ms. It is extended if a blocked event loop delays the first attempt, and by `extendDeadline`. */
   deadlineAt: number
   /** The event loop turn in which the call started, as numbered by `Deadlines`. */
   turn = 0
@@ -145,6 +145,11 @@ export abstract class Call implements DraftOwner {
    */
   awaits(request: Request): boolean {
     return this.request === request || (this.older !== null && this.older.includes(request))
+  }
+
+  /** Called when the deadline has passed. Returns true if the call has moved its deadline and goes on. */
+  extendDeadline(_now: number): boolean {
+    return false
   }
 
   /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */

@@ -118,7 +118,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Starts the next attempt, unless the call first has to wait for a shard map or a session. */
   #attempt(call: Call, now: number = this.now): void {
     if (call.done) return
-    if (now >= call.deadlineAt) return this.#timeOut(call, now)
+    if (now >= call.deadlineAt && !call.extendDeadline(now)) return this.#timeOut(call, now)
     const wanted = call.groupIn(this.#topology)
     const outage =
       call.openAttempts > 0 ? null : (this.links.replaced ?? this.#breaker.failureFor(call, wanted, now))
@@ -319,7 +319,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   wake(call: Call): void {
     if (call.done) return
-    if (this.now >= call.deadlineAt) {
+    if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
       return this.#timeOut(call, this.now)
     }

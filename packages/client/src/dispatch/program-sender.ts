@@ -34,13 +34,13 @@ export class ProgramSender {
   }
 
   async run(given: Program): Promise<ProgramResult | null> {
-    const { key, body } = given
+    const { key, body, awaitsReply } = given
     // This throws KEY_INVALID for a key that could not be encoded.
     borrowKeyBytes(key)
     if (body.length > programLimits.bodyBytes) return { type: 'program', status: 'tooLarge', reply: noBytes }
     const isReadOnly = given.isReadOnly || this.#readOnly !== null
     const raisesLevel = !isReadOnly && (given.raisesLevel === true || pinnedDatabaseOf(key) !== undefined)
-    const ended = await this.#operations.program({ key, body, isReadOnly, raisesLevel })
+    const ended = await this.#operations.program({ key, body, isReadOnly, raisesLevel, awaitsReply })
     if ('answer' in ended) {
       const { result } = ended.answer
       assert(result.type === 'program', 'the link accepted another result for a program')

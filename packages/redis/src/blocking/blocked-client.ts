@@ -1,4 +1,5 @@
 // Manages a blocking command from its first empty result until its reply (docs/internals/redis-port.md, "Blocking commands").
+import assert from 'node:assert/strict'
 import { NULL_ARRAY, type Reply } from '@quorate/commands'
 import type { ClientState, Context } from '../context.ts'
 import { errorReplyOf } from '../dispatch/failure-of.ts'
@@ -34,6 +35,11 @@ export class BlockedClient {
     return this.#isOver
   }
 
+  /** The pop in flight, or null. It can last as long as an outage of its shard. */
+  get popInFlight(): Promise<unknown> | null {
+    return this.#attempt
+  }
+
   end(reply: PortReply): void {
     this.#endWith(() => reply)
   }
@@ -49,13 +55,14 @@ export class BlockedClient {
     this.#settle(attempt.then((popped) => (isNothing(popped) ? replyOf() : popped)))
   }
 
-  /** Pops, unless a pop for another key is in flight. Resolves when the client has its reply or waits again. */
+  /** Pops. No other pop may be in flight. Resolves when the client has its reply or waits again. */
   async attempt(pop: () => Promise<Reply>): Promise<void> {
     if (this.#isOver) return
-    this.#attempt ??= pop()
-    const attempt = this.#attempt
+    assert(this.#attempt === null, 'a blocked client would take two elements')
+    const attempt = pop()
+    this.#attempt = attempt
     if (!(await attempt.then(isNothing, () => false))) this.#settle(attempt)
-    else if (this.#attempt === attempt) this.#attempt = null
+    else this.#attempt = null
   }
 
   #settle(reply: Promise<PortReply>): void {

@@ -35,7 +35,7 @@ function commandOf(
 ): PreparedCommand {
   const keys = names.map((name) => storedKey(database, name))
   checkSlots(keys)
-  return { database, argv, keys, script: null, isReadOnly }
+  return { database, argv, keys, script: null, isReadOnly, isPop: !isReadOnly }
 }
 
 async function runOne(context: Context, command: PreparedCommand): Promise<Reply> {

@@ -7,7 +7,7 @@ import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runCommands } from '../programs/run-program.ts'
 
 /** The minimum time between polls. A cluster that is too old for programs answers immediately, and a failing cluster may do so too. */
-const INTERVAL_MS_MIN = 100
+export const INTERVAL_MS_MIN = 100
 
 /** The errors that a retry cannot fix. All other errors come from elections, slot moves or overload. */
 const PERMANENT_CODES = new Set([

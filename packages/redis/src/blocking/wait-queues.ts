@@ -1,12 +1,13 @@
 // Queues the clients that wait for the same key with the same token. One poll serves the whole queue, and only as many clients pop as the
 // key has elements, so that one push does not cause a log entry for each idle worker.
+import { setTimeout as pause } from 'node:timers/promises'
 import { CommandError, ErrorReply, type Reply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Store } from '../keyspace/store.ts'
 import type { PreparedCommand } from '../programs/prepare.ts'
 import { BlockedClient } from './blocked-client.ts'
-import { longPoll } from './long-poll.ts'
+import { INTERVAL_MS_MIN, longPoll } from './long-poll.ts'
 
 export interface PopWaiter {
   readonly blocked: BlockedClient
@@ -40,16 +41,25 @@ async function serve(
     while (queue.size > 0) {
       const count = await longPoll(context, length, () => queue.size > 0)
       if (count instanceof ErrorReply) throw new CommandError(count)
-      const attempts: Promise<void>[] = []
-      for (const { blocked, pop } of queue) {
-        if (attempts.length >= Number(count)) break
-        attempts.push(blocked.attempt(pop))
-      }
-      await Promise.all(attempts)
+      await letPop(queue, Number(count))
     }
   } catch (error) {
     for (const { blocked } of queue) blocked.fail(error)
   } finally {
     close()
   }
+}
+
+/** Lets up to `count` clients pop. A client that is popping another key is passed over, because that key's shard may be down. */
+async function letPop(queue: ReadonlySet<PopWaiter>, count: number): Promise<void> {
+  const attempts: Promise<void>[] = []
+  let otherPop: Promise<unknown> | null = null
+  for (const { blocked, pop } of queue) {
+    if (attempts.length >= count) break
+    if (blocked.popInFlight === null) attempts.push(blocked.attempt(pop))
+    else otherPop ??= blocked.popInFlight
+  }
+  if (attempts.length > 0 || otherPop === null) await Promise.all(attempts)
+  // The key still has elements, so the next poll would return at once.
+  else await Promise.race([Promise.allSettled([otherPop]), pause(INTERVAL_MS_MIN)])
 }

@@ -24,6 +24,8 @@ export interface PreparedCommand extends ProgramCommand {
   /** `argv` names the script only by its SHA-1. */
   readonly script: Script | null
   readonly isReadOnly: boolean
+  /** See `Command.isPop`. */
+  readonly isPop?: boolean
 }
 
 export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
@@ -46,7 +48,8 @@ export function prepareCommand(request: Request, database: number): PreparedComm
   // The prefix of the database counts towards the length of a key.
   if (keys.some(({ length }) => length > limits.keyBytes)) return wrongKeyLength
   const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
-  if (definition?.script === undefined) return { database, argv, keys, script: null, isReadOnly }
+  if (definition?.script === undefined)
+    return { database, argv, keys, script: null, isReadOnly, isPop: definition?.isPop === true }
   try {
     parseKeyCount(args)
   } catch (error) {

@@ -103,7 +103,17 @@ export async function runAtLeader(
   // unsafe to use the fallback.
   if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
   if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
-  const result = await context.cache.runProgram({ key, body: encodeProgram(body), isReadOnly, raisesLevel })
+  // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
+  const awaitsReply = program.commands.some(({ isPop }) => isPop)
+    ? (): boolean => !context.isEnding()
+    : undefined
+  const result = await context.cache.runProgram({
+    key,
+    body: encodeProgram(body),
+    isReadOnly,
+    raisesLevel,
+    awaitsReply,
+  })
   if (result === null) return null
   if (result.status === 'tooLarge') return TOO_LARGE
   if (result.status !== 'replied')

@@ -174,3 +174,22 @@ it('a blocking command does not block inside MULTI or a script', async () => {
     [null, null],
   ])
 })
+
+it('a worker whose pop of one key hangs does not hold up the workers of its other key', async () => {
+  const { leader, client, redis, blocked } = await open()
+  const first = client().blpop('slow', 'q', 0)
+  await blocked(1)
+  const second = client().blpop('q', 0)
+  await blocked(2)
+  leader.before = async ({ isReadOnly }, [name]) => {
+    if (isReadOnly || name !== 'blpop') return
+    leader.before = async () => undefined
+    await redis.rpush('q', 'b')
+    await second
+  }
+  await redis.rpush('slow', 'a')
+  expect(await Promise.all([first, second])).toEqual([
+    ['slow', 'a'],
+    ['q', 'b'],
+  ])
+})

@@ -217,7 +217,7 @@ export type {
   ProgramStatus,
 } from './program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
-export { toPackable } from './bytes/msgpack-extension.ts'
+export { MAP_16_FIELDS_MAX, toPackable } from './bytes/msgpack-extension.ts'
 export { createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'

@@ -30,6 +30,13 @@ test('a CSV row may have 16,384 cells, as many as a spreadsheet has columns', as
   expect((await imported(openStored(), `key,value\na,1${','.repeat(16_382)}\n`)).code).toBe(0)
 })
 
+test('a value with more than 65,535 fields is imported', async () => {
+  const fields = Array.from({ length: 65_536 }, (_, at) => `"f${at}":0`).join(',')
+  const target = openStored()
+  const { code } = await imported(target, `{"key":"wide","value":{${fields}}}`)
+  expect([code, [...target.kept.keys()]]).toEqual([0, ['wide']])
+})
+
 test('a line with too much nesting or too many elements gets a short error, and the other lines are imported', async () => {
   const members = ['expiresAt', 'ttl', 'ttlMs', 'ttlSeconds', 'codec']
   const lines = [

@@ -1,5 +1,5 @@
 // Rejects values that would not survive a round trip through the codec, before anything is sent.
-import { QuorateError, limits } from '@quorate/protocol'
+import { MAP_16_FIELDS_MAX, QuorateError, limits } from '@quorate/protocol'
 import { valueInvalid } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype, isPlainDate, isPlainMap, isPlainSet } from './realm.ts'
 
@@ -42,7 +42,7 @@ class PlainDataCheck {
    * is encoded every time.
    */
   #elementCount = 0
-  /** Whether a part of the value belongs to another realm, has no prototype, or is a `Date`, `Map`, `Set` or `-0`. */
+  /** Whether a part of the value belongs to another realm, has no prototype, has too many fields for msgpackr, or is a `Date`, `Map`, `Set` or `-0`. */
   needsCopy = false
 
   constructor(supported: SupportedTypes) {
@@ -119,8 +119,8 @@ class PlainDataCheck {
   #checkRecord(value: object): void {
     const prototype: unknown = Object.getPrototypeOf(value)
     if (!isBare(prototype) && !isObjectPrototype(prototype)) return this.#checkInstance(value)
-    this.needsCopy ||= prototype !== Object.prototype
     const keys = Object.keys(value)
+    this.needsCopy ||= prototype !== Object.prototype || keys.length > MAP_16_FIELDS_MAX
     if (Reflect.ownKeys(value).length !== keys.length) this.#refuse('a symbol or hidden property')
     for (const key of keys) {
       this.#path.push(key)

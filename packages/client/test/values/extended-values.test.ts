@@ -50,6 +50,29 @@ test.each([
   expect(() => resolveCodec('json').encode(value)).toThrow(/^cannot store/)
 })
 
+const objectWith = (fields: number): Record<string, number> =>
+  Object.fromEntries(Array.from({ length: fields }, (_, at) => [`f${at}`, at]))
+
+test.each([
+  [65_535, 'deffffa2663000'],
+  [65_536, 'df00010000a2663000'],
+])('an object with %d fields is stored as a MessagePack map, and decoded equal', (fields, start) => {
+  const value = objectWith(fields)
+  const bytes = new Uint8Array(msgpack.encode(value))
+  expect(hexOf(bytes.subarray(0, start.length / 2))).toBe(start)
+  expect(JSON.stringify(msgpack.decode(bytes))).toBe(JSON.stringify(value))
+})
+
+test('an object with more than 65,535 fields may be nested, and may hold a set', () => {
+  const [decoded] = roundTrip([{ ...objectWith(65_536), last: new Set([1]) }]) as Record<string, unknown>[]
+  expect([decoded?.['f65535'], decoded?.['last']]).toEqual([65_535, new Set([1])])
+})
+
+test('an object whose fields are named like the methods of objects is decoded equal', () => {
+  const value = { constructor: 'a', toJSON: 'b', hasOwnProperty: 'c' }
+  expect(printed(roundTrip(value))).toBe(printed(value))
+})
+
 test.each(['d46d0001', 'd46d0090', 'd46d00920001', 'd46d009102'])(
   'the msgpack codec refuses the malformed map or set %s',
   (hex) => {

@@ -18,6 +18,9 @@ const TIMESTAMP_96_HEADER = Uint8Array.of(0xc7, 12, 0xff)
 /** MessagePack has no invalid timestamp. This is msgpackr's form of it. */
 const INVALID_DATE = Uint8Array.of(0xd4, 0xff, 0xff)
 
+/** msgpackr writes every object as a `map 16`, and throws if it has more fields than this. A larger one must pass through `toPackable`. */
+export const MAP_16_FIELDS_MAX = 0xff_ff
+
 /** Bytes that msgpackr writes unchanged, followed by the items, if any. The class is private, so other users' output stays the same. */
 class Prepacked {
   readonly bytes: Uint8Array
@@ -48,8 +51,10 @@ export function toPackable(value: unknown): unknown {
   if (types.isMap(value)) return new Prepacked(COLLECTION_HEADER, [MAP, ...value].flat().map(toPackable))
   if (types.isSet(value)) return new Prepacked(COLLECTION_HEADER, [SET, ...value].map(toPackable))
   const fields: Record<string, unknown> = { ...value }
-  for (const name of Object.keys(fields)) fields[name] = toPackable(fields[name])
-  return fields
+  const names = Object.keys(fields)
+  for (const name of names) fields[name] = toPackable(fields[name])
+  // msgpackr writes a large `Map` as a `map 32`, which every release decodes as an object.
+  return names.length > MAP_16_FIELDS_MAX ? new Map(Object.entries(fields)) : fields
 }
 
 /**

@@ -5,7 +5,7 @@ import { registerExtension } from './msgpack-extension.ts'
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
 export interface ValuePacker {
-  /** A value with a `Date`, `Map`, `Set` or `-0` must have passed through `toPackable`. */
+  /** A value with a `Date`, `Map`, `Set`, `-0` or an object of more than 65,535 fields must have passed through `toPackable`. */
   readonly pack: (value: unknown) => Uint8Array
   readonly unpack: (bytes: Uint8Array) => unknown
 }
@@ -13,7 +13,8 @@ export interface ValuePacker {
 export function createValuePacker(): ValuePacker {
   registerExtension()
   // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
-  const packr = new Packr({ useRecords: false, copyBuffers: true })
+  // Without `useToJSON: false`, msgpackr would call the field `toJSON` of an object that also has a field `constructor`.
+  const packr = new Packr({ useRecords: false, copyBuffers: true, useToJSON: false })
   return {
     pack: (value) => packr.pack(value),
     unpack: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown,

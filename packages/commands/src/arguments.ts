@@ -38,7 +38,10 @@ export function parseLong(argument: Buffer): bigint | null {
 
 export const parseInt64 = (given: Buffer = EMPTY_BUFFER): bigint => parseLong(given) ?? notInteger()
 
-/** Parses case-insensitive options. An option of kind `value` consumes the next argument. */
+/** Parses a 64-bit position in a string. Rounding beyond 2^53 does no harm, because no string is that long. */
+export const offsetOf = (given: Buffer | undefined): number => Number(parseInt64(given))
+
+/** Parses case-insensitive options. An option of kind `value` consumes the next argument. As in Redis, the last repetition wins. */
 export function parseOptions(
   args: readonly Buffer[],
   known: Readonly<Record<string, 'flag' | 'value'>>,
@@ -49,8 +52,6 @@ export function parseOptions(
     const name = keywordOf(args[at])
     const kind = Object.hasOwn(known, name) ? known[name] : undefined
     if (kind === undefined) return refuse((args[at] ?? '').toString())
-    // Like Redis, allow flags to be repeated.
-    if (kind === 'value' && options.has(name)) return syntaxError()
     if (kind === 'value') at += 1
     options.set(name, kind === 'flag' ? true : (args[at] ?? syntaxError()))
   }

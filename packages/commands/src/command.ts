@@ -1,5 +1,6 @@
 // The definition of a command, and the context in which it runs.
 import type { WorkBudget } from '@quorate/lua'
+import { keywordOf } from './arguments.ts'
 import { storedKey } from './databases.ts'
 import type { Draft } from './draft.ts'
 import type { ProgramHost } from './host.ts'
@@ -16,9 +17,13 @@ export interface CommandContext {
   readonly scriptArgs: readonly Buffer[] | null
 }
 
+type Counts = readonly [min: number, max: number]
+
 /** What is known about a command without running it. Arguments never include the command's name. */
 export interface CommandSpec {
-  readonly arguments: readonly [min: number, max: number]
+  readonly arguments: Counts
+  /** The numbers of arguments for subcommands, by their lower-case names. The subcommand counts as an argument. */
+  readonly subcommands?: Readonly<Record<string, Counts>>
   /** For a single-key command, the index of the key. */
   readonly keyAt?: number
   /** For a multi-key command, which arguments are keys. A function must accept any arguments. */
@@ -51,8 +56,23 @@ export type KeyCommands = Readonly<Record<string, KeyCommand>>
 /** Returns the key as the cluster stores it, with the prefix of the selected database. */
 export const keyOf = ({ database }: CommandContext, name: Buffer): Buffer => storedKey(database, name)
 
-export const acceptsCount = ({ arguments: counts }: CommandSpec, { length }: readonly Buffer[]): boolean =>
-  length >= counts[0] && length <= counts[1]
+export function acceptsCount(spec: CommandSpec, args: readonly Buffer[]): boolean {
+  const counts = spec.subcommands?.[subcommandOf(spec, args)] ?? spec.arguments
+  return args.length >= counts[0] && args.length <= counts[1]
+}
+
+/** Returns the name that Redis gives a command in the error for its number of arguments, for example `get` or `xinfo|stream`. */
+export function fullNameOf(name: string, spec: CommandSpec, args: readonly Buffer[]): string {
+  const subcommand = subcommandOf(spec, args)
+  return subcommand === '' ? name : `${name}|${subcommand}`
+}
+
+/** Returns the first argument in lower case if it is one of `subcommands`, and otherwise an empty string. */
+function subcommandOf({ subcommands }: CommandSpec, [first]: readonly Buffer[]): string {
+  if (subcommands === undefined) return ''
+  const name = keywordOf(first).toLowerCase()
+  return Object.hasOwn(subcommands, name) ? name : ''
+}
 
 export function keysIn({ keyAt, keys }: CommandSpec, args: readonly Buffer[]): readonly Buffer[] {
   if (keys === undefined) {

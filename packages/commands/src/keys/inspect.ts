@@ -35,10 +35,9 @@ const keySubcommands =
     const name = keywordOf(subcommand)
     const handler = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
     if (handler === undefined || key === undefined)
-      return unsupported(
-        `ERR unknown subcommand or wrong number of arguments for '${subcommand.toString('latin1')}'. Try ${command} HELP.`,
-      )
-    if (rest.length > 0 && (keywordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
+      return unsupported(`ERR unknown subcommand '${subcommand.toString('latin1')}'. Try ${command} HELP.`)
+    for (let at = 0; at < rest.length; at += 2)
+      if (keywordOf(rest[at]) !== 'SAMPLES' || integerOf(rest[at + 1]) < 0) return syntaxError()
     const value = describe(context, keyOf(context, key))
     return value === null ? null : handler(value, key)
   }
@@ -47,7 +46,8 @@ export const inspectingCommands: KeyCommands = {
   object: {
     keyAt: 1,
     isReadOnly: true,
-    arguments: [1, 2],
+    arguments: [1, Infinity],
+    subcommands: { encoding: [2, 2], refcount: [2, 2], idletime: [2, 2] },
     run: keySubcommands('OBJECT', {
       ENCODING: ({ encoding }) => encoding,
       REFCOUNT: () => 1,
@@ -58,7 +58,8 @@ export const inspectingCommands: KeyCommands = {
   memory: {
     keyAt: 1,
     isReadOnly: true,
-    arguments: [1, 4],
+    arguments: [1, Infinity],
+    subcommands: { usage: [2, Infinity] },
     run: keySubcommands('MEMORY', { USAGE: ({ bytes }, key) => key.length + bytes + ENTRY_BYTES }),
   },
 }

@@ -2,7 +2,7 @@
 import { type LuaEngine, scriptLimits, WorkBudget } from '@quorate/lua'
 import { programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
-import { acceptsCount, keysIn } from '../command.ts'
+import { acceptsCount, fullNameOf, keysIn } from '../command.ts'
 import { storedKey } from '../databases.ts'
 import { Draft } from '../draft.ts'
 import {
@@ -166,7 +166,7 @@ export class ProgramExecution {
     const spec =
       commandsInPrograms.get(name) ?? evalCommands.get(name) ?? unsupported(`ERR unknown command '${name}'`)
     const args = argv.slice(1)
-    if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(name))
+    if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
     const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
     if ('run' in spec) return callCommand(spec, args, context)
     const script = this.#scriptOf(spec, args[0] ?? EMPTY_BUFFER)

@@ -1,5 +1,5 @@
 // BITCOUNT, BITPOS and BITOP, which count, find and combine the bits of strings.
-import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
+import { EMPTY_BUFFER, integerOf, keywordOf, offsetOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
 import type { Reply } from '../reply.ts'
@@ -21,7 +21,7 @@ interface BitRange {
 
 /** Parses `start end [BYTE | BIT]`. Negative indexes are relative to the end of the string. */
 function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): BitRange {
-  const [first, last] = [start, end].map((given) => (given === undefined ? null : integerOf(given)))
+  const [first, last] = [start, end].map((given) => (given === undefined ? null : offsetOf(given)))
   const word = unit === undefined ? 'BYTE' : keywordOf(unit)
   if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
   const width = word === 'BIT' ? 1 : 8
@@ -59,11 +59,11 @@ function findBit(text: Buffer, wanted: number, { first, last }: BitRange): numbe
 function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], context: CommandContext): Reply {
   const text = readString(context, keyOf(context, key))
   if (text === null) return 0
-  if (range.length === 1) return syntaxError()
+  if (range.length === 1 || range.length > 3) return syntaxError()
   const bits = parseBitRange(text, range)
   context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
   // Redis returns 0 if both indexes are negative and start > end, even if both would be clamped to the start of the string.
-  const [start = 0, end = 0] = range.slice(0, 2).map(integerOf)
+  const [start = 0, end = 0] = range.slice(0, 2).map(offsetOf)
   return start < 0 && end < 0 && start > end ? 0 : countOf(text, bits)
 }
 
@@ -73,6 +73,7 @@ function bitpos([key = EMPTY_BUFFER, bit, ...range]: readonly Buffer[], context:
   const text = readString(context, keyOf(context, key))
   // Strings are treated as padded with infinite zeros, so a missing key is all zeros.
   if (text === null) return wanted === 0 ? 0 : -1
+  if (range.length > 3) return syntaxError()
   const bits = parseBitRange(text, range)
   context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
   const found = findBit(text, wanted, bits)
@@ -143,7 +144,7 @@ function combined(strings: readonly Buffer[], length: number, word: string): Buf
 }
 
 export const bitCountCommands: KeyCommands = {
-  bitcount: { isReadOnly: true, keyAt: 0, arguments: [1, 4], run: bitcount },
-  bitpos: { isReadOnly: true, keyAt: 0, arguments: [2, 5], run: bitpos },
+  bitcount: { isReadOnly: true, keyAt: 0, arguments: [1, Infinity], run: bitcount },
+  bitpos: { isReadOnly: true, keyAt: 0, arguments: [2, Infinity], run: bitpos },
   bitop: { keys: 'all but the first', arguments: [3, Infinity], run: bitop },
 }

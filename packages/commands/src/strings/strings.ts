@@ -1,5 +1,5 @@
 // Commands that read and write strings.
-import { EMPTY_BUFFER, integerOf, oneOf, parseOptions } from '../arguments.ts'
+import { EMPTY_BUFFER, keywordOf, offsetOf, oneOf, parseOptions } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
 import { futureTtlOf, type Unit, units } from '../keys/ttl.ts'
@@ -115,7 +115,7 @@ const editCommand =
   }
 
 function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[]): Buffer {
-  const from = integerOf(offset)
+  const from = offsetOf(offset)
   if (from < 0) throw new CommandError('ERR offset is out of range')
   if (part.length === 0) return text
   if (from + part.length > STRING_BYTES_MAX)
@@ -128,7 +128,7 @@ function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[
 
 /** The range is inclusive, and negative indexes are relative to the end of the string. */
 function rangeOf(text: Buffer, [start, end]: readonly Buffer[]): Buffer {
-  const [first, last] = [integerOf(start), integerOf(end)]
+  const [first, last] = [offsetOf(start), offsetOf(end)]
   if (first < 0 && last < 0 && first > last) return EMPTY_BUFFER
   const [from, to] = [first, last].map((at) => (at < 0 ? Math.max(0, text.length + at) : at))
   return text.subarray(from, (to ?? 0) + 1)
@@ -152,19 +152,20 @@ function deleteIf(context: CommandContext, name: Buffer, text: Buffer, isEqual =
   return Number(readString(context, key)?.equals(text) === isEqual && context.draft.delete(key))
 }
 
-function delex([key = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
-  const options = parseOptions(rest, {
-    IFEQ: 'value',
-    IFNE: 'value',
-    IFDEQ: 'value',
-    IFDNE: 'value',
-  } as const)
-  const wanted = oneOf(options, 'IFEQ', 'IFNE', 'IFDEQ', 'IFDNE')
-  const text = wanted === null ? null : options.get(wanted)
-  if (!Buffer.isBuffer(text)) return Number(context.draft.delete(keyOf(context, key)))
-  if (wanted !== 'IFEQ' && wanted !== 'IFNE')
+function delex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
+  if (rest.length !== 0 && rest.length !== 2) throw new CommandError(wrongArgumentCount('delex'))
+  const [condition, text] = [keywordOf(rest[0]), rest[1]]
+  const key = keyOf(context, name)
+  if (text === undefined) return Number(context.draft.delete(key))
+  if (condition === 'IFDEQ' || condition === 'IFDNE')
     throw new CommandError('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
-  return deleteIf(context, key, text, wanted === 'IFEQ')
+  const entry = context.draft.get(key)
+  if (entry === null) return 0
+  if (!isString(entry.value))
+    throw new CommandError('ERR Key should be of string type if conditions are specified')
+  if (condition !== 'IFEQ' && condition !== 'IFNE')
+    throw new CommandError('ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE')
+  return deleteIf(context, name, text, condition === 'IFEQ')
 }
 
 function getdel([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
@@ -216,7 +217,7 @@ export const stringCommands: KeyCommands = {
   getset: { keyAt: 0, arguments: [2, 2], run: getset },
   getdel: { keyAt: 0, arguments: [1, 1], run: getdel },
   // DELEX was added in Redis 8.4, and DELIFEQ in Valkey 9.
-  delex: { keyAt: 0, arguments: [1, 3], run: delex },
+  delex: { keyAt: 0, arguments: [1, Infinity], run: delex },
   delifeq: {
     keyAt: 0,
     arguments: [2, 2],

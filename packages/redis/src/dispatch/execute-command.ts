@@ -3,6 +3,7 @@ import {
   acceptsCount,
   ErrorReply,
   evalCommands,
+  fullNameOf,
   keyCommands,
   keysIn,
   leftOutCommands,
@@ -201,7 +202,7 @@ function executeOrQueue(request: Request, context: Context): Promise<PortReply> 
 export function validateRequest(request: Request): ErrorReply | null {
   const { name, definition, args, keys, bytes } = request
   if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
-  if (!acceptsCount(definition, args)) return wrongArgumentCount(name)
+  if (!acceptsCount(definition, args)) return wrongArgumentCount(fullNameOf(name, definition, args))
   // Published messages may be larger than values, so the node checks their size instead.
   if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge))
     return valueTooLarge

@@ -11,6 +11,7 @@ import { SortedSet } from '../sorted-set.ts'
 import { NO_BYTES } from '../tree/page.ts'
 import { choiceOf, longOf, refuse } from './parsing.ts'
 
+const CURSOR_MAX = 2n ** 64n - 1n
 const COUNT_DEFAULT = 10
 /** Caps on the size of a scan's reply. COUNT is only a hint, so a scan returns fewer members rather than exceed a command's limits. */
 const COUNT_MAX = 2000
@@ -63,7 +64,8 @@ const scan =
   (type: 'hash' | 'set' | 'zset'): Handler =>
   ([key = NO_BYTES, given = NO_BYTES, ...options], host) => {
     const text = given.toString('latin1')
-    if (!/^(?:[+-]?\d{1,20})?$/.test(text)) refuse('ERR invalid cursor')
+    if (!/^(?:[+-]?\d{1,20})?$/.test(text) || BigInt(text.replace('-', '')) > CURSOR_MAX)
+      refuse('ERR invalid cursor')
     const collection = Collection.open(host, key, type)
     if (!collection.exists) return ['0', []]
     let count = COUNT_DEFAULT

@@ -8,7 +8,7 @@ import type { CollectionHost } from '../host.ts'
 import { formatId, ID_MAX, Stream, type StreamEntry, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../tree/page.ts'
-import { choiceOf, fieldsOf, longOf, refuse, takeRanks, wrongArity } from './parsing.ts'
+import { choiceOf, fieldsOf, longOf, refuse, takeRanks } from './parsing.ts'
 import {
   type AddOptions,
   parseAdd,
@@ -155,9 +155,9 @@ function describeEntries(
   if (
     keywordOf(full) !== 'FULL' ||
     extra !== undefined ||
-    (option !== undefined && keywordOf(option) !== 'COUNT')
+    (option !== undefined && (keywordOf(option) !== 'COUNT' || amount === undefined))
   )
-    syntaxError()
+    refuse("ERR unknown subcommand or wrong number of arguments for 'STREAM'. Try XINFO HELP.")
   const given = option === undefined ? -1 : longOf(amount)
   const count = given < 0 ? INFO_ENTRIES_DEFAULT : given || Infinity
   return [
@@ -170,7 +170,7 @@ const info: Handler = ([given, key, ...options], host) => {
   const subcommand = keywordOf(given)
   if (subcommand !== 'STREAM' && subcommand !== 'GROUPS')
     unsupported('ERR XINFO supports only STREAM and GROUPS: Quorate has no consumer groups')
-  const stream = openExisting(host, key ?? wrongArity(`xinfo|${subcommand.toLowerCase()}`))
+  const stream = openExisting(host, key)
   if (subcommand === 'GROUPS') return []
   const { length } = stream.tree
   // There is no radix tree, but clients that parse this reply expect its two fields.
@@ -207,5 +207,5 @@ export const streamCommands: KeyCommands = {
   xrange: reading(3, Infinity, range('ascending')),
   xrevrange: reading(3, Infinity, range('descending')),
   xread: reading(3, Infinity, read, Object.assign(streamKeys, { after: 'STREAMS', hasTarget: false })),
-  xinfo: reading(1, Infinity, info, 1),
+  xinfo: { ...reading(1, Infinity, info, 1), subcommands: { stream: [2, Infinity], groups: [2, 2] } },
 }

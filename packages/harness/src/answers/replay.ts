@@ -12,13 +12,24 @@ import {
   type Section,
   type Side,
   type Step,
+  usualAnswer,
   type Way,
 } from './transcript.ts'
 
 /** A section with one of these commands is only sent as it is written, because another MULTI would change its meaning. */
 const CONNECTION_STATE = /^(?:multi|watch|[ps]?subscribe)$/
 
-const [MULTI, EXEC, FLUSHALL] = [splitArgs('MULTI'), splitArgs('EXEC'), splitArgs('FLUSHALL')]
+/** Redis 7.0 refuses these pops in scripts. Later versions and the port run them as in MULTI, so that answer is recorded instead. */
+const NEWER_IN_SCRIPTS = /^(?:blpop|brpop|blmove|brpoplpush|bzpopmin|bzpopmax)$/
+/** The number of databases that redis-server has by default. */
+const DATABASES = 16
+
+const [MULTI, EXEC] = [splitArgs('MULTI'), splitArgs('EXEC')]
+
+interface Server {
+  readonly side: Side
+  readonly port: number
+}
 
 /** Returns the keys of a key command, or null for any other command. */
 export function keysOf({ argv }: Step): readonly Buffer[] | null {
@@ -38,50 +49,75 @@ export function stepsSent({ steps }: Section, way: Way): readonly Step[] {
 }
 
 /** Resolves with the answers to the steps that were sent in the given way. The other steps of their sections are sent alone. */
-export async function replay(sections: readonly Section[], port: number, way: Way): Promise<Answers> {
-  const answers: Answers = new Map()
-  for (const section of sections) {
-    const sent = new Set(stepsSent(section, way))
-    if (sent.size === 0) continue
-    const clients = new Map([[1, await RespClient.open(port)]])
-    try {
-      assert.equal(await clients.get(1)?.request(FLUSHALL), '+OK')
-      if (section.resp === 3) await clients.get(1)?.request(splitArgs('HELLO 3'))
-      for (const step of section.steps) {
-        const client = clients.get(step.client) ?? (await RespClient.open(port))
-        clients.set(step.client, client)
-        const answer = await send(client, step, sent.has(step) ? way : 'alone', section.resp)
-        if (sent.has(step)) answers.set(step, abridge(answer))
-      }
-    } finally {
-      for (const client of clients.values()) client.close()
-    }
+export async function replay(sections: readonly Section[], server: Server, way: Way): Promise<Answers> {
+  const answers: [Step, string][] = []
+  const sent = sections.filter((section) => stepsSent(section, way).length > 0)
+  // Concurrent commands share the node's commits and turns of the event loop, which saves processor time.
+  const waiting = sent.filter(staysInDatabase)
+  const work = async (database: number): Promise<void> => {
+    for (let section = waiting.shift(); section !== undefined; section = waiting.shift())
+      answers.push(...(await replaySection(section, server, way, database)))
   }
-  return answers
+  await Promise.all(Array.from({ length: DATABASES }, (_, database) => work(database)))
+  for (const section of sent.filter((one) => !staysInDatabase(one)))
+    answers.push(...(await replaySection(section, server, way, null)))
+  return new Map(answers)
 }
 
-/** Replays a file, and describes each answer that is not the recorded one. */
-export async function wrongAnswers(
+/** Describes each answer of a replay that is not the one in the file. */
+export function wrongAnswers(
   { name, sections }: TranscriptFile,
-  port: number,
+  answers: Answers,
   side: Side,
   way: Way,
-): Promise<string[]> {
-  return [...(await replay(sections, port, way))].flatMap(([step, answer]) => {
-    const expected = expectedAnswer(step, side, way)
-    return answer === expected
-      ? []
-      : [
-          `${name}:${step.line}: ${step.command}\n  expected ${expected ?? 'a recorded answer'}\n  received ${answer}`,
-        ]
-  })
+): string[] {
+  return sections
+    .flatMap((section) => stepsSent(section, way))
+    .flatMap((step) => {
+      const [expected = 'a recorded answer', received] = [expectedAnswer(step, side, way), answers.get(step)]
+      return received === expected
+        ? []
+        : [`${name}:${step.line}: ${step.command}\n  expected ${expected}\n  received ${received}`]
+    })
 }
 
-async function send(client: RespClient, step: Step, way: Way, resp: 2 | 3): Promise<string> {
+const staysInDatabase = ({ steps }: Section): boolean =>
+  steps.every((step) => step.client === 1 && (keysOf(step) !== null || commandNameOf(step.argv) === 'eval'))
+
+/** If `database` is null, the section has the whole server to itself, and begins in database 0. */
+async function replaySection(
+  section: Section,
+  server: Server,
+  way: Way,
+  database: number | null,
+): Promise<[Step, string][]> {
+  const answers: [Step, string][] = []
+  const sent = new Set(stepsSent(section, way))
+  const first = await RespClient.open(server.port)
+  let second: RespClient | undefined
+  try {
+    for (const command of database === null ? ['FLUSHALL'] : [`SELECT ${database}`, 'FLUSHDB'])
+      assert.equal(await first.request(splitArgs(command)), '+OK')
+    if (section.resp === 3) await first.request(splitArgs('HELLO 3'))
+    for (const step of section.steps) {
+      const client = step.client === 1 ? first : (second ??= await RespClient.open(server.port))
+      const answer = await send(client, step, sent.has(step) ? way : 'alone', section.resp, server.side)
+      if (sent.has(step)) answers.push([step, abridge(answer)])
+    }
+    return answers
+  } finally {
+    first.close()
+    second?.close()
+  }
+}
+
+async function send(client: RespClient, step: Step, way: Way, resp: 2 | 3, side: Side): Promise<string> {
   const { argv, isApproximate } = step
   if (argv.length === 0) return client.next()
   if (way === 'alone') return client.request(argv, isApproximate)
   if (way === 'in MULTI') return sendInMulti(client, step)
+  if (side === 'redis' && NEWER_IN_SCRIPTS.test(commandNameOf(argv)))
+    return usualAnswer((await sendInMulti(client, step)).replace(NOT_QUEUED, ''), way)
   const keys = keysOf(step)?.slice(0, 1) ?? []
   const script = `redis.setresp(${resp}) return redis.pcall(unpack(ARGV))`
   return client.request([...splitArgs(`EVAL "${script}" ${keys.length}`), ...keys, ...argv], isApproximate)

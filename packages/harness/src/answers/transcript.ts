@@ -23,7 +23,7 @@ export interface Step {
   readonly answers: Readonly<Record<Side, Partial<Record<Way, string>>>>
 }
 
-/** Steps that begin with empty databases and new connections. */
+/** Steps that begin with an empty database and new connections. */
 export interface Section {
   readonly resp: 2 | 3
   readonly steps: Step[]
@@ -97,7 +97,7 @@ export function abridge(answer: string): string {
 }
 
 /** Derives the answer in another way from the answer alone. A transcript has a line for that way only if Redis deviates from this. */
-function usualAnswer(alone: string, way: Way): string {
+export function usualAnswer(alone: string, way: Way): string {
   const isWrongCount = alone.startsWith('-ERR wrong number of arguments')
   if (way === 'in MULTI' && isWrongCount) return NOT_QUEUED + alone
   if (way !== 'in a script') return alone

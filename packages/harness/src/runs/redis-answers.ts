@@ -21,12 +21,13 @@ export const redisAnswers: NamedRun = checkRun({
     )
     if (files.length === 0) throw new HarnessUsageError(`packages/redis/suite/answers has no file ${file}`)
     const server = await startRedisServer()
+    const redis = { side: 'redis', port: server.port } as const
     try {
       for (const { name, path, text, sections } of files) {
         const recorded = withAnswers(text, {
-          alone: await replay(sections, server.port, 'alone'),
-          'in MULTI': await replay(sections, server.port, 'in MULTI'),
-          'in a script': await replay(sections, server.port, 'in a script'),
+          alone: await replay(sections, redis, 'alone'),
+          'in MULTI': await replay(sections, redis, 'in MULTI'),
+          'in a script': await replay(sections, redis, 'in a script'),
         })
         if (recorded !== text) writeFileSync(path, recorded)
         printLine(`${name}: ${recorded === text ? 'unchanged' : 'written'}`)

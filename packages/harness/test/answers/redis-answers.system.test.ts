@@ -2,7 +2,7 @@
 // path, in replay.test.ts.
 import { expect, it, onTestFinished } from 'vitest'
 import { redisPackage, startRedisServer } from '../../src/answers/redis-server.ts'
-import { wrongAnswers } from '../../src/answers/replay.ts'
+import { replay, wrongAnswers } from '../../src/answers/replay.ts'
 import { readTranscripts, type TranscriptFile } from '../../src/answers/transcript-files.ts'
 import { type Side, ways } from '../../src/answers/transcript.ts'
 import { startTestServer, withoutPrograms } from '../support/redis-test-server.ts'
@@ -12,9 +12,13 @@ const transcripts = readTranscripts()
 
 async function allWrongAnswers(files: readonly TranscriptFile[], port: number, side: Side): Promise<string> {
   const wrong: string[] = []
-  for (const way of ways)
-    for (const file of files)
-      wrong.push(...(await wrongAnswers(file, port, side, way)).map((text) => `${way}, ${text}`))
+  const sections = files.flatMap((file) => file.sections)
+  for (const way of ways) {
+    const answers = await replay(sections, { side, port }, way)
+    wrong.push(
+      ...files.flatMap((file) => wrongAnswers(file, answers, side, way)).map((text) => `${way}, ${text}`),
+    )
+  }
   return wrong.join('\n')
 }
 

@@ -1,19 +1,34 @@
 // Replays the recorded answers of packages/redis/suite/answers against the Redis port of a node in memory.
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { stepsSent, wrongAnswers } from '../../src/answers/replay.ts'
+import { replay, stepsSent, wrongAnswers } from '../../src/answers/replay.ts'
 import { readTranscripts } from '../../src/answers/transcript-files.ts'
-import { ways } from '../../src/answers/transcript.ts'
+import { type Answers, ways } from '../../src/answers/transcript.ts'
 import { startMemoryServer, type TestRedisServer } from '../support/redis-test-server.ts'
 
+const transcripts = readTranscripts()
 let server: TestRedisServer
 beforeAll(async () => {
   server = await startMemoryServer()
 })
 afterAll(() => server.close())
 
-describe.each(readTranscripts().map((file) => [file.name, file] as const))('%s', (_, file) => {
-  const usedWays = ways.filter((way) => file.sections.some((section) => stepsSent(section, way).length > 0))
-  test.each(usedWays)('the port gives the recorded answer to each command that is sent %s', async (way) => {
-    expect((await wrongAnswers(file, server.port, 'port', way)).join('\n')).toBe('')
+describe.each(ways)('when commands are sent %s', (way) => {
+  const files = transcripts.filter(({ sections }) =>
+    sections.some((section) => stepsSent(section, way).length > 0),
+  )
+  let answers: Answers
+  beforeAll(async () => {
+    answers = await replay(
+      files.flatMap(({ sections }) => sections),
+      { side: 'port', port: server.port },
+      way,
+    )
   })
+
+  test.each(files.map((file) => [file.name, file] as const))(
+    'the port gives the answers that are recorded in %s',
+    (_, file) => {
+      expect(wrongAnswers(file, answers, 'port', way).join('\n')).toBe('')
+    },
+  )
 })

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import type { Machine } from '../support/machine.ts'
-import { TRANSFER_MS_MAX } from '../../src/observability/transfer-tracker.ts'
+import { TRANSFER_MS_MAX } from '../../src/replication/group/transfer-tracker.ts'
 import { type HostedReplica, type ReadinessInfo, readinessOf } from '../../src/observability/readiness.ts'
 
 const failing = (machine: Machine): string[] =>

@@ -3,7 +3,7 @@
 // A transfer begins a new term while the replicas still know their leader. A failure looks different: a replica first loses its leader
 // within the term, by a pre-vote or because the leader has no quorum.
 import { type GroupId, limits } from '@quorate/protocol'
-import type { Replica } from '../replication/group/replica.ts'
+import type { Replica } from './replica.ts'
 
 /** A transfer that has produced no serving leader after this time has failed. */
 export const TRANSFER_MS_MAX: number = 2 * limits.electionTimeoutMsMax

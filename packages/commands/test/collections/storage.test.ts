@@ -87,7 +87,7 @@ it('the page size does not affect any reply, and every page belongs to a head', 
         expect([...paged.entries.values()].every(({ pinned }) => pinned)).toBe(true)
       },
     ),
-    { seed: 1, numRuns: 15 },
+    { numRuns: 15 },
   )
 })
 

@@ -111,7 +111,7 @@ it('a collection tree with keys behaves like a sorted array, and leaks no page',
         expect(found.join()).toBe(sorted.map((key, rank) => `${rank}${model.get(key)}`).join())
       }
     }),
-    { seed: 1, numRuns: 40 },
+    { numRuns: 40 },
   )
 })
 
@@ -134,7 +134,7 @@ it('a collection tree without keys behaves like an array', () => {
         )
       }
     }),
-    { seed: 1, numRuns: 50 },
+    { numRuns: 50 },
   )
 })
 

@@ -7,6 +7,7 @@ import { Redis } from 'ioredis'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { redisPackage, type RedisServer, startRedisServer } from '../../src/answers/redis-server.ts'
 import { skipReasonFor } from '../../src/process/debian-package.ts'
 import { type TestRedisServer, startTestServer } from '../support/redis-test-server.ts'
@@ -22,8 +23,8 @@ const Redlock = createRequire(import.meta.url)('redlock') as new (
   options: { readonly retryCount: number },
 ) => { lock(name: string, ttl: number): Promise<Lock> }
 
-/** For a long proof: REDIS_STREAMS=10000 REDIS_SEED=7. */
-const SEED = Number(process.env['REDIS_SEED'] ?? 20_261_221)
+/** For a long proof: REDIS_STREAMS=10000 PROPERTY_SEED=7. */
+const SEED = propertySeed(20_261_221)
 const STREAMS = Number(process.env['REDIS_STREAMS'] ?? 100)
 let original: RedisServer | undefined
 let server: TestRedisServer

@@ -21,6 +21,5 @@ it('the matrix pairs each workload with two nemeses and each nemesis with two wo
         )
       expect(cells.length).toBeLessThanOrEqual(2 * (workloads.length + nemeses.length))
     }),
-    { seed: 1 },
   )
 })

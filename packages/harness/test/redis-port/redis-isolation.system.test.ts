@@ -3,10 +3,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
 import { createSeededRandom } from '@quorate/runtime'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
+import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { startWithClients } from '../support/redis-test-server.ts'
 
-/** For a long proof: REDIS_STREAMS=10000 REDIS_SEED=7. */
-const SEED = Number(process.env['REDIS_SEED'] ?? 20_261_222)
+/** For a long proof: REDIS_STREAMS=10000 PROPERTY_SEED=7. */
+const SEED = propertySeed(20_261_222)
 const TRANSACTIONS = Number(process.env['REDIS_STREAMS'] ?? 100)
 const KEYS = ['{t}a', '{t}b', '{t}c', '{t}d']
 /** The key moves fewer times than this during one transaction. Three moves deceive a transaction that reads each key twice. */

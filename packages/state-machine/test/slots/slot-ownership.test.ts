@@ -36,7 +36,6 @@ describe('the slots of a shard', () => {
         restored.restore(0, new Uint8Array(0), ownership.encode())
         expect(restored.hash).toEqual(ownership.hash)
       }),
-      { seed: 1 },
     )
   })
 

@@ -1,6 +1,7 @@
 // Quiet groups are stepped less often. These tests check that nobody can tell the difference.
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
+import { propertySeed } from '../../../../../scripts/property-runs.ts'
 import { type Fault, NODES, QuietWorld } from '../../support/quiet-world.ts'
 
 // Each run plays two worlds, which takes long on a busy machine.
@@ -9,11 +10,11 @@ vi.setConfig({ testTimeout: 120_000 })
 const RUN_MS = 8_000
 
 /**
- * `QUIET_RUNS=2000 QUIET_SEED=7` makes more and other runs by hand. The seed that stands here reaches a leader that loses an append after it
+ * `QUIET_RUNS=2000 PROPERTY_SEED=7` makes more and other runs by hand. The default seed reaches a leader that loses an append after it
  * was not stepped for longer than CheckQuorum allows.
  */
 const numRuns = Number(process.env['QUIET_RUNS'] ?? 40)
-const firstSeed = Number(process.env['QUIET_SEED'] ?? -25245210)
+const firstSeed = propertySeed(-25245210)
 
 const kinds = [
   'cut',

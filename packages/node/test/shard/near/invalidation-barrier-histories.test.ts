@@ -1,11 +1,13 @@
 // In any order of reads, writes, delays, broken connections and elections, no near cache has less than somebody was shown (rule 28).
 import { limits } from '@quorate/protocol'
 import { expect, test } from 'vitest'
+import { propertySeed } from '../../../../../scripts/property-runs.ts'
 import { Dice } from '../../support/dice.ts'
 import { BarrierWorld, Outcome, type TestNear } from '../../support/barrier-world.ts'
 
 const KEYS = ['{t}a', '{t}b', 'c']
 const SEEDS = 80
+const FIRST_SEED = propertySeed(1)
 const STEPS = 200
 
 /** A near cache with the slowest clock that is allowed. */
@@ -128,7 +130,7 @@ class History {
 
 test('in random histories, no near cache is stale, every request ends exactly once, and no holder is leaked', async () => {
   const total = { copies: 0, waits: 0 }
-  for (let seed = 1; seed <= SEEDS; seed += 1) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed += 1) {
     const history = new History(seed)
     expect({ seed, fault: await history.run() }).toEqual({ seed, fault: null })
     total.copies += history.counts.copies

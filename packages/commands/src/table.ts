@@ -41,6 +41,8 @@ const COMMAND_WORK = 1
 const ARGUMENT_WORK = 0.2
 /** The extra work charged for a failed command, because its exception captures a stack trace. */
 export const FAILURE_WORK = 10
+/** Checking this many keys takes a few milliseconds. */
+const KEYS_PER_SLICE = 2_048
 
 export const commandNameOf = (argv: readonly Buffer[]): string =>
   argv[0]?.toString('latin1', 0, NAME_BYTES_MAX).toLowerCase() ?? ''
@@ -54,5 +56,20 @@ export function callCommand(command: KeyCommand, args: readonly Buffer[], contex
   // Check all keys first, so that a cross-slot command is refused even if it would finish without using them all.
   if (command.keys !== undefined)
     for (const name of keysIn(command, args)) context.draft.checkKey(keyOf(context, name))
+  return command.run(args, context)
+}
+
+/** Like `callCommand`, but yields while it checks the keys. At the port, a command may have hundreds of thousands of them. */
+export function* callCommandInSlices(
+  command: KeyCommand,
+  args: readonly Buffer[],
+  context: CommandContext,
+): Generator<void, Reply> {
+  context.budget.charge(COMMAND_WORK + ARGUMENT_WORK * args.length)
+  const names = command.keys === undefined ? [] : keysIn(command, args)
+  for (const [at, name] of names.entries()) {
+    context.draft.checkKey(keyOf(context, name))
+    if ((at + 1) % KEYS_PER_SLICE === 0) yield
+  }
   return command.run(args, context)
 }

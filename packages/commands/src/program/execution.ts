@@ -17,7 +17,13 @@ import type { ProgramHost, ProgramOutcome } from '../host.ts'
 import { type Reply, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
-import { callCommand, commandNameOf, commandsInPrograms, FAILURE_WORK } from '../table.ts'
+import {
+  callCommand,
+  callCommandInSlices,
+  commandNameOf,
+  commandsInPrograms,
+  FAILURE_WORK,
+} from '../table.ts'
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 
@@ -168,7 +174,10 @@ export class ProgramExecution {
     const args = argv.slice(1)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
     const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
-    if ('run' in spec) return callCommand(spec, args, context)
+    if ('run' in spec)
+      return this.#isAtLeader
+        ? callCommand(spec, args, context)
+        : yield* callCommandInSlices(spec, args, context)
     const script = this.#scriptOf(spec, args[0] ?? EMPTY_BUFFER)
     const seed = ((this.#body.seed ?? 0) + this.#replies.length) >>> 0
     return yield* runScript(this.#deps.engine, { script, spec, args, seed }, context, this.#host)

@@ -28,9 +28,11 @@ export class TimeSlice {
   }
 
   /** Visits the items, yielding to the event loop as needed, because a command may have a million arguments. */
-  async forEach<Item>(items: readonly Item[], visit: (item: Item) => unknown): Promise<void> {
-    for (const [at, item] of items.entries()) {
-      if ((at + 1) % ITEMS_PER_CHECK === 0) await this.yieldIfOver()
+  async forEach<Item>(items: Iterable<Item>, visit: (item: Item) => unknown): Promise<void> {
+    let count = 0
+    for (const item of items) {
+      count += 1
+      if (count % ITEMS_PER_CHECK === 0) await this.yieldIfOver()
       visit(item)
     }
   }

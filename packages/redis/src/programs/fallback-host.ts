@@ -32,9 +32,8 @@ export class FallbackHost implements ProgramHost {
     this.#receivers = receivers
   }
 
-  read(bytes: Uint8Array): ProgramEntry | null {
+  read(bytes: Uint8Array, name: string = nameOf(bufferOf(bytes))): ProgramEntry | null {
     const key = bufferOf(bytes)
-    const name = nameOf(key)
     const read = this.#reads.get(name)
     if (read === undefined && !this.used.has(name)) this.guessedKeys.push(key)
     this.used.set(name, key)

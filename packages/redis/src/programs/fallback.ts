@@ -87,8 +87,7 @@ class FallbackTransaction {
     // Validate the reads even if the program failed, because inconsistent reads may have caused the error. A run without writes is
     // validated without a log entry, so that it works with read-only tokens.
     if (effects.length === 0) {
-      if (isConsistentSnapshot([...host.used.keys()].flatMap((name) => this.#reads.get(name) ?? [])))
-        return reply
+      if (await this.#sawOneMoment(host)) return reply
     } else {
       if (await commit(cache, host.changesOf(effects))) return reply
       await pause(Math.random() * Math.min(2 ** conflicts, PAUSE_MS_MAX))
@@ -97,7 +96,7 @@ class FallbackTransaction {
     const snapshot = await readSnapshot(cache, [...host.used.values()], { earlier: this.#reads })
     this.#reads.clear()
     this.#memory.release()
-    this.#remember(snapshot)
+    await this.#remember(snapshot)
     return CONFLICT
   }
 
@@ -141,7 +140,7 @@ class FallbackTransaction {
   async #confirmGuesses({ guessedKeys, guessedChannels }: FallbackHost): Promise<boolean> {
     const { cache, subscriber } = this.#context
     const reads = await readSnapshot(cache, guessedKeys)
-    this.#remember(reads)
+    await this.#remember(reads)
     if ([...reads.values()].some(({ version }) => version > 0)) return false
     let isRight = true
     for (const [name, message] of guessedChannels) {
@@ -155,14 +154,28 @@ class FallbackTransaction {
   async #fetchDeclared(slot: number): Promise<void> {
     const declared = this.#program.commands.flatMap(({ script, keys }) => (script === null ? [] : keys))
     const unread = declared.filter((key) => slotOf(key) === slot && !this.#reads.has(nameOf(key)))
-    this.#remember(await readSnapshot(this.#context.cache, unread))
+    await this.#remember(await readSnapshot(this.#context.cache, unread))
   }
 
-  #remember(reads: KeyReads): void {
-    for (const [name, read] of reads) {
+  /** Resolves with true if all keys that the run has read had these values at a single point in time. */
+  async #sawOneMoment({ used }: FallbackHost): Promise<boolean> {
+    const { slice } = this.#context.client
+    const reads: KeyRead[] = []
+    await slice.forEach(used.keys(), (name) => {
+      const read = this.#reads.get(name)
+      if (read !== undefined) reads.push(read)
+    })
+    const isConsistent = isConsistentSnapshot(reads)
+    await slice.yieldIfOver()
+    return isConsistent
+  }
+
+  /** Yields to the event loop, because a transaction may read half a million keys. */
+  #remember(reads: KeyReads): Promise<void> {
+    return this.#context.client.slice.forEach(reads, ([name, read]) => {
       this.#memory.hold(name, read.bytes)
       this.#reads.set(name, read)
-    }
+    })
   }
 }
 

@@ -1,0 +1,44 @@
+// A transaction with very many keys runs at the port, and must not stop the node's other work meanwhile.
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { FallbackHost } from '../../src/programs/fallback-host.ts'
+import { TransactionMemory } from '../../src/programs/transaction-memory.ts'
+import { modelClient } from '../support/model-client.ts'
+import { ModelStore } from '../support/model-store.ts'
+
+it('the event loop runs between the steps of a transaction that reads thousands of keys at the port', async () => {
+  const keys = Array.from({ length: 3_000 }, (_, at) => `{a}${at}`)
+  const store = new ModelStore('fallback')
+  store.write([['{a}0', 1]])
+  // Handling a key takes a millisecond, so each pass over the keys uses up the connection's time slice.
+  let [ms, ticks] = [0, 0]
+  const turns = { stored: new Set<number>(), run: new Set<number>() }
+  const countTurn = (): void => {
+    ticks += 1
+    next = setImmediate(countTurn)
+  }
+  let next = setImmediate(countTurn)
+  const noting = <Args extends unknown[], Result>(seen: Set<number>, method: (...args: Args) => Result) =>
+    function (this: unknown, ...args: Args): Result {
+      ms += 1
+      seen.add(ticks)
+      return method.apply(this, args)
+    }
+  const hold = noting(turns.stored, Reflect.get(TransactionMemory.prototype, 'hold'))
+  const read = noting(turns.run, Reflect.get(FallbackHost.prototype, 'read'))
+  vi.spyOn(TransactionMemory.prototype, 'hold').mockImplementation(hold)
+  vi.spyOn(FallbackHost.prototype, 'read').mockImplementation(read)
+  vi.spyOn(performance, 'now').mockImplementation(() => ms)
+  onTestFinished(() => {
+    clearImmediate(next)
+    vi.restoreAllMocks()
+  })
+
+  const replies = await modelClient(store).multi(['mget', ...keys])
+
+  expect(replies).toEqual([keys.map((_, at) => (at === 0 ? '1' : null))])
+  // The first run guesses that all keys are missing. The port then stores its reads, runs again, and validates the reads.
+  const [first = 0, second = 0] = turns.run
+  expect(first, 'turns while the keys are checked').toBeGreaterThan(0)
+  expect([...turns.stored].filter((turn) => turn > first && turn < second)).not.toEqual([])
+  expect(ticks).toBeGreaterThan(second)
+})

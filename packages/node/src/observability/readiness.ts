@@ -71,14 +71,17 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
   const groups = new Set([...here.map(({ group }) => group), ...quarantined.map(({ group }) => group)])
   const hostsShards = [...groups].some((group) => group !== META_GROUP && !arriving.has(group))
   const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isReachable(node.dirId))
+  const hasReplica = [...groups].some((group) => !arriving.has(group))
+  // An isolated node without a complete replica fails the check `peers` instead.
+  const checksCopies = isAlone ? info.isFilling && hasReplica : info.isFilling || !hostsShards
   return [
     storageCheck(info),
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
-    // On a node without replicas, no per-group check would reveal a partition, so check that peers are reachable. A partitioned node could
-    // only redirect clients to nodes that it cannot reach.
-    ...(formed && groups.size === 0
+    // On a node without a complete replica, no per-group check would reveal a partition, so check that peers are reachable. A partitioned
+    // node could only redirect clients to nodes that it cannot reach.
+    ...(formed && !hasReplica
       ? [
           healthCheck(
             'peers',
@@ -87,7 +90,7 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
           ),
         ]
       : []),
-    ...(formed && !isAlone && (info.isFilling || !hostsShards) ? [copiesCheck(map, info.missing())] : []),
+    ...(formed && checksCopies ? [copiesCheck(map, info.missing())] : []),
     ...[...groups]
       .toSorted((one, other) => one - other)
       .map((group) => groupCheck(info, group, arriving.has(group))),

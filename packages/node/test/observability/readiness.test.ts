@@ -142,6 +142,19 @@ describe('readiness', () => {
       .filter(({ ok }) => !ok)
       .map(({ name, detail }) => `${name}: ${detail}`)
 
+  it('a new node that reaches no peer is unready while its only replica is being copied to it', () => {
+    expect(wrong({ isFilling: true, isArriving: () => true, isReachable: () => false })).toEqual([
+      'peers: cannot reach any other node',
+    ])
+  })
+
+  it('a new node with a complete replica waits for missing copies even if it reaches no peer', () => {
+    const missing: ReadinessInfo['missing'] = () => [{ group: 2, absent: [], prospect: 'noMajority' }]
+    expect(wrong({ isFilling: true, isReachable: () => false, missing })).toEqual([
+      'copies: shard 2 has too few copies: copying cannot start until a majority of their nodes is back',
+    ])
+  })
+
   it('each reason for being unready has its own line in the readiness report', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])

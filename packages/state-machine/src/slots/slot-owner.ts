@@ -9,7 +9,7 @@ export interface SlotOwner {
   readonly state: SlotState
   /** The number of the move that the current state belongs to, or 0 if the slot is not moving. */
   readonly move: number
-  /** The epoch in which this shard owns or last owned the slot. 0 if it never owned the slot, or has since deleted some of its rows. */
+  /** The epoch in which this shard owns or last owned the slot. 0 if it never owned the slot, or a purge has left only some of its rows. */
   readonly epoch: number
   /** The highest number of any move (or bootstrap) that has touched the slot. For an untouched slot, all numeric fields are 0. */
   readonly lastMove: number

@@ -1,8 +1,10 @@
 // Steps of moves in any order, with everything else that may happen to a shard, compared with the naive model. For a long run:
 // SLOT_RUNS=20000.
+import { slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { deadlineSteps, manyKeys } from '../support/deadline-steps.ts'
+import { GROUP } from '../support/replica.ts'
 import { ShardScenarioRun } from '../support/run-scenario.ts'
 import { allKeys, allSteps, unservedKey, withMoves } from '../support/scenario.ts'
 
@@ -53,3 +55,32 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test('a purge that deletes all rows of a slot at once keeps the epoch, and a partial purge resets it', () => {
+  const keys = ['{1}', 'user:{1}'].map((name) => new TextEncoder().encode(name))
+  const move = { do: 'slots', deadlines: [], fits: true, isAlone: true } as const
+  const ownerAfterPurgeOf = (purged: readonly Uint8Array[]) => {
+    const run = new ShardScenarioRun(0, undefined, keys)
+    const commands = keys.map((key, at) => ({
+      op: 'set' as const,
+      sequence: at + 1,
+      notAfter: Number.MAX_SAFE_INTEGER,
+      key,
+      value: { type: 'integer', integer: 1 } as const,
+      condition: { type: 'always' } as const,
+      ttl: 0,
+    }))
+    run.append(0, {
+      kind: 'commands',
+      group: GROUP,
+      session: { group: GROUP, version: 1 },
+      ackedUpTo: 0,
+      commands,
+    })
+    run.step({ ...move, what: 'freeze', which: 'next', keys })
+    run.step({ ...move, what: 'purge', which: 'newest', keys: purged })
+    return run.replica.state.slotOwner(slotOf(keys[0] ?? unservedKey))
+  }
+  expect(ownerAfterPurgeOf(keys)).toMatchObject({ state: 'none', epoch: 4 })
+  expect(ownerAfterPurgeOf(keys.slice(1))).toMatchObject({ state: 'gone', epoch: 0 })
+})

@@ -259,12 +259,13 @@ export class ShardModel {
       return { type: 'done' }
     }
     if (section.kind === 'purge') {
-      for (const key of section.keys) {
-        if (!isIn(key, 'gone') || this.entries[nameOf(key)] === undefined) continue
-        delete this.entries[nameOf(key)]
-        const slot = slotOf(key)
+      const purged = section.keys.filter(
+        (key) => isIn(key, 'gone') && this.entries[nameOf(key)] !== undefined,
+      )
+      for (const key of purged) delete this.entries[nameOf(key)]
+      // A section is atomic, so a slot is incomplete only if rows remain after all its deletions.
+      for (const slot of purged.map((key) => slotOf(key)))
         if (this.entriesOf(slot).length > 0) this.owners[slot] = { ...this.ownerOf(slot), epoch: 0 }
-      }
       const empty = section.slots.filter((slot) => this.entriesOf(slot).length === 0)
       return { type: 'slots', holds: empty.filter((slot) => this.#step(slot, 'purge', move)), digests: [] }
     }

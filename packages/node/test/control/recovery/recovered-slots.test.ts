@@ -15,6 +15,8 @@ vi.setConfig({ testTimeout: 240_000 })
 /** For a long run: RECOVERY_SEEDS=100. */
 const SEEDS = Number(process.env['RECOVERY_SEEDS'] ?? 3)
 const FIRST = Number(process.env['RECOVERY_SEED'] ?? 1)
+/** With this seed, the meta group's leader crashes just before the moves are ordered. */
+const LEADERLESS_SEED = 461_336_150
 
 const settings = { replaceAfterMs: 0 }
 
@@ -34,8 +36,9 @@ class World extends TestCluster {
     expect(await this.time.run(30_000, () => this.slotsOf(to) === before + slots, 50)).toBe(true)
   }
 
+  /** Waits for the meta group's leader first, because the previous one may have crashed less than an election timeout ago. */
   async order(from: number, to: number, slots: number): Promise<void> {
-    const node = this.leader(0)?.node
+    const { node } = this.leader(0) ?? (await this.served(0))
     if (node == null) throw new Error('nobody leads the meta group')
     const change = { shards: { do: 'move' as const, from, to, slots } }
     expect(await this.wait(node.operate({ do: 'change', change }))).toMatchObject({ ok: true })
@@ -169,7 +172,7 @@ it.each([
   },
 )
 
-it.each(Array.from({ length: SEEDS }, (_, at) => FIRST + at))(
+it.each([...new Set([LEADERLESS_SEED, ...Array.from({ length: SEEDS }, (_, at) => FIRST + at)])])(
   'after most nodes and the meta group are lost during slot moves, a recovery serves all slots again (seed %d)',
   async (seed) => {
     const names = ['n1', 'n2', 'n3', 'n4', 'n5']

@@ -494,6 +494,9 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
     devDependencies:
+      '@quorate/testing':
+        specifier: workspace:*
+        version: link:../testing
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

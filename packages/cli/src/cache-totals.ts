@@ -4,6 +4,7 @@ import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
 import type { CacheTotals } from '@quorate/page'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
+import { applicationReads } from './application-reads.ts'
 import type { ListedNode } from './cluster-status.ts'
 import { databaseBytes, listDatabases } from './pinned-databases.ts'
 
@@ -19,7 +20,10 @@ export function cacheTotals(
   const copies = shards.flatMap(({ replicas }) => replicas)
   const reports = nodes.filter((node) => node.state !== 'unreachable')
   const [newest] = reports.toSorted((one, other) => other.mapEpoch - one.mapEpoch)
-  const nearHits = sum(reports.map(({ near }) => near?.reads))
+  const reads = applicationReads(
+    (counterOf) => sum(reports.map(counterOf)),
+    (counterOf) => sum(copies.map(counterOf)),
+  )
   // Every replica counts a removal, but only since its own start, so the highest count is the most complete.
   const removals = (kind: 'evictions' | 'expiries'): number =>
     sum(shards.map(({ replicas }) => Math.max(0, ...replicas.map((replica) => replica[kind] ?? 0))))
@@ -28,10 +32,9 @@ export function cacheTotals(
     bytes: sum(contents.map((shard) => (shard.bytes ?? 0) - databaseBytes(shard))),
     // Prefer the limit that the nodes report, because a client gets no new map when only the limit changes. Older nodes report none.
     maxBytes: newest?.maxBytes ?? map.bytesMax,
-    // Only the replica that answers a read counts it. That may be a follower or a former leader.
-    hits: sum(copies.map(({ hits }) => hits)) + nearHits,
-    nearHits,
-    misses: sum(copies.map(({ misses }) => misses)),
+    ...reads,
+    hits: Math.max(0, reads.hits),
+    misses: Math.max(0, reads.misses),
     evictions: removals('evictions'),
     expiries: removals('expiries'),
     databases: listDatabases(nodes),

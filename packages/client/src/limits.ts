@@ -162,6 +162,9 @@ export const LOCK_SILENCE_MS = 500
 /** A connection with lock waiters pings its node after this many ms of silence. One ping covers all its waiters. */
 export const LOCK_PING_MS = 1_000
 
+/** A client collects corrections of the hit rate for this many ms. It is well below the second between two samples of the page. */
+export const READ_CORRECTIONS_MS = 100
+
 /** The longest `keepLoading`: an hour. A hung loader blocks the other loads of its key for that long. */
 export const FILL_KEEP_MS_MAX = 3_600_000
 

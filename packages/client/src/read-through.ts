@@ -14,6 +14,7 @@ import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyState } from './compound/key-handle.ts'
+import { countOnce } from './fill/count-once.ts'
 import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/revalidate.ts'
 import type { KeyAccess } from './key-access.ts'
@@ -47,6 +48,8 @@ export class ReadThrough {
     const copied = typeof key === 'string' ? key : keyBytes(key)
     const hit = cached === null ? null : await cached
     if (hit?.value !== undefined && !isStale(hit, times)) return hit.value as V
+    // The near cache has counted a hit, but the read from the node decides.
+    if (cached !== null) this.#options.calls.links.corrections.falseHit()
     return this.#fill(keyBytes(copied), loader, options, times, body, known)
   }
 
@@ -63,7 +66,8 @@ export class ReadThrough {
     const leaseKey = times.staleMs > 0 ? leaseKeyOf(key) : null
     const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
     const query: TagQuery = { tags: known, allowStale: leaseKey !== null && mayServeStale(), read }
-    const access = this.#access.of<V>(key, options, body, this.#reads.seen(query))
+    const handle = this.#access.of<V>(key, options, body, this.#reads.seen(query))
+    const access = countOnce(handle, this.#options.calls.links.corrections)
     const tags = { scope: tagScope, known, isDeclared: (options.tags ?? this.#options.tags) !== undefined }
     const stale = (seen: KeyState<V>): void => {
       if (leaseKey === null) return

@@ -8,7 +8,7 @@ import {
   type TaggedValue,
   type Value,
 } from '@quorate/protocol'
-import { AnswerDecoder } from './answer-decoder.ts'
+import { AnswerDecoder, rawValue } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import {
   checkedFlag,
@@ -237,12 +237,21 @@ export class TaggedReads {
         return shape.hit(decoded as T, tagged, freshness)
       }
       traceMiss(options)
+      // `getOrSet` corrects its own reads, because it may read its key several times.
+      if (shape.decoder !== 'seen') this.#countMiss(answer)
       return shape.miss(answer)
     }
     if (tagged === null) return present('dead')
     const isNear = (query.read ?? this.stateRead(options)).isNear
     if (isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs)) return present('fresh')
     return this.#check(tagged, query, ttlMs, options, deadlineAt).then(present)
+  }
+
+  /** Corrects the hit rate for an entry that the application does not see. A node has counted it as a hit, unless it is a placeholder. */
+  #countMiss(answer: AppliedAnswer): void {
+    const { corrections } = this.#options.calls.links
+    if (rawValue(answer) !== null) corrections.falseHit()
+    corrections.unseenMiss()
   }
 
   #isFreshInMemory(tagged: TaggedValue, named: readonly string[], ttlMs: number): boolean {

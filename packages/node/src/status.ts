@@ -64,6 +64,12 @@ export interface NodeStatus {
     readonly reads: number
     /** Commands executed. */
     readonly writes: number
+    /** Counted hits that clients took back: invalidated entries, repeated reads of one `getOrSet`, and tag state in near caches. */
+    readonly falseHits?: number
+    /** Counted misses that clients took back: repeated reads of one `getOrSet`. */
+    readonly falseMisses?: number
+    /** Misses that clients reported at keys with an entry: an invalidated value, or a fill lease. */
+    readonly unseenMisses?: number
     /** Time from a request's arrival to its reply; `scan` is measured per page. */
     readonly durations?: RequestDurations & { readonly boundsMs: readonly number[] }
   }
@@ -324,6 +330,10 @@ export interface NodeMeasures {
     /** Keys read and commands executed. */
     readonly operations: Readonly<Record<RequestKind, number>>
     readonly durations: RequestDurations
+    /** The clients' corrections of the hit rate, as in `NodeStatus`. */
+    readonly falseHits: number
+    readonly falseMisses: number
+    readonly unseenMisses: number
   }
   /** How often this node has answered `OVERLOADED` since it started, by reason. */
   readonly overloads: Readonly<Record<OverloadReason, number>>

@@ -29,7 +29,7 @@ export interface ClusterOverview {
 }
 
 export interface CacheCounts {
-  /** Includes `nearHits`. */
+  /** Includes the application's `nearHits`. Like `misses`, it is negative for an interval that has a correction but not the corrected reads. */
   readonly hits: number
   /** Reads that clients answered from their near caches. */
   readonly nearHits: number

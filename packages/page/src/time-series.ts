@@ -74,8 +74,11 @@ export const rateOf =
 
 type Reads = Pick<CacheCounts, 'hits' | 'misses'>
 
-export const hitRateOf = ({ hits, misses }: Reads): number | null =>
-  hits + misses === 0 ? null : hits / (hits + misses)
+export function hitRateOf(reads: Reads): number | null {
+  const hits = Math.max(0, reads.hits)
+  const misses = Math.max(0, reads.misses)
+  return hits + misses === 0 ? null : hits / (hits + misses)
+}
 
 /** Sums the reads of the last minute. */
 export function recentReads(samples: readonly Sample[]): Reads {

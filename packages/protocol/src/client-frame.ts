@@ -33,10 +33,22 @@ export type ClientFrame =
   | OperateFrame
   /** Proves that the client owns these sessions. Sent before their first writes to a node that announced `FEATURE_TOKENS`. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
+  /** Requires a node with `FEATURE_READ_CORRECTIONS`. It has no reply. */
+  | ({ readonly type: 'readCorrection' } & ReadCorrection)
   | LockRequestsFrame
   | CopyFrame
   | NearFrame
   | WatchRequest
+
+/** How the application's hits and misses differ from those that nodes and near caches count. Used only for metrics. */
+export interface ReadCorrection {
+  /** Counted hits that found an invalidated entry, repeated a read of one `getOrSet`, or read tag state from a near cache. */
+  readonly falseHits: number
+  /** Counted misses that repeated a read of one `getOrSet`. */
+  readonly falseMisses: number
+  /** Misses at keys that had an entry: an invalidated value, or a placeholder. */
+  readonly unseenMisses: number
+}
 
 /** Proves to any node that a session was opened with the token of this connection. */
 export interface SessionGrant {

@@ -37,6 +37,8 @@ export const clientFrameTypes = {
   unwatch: 0x0c,
   /** `count u16` (at most 1,000), requests: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x0e,
+  /** MessagePack `[falseHits, falseMisses, unseenMisses]`: corrections of the hit rate since the last such frame; no reply */
+  readCorrection: 0x0f,
 } as const
 
 export const serverFrameTypes = {

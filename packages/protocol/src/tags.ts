@@ -1,5 +1,5 @@
 // The stored form of tags: the keys that hold their state, and the header of a tagged value (docs/internals/tags.md, "Stored form").
-// Nodes treat both as ordinary data.
+// Nodes store both as ordinary data.
 import { decodeUtf8, utf8 } from './bytes/text.ts'
 import { startsWith } from './scan-codec.ts'
 import { crc16 } from './slot.ts'
@@ -41,6 +41,17 @@ export function isTagStateKey(key: Uint8Array): boolean {
   for (let at = key.indexOf(0); at >= 0; at = key.indexOf(0, at + 1)) {
     const rest = key.subarray(at)
     if (startsWith(rest, STATE_MARK) && startsWith(rest, utf8(stateInfix(key.subarray(0, at))))) return true
+  }
+  return false
+}
+
+/** A cheap `isTagStateKey` for statistics: it allocates nothing, and does not check the hash of the scope. */
+export function hasTagStateMark(key: Uint8Array): boolean {
+  for (let at = 0; at + STATE_MARK.length < key.length; at += 1) {
+    if (key[at] !== 0) continue
+    let matched = 1
+    while (matched < STATE_MARK.length && key[at + matched] === STATE_MARK[matched]) matched += 1
+    if (matched === STATE_MARK.length) return true
   }
   return false
 }

@@ -91,6 +91,11 @@ export const FEATURE_NEAR_READ_COUNTS = 4_194_304
  * @sender client
  */
 export const FEATURE_PLACEHOLDER_ANSWERS = 8_388_608
+/**
+ * The node accepts `readCorrection`.
+ * @sender node
+ */
+export const FEATURE_READ_CORRECTIONS = 16_777_216
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -103,6 +108,7 @@ export const NODE_FEATURES: number =
   FEATURE_COPIES |
   FEATURE_NEAR_CACHES |
   FEATURE_NEAR_READ_COUNTS |
+  FEATURE_READ_CORRECTIONS |
   FEATURE_WATCHES |
   FEATURE_LOCKS |
   FEATURE_PINNED_IN_PAGES |

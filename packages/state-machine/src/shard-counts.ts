@@ -3,12 +3,16 @@
 /** Each counter appears in the node's status and needs a metric. */
 export interface ShardCounts {
   /**
-   * Keys that reads found on this replica. This counter, `misses`, `evictions` and `expiries` reset to 0 when state is loaded or a snapshot
+   * Keys that reads found on this replica. This counter and the next five reset to 0 when state is loaded or a snapshot
    * is installed.
    */
   hits: number
   /** Keys that reads did not find. */
   misses: number
+  /** The `hits` that found the state of a tag or a fill lease. Missing up to 0.4.0. */
+  internalHits: number
+  /** The `misses` that looked for the state of a tag. Missing up to 0.4.0. */
+  internalMisses: number
   /** Evicted entries. */
   evictions: number
   /** Expired entries. */
@@ -16,4 +20,11 @@ export interface ShardCounts {
 }
 
 /** The status document lists the counters in this order. */
-export const zeroShardCounts: Readonly<ShardCounts> = { hits: 0, misses: 0, evictions: 0, expiries: 0 }
+export const zeroShardCounts: Readonly<ShardCounts> = {
+  hits: 0,
+  misses: 0,
+  internalHits: 0,
+  internalMisses: 0,
+  evictions: 0,
+  expiries: 0,
+}

@@ -2,6 +2,7 @@
 // restarts or becomes reachable again.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import type { CacheActivity } from '@quorate/page'
+import { applicationReads } from '../application-reads.ts'
 import { sum } from '../cache-totals.ts'
 import type { Sample } from '../top/sample.ts'
 
@@ -10,7 +11,6 @@ type Pair<T> = readonly [before: T, now: T]
 export function activityBetween(before: Sample, now: Sample): CacheActivity {
   const nodes = sameRuns(before, now)
   const replicas = nodes.flatMap(sameReplicas)
-  const nearHits = increase(nodes, ({ near }) => near?.reads)
   const boundsMs =
     nodes.map(([, { clients }]) => clients?.durations?.boundsMs).find((one) => one !== undefined) ?? []
   const counts = Array.from({ length: boundsMs.length + 1 }, (_, at) =>
@@ -22,9 +22,10 @@ export function activityBetween(before: Sample, now: Sample): CacheActivity {
     seconds: (now.atMs - before.atMs) / 1000,
     reads: increase(nodes, ({ clients }) => clients?.reads),
     writes: increase(nodes, ({ clients }) => clients?.writes),
-    hits: increase(replicas, ({ hits }) => hits) + nearHits,
-    nearHits,
-    misses: increase(replicas, ({ misses }) => misses),
+    ...applicationReads(
+      (counterOf) => increase(nodes, counterOf),
+      (counterOf) => increase(replicas, counterOf),
+    ),
     evictions: removals(replicas, 'evictions'),
     expiries: removals(replicas, 'expiries'),
     p50Ms: quantile(0.5, counts, boundsMs),

@@ -3,7 +3,8 @@ import type { NodeMeasures, QuorateNode } from '@quorate/node'
 import { buildVersion } from '@quorate/runtime'
 import { durationBoundsMs, type Durations } from '@quorate/storage'
 import { collectDefaultMetrics, Counter, Gauge, type Metric, Registry } from 'prom-client'
-import { type MetricDefinition, metricDefinitions } from './node-metrics.ts'
+import type { MetricDefinition } from './metric-definition.ts'
+import { metricDefinitions } from './node-metrics.ts'
 
 export interface Metrics {
   readonly contentType: string

@@ -1,71 +1,14 @@
 // Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/operations/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
-import { META_GROUP } from '@quorate/protocol'
+import {
+  type MetricDefinition,
+  nodeMetric,
+  perDatabase,
+  perShard,
+  perThrottledToken,
+  shardLabel,
+} from './metric-definition.ts'
 
-export interface Sample {
-  readonly labels: Readonly<Record<string, string>>
-  readonly value: number
-}
-
-export interface MetricDefinition {
-  readonly name: string
-  readonly type: 'counter' | 'gauge'
-  readonly help: string
-  readonly labels: readonly string[]
-  readonly read: (measures: NodeMeasures) => readonly Sample[]
-}
-
-const nodeMetric = (
-  type: MetricDefinition['type'],
-  name: string,
-  help: string,
-  value: (measures: NodeMeasures) => number,
-): MetricDefinition => ({
-  name,
-  type,
-  help,
-  labels: [],
-  read: (measures) => [{ labels: {}, value: value(measures) }],
-})
-
-/** Defines a metric with one sample per replica that the node hosts. */
-const perShard = (
-  type: MetricDefinition['type'],
-  name: string,
-  help: string,
-  value: (shard: ShardMeasures) => number,
-): MetricDefinition => ({
-  name,
-  type,
-  help,
-  labels: ['shard'],
-  read: ({ shards }) =>
-    shards.map((shard) => ({ labels: { shard: shardLabel(shard.group) }, value: value(shard) })),
-})
-
-/** Defines a counter with one sample for each token whose clients were throttled. */
-const perThrottledToken = (
-  name: string,
-  help: string,
-  value: (held: NodeMeasures['shares']['tokens'][number]) => number,
-): MetricDefinition => ({
-  name,
-  type: 'counter',
-  help,
-  labels: ['token'],
-  read: ({ shares }) => shares.tokens.map((held) => ({ labels: { token: held.token }, value: value(held) })),
-})
-
-const perDatabase = (name: string, help: string, field: 'bytes' | 'bytesMax'): MetricDefinition => ({
-  name,
-  type: 'gauge',
-  help,
-  labels: ['database'],
-  read: ({ databases }) =>
-    databases.map((one) => ({ labels: { database: String(one.database) }, value: one[field] })),
-})
-
-const shardLabel = (group: number): string => (group === META_GROUP ? 'meta' : String(group))
 const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
 
@@ -185,6 +128,24 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     read: ({ clients }) =>
       Object.entries(clients.operations).map(([kind, value]) => ({ labels: { kind }, value })),
   },
+  nodeMetric(
+    'counter',
+    'quorate_client_false_hits_total',
+    'Hits that clients took back: invalidated entries, repeated reads of one getOrSet, and tag state in near caches',
+    ({ clients }) => clients.falseHits,
+  ),
+  nodeMetric(
+    'counter',
+    'quorate_client_false_misses_total',
+    'Misses that clients took back: repeated reads of one getOrSet',
+    ({ clients }) => clients.falseMisses,
+  ),
+  nodeMetric(
+    'counter',
+    'quorate_client_unseen_misses_total',
+    'Misses that clients reported at keys with an invalidated value or a fill lease',
+    ({ clients }) => clients.unseenMisses,
+  ),
   nodeMetric(
     'gauge',
     'quorate_share_waiting_requests',
@@ -369,6 +330,18 @@ const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag
     'quorate_shard_misses_total',
     'Cache misses on this node',
     ({ misses }) => misses,
+  ),
+  internalHits: perShard(
+    'counter',
+    'quorate_shard_internal_hits_total',
+    'Hits that found the state of a tag or a fill lease',
+    (shard) => shard.internalHits,
+  ),
+  internalMisses: perShard(
+    'counter',
+    'quorate_shard_internal_misses_total',
+    'Misses that looked for the state of a tag',
+    (shard) => shard.internalMisses,
   ),
   evictions: perShard(
     'counter',

@@ -30,6 +30,32 @@ test('a returning node or a follower that catches up causes no spike in the acti
   expect(between(before, now)).toMatchObject({ hits: 3, evictions: 2, p50Ms: null })
 })
 
+test('the activity leaves out internal reads, and applies the corrections that clients sent meanwhile', () => {
+  const after = (times: number): NodeStatus => ({
+    ...node('n1', 'leader', {
+      hits: 50 * times,
+      misses: 7 * times,
+      internalHits: 30 * times,
+      internalMisses: 4 * times,
+    }),
+    clients: {
+      connections: 1,
+      reads: 0,
+      writes: 0,
+      falseHits: 5 * times,
+      falseMisses: times,
+      unseenMisses: 2 * times,
+    },
+  })
+  expect(between([after(2)], [after(3)])).toMatchObject({ hits: 15, misses: 4 })
+})
+
+test('the totals have no negative hits if a node has corrections for the reads of a node that restarted', () => {
+  const clients = { connections: 1, reads: 0, writes: 0, falseHits: 9, unseenMisses: 9 }
+  const nodes = [{ ...node('n1', 'leader', { hits: 2 }), clients }]
+  expect(cacheTotals(nodes, { groups: [], bytesMax: 0 })).toMatchObject({ hits: 0, misses: 9 })
+})
+
 test('latency quantiles cover only the requests between two samples', () => {
   const timed = (counts: number[]): NodeStatus => {
     const none = { counts: [0, 0, 0], sumMs: 0 }

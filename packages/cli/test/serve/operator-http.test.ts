@@ -39,6 +39,9 @@ const measures: NodeMeasures = {
       { kind: 'write', outcome: 'NOT_LEADER', count: 2 },
     ],
     operations: { read: 70, write: 0 },
+    falseHits: 4,
+    falseMisses: 1,
+    unseenMisses: 3,
     durations: {
       read: { counts: [5, 0, 1, 0, 0, 1], sumMs: 6 },
       write: { counts: [], sumMs: 0 },
@@ -88,6 +91,8 @@ const measures: NodeMeasures = {
     keys: 2,
     bytes: 3,
     hits: 7,
+    internalHits: 2,
+    internalMisses: 1,
     misses: 8,
     evictions: 9,
     expiries: 1,

@@ -291,6 +291,8 @@ export function shardStatus(group: number, role: string, fields: Partial<ShardSt
     bytesMax: 0,
     hits: 0,
     misses: 0,
+    internalHits: 0,
+    internalMisses: 0,
     evictions: 0,
     expiries: 0,
     lastVersion: 0,

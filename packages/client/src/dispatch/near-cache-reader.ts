@@ -48,6 +48,7 @@ export class NearCacheReader {
     if (result.type === 'entry' && result.expiresAt !== 0 && result.expiresAt <= t) return null
     cached.reads += 1
     nearLease.reads += 1
+    if (cached.isTagState) nearLease.stateReads += 1
     this.#used(cached, now)
     const { epoch, version } = position
     return { answer: { type: 'applied', position: { epoch, version, t }, result }, cached, age: undefined }

@@ -1,5 +1,5 @@
 // Manages one connection per node, and handles everything they report other than answers: shard maps, session grants and reachability.
-import { QuorateError, type SessionGrant, type ShardMap } from '@quorate/protocol'
+import { QuorateError, type ReadCorrection, type SessionGrant, type ShardMap } from '@quorate/protocol'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
@@ -7,6 +7,7 @@ import type { SessionPools } from '../calls/session-pools.ts'
 import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_PROPAGATION_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
+import { ReadCorrections } from '../observe/read-corrections.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
 import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
@@ -32,6 +33,7 @@ export interface LinksDeps {
 
 export class Links implements LinkEvents {
   readonly refresh: MapRefresh
+  readonly corrections: ReadCorrections
   /** The most recent connection failure. */
   lastFailure: Failure | null = null
   readonly #deps: LinksDeps
@@ -51,6 +53,7 @@ export class Links implements LinkEvents {
     this.#deps = deps
     this.#replacement = new ReplacementDetector(deps.topology)
     this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
+    this.corrections = new ReadCorrections(deps.runtime.timers, (correction) => this.#correct(correction))
   }
 
   /** Client addresses of the nodes that are ready for requests. */
@@ -112,6 +115,7 @@ export class Links implements LinkEvents {
    */
   close(): Promise<void> {
     this.refresh.stop()
+    this.corrections.close()
     return new Promise((resolve) => {
       let finished = false
       const finish = (): void => {
@@ -124,6 +128,13 @@ export class Links implements LinkEvents {
       const timer = this.#deps.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
       this.#closeSessions(finish)
     })
+  }
+
+  /** Sends the correction to the node that answered last. That node has probably counted the reads, and a restart then resets both. */
+  #correct(correction: ReadCorrection): void {
+    const ready = [...this.#links.values()].filter(({ isReady }) => isReady)
+    const [link] = ready.toSorted((one, other) => other.lastContactAt - one.lastContactAt)
+    link?.correct(correction)
   }
 
   /** Closes every session whose leader is connected. Calls `done` once those leaders have responded. */

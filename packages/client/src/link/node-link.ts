@@ -10,10 +10,12 @@ import {
   type SessionId,
   type ShardMap,
   FEATURE_NEAR_CACHES,
+  FEATURE_READ_CORRECTIONS,
   FEATURE_RELAXED_READS,
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
   QuorateError,
+  type ReadCorrection,
   negotiateProtocol,
   decodeServerFrame,
   encodeClientFrame,
@@ -36,7 +38,7 @@ import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
-import { frameOf, packFrames } from './pack.ts'
+import { correctionFrame, frameOf, packFrames } from './pack.ts'
 import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
@@ -118,8 +120,8 @@ export class NodeLink implements Destination {
   /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
   isUnresponsive = false
   supportsMoves = false
-  #supportsTokens = false
-  #supportsNearCache = false
+  /** When the node's last frame arrived, in monotonic ms. */
+  lastContactAt: number = Number.NEGATIVE_INFINITY
   #state: 'opening' | 'ready' | 'closing' | 'closed' = 'opening'
   #flushArmed = false
   /** When the pending flush was scheduled, in monotonic ms. */
@@ -129,11 +131,9 @@ export class NodeLink implements Destination {
   /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
   #lastRequestId = 0
-  /** Whether the node supports lease and stale reads. If not, they are sent as linearizable reads. */
-  #relaxedReads = false
   /** The feature bits that the node announced. */
   #features = 0
-  #lastContactAt = Number.NEGATIVE_INFINITY
+  readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
   /** The send time of the first request since the last frame arrived from the node, in monotonic ms; null if there is none. */
   #waitingSince: number | null = null
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
@@ -161,7 +161,7 @@ export class NodeLink implements Destination {
       frame: (bytes) => this.#receive(bytes),
       closed: (reason) => this.#closed(reason),
     })
-    this.#near = near === null ? null : new NearLink(runtime, near, this.#connection)
+    this.#near = near === null ? null : new NearLink(runtime, near, this.#connection, this)
   }
 
   get isReady(): boolean {
@@ -212,13 +212,17 @@ export class NodeLink implements Destination {
 
   /** Sends session grants to the node as proof of ownership, ahead of all later requests. */
   claim(grants: readonly SessionGrant[]): void {
-    if (!this.#supportsTokens) return
-    for (const frame of claimFrames(grants)) this.#connection.send(frame)
+    if (this.#supports(FEATURE_TOKENS)) for (const frame of claimFrames(grants)) this.#connection.send(frame)
+  }
+
+  /** Sends a correction of the hit rate, unless the node lacks the feature and would refuse the frame. */
+  correct(correction: ReadCorrection): void {
+    if (this.#supports(FEATURE_READ_CORRECTIONS)) this.#connection.send(correctionFrame(correction))
   }
 
   /** Notifies the node that the near cache has dropped the leases with these holder ids, so that writes need not wait for them. */
   release(holders: readonly number[]): void {
-    if (this.#supportsNearCache) this.#near?.release(holders)
+    if (this.#supports(FEATURE_NEAR_CACHES)) this.#near?.release(holders)
   }
 
   /** Ends a request that has completed or was abandoned by all its calls, and returns its calls. */
@@ -233,7 +237,7 @@ export class NodeLink implements Destination {
    * `SILENCE_MS_MIN`. Closing loses the answers to all other calls, so a single operation with a short timeout must not trigger it.
    */
   suspect(sentAt: number): void {
-    if (this.#state !== 'ready' || this.#lastContactAt >= sentAt || this.#waitingSince === null) return
+    if (this.#state !== 'ready' || this.lastContactAt >= sentAt || this.#waitingSince === null) return
     const silentMs = this.#runtime.clock.monotonicMs() - this.#waitingSince
     if (silentMs >= SILENCE_MS_MIN) this.#giveUp('TIMEOUT', 'the node stopped responding')
   }
@@ -274,8 +278,8 @@ export class NodeLink implements Destination {
 
   #receive(bytes: Uint8Array): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
-    this.#lastContactAt = this.#runtime.clock.monotonicMs()
-    this.#readAt = this.#lastContactAt
+    this.lastContactAt = this.#runtime.clock.monotonicMs()
+    this.#readAt = this.lastContactAt
     this.#waitingSince = null
     try {
       this.#handleFrame(decodeServerFrame(bytes))
@@ -294,11 +298,8 @@ export class NodeLink implements Destination {
             'PROTOCOL_VERSION',
             `the node chose unsupported protocol version ${frame.protocol}`,
           )
-        this.#relaxedReads = (frame.features & FEATURE_RELAXED_READS) !== 0
         this.#features = frame.features
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
-        this.#supportsTokens = (frame.features & FEATURE_TOKENS) !== 0
-        this.#supportsNearCache = (frame.features & FEATURE_NEAR_CACHES) !== 0
         this.#links.map(frame.map)
         return this.#welcomed(frame.features)
       case 'unwelcome':
@@ -394,9 +395,9 @@ export class NodeLink implements Destination {
       this.#waitingSince ??= sentAt
       for (const request of requests) {
         this.#lastRequestId += 1
-        if (!this.#relaxedReads) request.how = null
+        if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
         if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
-        if (!this.#supportsNearCache) request.near = null
+        if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
         request.isMarked = request.settles && this.supportsMoves
         request.markSent(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)
@@ -429,7 +430,7 @@ export class NodeLink implements Destination {
     const { sentAt } = request
     if (reply.type !== 'answers') {
       const leaderTime = reply.type === 'refused' ? reply.leaderTime : undefined
-      const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.#lastContactAt }
+      const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.lastContactAt }
       for (const call of this.end(request)) {
         if (!call.awaits(request)) continue
         if (reply.type === 'refused') this.#calls.refused(call, request, reply, reply.leader, time)
@@ -441,8 +442,8 @@ export class NodeLink implements Destination {
     const fault = validateReply(reply, request, stale)
     if (fault !== null) throw new QuorateError('BAD_FRAME', 'unknown', fault)
     const calls = this.end(request)
-    const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#lastContactAt }
-    if (stale) this.#calls.staleReadReplied(this.address, this.#lastContactAt - sentAt)
+    const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.lastContactAt }
+    if (stale) this.#calls.staleReadReplied(this.address, this.lastContactAt - sentAt)
     else this.#calls.leaderReplied(request, time)
     // Ignore a near cache lease granted on a closing link, because its invalidations would never be read.
     const near = this.isReady ? this.#near : null

@@ -2,8 +2,10 @@
 import {
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
+  type ReadCorrection,
   RequestsWriter,
   SCAN_REQUEST_BYTES_MAX,
+  encodeClientFrame,
   encodeSection,
   limits,
 } from '@quorate/protocol'
@@ -90,3 +92,6 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     })
   }
 }
+
+export const correctionFrame = (correction: ReadCorrection): Uint8Array =>
+  encodeClientFrame({ type: 'readCorrection', ...correction })

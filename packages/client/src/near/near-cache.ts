@@ -7,6 +7,7 @@ import {
   decodeTaggedValue,
   type GroupId,
   isPlaceholder,
+  isTagStateKey,
   ownedCopy,
   type TaggedValue,
 } from '@quorate/protocol'
@@ -61,6 +62,8 @@ export class NearCacheEntry extends CachedValue {
   readonly answer: AppliedAnswer
   readonly tagged: TaggedValue | null
   readonly group: GroupId
+  /** Whether the key holds the state of a tag, whose reads are left out of the hit rate. */
+  readonly isTagState: boolean
   /** The entry's size in memory, excluding its decoded value. */
   readonly encodedBytes: number
   /** The size charged against the cache's limit. Invariant: 0 once the entry has been removed from the cache. */
@@ -80,6 +83,7 @@ export class NearCacheEntry extends CachedValue {
 
   constructor(
     cache: NearCache,
+    name: string,
     { answer, group, currentAt, currentAtWall, nearLease }: FetchedAnswer,
     bytes: number,
   ) {
@@ -89,6 +93,7 @@ export class NearCacheEntry extends CachedValue {
     this.answer = copyOf(answer, (value) => new Uint8Array(value))
     this.tagged = taggedIn(this.answer)
     this.group = group
+    this.isTagState = name.includes('\0') && isTagStateKey(Buffer.from(name))
     this.encodedBytes = bytes
     this.bytes = bytes
     this.currentAt = currentAt
@@ -104,6 +109,8 @@ export class NearCacheEntry extends CachedValue {
 export class NearCache {
   /** Hits that no renewal will report: stale reads, and the last reads under a lease that has ended. The next request carries them. */
   unreportedReads = 0
+  /** How many of `unreportedReads` were reads of tag state. */
+  unreportedStateReads = 0
   /** Keyed by `nearName`, in eviction order: the first entries are evicted next unless they were recently used. */
   readonly #cached = new Map<string, NearCacheEntry>()
   readonly #clock: ClientRuntime['clock']
@@ -155,7 +162,7 @@ export class NearCache {
     const bytes = name.length + size + OVERHEAD_BYTES + parsedTagBytes(answer)
     if (bytes > this.#bytesMax) return
     this.#evictFor(bytes)
-    const cached = new NearCacheEntry(this, { ...fetched, nearLease }, bytes)
+    const cached = new NearCacheEntry(this, name, { ...fetched, nearLease }, bytes)
     cached.pauseMs = before?.pauseMs ?? 0
     cached.pausedUntil = before?.pausedUntil ?? -Infinity
     this.#cached.set(name, cached)

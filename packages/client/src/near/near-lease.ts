@@ -14,6 +14,8 @@ export class NearLease {
   readonly group: GroupId
   /** The number of near cache hits since the last renewal request. */
   reads = 0
+  /** How many of `reads` were reads of tag state. */
+  stateReads = 0
   /** The leader's log time in the latest grant or renewal. */
   leaderTime = 0
   /** The send time of the latest confirmed request. The lease is measured from sending, because the response may be delayed arbitrarily. */

@@ -9,6 +9,7 @@ import {
   type NearFrame,
   type NearNotice,
   QuorateError,
+  type ReadCorrection,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NearReadOptions, Request } from '../calls/call.ts'
@@ -24,10 +25,15 @@ const UNUSED_MS = 10_000
 
 type Answers = Extract<ClientReply, { type: 'answers' }>
 
+interface CorrectedNode {
+  correct(correction: ReadCorrection): void
+}
+
 export class NearLink {
   readonly #runtime: ClientRuntime
   readonly #cache: NearCache
   readonly #connection: { send(frame: Uint8Array): void }
+  readonly #node: CorrectedNode
   /** Keyed by holder id. Invariant: contains at most one lease per shard, and no ended leases. */
   readonly #nearLeases = new Map<number, NearLease>()
   /** The send times of the renewals that are recent enough to extend a lease, by renewal number. */
@@ -39,10 +45,16 @@ export class NearLink {
   #usedAt = -Infinity
   #timer: Timer | null = null
 
-  constructor(runtime: ClientRuntime, cache: NearCache, connection: { send(frame: Uint8Array): void }) {
+  constructor(
+    runtime: ClientRuntime,
+    cache: NearCache,
+    connection: { send(frame: Uint8Array): void },
+    node: CorrectedNode,
+  ) {
     this.#runtime = runtime
     this.#cache = cache
     this.#connection = connection
+    this.#node = node
   }
 
   /** Processes a reply's grant, which also renews the lease. Returns the lease, or null if the reply has no grant. */
@@ -133,11 +145,14 @@ export class NearLink {
     if ((nodeFeatures & FEATURE_NEAR_READ_COUNTS) === 0) return 0
     const reads = this.#cache.unreportedReads
     this.#cache.unreportedReads = 0
+    this.#takeBack(this.#cache.unreportedStateReads)
+    this.#cache.unreportedStateReads = 0
     return reads
   }
 
   #end(nearLease: NearLease): void {
     this.#cache.unreportedReads += nearLease.reads
+    this.#cache.unreportedStateReads += nearLease.stateReads
     nearLease.end()
     this.#nearLeases.delete(nearLease.id)
   }
@@ -153,9 +168,12 @@ export class NearLink {
     const { clock } = this.#runtime
     const sent = { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
     let reads = 0
+    let stateReads = 0
     for (const nearLease of this.#nearLeases.values()) {
       reads += nearLease.reads
+      stateReads += nearLease.stateReads
       nearLease.reads = 0
+      nearLease.stateReads = 0
     }
     if (reads > 0) this.#usedAt = sent.sentAt
     if (this.#nearLeases.size === 0 || sent.sentAt - this.#usedAt >= UNUSED_MS) return
@@ -164,7 +182,13 @@ export class NearLink {
     this.#lastRenewal += 1
     this.#renewals.set(this.#lastRenewal, sent)
     this.#send({ type: 'renew', renewal: this.#lastRenewal, reads })
+    this.#takeBack(stateReads)
     this.#renewLater()
+  }
+
+  /** Takes reads of tag state out of the hit rate. The correction travels with the report of these reads, so that a sample sees both. */
+  #takeBack(stateReads: number): void {
+    if (stateReads > 0) this.#node.correct({ falseHits: stateReads, falseMisses: 0, unseenMisses: 0 })
   }
 
   #send(frame: NearFrame): void {

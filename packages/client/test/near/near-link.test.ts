@@ -6,6 +6,7 @@ import {
   NODE_FEATURES,
   limits,
   type NearNotice,
+  tagStatePrefix,
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
@@ -40,8 +41,9 @@ class Near {
   readonly link = this.connect()
 
   connect(): NearLink {
-    return new NearLink(this.#runtime, this.cache, {
-      send: (frame) => void this.sent.push(decodeClientFrame(frame)),
+    const connection = { send: (frame: Uint8Array) => void this.sent.push(decodeClientFrame(frame)) }
+    return new NearLink(this.#runtime, this.cache, connection, {
+      correct: (correction) => void this.sent.push({ type: 'readCorrection', ...correction }),
     })
   }
 
@@ -204,4 +206,18 @@ test('near-cache hits of an ended lease are reported once, and only to a node th
   const link = near.connect()
   const nodes = [NODE_FEATURES & ~FEATURE_NEAR_READ_COUNTS, NODE_FEATURES, NODE_FEATURES]
   expect(nodes.map((features) => link.takeUnreportedReads(features))).toEqual([0, 2, 0])
+})
+
+test('near-cache reads of tag state are reported like other hits, and taken back at the same moment', async () => {
+  const near = new Near()
+  const state = `${tagStatePrefix('é')}tag/news`
+  for (const name of ['k', state]) near.grant(name)
+  for (const name of ['k', state, state]) near.read(name)
+  await near.time.run(TRUST_MS / 2)
+  expect(near.sent.splice(0)).toMatchObject([{ reads: 3 }, { type: 'readCorrection', falseHits: 2 }])
+  for (const name of ['k', state]) near.read(name)
+  near.link.close()
+  const link = near.connect()
+  expect([link.takeUnreportedReads(NODE_FEATURES), link.takeUnreportedReads(NODE_FEATURES)]).toEqual([2, 0])
+  expect(near.sent).toMatchObject([{ type: 'readCorrection', falseHits: 1 }])
 })

@@ -53,6 +53,12 @@ export class FrameGenerator {
       () => ({ type: 'renew', renewal: this.#positive(), reads: this.#positive() }),
       () => ({ type: 'invalidationAck', upTo: this.#positive() }),
       () => ({ type: 'release', holders: this.#some(limits.releasedHolders, 8, () => this.#positive()) }),
+      () => ({
+        type: 'readCorrection',
+        falseHits: this.#positive(),
+        falseMisses: 0,
+        unseenMisses: this.#positive(),
+      }),
       () => this.#watch(),
       () => ({ type: 'unwatch', stream: 1 + random.below(3) }),
     )

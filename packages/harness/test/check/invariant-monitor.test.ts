@@ -90,6 +90,8 @@ const shard: ShardStatus = {
   bytesMax: 0,
   hits: 0,
   misses: 0,
+  internalHits: 0,
+  internalMisses: 0,
   evictions: 0,
   expiries: 0,
   lastVersion: 0,

@@ -40,6 +40,7 @@ export function collectNodeMetrics(
       requests: clients?.counts.requests ?? [],
       operations: clients?.counts.operations ?? { read: 0, write: 0 },
       durations: clients?.counts.durations ?? noDurations,
+      ...(clients?.counts.corrections ?? { falseHits: 0, falseMisses: 0, unseenMisses: 0 }),
     },
     overloads: deps.overloads.byReason,
     near: deps.nearClients.metrics,

@@ -92,11 +92,12 @@ export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
 }
 
 function clientsStatus(clients: ClientCounts | null): NonNullable<NodeStatus['clients']> {
-  const { operations, durations } = clients?.counts ?? new RequestCounts()
+  const { operations, durations, corrections } = clients?.counts ?? new RequestCounts()
   return {
     connections: clients?.connections ?? 0,
     reads: operations.read,
     writes: operations.write,
+    ...corrections,
     durations: { boundsMs: durationBoundsMs, ...durations },
   }
 }

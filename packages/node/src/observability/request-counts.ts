@@ -1,5 +1,5 @@
 // Counts the client requests to this node since it started, by kind and outcome. Counting allocates nothing.
-import { type ClientReply, type ClientRequest, errorCodes } from '@quorate/protocol'
+import { type ClientReply, type ClientRequest, errorCodes, type ReadCorrection } from '@quorate/protocol'
 import { DurationHistogram } from '@quorate/storage'
 import type { RequestCount, RequestDurations, RequestKind, RequestOutcome } from '../status.ts'
 
@@ -15,6 +15,7 @@ export class RequestCounts {
     write: new Float64Array(outcomes.length),
   }
   readonly #operations: Record<RequestKind, number> = { read: 0, write: 0 }
+  readonly #corrections = { falseHits: 0, falseMisses: 0, unseenMisses: 0 }
 
   readonly #durations: Readonly<Record<Exclude<ClientRequest['type'], 'program'>, DurationHistogram>> = {
     read: new DurationHistogram(),
@@ -38,6 +39,17 @@ export class RequestCounts {
     const counts = this.#requests[kind]
     counts[index] = (counts[index] ?? 0) + 1
     if (reply.type === 'answers') this.#operations[kind] += reply.answers.length
+  }
+
+  correct({ falseHits, falseMisses, unseenMisses }: ReadCorrection): void {
+    this.#corrections.falseHits += falseHits
+    this.#corrections.falseMisses += falseMisses
+    this.#corrections.unseenMisses += unseenMisses
+  }
+
+  /** The sums of the corrections that clients have sent for the hit rate. */
+  get corrections(): ReadCorrection {
+    return { ...this.#corrections }
   }
 
   /** Number of keys read and commands executed. One request may contain many. */

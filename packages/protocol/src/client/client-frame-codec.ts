@@ -56,6 +56,10 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
       return decodableFrame(packFrame(clientFrameTypes.status, [frame.requestId]), decodeClientFrame)
     case 'admin':
       return decodableFrame(encodeAdmin(frame), decodeClientFrame)
+    case 'readCorrection': {
+      const fields = [frame.falseHits, frame.falseMisses, frame.unseenMisses]
+      return decodableFrame(packFrame(clientFrameTypes.readCorrection, fields), decodeClientFrame)
+    }
     case 'claims':
       return encodeGrants(clientFrameTypes.claims, frame.grants)
     case 'locks':
@@ -96,6 +100,15 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
     }
     case clientFrameTypes.admin:
       return decodeAdmin(bytes)
+    case clientFrameTypes.readCorrection: {
+      const fields = new FieldReader(unpackFrame(bytes), 3)
+      return {
+        type: 'readCorrection',
+        falseHits: fields.natural(),
+        falseMisses: fields.natural(),
+        unseenMisses: fields.natural(),
+      }
+    }
     case clientFrameTypes.claims:
       return { type: 'claims', grants: decodeGrants(bytes) }
     case clientFrameTypes.operate: {

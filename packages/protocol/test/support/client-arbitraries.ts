@@ -136,6 +136,12 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
     fc.record({ type: fc.constant('release' as const), holders: fc.array(positive, { maxLength: 5 }) }),
   ),
   fc.record({ type: fc.constant('copy' as const), requestId: natural, request: copyRequest }),
+  fc.record({
+    type: fc.constant('readCorrection' as const),
+    falseHits: natural,
+    falseMisses: natural,
+    unseenMisses: natural,
+  }),
   fc
     .tuple(protocolRange, fc.option(identity), features)
     .map(([range, clusterId, bits]) => ({ type: 'hello' as const, ...range, clusterId, features: bits })),

@@ -1,6 +1,6 @@
 // Reads individual keys from memory or from the store (rule 27). shard-read.ts describes how the host drives a read.
 import type { Answer, Position } from '@quorate/protocol'
-import { limits, slotOf, valueLength } from '@quorate/protocol'
+import { hasTagStateMark, isPlaceholder, limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, isExpired } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
@@ -122,23 +122,31 @@ export class PointReads {
         return { type: 'tick', t }
     const answers: Answer[] = []
     let position: Position | null = null
-    for (const { slot, result = absent } of lookups) {
+    for (const { key, slot, result = absent } of lookups) {
       const { state, epoch } = this.#slots.ownerOf(slot)
       if (position === null || position.epoch !== epoch) position = { epoch, version, t }
       answers.push(
-        isServed(state) ? this.#answer(result, position) : { type: 'refused', code: 'MOVED', position },
+        isServed(state) ? this.#answer(key, result, position) : { type: 'refused', code: 'MOVED', position },
       )
     }
     return { type: 'answers', answers }
   }
 
-  #answer(found: ReadResult, position: Position): Answer {
+  #answer(key: Uint8Array, found: ReadResult, position: Position): Answer {
     const result = hasExpired(found, position.t) ? absent : found
     if (result.type === 'absent') this.#counts.misses += 1
     else this.#counts.hits += 1
+    if (isInternal(key, result))
+      this.#counts[result.type === 'absent' ? 'internalMisses' : 'internalHits'] += 1
     return { type: 'applied', position, result }
   }
 }
+
+/** Whether a read concerns a fill lease or the state of a tag. That state is an integer, so a hit of other bytes never looks at its key. */
+const isInternal = (key: Uint8Array, result: ReadResult): boolean =>
+  result.type === 'entry' && result.value.type === 'bytes'
+    ? isPlaceholder(result.value.bytes)
+    : hasTagStateMark(key)
 
 const hasExpired = (result: ReadResult, t: number): boolean =>
   result.type === 'entry' && isExpired(result.expiresAt, t)

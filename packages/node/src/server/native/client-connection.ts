@@ -171,6 +171,7 @@ export class ClientConnection {
     if (frame.type === 'operate') return this.#operator.operate(frame, caller)
     if (frame.type === 'locks') return this.#lock(frame.requests, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
+    if (frame.type === 'readCorrection') return this.#deps.counts.correct(frame)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
     if (frame.type !== 'requests')

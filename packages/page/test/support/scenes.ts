@@ -1,0 +1,288 @@
+// What the page knows of a cluster that is healthy, degraded, unreachable or empty: its samples, its events, and its server's answers.
+import type {
+  CacheActivity,
+  CacheTotals,
+  ClusterOverview,
+  CopyOverview,
+  EntryDetails,
+  EntryPage,
+  EntryRow,
+  HotReport,
+  LoggedEvent,
+  ShardOverview,
+} from '../../src/index.ts'
+import type { ClientsReport } from '../../src/reports.ts'
+import { appendSample, type Sample } from '../../src/time-series.ts'
+import { node, overview } from '../fixtures.ts'
+
+export interface Scene {
+  readonly samples: readonly Sample[]
+  readonly events: readonly LoggedEvent[]
+  /** By path below `/page/`. */
+  readonly answers: {
+    readonly entries?: EntryPage | Response
+    readonly entry?: EntryDetails | Response | null
+    readonly hot?: readonly HotReport[] | Response
+    readonly clients?: readonly ClientsReport[] | Response
+  }
+}
+
+const MIB = 2 ** 20
+
+export const samplesOf = (...pictures: readonly ClusterOverview[]): readonly Sample[] =>
+  pictures.reduce<readonly Sample[]>(
+    (all, picture, at) => appendSample(all, { at: 1_800_000_000 + at, picture }),
+    [],
+  )
+
+const copy = (name: string, role: CopyOverview['role'], lag: number | null = 0): CopyOverview => ({
+  node: name,
+  role,
+  lag,
+})
+
+export const shard = (number: number, fields: Partial<ShardOverview> = {}): ShardOverview => ({
+  shard: number,
+  leader: 'n1',
+  term: 3,
+  slots: 8_192,
+  slotsPlanned: 8_192,
+  keys: 6_000,
+  bytes: 32 * MIB,
+  copies: [copy('n1', 'leader'), copy('n2', 'follower', 2)],
+  ...fields,
+})
+
+const counts = { hits: 0, nearHits: 0, misses: 0, evictions: 0, expiries: 0 }
+const noTotals: CacheTotals = { ...counts, keys: 0, bytes: 0, maxBytes: 0, databases: [] }
+const idle: CacheActivity = { ...counts, seconds: 1, reads: 0, writes: 0, p50Ms: null, p99Ms: null }
+
+const busy = node('n1', {
+  leads: 2,
+  readsPerSecond: 700,
+  writesPerSecond: 50,
+  requestMs: 1.5,
+  busy: 0.25,
+  diskMs: 2,
+  memoryBytes: 90 * MIB,
+  memoryBytesMax: 512 * MIB,
+})
+
+export const well: ClusterOverview = overview([busy, node('n2', { leads: 0, memoryBytes: 80 * MIB })], {
+  checks: 24,
+  shards: 2,
+  servedShards: 2,
+  servedBy: 'n1',
+  placement: [shard(1), shard(2)],
+  totals: {
+    ...noTotals,
+    keys: 12_000,
+    bytes: 64 * MIB,
+    maxBytes: 128 * MIB,
+    evictions: 17,
+    databases: [{ database: 16, bytes: 9 * MIB, bytesMax: 10 * MIB }],
+  },
+  activity: {
+    seconds: 2,
+    reads: 1_400,
+    writes: 100,
+    hits: 1_200,
+    nearHits: 200,
+    misses: 400,
+    evictions: 6,
+    expiries: 8,
+    p50Ms: 0.8,
+    p99Ms: 4.2,
+  },
+})
+
+const unreported = {
+  leads: 0,
+  readsPerSecond: null,
+  writesPerSecond: null,
+  requestMs: null,
+  busy: null,
+  diskMs: null,
+  memoryBytes: null,
+}
+
+const troubled: ClusterOverview = {
+  ...well,
+  servedShards: 1,
+  findings: [
+    {
+      level: 'wrong',
+      node: 'n2',
+      what: 'n2 is unreachable',
+      means: 'Shard 2 has no majority.',
+      do: 'start it, or: quorate node remove n2',
+    },
+    { level: 'advice', what: 'n3 lags', means: 'It is catching up.', do: 'wait' },
+  ],
+  nodes: [
+    { ...busy, zone: 'a', isDiskFull: true },
+    node('n2', { ...unreported, zone: 'b', state: 'unreachable' }),
+    node('n3', { zone: 'b', machine: 'm3' }),
+  ],
+  placement: [
+    shard(1, { slotsPlanned: 9_000, copies: [copy('n1', 'leader'), copy('n3', 'learner', 450)] }),
+    shard(2, {
+      leader: null,
+      slotsPlanned: 7_384,
+      copies: [copy('n1', 'follower'), copy('n2', 'down', null)],
+    }),
+  ],
+  slotMoves: { left: 808, done: 192, moves: [{ from: 2, to: 1 }] },
+  activity: idle,
+}
+
+const event = (level: string, code: string, fields: object = {}): LoggedEvent => ({
+  level,
+  time: '2027-01-15T08:00:00.000Z',
+  node: 'n1',
+  code,
+  ...fields,
+})
+
+export const row = (name: string, fields: Partial<EntryRow> = {}): EntryRow => ({
+  id: Buffer.from(name).toString('hex'),
+  name,
+  isBinary: false,
+  database: 0,
+  type: 'object',
+  bytes: 2_048,
+  leftMs: 600_000,
+  ...fields,
+})
+
+export const details = (fields: Partial<EntryDetails> = {}): EntryDetails => ({
+  ...row('user:1'),
+  version: 41,
+  slot: 77,
+  shard: 2,
+  isPinned: false,
+  tags: ['users'],
+  value: { format: 'json', text: '{"name":"Ada"}', isCut: false },
+  members: null,
+  ...fields,
+})
+
+export const nothingHot: HotReport = {
+  node: 'n1',
+  seconds: 5,
+  shards: [1, 2],
+  operations: 0,
+  busiestKeys: [],
+  busiestPrefixes: [],
+  entries: 0,
+  entriesSeen: 0,
+  largestKeys: [],
+  largestPrefixes: [],
+}
+
+const client = {
+  protocol: 'native',
+  address: '10.0.0.7:5001',
+  token: 'web',
+  connectedMsAgo: 45_000,
+  underWay: 2,
+  done: 1_500,
+}
+
+const failure = (): Response => new Response('shard 2 has no leader', { status: 503 })
+
+export const scenes: Readonly<Record<'healthy' | 'degraded' | 'unreachable' | 'empty', Scene>> = {
+  healthy: {
+    samples: samplesOf({ ...well, activity: null }, well, well),
+    events: [event('info', 'leads', { group: 2 }), event('info', 'cluster_formed')],
+    answers: {
+      entries: {
+        rows: [row('user:1'), row('visits', { type: 'number', bytes: 9, leftMs: null })],
+        next: null,
+        scanned: 2,
+        progress: 1,
+      },
+      entry: details(),
+      hot: [
+        {
+          ...nothingHot,
+          operations: 3_750,
+          busiestKeys: [
+            { key: 'user:1', operations: 500 },
+            { key: '\0db3\0cart', operations: 50 },
+          ],
+          busiestPrefixes: [{ prefix: 'user:', operations: 2_000 }],
+          entries: 12_000,
+          entriesSeen: 6_000,
+          largestKeys: [{ key: 'report', bytes: MIB }],
+          largestPrefixes: [{ prefix: 'page:', bytes: 20 * MIB }],
+        },
+      ],
+      clients: [
+        {
+          node: 'n1',
+          connections: 2,
+          clients: [
+            { ...client, protocol: 'redis', address: '10.0.0.8:5002', token: null, done: 3, heldMs: 4_000 },
+            client,
+          ],
+        },
+      ],
+    },
+  },
+  degraded: {
+    samples: samplesOf(well, troubled),
+    events: [
+      event('warn', 'peer_lost', { name: 'n2' }),
+      event('error', 'disk_full', { free: { bytes: 0 } }),
+      event('info', 'stopping'),
+    ],
+    answers: { entries: failure(), entry: failure(), hot: failure(), clients: failure() },
+  },
+  // The server of `quorate dev` still answers when all its nodes are gone.
+  unreachable: {
+    samples: samplesOf(
+      overview([node('n1', { ...unreported, state: 'unreachable' })], {
+        findings: [
+          { level: 'wrong', what: 'no node answers', means: 'Connection refused.', do: 'start the nodes' },
+        ],
+        checks: 0,
+        shards: 0,
+        servedShards: 0,
+        demo: {
+          processes: [{ name: 'n1', order: 'start' }],
+          load: { isOn: true, done: 1_200, failed: 3, waitingMs: 2_500 },
+        },
+      }),
+    ),
+    events: [],
+    answers: { entries: failure(), hot: [], clients: [] },
+  },
+  empty: {
+    samples: samplesOf(
+      overview([node('n1')], {
+        checks: 24,
+        shards: 1,
+        servedShards: 1,
+        totals: noTotals,
+        activity: idle,
+        placement: [
+          shard(1, {
+            keys: 0,
+            bytes: 0,
+            slots: 16_384,
+            slotsPlanned: 16_384,
+            copies: [copy('n1', 'leader')],
+          }),
+        ],
+      }),
+    ),
+    events: [],
+    answers: {
+      entries: { rows: [], next: null, scanned: 0, progress: 1 },
+      entry: null,
+      hot: [nothingHot],
+      clients: [{ node: 'n1', connections: 0, clients: [] }],
+    },
+  },
+}

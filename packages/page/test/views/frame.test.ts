@@ -1,0 +1,252 @@
+// @vitest-environment happy-dom
+// Renders every view of `viewTitles` for every scene, because the compiler cannot check the props in `htm` templates.
+import { describe, expect, test, vi } from 'vitest'
+import { type ViewName, viewTitles } from '../../src/route.ts'
+import { element, flaws, show, texts } from '../support/browser.ts'
+import { node } from '../fixtures.ts'
+import { details, nothingHot, row, samplesOf, type Scene, scenes, shard, well } from '../support/scenes.ts'
+
+type SceneName = keyof typeof scenes
+
+/** The text of the elements that match each selector. The rows of a table have ` | ` between their cells. */
+type Content = Readonly<Record<string, readonly unknown[]>>
+
+const TILES = '.tile'
+const CHARTS = '.chart header'
+const TITLES = '.panel:not(.chart) h2'
+const ALERTS = '[role=alert]'
+const EMPTY = '.empty b'
+const NO_LEADER = ['shard 2 has no leader']
+const anyText = expect.stringMatching(/\d/)
+
+const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>> = {
+  overview: {
+    healthy: {
+      [TILES]: [
+        'Keys 12,000 internal keys included',
+        'Size 64 MiB 50 % of 128 MiB',
+        'Hit rate 75 % in the last minute',
+        'Operations/s 850 50 writes/s',
+        'Latency, p99 4.2 ms median 0.8 ms',
+        'Evictions 17 3 per second',
+      ],
+      '.databases li': ['Database 16 9.0 MiB of 10 MiB, never evicted'],
+      [TITLES]: ['2 nodes, 2 shards', 'Recent events'],
+      '.node': ['n1 1 2 750 ops/s · 90 MiB', 'n2 1 2 0 ops/s · 80 MiB'],
+      '.health header > a': ['All events'],
+      '.event > bdi': ['leads shard 2 now', 'has formed the cluster'],
+      [CHARTS]: [
+        'Ops/s reads 700 writes 50 near 100',
+        'Hit rate hits 75 %',
+        'Latency p50 0.8 ms p99 4.2 ms',
+        'Keys keys 12k',
+        'Size used 64 MiB limit 128 MiB',
+        'Removals/s expired 4 evicted 3',
+      ],
+    },
+    degraded: {
+      '.groups h3': ['zone a', 'zone b'],
+      '.node': ['n1 1 2 disk full', 'n2 2 unreachable', 'n3 1 lag 450 0 ops/s · 1 B · m3'],
+      'footer.moving': ['192 of 1,000 slots moved shard 2 → 1'],
+      '.finding': [
+        'Problem n2 is unreachable Shard 2 has no majority. Fix: start it, or: quorate node remove n2 Copy',
+        'Advice n3 lags It is catching up. Fix: wait',
+      ],
+      '.annotations b': ['n2 down', 'n3 up', 'replica move', 'slot move'],
+    },
+    unreachable: {
+      '.tile .value': ['–', '–', '–', '–', '–', '–'],
+      '.load': ['1,200 succeeded 3 failed waiting 2 s Demo load'],
+      '.node': ['n1 Start unreachable'],
+    },
+    empty: { '.tile .value': ['0', '0 B', '–', '0', '–', '0'], '.node': ['n1 1 0 ops/s · 1 B'] },
+  },
+  cluster: {
+    healthy: {
+      [TITLES]: ['2 nodes, 2 shards', 'Shards', 'Nodes'],
+      '.legend:has(.copy)': ['leader follower catching up down'],
+      '[aria-label=Shards] tbody tr': [
+        '1 | n1 | n1 n2 | 8,192 | 6,000 | 32 MiB | 3 | 2',
+        '2 | n1 | n1 n2 | 8,192 | 6,000 | 32 MiB | 3 | 2',
+      ],
+      '[aria-label=Nodes] tbody tr': [
+        'n1 | serving | 2 | 700 | 50 | 1.5 ms | 25 % | 2 ms | 90 MiB of 512 MiB',
+        'n2 | serving | 0 | 0 | 0 | 1 ms | 0 % | 1 ms | 80 MiB',
+      ],
+      [CHARTS]: [
+        'Reads/s n1 700 n2 0',
+        'Writes/s n1 50 n2 0',
+        'Mean latency n1 1.5 ms n2 1 ms',
+        'Event loop utilization n1 25 % n2 0 %',
+        'Disk write latency n1 2 ms n2 1 ms',
+        'Memory n1 90 MiB n2 80 MiB',
+      ],
+    },
+    degraded: {
+      '[aria-label=Shards] tbody tr': [
+        '1 | n1 | n1 n3 lag 450 | 8,192 → 9,000 | 6,000 | 32 MiB | 3 | 450',
+        '2 | none | n1 n2 | 8,192 → 7,384 | 6,000 | 32 MiB | 3 | 0',
+      ],
+      '[aria-label=Nodes] .badge': ['disk full', 'unreachable', 'serving'],
+    },
+    unreachable: { '[aria-label=Nodes] tbody tr': ['n1 | unreachable | 0 | – | – | – | – | – | –'] },
+    empty: { '[aria-label=Shards] tbody tr': ['1 | n1 | n1 | 16,384 | 0 | 0 B | 3 | 0'] },
+  },
+  keys: {
+    healthy: {
+      'tbody tr': ['object | user:1 | 10 min | 2.0 KiB', 'number | visits | – | 9 B'],
+      '.key-list footer': ['2 keys · search complete'],
+      [EMPTY]: ['No key selected'],
+    },
+    degraded: { [ALERTS]: NO_LEADER },
+    unreachable: { [ALERTS]: NO_LEADER },
+    empty: { [EMPTY]: ['No keys found', 'No key selected'] },
+  },
+  hot: {
+    healthy: {
+      '.caption p': [
+        '750 operations per second in 2 shards led by n1. Sizes come from 50 % of the entries, and include the key and 64 bytes.',
+      ],
+      '.rankings > *': [
+        'Busiest keys user:1 100/s db 3 cart 10/s',
+        'Busiest prefixes user: 400/s',
+        'Largest keys report 1.0 MiB',
+        'Largest prefixes page: 20 MiB',
+      ],
+    },
+    degraded: { [ALERTS]: NO_LEADER },
+    unreachable: { '.caption p': [expect.stringMatching(/^Nothing was counted/)] },
+    empty: { [EMPTY]: ['None', 'None', 'None', 'None'] },
+  },
+  clients: {
+    healthy: {
+      [TITLES]: ['2 connections to n1'],
+      'input[aria-label="Filter clients"]': [''],
+      'tbody tr': [
+        '10.0.0.7:5001 | n1 | 1,500 | native | web | 2 | – | 45 s',
+        '10.0.0.8:5002 | n1 | 3 | redis | – | 2 | 4 s | 45 s',
+      ],
+    },
+    degraded: { [ALERTS]: NO_LEADER },
+    unreachable: { [TITLES]: ['0 connections to all nodes'] },
+    empty: { [EMPTY]: ['No matching clients'] },
+  },
+  events: {
+    healthy: {
+      '.panel header': ['2 events on n1 Warnings and errors'],
+      // The time depends on the machine's zone and locale.
+      time: [anyText, anyText],
+      'td.wide': ['leads shard 2 now', 'has formed the cluster'],
+    },
+    degraded: {
+      'td .badge': ['warn', 'error', 'info'],
+      'td.wide': ['has lost a connection to n2', 'disk full free={"bytes":0}', 'is stopping'],
+      'td code': ['peer_lost', 'disk_full', 'stopping'],
+    },
+    unreachable: { [TITLES]: ['0 events on all nodes'] },
+    empty: { [EMPTY]: ['No matching events'] },
+  },
+}
+
+const verdicts: Readonly<Record<SceneName, string>> = {
+  healthy: 'All is well: 24 checks found nothing wrong',
+  degraded: '1 thing is wrong, and 1 of 2 shards is served',
+  unreachable: '1 thing is wrong',
+  empty: 'All is well: 24 checks found nothing wrong',
+}
+
+function expectContent(content: Content): void {
+  expect(flaws()).toEqual([])
+  expect(Object.keys(content)).not.toEqual([])
+  expect(Object.fromEntries(Object.keys(content).map((selector) => [selector, texts(selector)]))).toEqual(
+    content,
+  )
+}
+
+const answering = (answers: Scene['answers']): Scene => ({
+  ...scenes.healthy,
+  answers: { ...scenes.healthy.answers, ...answers },
+})
+
+describe.each(Object.keys(viewTitles) as ViewName[])('the view "%s"', (view) => {
+  test.each(Object.keys(scenes) as SceneName[])('shows the data of a cluster that is %s', async (scene) => {
+    expect(contents, 'a new view needs its expected content').toHaveProperty([view, scene])
+    await show(`#/${view}`, scenes[scene])
+    expectContent({
+      h1: [viewTitles[view]],
+      '[aria-current=page]': [viewTitles[view]],
+      '.verdict': [verdicts[scene]],
+    })
+    expectContent(contents[view][scene])
+  })
+})
+
+test('the hot keys view says 100 % if a node has seen more entries than it has left', async () => {
+  await show('#/hot', answering({ hot: [{ ...nothingHot, entries: 1_000, entriesSeen: 1_002 }] }))
+  expectContent({ '.caption p': [expect.stringContaining('from 100 % of the entries')] })
+})
+
+test('the key browser shows the facts and the value of the chosen key', async () => {
+  const { id } = row('user:1')
+  expect(await show(`#/keys?key=${id}`, scenes.healthy)).toContain(`/page/entry?id=${id}&from=`)
+  expectContent({
+    '[aria-current=true]': ['user:1'],
+    '.entry h2': ['object user:1'],
+    '.facts dd': ['2.0 KiB', '10 min', '41', '2', '77', 'yes', 'users'],
+    '[aria-label=Value]': ['{ "name" : "Ada" }'],
+  })
+})
+
+test('the key browser links to the neighbouring pages of keys and of members', async () => {
+  const members = { length: 250, columns: ['Field', 'Value'], rows: [['name', 'Ada']], next: 'm2' }
+  const rows = Array.from({ length: 100 }, (_, at) => row(`user:${at}`))
+  const entries = { rows, next: 'k2', scanned: 400, progress: 0.25 }
+  await show(
+    '#/keys?cursor=k1&key=ab&from=m1',
+    answering({ entries, entry: details({ type: 'hash', value: null, members }) }),
+  )
+  expectContent({
+    '.members tbody tr': ['name | Ada'],
+    footer: ['100 keys of 400 scanned · 25 % of the slots searched First Next', '1 of 250 First Next'],
+  })
+  expect([...document.querySelectorAll('a[rel]')].map((link) => link.getAttribute('href'))).toEqual([
+    '#/keys?key=ab&from=m1',
+    '#/keys?cursor=k2&key=ab&from=m1',
+    '#/keys?cursor=k1&key=ab',
+    '#/keys?cursor=k1&key=ab&from=m2',
+  ])
+})
+
+test('the cluster view draws a large cluster as squares, and finds a node by its name', async () => {
+  const nodes = Array.from({ length: 20 }, (_, at) => node(`n${at + 1}`))
+  const placement = Array.from({ length: 40 }, (_, at) => shard(at + 1))
+  await show('#/cluster?node=n2', { ...scenes.healthy, samples: samplesOf({ ...well, nodes, placement }) })
+  expectContent({
+    '.squares a': nodes.map(() => ''),
+    '.panel:has(> .nodes) h2': ['Matching nodes'],
+    'input[aria-label="Find a node"]': [''],
+    '.node b': ['n2'],
+    '.node a': ['+8'],
+    'button.small': ['Show all 40'],
+  })
+})
+
+test.each(['overview', 'cluster'])(
+  'the buttons in the view "%s" send their orders to `quorate dev`',
+  async (view) => {
+    const onAction = vi.fn<(path: string) => void>()
+    await show(`#/${view}`, scenes.unreachable, { onAction })
+    for (const selector of ['.load input', '#add-shard', 'button.start']) element(selector).click()
+    expect(onAction.mock.calls.flat()).toEqual(['load?on=false', 'add-shard', 'start?node=n1'])
+  },
+)
+
+test('the frame keeps the last data and says why if the server has stopped answering', async () => {
+  await show('#/overview', scenes.healthy, { fault: 'The server is not responding' })
+  expectContent({
+    [ALERTS]: ['The server is not responding'],
+    '.source': ['Served by n1 Not connected'],
+    '.verdict': [],
+    '.outdated .node b': ['n1', 'n2'],
+  })
+})

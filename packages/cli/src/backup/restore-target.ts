@@ -1,9 +1,13 @@
 // Checks, before a restore writes anything, whether the cluster can take the backup's collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
 import {
+  COLLECTION_ID_BYTES,
   type CopiedEntry,
+  encodeOwnerRecord,
+  encodeValue,
   levels,
   limits,
+  ownerKey,
   PINNED_DATABASE_FRACTION,
   type PinnedDatabase,
   pinnedDatabaseOf,
@@ -16,9 +20,28 @@ import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanBytes } from '../operator/sizes.ts'
+import { listDatabases } from '../pinned-databases.ts'
 import { sizeOf } from './format.ts'
 import { needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
+
+/** Space that stays free in a database, because a leader admits the rewrite of an owner record as if the record were new. */
+const MARGIN_BYTES = 2_048
+/** How long the garbage collector gets to show that it is still freeing a database. */
+const POLL_MS = 1_000
+
+/** Returns the size of an entry with its pages and their owner record. */
+function restoredSizeOf(entry: CopiedEntry): number {
+  const pageBytes = pageBytesOf(entry)
+  if (pageBytes === 0) return sizeOf(entry)
+  const record = encodeOwnerRecord({ key: entry.key, isDead: false, keepUntil: 0 })
+  const owner = {
+    ...entry,
+    key: ownerKey(0, new Uint8Array(COLLECTION_ID_BYTES)),
+    value: encodeValue({ type: 'bytes', bytes: record }),
+  }
+  return sizeOf(entry) + pageBytes + sizeOf(owner)
+}
 
 /** Summarizes the selected collections and pinned databases of a backup, or of one of its parts. */
 export class RedisContent {
@@ -33,10 +56,7 @@ export class RedisContent {
     this.hasPages ||= pageBytesOf(entry) > 0
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
-      this.databaseBytes.set(
-        database,
-        (this.databaseBytes.get(database) ?? 0) + sizeOf(entry) + pageBytesOf(entry),
-      )
+      this.databaseBytes.set(database, (this.databaseBytes.get(database) ?? 0) + restoredSizeOf(entry))
   }
 
   /** A database is one slot, so it is in only one complete part. */
@@ -60,6 +80,7 @@ export interface TargetDeps {
   readonly select: KeySelection
   /** The cluster's size limit; 0 means no limit. */
   readonly bytesMax: number
+  readonly sleep: (ms: number) => Promise<void>
 }
 
 /** @throws if the cluster's level is too low, or a database would not fit. */
@@ -76,18 +97,40 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
     if (await hasSelectedKey(deps, database)) occupied.add(database)
+    const room = quota - MARGIN_BYTES - bytes
     // An occupied database is checked too, or the user would learn of its size only after flushing it.
-    if (bytes > quota)
-      throw new HintedError(
-        `database ${database.number} has ${humanBytes(bytes)} in the backup, but may have only ${humanBytes(quota)} here: nothing was restored`,
-        `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(Math.max(...content.databaseBytes.values()))}MiB`,
-      )
+    const used = occupied.has(database) || room < 0 ? 0 : await usedBytes(deps, database, room)
+    if (used <= room) continue
+    const needed = Math.max(bytes + used, ...content.databaseBytes.values())
+    const others = used === 0 ? '' : ` and holds ${humanBytes(used)} of other data`
+    throw new HintedError(
+      `database ${database.number} has ${humanBytes(bytes)} in the backup${others}, but may have only ${humanBytes(quota)} here: nothing was restored`,
+      `a database may have half of the size limit; raise it with: quorate rebalance set --max-bytes ${mebibytesFor(needed)}MiB`,
+    )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
 
 /** Returns a size limit at which a database of this size is at most 80 % full. */
 const mebibytesFor = (bytes: number): number => Math.ceil(bytes / PINNED_DATABASE_FRACTION / 0.8 / 2 ** 20)
+
+/**
+ * Returns the size of the keys that the restore does not select, and of pages that are not freed yet. While that exceeds `room`, it waits
+ * for as long as the database shrinks, as it does just after FLUSHDB.
+ */
+async function usedBytes(
+  { cache, call, sleep }: TargetDeps,
+  { number }: PinnedDatabase,
+  room: number,
+): Promise<number> {
+  if (room === Infinity) return 0
+  for (let before = Infinity; ; await sleep(POLL_MS)) {
+    const databases = listDatabases(listNodes(await cache.status(call)))
+    const used = databases.find(({ database }) => database === number)?.bytes ?? 0
+    if (used <= room || used >= before) return used
+    before = used
+  }
+}
 
 async function hasSelectedKey(
   { cache, call, select }: TargetDeps,

@@ -1,4 +1,5 @@
 // `quorate restore FILE`
+import { setTimeout as pause } from 'node:timers/promises'
 import { Option } from 'commander'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
@@ -138,7 +139,13 @@ async function restore(
     { signal, timeout },
   )
   const target = await inspectTarget(
-    { cache, call: { signal, timeout }, select: selectionOf(options), bytesMax },
+    {
+      cache,
+      call: { signal, timeout },
+      select: selectionOf(options),
+      bytesMax,
+      sleep: (ms) => pause(ms, undefined, { signal }),
+    },
     checked.content,
   )
   for (const { number } of target.occupied)

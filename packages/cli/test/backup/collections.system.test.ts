@@ -410,3 +410,21 @@ test('get fails on a collection, scan and watch describe it, and export and impo
     err: expect.stringContaining('part of a Redis collection') as string,
   })
 })
+
+test('a database near its quota is restored whole or not at all, with its owner records counted', async () => {
+  const jobs = Array.from({ length: 100 }, (_, at) => collection(`${DB16}job${at}`, at, 1, 80_000)).flat()
+  const cached = Array.from({ length: 100 }, (_, at) =>
+    saved(Buffer.from(`{16}${at}`), Buffer.alloc(2_000), false),
+  )
+  const withRoom = (bytes: number): CopiedEntry[] => {
+    const filler = (length: number) => saved(Buffer.from(`${DB16}filler`), Buffer.alloc(length), true)
+    const taken = addToTotals(EMPTY_TOTALS, [...jobs, filler(0)]).bytes
+    return [...jobs, ...cached, filler(8 * MIB - taken - bytes)]
+  }
+  expect(await restore(withRoom(-1))).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('nothing was restored'),
+  })
+  expect(shard()?.keys).toBe(0)
+  expect(await restore(withRoom(2_048))).toMatchObject({ code: 0, written: 201 })
+})

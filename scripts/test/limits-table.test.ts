@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
+import { limitNames } from '../../packages/commands/src/limit-errors.ts'
 import { packages } from './imports-of.ts'
 
 const read = (file: string): string => readFileSync(path.join(packages, file), 'utf8')
@@ -51,6 +52,13 @@ const rows = [
   ['arguments of one `redis.call`', 'lua/limits', 'commandBytes'],
   ['values that a script', 'lua/limits', 'replyValues replyDepth'],
   ['scripts that', 'redis/programs/script-cache', 'BYTES_MAX EVALUATED_MAX'],
+  ['`member_bytes`', 'commands/collections/limits', 'COMMON_PREFIX_BYTES_MAX'],
+  ['`pages`', 'commands/collections/limits', 'PAGES_READ_MAX'],
+  ['`argument_bytes`', 'protocol/program', 'bodyBytes'],
+  ['`keys`', 'protocol/program', 'keys'],
+  ['`read_bytes`', 'protocol/program', 'readBytes'],
+  ['`written_bytes`', 'protocol/limits', 'sectionBytes'],
+  ['`reply_bytes`', 'protocol/program', 'replyBytes storedReplyBytes'],
   ['cells in', 'cli/files/csv-layout', 'CELLS_MAX'],
   ['value in a file', 'cli/files/json-lines', 'DEPTH_MAX'],
   ['keys that a file', 'cli/files/last-lines', 'REPEATED_BYTES_MAX'],
@@ -71,4 +79,8 @@ test.each(rows)('the row "%s" of the limits table matches the constants in %s', 
     const [, literal = `no ${name}`] = new RegExp(`\\b${name}(?::| =) (\\d[\\d_]*)`).exec(code) ?? []
     expect(stated).toContain(Number(literal.replaceAll('_', '')))
   }
+})
+
+test('the limits page explains every name that the error of a limit can carry', () => {
+  expect(limitNames.filter((name) => !page.includes(`\`${name}\``))).toEqual([])
 })

@@ -16,6 +16,7 @@ import {
 } from '@quorate/protocol'
 import { CommandError, CrossSlotError, TransactionAbort, valueTooLarge, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
+import { limitError } from './limit-errors.ts'
 
 /** Immutable, including the bytes of the value. */
 export interface DraftEntry {
@@ -44,6 +45,15 @@ interface Savepoint {
   readonly messages: number
   readonly messageBytes: number
   readonly removesFirst: boolean | null
+}
+
+/** What `retractAttempt` restores beside the writes. */
+interface Attempt {
+  readonly accesses: number
+  readonly freeableBytes: number
+  readonly newRows: Row[]
+  /** The rows whose `stored` was undefined before the attempt. */
+  readonly readRows: Row[]
 }
 
 /**
@@ -75,6 +85,7 @@ export class Draft {
   readonly #savepoints: Savepoint[] = []
   /** The last lookup. A command passes the same buffer several times in a row, and making its name is the costly part. */
   #last: { readonly key: Buffer; readonly row: Row } | null = null
+  #attempt: Attempt | null = null
   #writtenBytes = 0
   #messageBytes = 0
   /** Whether the program's first write removed something. Null until the first write. */
@@ -187,6 +198,28 @@ export class Draft {
     this.#removesFirst = savepoint.removesFirst
   }
 
+  /** Opens a savepoint that also covers reads, for a command that may have to be repeated. Attempts do not nest. */
+  beginAttempt(): void {
+    this.save()
+    this.#attempt = { accesses: this.accesses, freeableBytes: this.freeableBytes, newRows: [], readRows: [] }
+  }
+
+  keepAttempt(): void {
+    this.release()
+    this.#attempt = null
+  }
+
+  /** Undoes the attempt and forgets its reads, so that the next attempt asks the host again. */
+  retractAttempt(): void {
+    const { accesses, freeableBytes, newRows, readRows } = this.#attempt ?? assert.fail('no attempt is open')
+    this.rollBack()
+    for (const row of readRows) row.stored = undefined
+    for (const { name } of newRows) this.#rows.delete(name)
+    this.accesses = accesses
+    this.freeableBytes = freeableBytes
+    this.#attempt = this.#last = null
+  }
+
   effects(): Effect[] {
     const effects: Effect[] = []
     for (const { key, stored, written = null } of this.#changed) {
@@ -226,6 +259,7 @@ export class Draft {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
       row = { key, name, stored: undefined, written: undefined }
       this.#rows.set(name, row)
+      this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
     }
     return row
@@ -236,7 +270,9 @@ export class Draft {
   }
 
   #stored(row: Row): DraftEntry | null {
-    if (row.stored === undefined) row.stored = this.#host.read(row.key, row.name)
+    if (row.stored !== undefined) return row.stored
+    row.stored = this.#host.read(row.key, row.name)
+    this.#attempt?.readRows.push(row)
     return row.stored
   }
 
@@ -246,7 +282,12 @@ export class Draft {
     else if (entry.value.type === 'bytes' && entry.value.bytes.length > limits.valueBytes)
       throw new CommandError(valueTooLarge)
     if (this.#writtenBytes + sizeOf(entry) > WRITTEN_BYTES_MAX)
-      throw new TransactionAbort(`ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`)
+      throw new TransactionAbort(
+        limitError(
+          'written_bytes',
+          `ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`,
+        ),
+      )
     this.#budget.charge(sizeOf(entry) / WRITTEN_BYTES_PER_WORK)
     this.#removesFirst ??= entry === null
     this.#remember(row, row.written)

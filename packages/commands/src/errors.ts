@@ -1,5 +1,6 @@
 // The ways in which a command fails.
 import { limits } from '@quorate/protocol'
+import { limitError } from './limit-errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
 import { STRING_BYTES_MAX } from './values.ts'
 
@@ -40,16 +41,20 @@ export const overflow: ErrorReply = new ErrorReply('ERR increment or decrement w
 export const wrongKeyLength: ErrorReply = new ErrorReply(
   `ERR a key must be 1 to ${limits.keyBytes} bytes long`,
 )
-export const valueTooLarge: ErrorReply = new ErrorReply(
+export const valueTooLarge: ErrorReply = limitError(
+  'value_bytes',
   `ERR a value must not exceed ${STRING_BYTES_MAX} bytes`,
 )
-export const valuesTooLarge: ErrorReply = new ErrorReply(
+export const valuesTooLarge: ErrorReply = limitError(
+  'reply_bytes',
   `ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`,
 )
-export const repliesTooLarge: ErrorReply = new ErrorReply(
+export const repliesTooLarge: ErrorReply = limitError(
+  'reply_bytes',
   `ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`,
 )
-export const tooManyReplies: ErrorReply = new ErrorReply(
+export const tooManyReplies: ErrorReply = limitError(
+  'reply_bytes',
   `ERR the replies exceed ${REPLY_VALUES_MAX} values in total`,
 )
 export const noScript: ErrorReply = new ErrorReply('NOSCRIPT No matching script. Please use EVAL.')

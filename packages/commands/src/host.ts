@@ -21,6 +21,17 @@ export interface ProgramHost {
   receivers(message: ChannelMessage): number | null
   /** Returns a number in [0, 1). */
   random(): number
+  /** Set if the host would rather suspend the run for a row on disk than guess. */
+  readonly waits?: RowWaits | null
+}
+
+export interface RowWaits {
+  beginCommand(): void
+  /**
+   * Returns true if the command has missed a row that is worth waiting for. The host has then forgotten the command's reads and random
+   * numbers, and fetches the missing rows during the run's next yield.
+   */
+  retractIfMissing(): boolean
 }
 
 export interface ProgramOutcome<Reply = Uint8Array> {

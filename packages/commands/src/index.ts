@@ -1,18 +1,28 @@
-// The package's entry point. A node needs only `ProgramRunner` and the host's types; the rest serves the Redis port.
+// The package's entry point. A node needs `ProgramRunner`, the host's types and the errors of limits; the rest serves the Redis port.
 export * from './arguments.ts'
 export { commandsByCategory } from './categories.ts'
 export { parseTimeout } from './collections/commands/parsing.ts'
 export { parseStreamRead } from './collections/commands/stream-arguments.ts'
+export { rowsOfSmallCollection } from './collections/small-collection.ts'
 export { collectionCommands, leftOutCommands } from './collections/table.ts'
 export { acceptsCount, type CommandSpec, fullNameOf, keysIn } from './command.ts'
 export * from './databases.ts'
 export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
-export type { ProgramHost, ProgramOutcome } from './host.ts'
+export type { ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
 export { belongsToNativeLock } from './keys/native-locks.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
+export {
+  decodeLimitError,
+  encodeLimitError,
+  type LimitName,
+  limitNames,
+  limitOf,
+  type ProgramLimit,
+  programLimitError,
+} from './limit-errors.ts'
 export {
   decodeProgram,
   encodeProgram,

@@ -71,7 +71,7 @@ export class MemoryHost implements ProgramHost {
     }
     const reply = decodeProgramReply(step.value.reply)
     const replies = reply.type === 'ran' ? reply.replies : reply.type === 'failed' ? [reply.error] : []
-    return { ...step.value, reply, replies: replies.map(shown), yields }
+    return { ...step.value, reply, replies: replies.map(shown), replyBytes: step.value.reply.length, yields }
   }
 
   run(commands: readonly (readonly string[])[], options: Omit<ProgramBody, 'commands'> = {}) {

@@ -34,8 +34,8 @@ export class LuaEngine {
   }
 
   /**
-   * Runs a script, and yields after about every 5 ms of work. Several runs may be suspended at once. To abandon a run, call the
-   * generator's `return`: otherwise its memory counts towards the engine's limit for ever.
+   * Runs a script, and yields after about every 5 ms of work and whenever a command waits. Several runs may be suspended at once. To
+   * abandon a run, call the generator's `return`: otherwise its memory counts towards the engine's limit for ever.
    */
   *run(script: ScriptCall): Generator<void, ScriptResult> {
     const interpreter = this.#acquire()
@@ -45,7 +45,8 @@ export class LuaEngine {
     } catch (error) {
       if (error instanceof CallerException) throw error.cause
       isConsistent = false
-      return { reply: { error: describeFailure(error) }, failed: true }
+      const limit = error instanceof ScriptLimitError && { limit: error.limit }
+      return { reply: { error: describeFailure(error) }, failed: true, ...limit }
     } finally {
       this.#release(interpreter, isConsistent, script.budget)
     }

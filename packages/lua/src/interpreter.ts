@@ -5,7 +5,7 @@ import { openCjson } from './libraries/cjson.ts'
 import { openCmsgpack } from './libraries/cmsgpack.ts'
 import { installConversions } from './libraries/conversions.ts'
 import { installRandom } from './libraries/random.ts'
-import { openRedis } from './libraries/redis.ts'
+import { openRedis, resumeCommand } from './libraries/redis.ts'
 import { openStruct } from './libraries/struct.ts'
 import { widenIntegers } from './libraries/wide-integers.ts'
 import { pushList } from './push-reply.ts'
@@ -74,14 +74,16 @@ export class LuaInterpreter {
     try {
       const loaded = this.load(script.sha, script.source, script.budget)
       if (typeof loaded === 'string') return { reply: { error: loaded }, failed: true }
-      this.#state = { script, seed, resp: 2, random: null, json: [null] }
+      const state: RunState = { script, seed, resp: 2, random: null, json: [null], waiting: null }
+      this.#state = state
       const L = meter.exempt(() => this.#newThread(loaded, script))
       threads.reset(L)
       let status: number = luaStatus.yielded
       while (status === luaStatus.yielded) {
-        if (!meter.isYieldDue) status = threads.resume()
+        if (state.waiting !== null) status = resumeCommand(this, state.waiting)
+        else if (!meter.isYieldDue) status = threads.resume()
         meter.flush()
-        if (!meter.isYieldDue) continue
+        if (!meter.isYieldDue && state.waiting === null) continue
         yield
         meter.beginSlice(script.budget)
       }
@@ -89,7 +91,7 @@ export class LuaInterpreter {
       if (status !== luaStatus.ok)
         return { reply: { error: this.#describeError(L, script.sha) }, failed: true }
       lua.api.lua_settop(L, 1)
-      const reader = new ResultReader(lua, L, this.#state.resp)
+      const reader = new ResultReader(lua, L, state.resp)
       return { reply: meter.exempt(() => reader.pop()), failed: false }
     } finally {
       meter.flush()

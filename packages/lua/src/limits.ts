@@ -18,5 +18,20 @@ export const scriptLimits = {
   commandBytes: 134_217_728,
 } as const
 
+/** The names under which users and metrics see these limits. */
+export type ScriptLimit =
+  | 'script_work'
+  | 'script_operation_work'
+  | 'script_memory'
+  | 'argument_bytes'
+  | 'reply_bytes'
+
 /** Ends a run at any point. Lua cannot catch it and may be left inconsistent, so the engine discards the instance. */
-export class ScriptLimitError extends Error {}
+export class ScriptLimitError extends Error {
+  readonly limit: ScriptLimit
+
+  constructor(limit: ScriptLimit, message: string) {
+    super(message)
+    this.limit = limit
+  }
+}

@@ -56,7 +56,7 @@ export class ResultReader {
   /** Pops the value on top, and returns its reply. */
   pop(depth = 0): LuaReply {
     if (this.#values++ > scriptLimits.replyValues)
-      throw new ScriptLimitError(`its reply has more than ${scriptLimits.replyValues} values`)
+      throw new ScriptLimitError('reply_bytes', `its reply has more than ${scriptLimits.replyValues} values`)
     this.#lua.charge(VALUE_FUEL)
     const reply = this.#read(depth)
     this.#lua.pop(this.#thread)
@@ -91,7 +91,10 @@ export class ResultReader {
     const lua = this.#lua
     const L = this.#thread
     if (depth > scriptLimits.replyDepth || lua.api.lua_checkstack(L, 6) === 0)
-      throw new ScriptLimitError(`its reply is more than ${scriptLimits.replyDepth} tables deep`)
+      throw new ScriptLimitError(
+        'reply_bytes',
+        `its reply is more than ${scriptLimits.replyDepth} tables deep`,
+      )
     if (this.#hasHashPart()) {
       for (const [tag, type] of TAGS) {
         const reply = lua.getField(L, tag) === type ? this.#readTagged(tag, depth) : undefined
@@ -156,6 +159,6 @@ export class ResultReader {
   #countString(): void {
     this.#bytes += this.#lua.api.lua_objlen(this.#thread, -1)
     if (this.#bytes > scriptLimits.replyBytes)
-      throw new ScriptLimitError(`its reply has more than ${scriptLimits.replyBytes} bytes`)
+      throw new ScriptLimitError('reply_bytes', `its reply has more than ${scriptLimits.replyBytes} bytes`)
   }
 }

@@ -11,6 +11,14 @@ export interface RunState {
   random: bigint | null
   /** The settings of `cjson` and of each table from `cjson.new`, or `null` before their first use. */
   readonly json: (JsonSettings | null)[]
+  /** Invariant: set exactly while the innermost thread is suspended in `redis.call` or `redis.pcall`. */
+  waiting: ScriptCommand | null
+}
+
+export interface ScriptCommand {
+  readonly argv: readonly Buffer[]
+  /** True for `redis.call`, which raises an error reply instead of returning it. */
+  readonly raises: boolean
 }
 
 /** Carries an exception from `ScriptCall.call` through Lua. It is thrown at a function boundary, so the instance stays consistent. */

@@ -1,4 +1,5 @@
 // The input and output types of a script run.
+import type { ScriptLimit } from './limits.ts'
 import type { WorkBudget } from './work-budget.ts'
 
 /** A reply of Redis. `number` and `bigint` are integers. Each character of a string stands for one byte (latin1). */
@@ -23,6 +24,9 @@ export type LuaReply =
   | { readonly map: readonly LuaReply[] }
   | { readonly set: readonly LuaReply[] }
 
+/** The answer of a command that cannot run yet. The script yields, and then calls the command again. */
+export const WAITS: unique symbol = Symbol('waits')
+
 export interface ScriptCall {
   /** The SHA-1 of `source`, in lower case. The engine trusts it, and finds the compiled script by it. */
   readonly sha: string
@@ -34,9 +38,10 @@ export interface ScriptCall {
   readonly seed?: number
   /**
    * Runs a command, and may keep the buffers. An `{ error }` reply is an error that the script can catch. Lua cannot catch an
-   * exception: it ends the run and leaves through the generator. `resp` is the version that `redis.setresp` has chosen.
+   * exception: it ends the run and leaves through the generator. `resp` is the version that `redis.setresp` has chosen. `WAITS` is
+   * allowed only with `mayWait`, which is false where the script cannot yield.
    */
-  call(argv: readonly Buffer[], resp: 2 | 3): LuaReply
+  call(argv: readonly Buffer[], resp: 2 | 3, mayWait: boolean): LuaReply | typeof WAITS
   /** Answers `redis.acl_check_cmd`, with `null` for an unknown command. Without this method, every command is allowed. */
   mayCall?(argv: readonly Buffer[]): boolean | null
 }
@@ -45,4 +50,5 @@ export interface ScriptResult {
   readonly reply: LuaReply
   /** The script did not compile, did not catch an error, or reached a limit. The caller undoes its writes. */
   readonly failed: boolean
+  readonly limit?: ScriptLimit
 }

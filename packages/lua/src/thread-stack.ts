@@ -12,6 +12,9 @@ const THREAD_FUEL = 300
 
 type CallKind = 'pcall' | 'xpcall'
 
+/** How a library function ends. Unless it waits, its result or its error is on top of the stack. */
+export type CallOutcome = 'returns' | 'raises' | 'waits'
+
 export class ThreadStack {
   readonly #lua: LuaInstance
   readonly #hook: number
@@ -56,11 +59,21 @@ export class ThreadStack {
     this.#callers = []
   }
 
-  /** Runs until the script yields or ends, and returns Lua's status. */
-  resume(): number {
+  /**
+   * Runs until the script yields or ends, and returns Lua's status. If a library function has suspended the script, `finishCall` must do
+   * the rest of that function's work.
+   */
+  resume(finishCall?: (L: Thread) => CallOutcome): number {
     const { api } = this.#lua
     this.#isYieldRequested = false
-    let status = api.lua_resume(this.#current, 0)
+    const outcome = finishCall?.(this.#current)
+    if (outcome === 'waits') return luaStatus.yielded
+    // Lua 5.1 cannot raise an error in a suspended thread. A thread that could yield has no protected call of its own, so the error would
+    // end it anyway.
+    let status: number =
+      outcome === 'raises'
+        ? luaStatus.runtimeError
+        : api.lua_resume(this.#current, outcome === 'returns' ? 1 : 0)
     while (status !== luaStatus.yielded && this.#callers.length > 0) {
       const results = this.#returnToCaller(status)
       status = api.lua_resume(this.#current, results)

@@ -44,9 +44,10 @@ export class WorkMeter {
     this.flush()
     const budget = this.#budget
     if (budget.isExhausted)
-      throw new ScriptLimitError(`it takes more than ${budget.limit / 1_000} ms of work`)
+      throw new ScriptLimitError('script_work', `it takes more than ${budget.limit / 1_000} ms of work`)
     if (budget.spent > this.#failAt)
       throw new ScriptLimitError(
+        'script_operation_work',
         `a single operation, such as matching a pattern or growing a table, takes more than ${scriptLimits.workWithoutYield / 1_000} ms of work`,
       )
     if (this.isYieldDue) this.#threads.requestYield()

@@ -67,6 +67,7 @@ it("the work of commands counts towards a script's budget, and the script yields
   expect(resultOf('for i = 1, 9 do redis.call("x") end', { budget, call })).toEqual({
     reply: errorWith('1000 ms of work'),
     failed: true,
+    limit: 'script_work',
     yields: 3,
   })
 })

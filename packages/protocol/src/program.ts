@@ -26,14 +26,16 @@ export const programLimits = {
   replyBytes: 3_145_728,
   /** The maximum reply size for a writing program. The reply is stored in the session, whose 2 MiB must hold other answers too. */
   storedReplyBytes: 2_000_000,
-  /** The keys that one program may read or change. */
+  /** The entries that one program may read, change or create. A missing key costs only work. */
   keys: 16_384,
+  /** The size of the values that one program may read (32 MiB). */
+  readBytes: 33_554_432,
 } as const
 
 /**
- * How a program ended. With any status but `replied`, the program changed nothing and its reply is empty. Only append to this list, because
- * the indexes are persisted.
- * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and yielded.
+ * How a program ended. With any status but `replied`, the program changed nothing. Only append to this list, because the indexes are
+ * persisted.
+ * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and yielded. The reply may name the limit.
  * - `pinnedFull`: the shard's quota for pinned entries is used up.
  * - `databaseFull`: the program would grow a pinned database beyond its quota.
  */

@@ -112,6 +112,14 @@ export class Collection {
     )
   }
 
+  /**
+   * Returns true if a rebuild that writes this many bytes fits into one log entry, and frees much more than it writes. `prefersRebuild`
+   * assumes members of average size, but the remaining ones may be the largest.
+   */
+  mayRebuild(keptBytes: number): boolean {
+    return keptBytes <= Math.min(2 * REBUILD_KEPT_BYTES_MAX, this.openedBytes / 3)
+  }
+
   /** Empties the collection, leaving its pages to the garbage collector. The seed is kept, so that a running scan can continue. */
   clear(): void {
     this.#pages = new StoredPages(this.#host, this.#key, NO_PAGES, this.memberBytes)
@@ -123,8 +131,7 @@ export class Collection {
   trim(from: number, to: number): void {
     const { tree } = this
     const kept = this.prefersRebuild(tree.length - (to - from)) ? tree.slice(from, to, itemOf) : null
-    // The estimate assumes members of average size, but the kept ones may be too large for one log entry.
-    if (kept !== null && kept.reduce((sum, item) => sum + itemBytes(item), 0) <= 2 * REBUILD_KEPT_BYTES_MAX) {
+    if (kept !== null && this.mayRebuild(kept.reduce((sum, item) => sum + itemBytes(item), 0))) {
       this.clear()
       tree.insert(0, kept)
     } else {

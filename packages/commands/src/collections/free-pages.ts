@@ -2,11 +2,11 @@
 // could not keep up with a queue whose every job has pages.
 import { decodeHead } from './head.ts'
 import type { CollectionHost } from './host.ts'
+import { pageNumbersOf } from './small-collection.ts'
 import { StoredPages } from './stored-pages.ts'
 import { readAll } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
 
-const PAGE_NUMBERS_MAX = 16
 /** The minimum size charged for each page number. It bounds the number of keys that a program reads. */
 const PAGE_BYTES_MIN = 1024
 
@@ -16,10 +16,10 @@ export function freePages(host: CollectionHost, key: Buffer): void {
   if (head === null) return
   try {
     const summary = decodeHead(head).pages
-    if (summary.bytes === 0 || summary.nextNumber > PAGE_NUMBERS_MAX) return
+    const numbers = pageNumbersOf(summary)
+    if (numbers.length === 0) return
     if (!host.reserveFreeing(Math.max(summary.bytes, summary.nextNumber * PAGE_BYTES_MIN))) return
     const pages = new StoredPages(host, key, summary, 0)
-    const numbers = Array.from({ length: summary.nextNumber }, (_, number) => number)
     readAll(numbers, (number) => pages.read(number))
     for (const number of numbers) pages.write(number, null)
     pages.save()

@@ -3,7 +3,7 @@ import { isCollectionHead, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { bufferOf } from '../values.ts'
-import { checkPagesRead, checkWork } from './limits.ts'
+import { checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
 
 const HEAD_WORK = 1
@@ -38,11 +38,16 @@ export class CollectionHost {
   }
 
   /**
-   * True if a missing page should be fetched together with its siblings. A script stops at its first missing page, so a long script that
-   * fetched one page per run would exceed its batch's limit on fetches.
+   * True if a missing page should be fetched together with its siblings. A script stops or waits at each missing page, so a long script
+   * would otherwise need a fetch for every page.
    */
   get readsAhead(): boolean {
     return this.isInScript && this.#context.draft.accesses > LOOP_ACCESSES
+  }
+
+  /** True if the command has nearly used up the pages or the work that it is allowed. */
+  get isNearLimit(): boolean {
+    return isNearLimit(this.#pagesRead, this.#context.budget.spent - this.#workBefore)
   }
 
   keyOf(name: Buffer): Buffer {

@@ -1,49 +1,71 @@
-// The limits of collections, and their errors (docs/operations/limits.md, "Collections").
+// The limits of collections, and their errors (docs/operations/limits.md, "Limits of Redis commands").
 import { limits } from '@quorate/protocol'
 import { CommandError } from '../errors.ts'
+import { limitError } from '../limit-errors.ts'
 
-const collectionLimits = {
-  /** 256 KiB. An inner page can hold three members of a sorted set as separators, and must still fit into one value. */
-  sortedMemberBytes: 262_144,
-  /** The pages that one command may read. The leader keeps them in memory together. */
-  pagesRead: 4096,
-  /** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
-  commandWork: 100_000,
-} as const
+/**
+ * Members of a sorted set that have the same score must differ within this many bytes (256 KiB). A separator is as long as the common
+ * prefix of two members, and an inner page with three separators must still fit into one value.
+ */
+export const COMMON_PREFIX_BYTES_MAX = 262_144
+/** The pages that one command may read. The leader keeps them in memory together. */
+const PAGES_READ_MAX = 4_096
+/** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
+const COMMAND_WORK_MAX = 100_000
+/** A command that can return a partial result stops at this fraction of the two limits. */
+const PARTIAL_FRACTION = 0.95
 
 const ADVICE = 'work on fewer members at a time, with a count, a range, or HSCAN, SSCAN or ZSCAN'
 
-export function checkSortedMember(name: Buffer): void {
-  if (name.length > collectionLimits.sortedMemberBytes)
+export const commonPrefixTooLong = (): CommandError =>
+  new CommandError(
+    limitError(
+      'member_bytes',
+      `ERR members of a sorted set that have the same score must differ within their first ${COMMON_PREFIX_BYTES_MAX} bytes`,
+    ),
+  )
+
+/** Rejects a page that exceeds the value size limit. Only a page with a single member can be this large. */
+export function checkPageSize({ length }: Buffer): void {
+  if (length > limits.valueBytes)
     throw new CommandError(
-      `ERR a member of a sorted set must not exceed ${collectionLimits.sortedMemberBytes} bytes`,
+      limitError(
+        'member_bytes',
+        `ERR a member of a collection, with its field names, must be smaller than 1 MiB, and this one needs ${length} bytes`,
+      ),
     )
 }
 
-/** Rejects a page that exceeds the value size limit. Only a page with a single member can be this large. */
-export function checkPageSize(page: Buffer): void {
-  if (page.length > limits.valueBytes)
-    throw new CommandError('ERR a member of a collection, with its field names, must be smaller than 1 MiB')
-}
-
 export function checkPagesRead(pages: number): void {
-  if (pages > collectionLimits.pagesRead)
+  if (pages > PAGES_READ_MAX)
     throw new CommandError(
-      `ERR one command may read at most ${collectionLimits.pagesRead} pages of collections (about 8 MiB): ${ADVICE}`,
+      limitError(
+        'pages',
+        `ERR one command may read at most ${PAGES_READ_MAX} pages of collections (about 8 MiB): ${ADVICE}`,
+      ),
     )
 }
 
 export function checkWork(work: number): void {
-  if (work > collectionLimits.commandWork)
+  if (work > COMMAND_WORK_MAX)
     throw new CommandError(
-      `ERR the command would block its node for more than ${collectionLimits.commandWork / 1000} ms: ${ADVICE}`,
+      limitError(
+        'command_work',
+        `ERR the command would block its node for more than ${COMMAND_WORK_MAX / 1000} ms: ${ADVICE}`,
+      ),
     )
 }
+
+export const isNearLimit = (pages: number, work: number): boolean =>
+  pages > PARTIAL_FRACTION * PAGES_READ_MAX || work > PARTIAL_FRACTION * COMMAND_WORK_MAX
 
 export function checkCollectionSize(bytes: number, bytesMax: number): void {
   if (bytes > bytesMax)
     throw new CommandError(
-      `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
-        'raise the limit, or use one of the databases 16 to 31',
+      limitError(
+        'collection_bytes',
+        `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
+          'raise the limit, or use one of the databases 16 to 31',
+      ),
     )
 }

@@ -1,7 +1,7 @@
 // A sorted set is a tree ordered by score and name. Once it outgrows its head, it also has an index from names to scores.
 import type { Collection } from './collection.ts'
 import { Dictionary } from './dictionary.ts'
-import { checkSortedMember } from './limits.ts'
+import { COMMON_PREFIX_BYTES_MAX, commonPrefixTooLong } from './limits.ts'
 import { readScore, SCORE_BYTES, scoreKey } from './score.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
@@ -104,7 +104,6 @@ export class SortedSet {
     const edits: Edit[] = []
     let growth = 0
     readAll(changes, ({ name, score, previous = null }) => {
-      checkSortedMember(name)
       const item = { key: scoreKey(score, name), value: NO_BYTES }
       edits.push({ rank: tree.seek(item.key).rank, removed: 0, item })
       if (previous === null) growth += itemBytes(item)
@@ -116,6 +115,18 @@ export class SortedSet {
     }
     if (collection.isHashed) this.#index.set(changes.map(indexItemOf))
     tree.edit(edits.toSorted(compareEdits))
+    for (const change of changes) if (change.name.length >= COMMON_PREFIX_BYTES_MAX) this.#checkPrefix(change)
+  }
+
+  /** Throws if another member has this stored member's score and prefix. All such members are adjacent. */
+  #checkPrefix({ name, score }: ScoredMember): void {
+    const prefix = scoreKey(score, name.subarray(0, COMMON_PREFIX_BYTES_MAX))
+    const second = this.tree.seek(prefix).rank + 1
+    if (
+      second < this.length &&
+      this.tree.at(second, ({ key }) => prefix.equals(key.subarray(0, prefix.length)))
+    )
+      throw commonPrefixTooLong()
   }
 
   /** Returns the number of members that existed. */
@@ -131,8 +142,14 @@ export class SortedSet {
 
   remove(from: number, to: number): void {
     const { collection } = this
-    if (collection.prefersRebuild(to - from)) {
-      const kept = [...this.slice(0, from), ...this.slice(to, this.length)]
+    const kept = collection.prefersRebuild(to - from)
+      ? [...this.slice(0, from), ...this.slice(to, this.length)]
+      : null
+    // Each member is stored in both trees.
+    if (
+      kept !== null &&
+      collection.mayRebuild(kept.reduce((sum, { name }) => sum + 2 * (name.length + SCORE_BYTES), 0))
+    ) {
       collection.clear()
       this.set(kept)
     } else {

@@ -73,12 +73,19 @@ export class Stream {
   }
 
   slice(from: number, to: number): StreamEntry[] {
-    return this.tree.slice(from, to, (entry) => {
-      const fields: Buffer[] = []
-      for (const field = new ItemCursor(entry.value, 0); field.next();) fields.push(field.key, field.value)
-      this.collection.charge(ENTRY_WORK + (fields.length / 2) * FIELD_WORK)
-      return [formatId(idOf(entry)), fields]
-    })
+    return this.tree.slice(from, to, this.#entryOf)
+  }
+
+  /** Visits the entries with the ranks `[from, to)` until `visit` returns false. */
+  forEachWhile(from: number, to: number, visit: (entry: StreamEntry) => boolean): void {
+    this.tree.forEachWhile(from, to, (cursor) => visit(this.#entryOf(cursor)))
+  }
+
+  readonly #entryOf = (entry: ItemCursor): StreamEntry => {
+    const fields: Buffer[] = []
+    for (const field = new ItemCursor(entry.value, 0); field.next();) fields.push(field.key, field.value)
+    this.collection.charge(ENTRY_WORK + (fields.length / 2) * FIELD_WORK)
+    return [formatId(idOf(entry)), fields]
   }
 
   /** The id must be greater than `lastId`. */

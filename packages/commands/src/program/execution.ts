@@ -1,5 +1,5 @@
 // One run of a program, from the check of its watched keys to its effects.
-import { type LuaEngine, scriptLimits, WorkBudget } from '@quorate/lua'
+import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
 import { programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
 import { acceptsCount, fullNameOf, keysIn } from '../command.ts'
@@ -14,7 +14,8 @@ import {
   wrongArgumentCount,
 } from '../errors.ts'
 import type { ProgramHost, ProgramOutcome } from '../host.ts'
-import { type Reply, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply.ts'
+import { programLimitError } from '../limit-errors.ts'
+import { type ErrorReply, type Reply, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
 import {
@@ -26,6 +27,7 @@ import {
 } from '../table.ts'
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
+import { callOrWait } from './row-waits.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine
@@ -112,7 +114,8 @@ export class ProgramExecution {
         if (isTransaction || this.#replies.length === 0) return refusal
         break
       }
-      if (this.#isAtLeader && this.#isTooLargeForLeader()) return { type: 'tooLarge' }
+      const error = this.#isAtLeader ? this.#exceededLimit() : null
+      if (error !== null) return { type: 'tooLarge', error }
       if (this.#replySize.bytes > REPLY_BYTES_MAX) throw new CommandError(repliesTooLarge)
       if (this.#replySize.values > REPLY_VALUES_MAX) throw new CommandError(tooManyReplies)
     }
@@ -124,12 +127,13 @@ export class ProgramExecution {
     this.#budget.spent = 0
   }
 
-  #isTooLargeForLeader(): boolean {
+  #exceededLimit(): ErrorReply | null {
     const { isTransaction = false, commands } = this.#body
-    return (
-      this.#replySize.bytes > programLimits.replyBytes ||
-      (isTransaction && commands.length > 1 && this.#budget.isExhausted)
-    )
+    const { bytes } = this.#replySize
+    if (bytes > programLimits.replyBytes) return programLimitError('reply_bytes', bytes)
+    return isTransaction && commands.length > 1 && this.#budget.isExhausted
+      ? programLimitError('transaction_work', this.#budget.limit / 1_000)
+      : null
   }
 
   /** Adds the command's reply, or returns the reason why the command cannot run here. */
@@ -174,10 +178,16 @@ export class ProgramExecution {
     const args = argv.slice(1)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
     const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
-    if ('run' in spec)
-      return this.#isAtLeader
-        ? callCommand(spec, args, context)
-        : yield* callCommandInSlices(spec, args, context)
+    if ('run' in spec) {
+      if (!this.#isAtLeader) return yield* callCommandInSlices(spec, args, context)
+      const { waits = null } = this.#host
+      if (waits === null) return callCommand(spec, args, context)
+      for (;;) {
+        const reply = callOrWait(spec, args, context, waits)
+        if (reply !== WAITS) return reply
+        yield
+      }
+    }
     const script = this.#scriptOf(spec, args[0] ?? EMPTY_BUFFER)
     const seed = ((this.#body.seed ?? 0) + this.#replies.length) >>> 0
     return yield* runScript(this.#deps.engine, { script, spec, args, seed }, context, this.#host)

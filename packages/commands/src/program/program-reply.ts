@@ -1,6 +1,7 @@
 // The reply to a program, and its encoding.
 import { ByteReader, ByteWriter, type ChannelMessage } from '@quorate/protocol'
 import { wrongType } from '../errors.ts'
+import { decodeLimitError, encodeLimitError } from '../limit-errors.ts'
 import {
   BigNumberReply,
   DoubleReply,
@@ -40,7 +41,7 @@ export type ProgramReply =
   | { readonly type: 'watchFailed' }
   | { readonly type: 'scriptMissing' }
   /** The transaction takes too much work for a leader, or the reply is too long for one. */
-  | { readonly type: 'tooLarge' }
+  | { readonly type: 'tooLarge'; readonly error: ErrorReply }
 
 /** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */
 export const isEmptyReply = (reply: Reply): boolean =>
@@ -78,6 +79,7 @@ export function encodeProgramReply(reply: ProgramReply): Uint8Array {
     writeList(writer, reply.messages, writeMessage)
   } else if (reply.type === 'failed') writeBytes(writer, Buffer.from(reply.error.text, 'latin1'))
   else if (reply.type === 'otherSlot') writeBytes(writer, reply.key)
+  else if (reply.type === 'tooLarge') writer.raw(encodeLimitError(reply.error))
   return writer.finish()
 }
 
@@ -92,6 +94,7 @@ export function decodeProgramReply(bytes: Uint8Array): ProgramReply {
   if (type === 'ran')
     return { type, replies: readList(reader, readReply), messages: readList(reader, readMessage) }
   if (type === 'failed') return { type, error: new ErrorReply(readText(reader)) }
+  if (type === 'tooLarge') return { type, error: decodeLimitError(reader.view(reader.remaining)) }
   return type === 'otherSlot' ? { type, key: readBytes(reader) } : { type }
 }
 

@@ -11,7 +11,7 @@ import { encodeProgramReply, type ProgramReply } from './program-reply.ts'
 const SCRIPTS_BYTES_MAX = 33_554_432
 const BODY_BYTES_PER_WORK = 128
 
-/** Both ways to run a program yield after about every 5 ms of work. To abandon a run, call the generator's `return`. */
+/** Both ways to run a program yield after about every 5 ms of work, and while they wait for rows. To abandon a run, call the generator's `return`. */
 export class ProgramRunner {
   readonly #deps = { engine: new LuaEngine(), scripts: new ScriptLru(SCRIPTS_BYTES_MAX) };
 

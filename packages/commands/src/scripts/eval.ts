@@ -1,5 +1,5 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
-import { type LuaEngine, type LuaReply, scriptFlags } from '@quorate/lua'
+import { type LuaEngine, type LuaReply, scriptFlags, WAITS } from '@quorate/lua'
 import { integerOf } from '../arguments.ts'
 import { leftOutCommands } from '../collections/table.ts'
 import {
@@ -11,7 +11,9 @@ import {
   keysIn,
 } from '../command.ts'
 import { CommandError, CrossSlotError, TransactionAbort } from '../errors.ts'
-import type { ProgramHost } from '../host.ts'
+import type { ProgramHost, RowWaits } from '../host.ts'
+import { limitError } from '../limit-errors.ts'
+import { callOrWait } from '../program/row-waits.ts'
 import { ErrorReply, type Reply } from '../reply.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
 import { fromLua, toLua } from './lua-replies.ts'
@@ -85,15 +87,23 @@ export function* runScript(
     args: context.scriptArgs,
     budget,
     seed,
-    call: (argv, resp) => call(argv, context, isReadOnly, resp),
+    call: (argv, resp, mayWait) =>
+      call(argv, context, isReadOnly, resp, mayWait ? (host.waits ?? null) : null),
     mayCall: (argv) => mayCall(argv, context, host),
   })
   const reply = fromLua(result.reply)
-  if (result.failed) throw new CommandError(reply instanceof ErrorReply ? reply : 'ERR the script failed')
-  return reply
+  if (!result.failed) return reply
+  const text = reply instanceof ErrorReply ? reply.text : 'ERR the script failed'
+  throw new CommandError(result.limit === undefined ? text : limitError(result.limit, text))
 }
 
-function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: boolean, resp: 2 | 3): LuaReply {
+function call(
+  argv: readonly Buffer[],
+  context: CommandContext,
+  isReadOnly: boolean,
+  resp: 2 | 3,
+  waits: RowWaits | null,
+): LuaReply | typeof WAITS {
   const name = commandNameOf(argv)
   const command = commandsInScripts.get(name)
   if (command === undefined)
@@ -110,9 +120,11 @@ function call(argv: readonly Buffer[], context: CommandContext, isReadOnly: bool
   const { draft, budget } = context
   draft.save()
   try {
-    const reply = toLua(callCommand(command, args, context), resp)
+    const reply =
+      waits === null ? callCommand(command, args, context) : callOrWait(command, args, context, waits)
+    const converted = reply === WAITS ? reply : toLua(reply, resp)
     draft.release()
-    return reply
+    return converted
   } catch (error) {
     draft.rollBack()
     budget.charge(FAILURE_WORK)

@@ -4,9 +4,9 @@ import { formatDouble, formatFuel } from '../c-numbers.ts'
 import { ScriptLimitError, scriptLimits } from '../limits.ts'
 import { pushRecord, pushReply } from '../push-reply.ts'
 import { trimLineBreaksAtEnd } from '../result-reader.ts'
-import { CallerException, type RunState } from '../run-state.ts'
-import type { LuaReply } from '../script-call.ts'
-import type { ThreadStack } from '../thread-stack.ts'
+import { CallerException, type RunState, type ScriptCommand } from '../run-state.ts'
+import { type LuaReply, WAITS } from '../script-call.ts'
+import type { CallOutcome, ThreadStack } from '../thread-stack.ts'
 import { type Thread, luaType } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 import type { WorkMeter } from '../work-meter.ts'
@@ -45,11 +45,8 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
   }
   lua.setFields(main, {
     ...CONSTANTS,
-    call: (L) => (callCommand(deps, L) ? 1 : api.lua_error(L)),
-    pcall: (L) => {
-      callCommand(deps, L)
-      return 1
-    },
+    call: (L) => callCommand(deps, L, true),
+    pcall: (L) => callCommand(deps, L, false),
     sha1hex: (L) => sha1hex(lua, L),
     error_reply: (L) => makeReply(lua, L, 'err'),
     status_reply: (L) => makeReply(lua, L, 'ok'),
@@ -85,28 +82,55 @@ export function openRedis(deps: RedisLibraryDeps, main: Thread): void {
   })
 }
 
-/** Pushes the reply of the command on the stack. Returns false if the reply is an error. */
-function callCommand({ lua, meter, threads, state }: RedisLibraryDeps, L: Thread): boolean {
-  const step = (): boolean => {
+function callCommand(deps: RedisLibraryDeps, L: Thread, raises: boolean): number {
+  const { lua, meter, threads } = deps
+  const canYield = threads.canYield(L)
+  const step = (): CallOutcome => {
     lua.charge(COMMAND_FUEL)
     const argv = takeArguments(lua, L)
-    const reply = Array.isArray(argv) ? execute(state, argv) : argv
-    pushReply(lua, L, reply, state.resp)
+    if (Array.isArray(argv)) return runCommand(deps, L, { argv, raises }, canYield)
+    pushRecord(lua, L, 'err', argv.error)
     meter.check()
-    if (typeof reply !== 'object' || reply === null || !('error' in reply)) return true
-    // Redis adds this field to the error of a command, and scripts can see it.
-    if (Array.isArray(argv)) {
-      lua.api.lua_pushboolean(L, 1)
-      lua.setField(L, 'ignore_error_stats_update')
-    }
-    return false
+    return raises ? 'raises' : 'returns'
   }
-  return threads.canYield(L) ? meter.exempt(step) : step()
+  const outcome = canYield ? meter.exempt(step) : step()
+  if (outcome === 'returns') return 1
+  return outcome === 'raises' ? lua.api.lua_error(L) : lua.api.lua_yield(L, 0)
 }
 
-function execute({ script, resp }: RunState, argv: readonly Buffer[]): LuaReply {
+/** Calls the command again in which the script is suspended, and continues the script unless the command still waits. */
+export function resumeCommand(deps: RedisLibraryDeps, command: ScriptCommand): number {
+  deps.state.waiting = null
+  return deps.threads.resume((L) => deps.meter.exempt(() => runCommand(deps, L, command, true)))
+}
+
+function runCommand(
+  { lua, meter, state }: RedisLibraryDeps,
+  L: Thread,
+  command: ScriptCommand,
+  mayWait: boolean,
+): CallOutcome {
+  const reply = execute(state, command.argv, mayWait)
+  if (reply === WAITS) {
+    state.waiting = command
+    return 'waits'
+  }
+  pushReply(lua, L, reply, state.resp)
+  meter.check()
+  if (typeof reply !== 'object' || reply === null || !('error' in reply)) return 'returns'
+  // Redis adds this field to the error of a command, and scripts can see it.
+  lua.api.lua_pushboolean(L, 1)
+  lua.setField(L, 'ignore_error_stats_update')
+  return command.raises ? 'raises' : 'returns'
+}
+
+function execute(
+  { script, resp }: RunState,
+  argv: readonly Buffer[],
+  mayWait: boolean,
+): LuaReply | typeof WAITS {
   try {
-    return script.call(argv, resp)
+    return script.call(argv, resp, mayWait)
   } catch (cause) {
     throw new CallerException('a command threw', { cause })
   }
@@ -128,7 +152,10 @@ function takeArguments(lua: LuaInstance, L: Thread): Buffer[] | { error: string 
     } else if (type === luaType.string) {
       bytes += api.lua_objlen(L, index)
       if (bytes > scriptLimits.commandBytes)
-        throw new ScriptLimitError(`one of its commands has more than ${scriptLimits.commandBytes} bytes`)
+        throw new ScriptLimitError(
+          'argument_bytes',
+          `one of its commands has more than ${scriptLimits.commandBytes} bytes`,
+        )
       argv.push(lua.bytes(L, index))
     } else return { error: 'ERR Lua redis lib command arguments must be strings or integers' }
   }

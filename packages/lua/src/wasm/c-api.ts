@@ -15,7 +15,7 @@ export const luaType = {
   table: 5,
   function: 6,
 } as const
-export const luaStatus = { ok: 0, yielded: 1 } as const
+export const luaStatus = { ok: 0, yielded: 1, runtimeError: 2 } as const
 export const REGISTRY_INDEX = -10_000
 export const GLOBALS_INDEX = -10_002
 export const FIRST_UPVALUE_INDEX = -10_003

@@ -275,7 +275,10 @@ export class LuaInstance {
     const bytes = Math.ceil((totalBytes - this.heap.length) / GROWTH_BYTES) * GROWTH_BYTES
     if (memoryUse.bytes + bytes > scriptLimits.memoryBytes) {
       const who = memoryUse.bytes > this.grownBytes ? 'it and other running scripts need' : 'it needs'
-      throw new ScriptLimitError(`${who} more than ${scriptLimits.memoryBytes} bytes of memory`)
+      throw new ScriptLimitError(
+        'script_memory',
+        `${who} more than ${scriptLimits.memoryBytes} bytes of memory`,
+      )
     }
     this.api.memory.grow(bytes / PAGE_BYTES)
     memoryUse.bytes += bytes

@@ -1,6 +1,7 @@
 // The quotas of the pinned databases. The pinned bytes of such a database's slot count against the database, and not against its shard
 // (docs/internals/programs.md, "Pinned databases").
 import {
+  type Change,
   CommandCursor,
   decodeSection,
   isCommandSection,
@@ -8,8 +9,9 @@ import {
   pinnedDatabases,
   slotAt,
   slotOf,
+  valueLength,
 } from '@quorate/protocol'
-import type { ShardState, ShardStats } from '@quorate/state-machine'
+import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate/state-machine'
 
 /** A program whose first write removes something may exceed the quota by this factor, so that workers can drain a full queue. */
 const REMOVAL_HEADROOM = 1.25
@@ -49,6 +51,15 @@ export class DatabaseQuotas {
     return this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth <= quota
   }
 
+  /** Returns true if the growth fits once this much of the database has been freed. */
+  willFit(slot: number, growth: number, removesFirst: boolean, freedBytes: number): boolean {
+    return this.fits(
+      slot,
+      growth - Math.min(freedBytes, this.#replica.state.pinnedBytesIn(slot)),
+      removesFirst,
+    )
+  }
+
   /** A negative `growth` releases a reservation. */
   reserve(slot: number, growth: number): void {
     this.#pending.set(slot, (this.#pending.get(slot) ?? 0) + growth)
@@ -57,17 +68,30 @@ export class DatabaseQuotas {
 
 const cursor = new CommandCursor()
 
-/** Returns the slots in which a validated section may add pinned bytes. */
-export function pinningSlots(bytes: Uint8Array): number[] {
+/**
+ * Returns the slots in which a validated section may add pinned bytes, with the most that each may grow by. `lockGrowth` is that of a lock
+ * section. A database must not be charged for the section's other keys, or a restore could not fill it up to its quota.
+ */
+export function pinnedGrowthBySlot(bytes: Uint8Array, lockGrowth: number): Map<number, number> {
+  const growth = new Map<number, number>()
   if (!isCommandSection(bytes, 0)) {
     const { section } = decodeSection(bytes)
-    return section.kind === 'lock' ? [slotOf(section.key)] : []
+    return section.kind === 'lock' ? growth.set(slotOf(section.key), lockGrowth) : growth
   }
-  const slots = new Set<number>()
   cursor.attach(bytes)
   cursor.begin(0)
-  while (cursor.next())
-    if (cursor.pins || cursor.changes !== null) slots.add(slotAt(bytes, cursor.keyAt, cursor.keyLength))
+  while (cursor.next()) {
+    const { pins, changes, keyAt, keyLength } = cursor
+    if (!pins && changes === null) continue
+    const slot = slotAt(bytes, keyAt, keyLength)
+    const added =
+      changes?.reduce((sum, change) => sum + bytesOf(change), 0) ??
+      keyLength + cursor.valueLength + ENTRY_OVERHEAD_BYTES
+    growth.set(slot, (growth.get(slot) ?? 0) + added)
+  }
   cursor.attach()
-  return [...slots]
+  return growth
 }
+
+const bytesOf = (change: Change): number =>
+  'value' in change ? change.key.length + valueLength(change.value) + ENTRY_OVERHEAD_BYTES : 0

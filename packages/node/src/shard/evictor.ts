@@ -18,7 +18,7 @@ import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
-import { DatabaseQuotas, pinningSlots, statsWithoutDatabases } from './database-quotas.ts'
+import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
 import type { Rejection } from '../base/overloads.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 import type { Replica } from '../replication/group/replica.ts'
@@ -67,21 +67,29 @@ export interface ProgramGrowth {
   /** The change in the size of pinned entries. */
   readonly pinnedBytes: number
   readonly removesFirst: boolean
+  /** Returns true if the program's garbage is at least twice its growth, as after a trim that writes the remaining members anew. */
+  readonly shrinks: () => boolean
 }
 
 /** The function that releases the reserved space, the status to store as the program's result, or a refusal that the client retries. */
 export type ProgramAdmission = (() => void) | 'pinnedFull' | 'databaseFull' | Rejection
 
+/** The pages of deleted collections that the collector has yet to free. */
+export interface Garbage {
+  garbageBytes(): number
+  pinnedGarbageBytes(slot: number): number
+}
+
 interface Reservation {
   readonly growth: number
   readonly pinned: number
   readonly locks: number
-  /** The slots of pinned databases, each of which may grow by `databaseGrowth`. */
-  readonly databases: readonly number[]
-  readonly databaseGrowth: number
+  readonly databases: readonly SlotGrowth[]
 }
 
-const noSlots: readonly number[] = []
+type SlotGrowth = readonly [slot: number, bytes: number]
+
+const noSlots: readonly SlotGrowth[] = []
 
 export class Evictor {
   readonly #host: ReplicaHost
@@ -91,7 +99,7 @@ export class Evictor {
   readonly #databases: DatabaseQuotas
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
-  readonly #garbageBytes: () => number
+  readonly #garbage: () => Garbage
   /** Number of consecutive victims skipped because near caches hold them. */
   #skipped = 0
   /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
@@ -116,9 +124,9 @@ export class Evictor {
     propose: () => void,
     barriers: Pick<ShardBarriers, 'current'>,
     lockCount: () => number,
-    garbageBytes: () => number,
+    garbage: () => Garbage,
   ) {
-    this.#garbageBytes = garbageBytes
+    this.#garbage = garbage
     this.#lockCount = lockCount
     this.#barriers = barriers
     this.#host = host
@@ -153,8 +161,8 @@ export class Evictor {
     if (!this.#hasAppliedEarlierTerms) return 'not_ready'
     const growth = bytes + count * commandGrowth(level) + changes * CHANGE_GROWTH
     const { pinnedBytes } = this.#stats
-    const slots = pins || keeps ? pinningSlots(section) : noSlots
-    const databases = slots.length === 0 ? noSlots : slots.filter(isPinnedDatabaseSlot)
+    const slots = pins || keeps ? [...pinnedGrowthBySlot(section, growth)] : noSlots
+    const databases = slots.length === 0 ? noSlots : slots.filter(([slot]) => isPinnedDatabaseSlot(slot))
     const pinsInShard = databases.length < slots.length
     const locks = kind === 'lock' ? 1 : 0
     const isReserved = locks > 0 && this.#fitsLockReserve(this.#pendingLocks + locks)
@@ -162,11 +170,11 @@ export class Evictor {
       pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
     if (pinsInShard && pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction)
       return 'protected_entries'
-    for (const slot of databases)
-      if (!isReserved && !this.#databases.fits(slot, growth)) return 'protected_entries'
+    for (const [slot, added] of databases)
+      if (!isReserved && !this.#databases.fits(slot, added)) return 'protected_entries'
     if (!this.#fitsOrEvicts(growth)) return 'eviction'
     const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
-    const ended = this.#reserve({ growth, pinned, locks, databases, databaseGrowth: growth })
+    const ended = this.#reserve({ growth, pinned, locks, databases })
     return {
       answers: (answers) => (ended(), requester.answers(answers)),
       refused: (code) => (ended(), requester.refused(code)),
@@ -175,18 +183,25 @@ export class Evictor {
   }
 
   /** Admits a program after its run, because a short script can write megabytes. A program that grows nothing is always admitted. */
-  admitProgram({ slot, bytes, pinnedBytes, removesFirst }: ProgramGrowth): ProgramAdmission {
+  admitProgram({ slot, bytes, pinnedBytes, removesFirst, shrinks }: ProgramGrowth): ProgramAdmission {
     const limit = this.#limit
     if (limit === 0) return () => {}
     const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
-    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst)) return 'databaseFull'
+    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks()) {
+      // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
+      // quota if the pages turn out to be alive, as they do after RENAME.
+      const garbageBytes = this.#garbage().pinnedGarbageBytes(slot)
+      return this.#databases.willFit(slot, inDatabase, removesFirst, garbageBytes)
+        ? 'eviction'
+        : 'databaseFull'
+    }
     if (pinned > 0 && this.#stats.pinnedBytes + this.#pendingPinned + pinned > limit * PINNED_FRACTION)
       return 'pinnedFull'
     if (growth > 0 && !this.#fitsOrEvicts(growth)) return 'eviction'
-    const databases = inDatabase > 0 ? [slot] : noSlots
-    return this.#reserve({ growth, pinned, locks: 0, databases, databaseGrowth: inDatabase })
+    const databases = inDatabase > 0 ? [[slot, inDatabase] as const] : noSlots
+    return this.#reserve({ growth, pinned, locks: 0, databases })
   }
 
   /** Returns false, and starts to evict, if the shard cannot grow by this much. */
@@ -207,11 +222,11 @@ export class Evictor {
     return () => this.#count(reservation, -1)
   }
 
-  #count({ growth, pinned, locks, databases, databaseGrowth }: Reservation, sign: 1 | -1): void {
+  #count({ growth, pinned, locks, databases }: Reservation, sign: 1 | -1): void {
     this.#pending += sign * growth
     this.#pendingPinned += sign * pinned
     this.#pendingLocks += sign * locks
-    for (const slot of databases) this.#databases.reserve(slot, sign * databaseGrowth)
+    for (const [slot, bytes] of databases) this.#databases.reserve(slot, sign * bytes)
   }
 
   /** Returns false if a lock whose key and value total `bytes` cannot be admitted unless other pinned entries are removed first. */
@@ -274,7 +289,7 @@ export class Evictor {
     const stats = this.#stats
     const { pinnedBytes } = stats
     // Known garbage counts as freed. Otherwise the shard would be emptied while the collector works.
-    const bytes = Math.max(pinnedBytes, stats.bytes - this.#garbageBytes())
+    const bytes = Math.max(pinnedBytes, stats.bytes - this.#garbage().garbageBytes())
     const ceiling = this.#shrinkThrottle.ceiling(limit, stats)
     const refused = this.#neededBytes === 0 ? 0 : bytes + this.#pending + this.#neededBytes - ceiling
     if (refused <= 0) this.#neededBytes = 0

@@ -105,14 +105,13 @@ export class Shard implements ReplicaBehaviour {
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
     this.#sweeper = new ExpirySweeper(host, replica, this.#propose)
-    const garbageBytes = (): number => this.#programs.garbageBytes()
     this.#evictor = new Evictor(
       host,
       replica,
       this.#propose,
       this.#barriers,
       () => this.locks.count,
-      garbageBytes,
+      () => this.#programs,
     )
     const [barriers, evictor] = [this.#barriers, this.#evictor]
     this.#programs = new ShardPrograms({ host, replica, executor, barriers, evictor, moving: this.moving })

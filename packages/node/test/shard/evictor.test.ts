@@ -132,7 +132,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
       current: null,
     },
     () => 0,
-    () => 0,
+    () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
   ).roleChanged()
   while (given.length > 0) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()

@@ -71,7 +71,7 @@ export class BoundedShard {
       () => {},
       { current: null },
       () => this.#locks,
-      () => 0,
+      () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
     )
     this.#append([
       { kind: 'openSession', group: 1, notAfter: never },

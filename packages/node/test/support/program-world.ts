@@ -50,7 +50,7 @@ function outcomeOf(reply: ClientReply): string {
 }
 
 export class ProgramWorld {
-  readonly cluster = new TestCluster()
+  readonly cluster: TestCluster
   leader: Machine
   client: TestClient
   /** A second connection with its own session, for native commands. */
@@ -62,8 +62,12 @@ export class ProgramWorld {
   #options: Partial<NodeOptions> = {}
   #sequence = 0
 
-  static async start(options: Partial<NodeOptions> = {}): Promise<ProgramWorld> {
-    const world = new ProgramWorld()
+  constructor(shards: number) {
+    this.cluster = new TestCluster({ shards })
+  }
+
+  static async start(options: Partial<NodeOptions> = {}, shards = 1): Promise<ProgramWorld> {
+    const world = new ProgramWorld(shards)
     const spy = vi
       .spyOn(ProgramRunner.prototype, 'run')
       .mockImplementation((body, host) => world.#run(body, host))

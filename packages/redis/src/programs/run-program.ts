@@ -3,11 +3,13 @@ import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import {
   CommandError,
+  decodeLimitError,
   decodeProgramReply,
   encodeProgram,
   ErrorReply,
   type ProgramBody,
   programBytes,
+  programLimitError,
   type ProgramReply,
   type PublishedMessage,
   type Reply,
@@ -25,11 +27,8 @@ export type ProgramReplies = Extract<ProgramReply, { type: 'ran' }>
 const SLOT_CHANGES_MAX = 3
 /** The errors with which a single command can make a whole shared program fail. */
 const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
-
-const TOO_LARGE = { type: 'tooLarge' } as const
-const collectionsTooLarge = new ErrorReply(
-  'ERR the command, script or transaction sends, reads, changes or returns too much of a collection at once; use smaller ranges or batches, or HSCAN, SSCAN or ZSCAN; nothing was done',
-)
+/** The errors with which `transact` refuses the fallback's changes for their number or size. */
+const SIZE_REFUSALS = new Set(['ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
 
 /** Runs one valid command as a program of its own. */
 export async function runAsProgram(request: Request, context: Context): Promise<Reply> {
@@ -73,19 +72,31 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
     const isReadOnly = onlyReads(program)
     let reply = await runAtLeader(context, program, { isReadOnly })
     if (reply?.type === 'tooLarge' && isShared(program)) return runProgram(context, firstOnly(program))
-    if (reply === null || reply.type === 'tooLarge') {
-      const mayRetry = reply === null || isReadOnly
-      reply = await runInFallback(context, program)
-      // The fallback cannot handle collections. Retry as a writing program, which may yield and may raise the cluster's level.
-      if (reply === null && mayRetry)
-        reply = await runAtLeader(context, program, { isReadOnly: false, raisesLevel: true })
-    }
+    if (reply === null || reply.type === 'tooLarge') reply = await runElsewhere(context, program, reply)
     if (reply?.type === 'ran') return reply
     if (reply?.type === 'watchFailed') return null
+    if (reply?.type === 'failed' || reply?.type === 'tooLarge') throw new CommandError(reply.error)
     if (reply?.type !== 'otherSlot')
-      throw new CommandError(reply?.type === 'failed' ? reply.error : collectionsTooLarge)
+      throw new CommandError('ERR collections need a finalized upgrade; nothing was done')
     program = { ...firstOnly(program), key: reply.key, mayChangeSlot: changes < SLOT_CHANGES_MAX }
   }
+}
+
+/** Continues a program that the leader has not run. `refusal` is null unless the program was too large for the leader. */
+async function runElsewhere(
+  context: Context,
+  program: PortProgram,
+  refusal: Extract<ProgramReply, { type: 'tooLarge' }> | null,
+): Promise<ProgramReply | null> {
+  const reply = await runInFallback(context, program).catch((error: unknown) => {
+    if (refusal !== null && error instanceof QuorateError && SIZE_REFUSALS.has(error.code)) return refusal
+    throw error
+  })
+  if (reply !== null) return reply
+  // The fallback cannot handle collections. Retry as a writing program, which may yield and may raise the cluster's level.
+  return refusal === null || onlyReads(program)
+    ? runAtLeader(context, program, { isReadOnly: false, raisesLevel: true })
+    : refusal
 }
 
 /** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
@@ -102,7 +113,9 @@ export async function runAtLeader(
   // Do not send a program that the leader would refuse. If the leader died before answering, the outcome would be unknown, and it would be
   // unsafe to use the fallback.
   if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
-  if (programBytes(body) > programLimits.bodyBytes) return TOO_LARGE
+  const bytes = programBytes(body)
+  if (bytes > programLimits.bodyBytes)
+    return { type: 'tooLarge', error: programLimitError('argument_bytes', bytes) }
   // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
   const awaitsReply = program.commands.some(({ isPop }) => isPop)
     ? (): boolean => !context.isEnding()
@@ -115,7 +128,7 @@ export async function runAtLeader(
     awaitsReply,
   })
   if (result === null) return null
-  if (result.status === 'tooLarge') return TOO_LARGE
+  if (result.status === 'tooLarge') return { type: 'tooLarge', error: decodeLimitError(result.reply) }
   if (result.status !== 'replied')
     throw new CommandError(result.status === 'pinnedFull' ? pinnedFull : databaseFull)
   const reply = decodeProgramReply(result.reply)

@@ -29,13 +29,13 @@ it('the replies of a MULTI are bounded even for commands without keys', async ()
   const names = (await multi(...many(68, () => ['client', 'getname']), ['select', '1'])) as string[]
   expect(names.slice(-3).map((reply) => reply.slice(0, 60))).toEqual([
     'x'.repeat(60),
-    '-ERR the replies exceed 67108864 bytes in total',
+    '-ERR the replies exceed 67108864 bytes in total (limit: reply_bytes)',
     'OK',
   ])
   const lists = (await multi(
     ...many(100, () => ['command', 'info', ...many(1_000, () => 'get')]),
   )) as unknown[]
-  expect(lists.at(-1)).toBe('-ERR the replies exceed 1048576 values in total')
+  expect(lists.at(-1)).toBe('-ERR the replies exceed 1048576 values in total (limit: reply_bytes)')
 })
 
 it.each([

@@ -7,8 +7,10 @@ export interface GarbageCandidate {
   readonly slot: number
   /** The collection's id, as a copy rather than a view. */
   readonly id: Uint8Array
-  /** The size of its pages if they are known to count against the shard's limit, and otherwise 0. */
-  readonly evictableBytes: number
+  /** The size of its pages, or 0 if that is not known. */
+  readonly bytes: number
+  /** True if the pages are known to be pinned. */
+  readonly pinned: boolean
 }
 
 export function garbageCandidateOf(
@@ -21,12 +23,12 @@ export function garbageCandidateOf(
   // rewrites its owner record to end the grace period.
   if (isOwnerKey(key))
     return after !== null && decodeOwnerRecord(after.value.subarray(1))?.isDead === false
-      ? { slot, id: Uint8Array.from(collectionIdOf(key)), evictableBytes: 0 }
+      ? { slot, id: Uint8Array.from(collectionIdOf(key)), bytes: 0, pinned: false }
       : null
   if (before === null) return null
   const lost = collectionOf(before.value)
   if (lost === null || lost.pageBytes === 0) return null
   const kept = after === null ? null : collectionOf(after.value)
   if (kept !== null && Buffer.compare(kept.id, lost.id) === 0) return null
-  return { slot, id: Uint8Array.from(lost.id), evictableBytes: before.pinned ? 0 : lost.pageBytes }
+  return { slot, id: Uint8Array.from(lost.id), bytes: lost.pageBytes, pinned: before.pinned }
 }

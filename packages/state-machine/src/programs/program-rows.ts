@@ -1,5 +1,5 @@
 // Synchronous reads of the applied state for programs, whose keys are not known in advance (docs/internals/programs.md, "Rows on disk").
-import { type ProgramEntry, slotOf } from '@quorate/protocol'
+import { type ProgramEntry, slotOf, type Value } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
@@ -60,6 +60,12 @@ export class ProgramRows {
   /** Returns true if the key was fetched and has no row. */
   isAbsent(name: string): boolean {
     return this.#fetched.get(name) === null
+  }
+
+  /** Returns the value that was fetched for the key, or null. It may be outdated, so it serves only as a hint of what to fetch next. */
+  fetchedValue(name: string): Value | null {
+    const entry = this.#fetched.get(name) ?? null
+    return entry === null ? null : entryValue(entry)
   }
 
   rowKeys(keys: readonly Uint8Array[]): RowKey[] {

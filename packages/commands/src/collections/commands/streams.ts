@@ -1,12 +1,11 @@
-// The commands of streams, without consumer groups. XREAD BLOCK tries once here; the Redis port does the waiting.
+// The commands of streams, without consumer groups.
 import { keywordOf, notInteger, syntaxError, unsupported, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
-import { MapReply, NestedMapReply, NULL_ARRAY, OK, type Reply } from '../../reply.ts'
+import { MapReply, NULL_ARRAY, OK, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
-import { formatId, ID_MAX, Stream, type StreamEntry, type StreamId } from '../stream.ts'
-import { readAll } from '../tree/page-store.ts'
+import { formatId, ID_MAX, Stream, type StreamId } from '../stream.ts'
 import { NO_BYTES } from '../tree/page.ts'
 import { choiceOf, fieldsOf, longOf, refuse, takeRanks } from './parsing.ts'
 import {
@@ -14,12 +13,12 @@ import {
   parseAdd,
   parseBound,
   parseId,
-  parseStreamRead,
   parseTrim,
   streamKeys,
   textOf,
   type TrimOptions,
 } from './stream-arguments.ts'
+import { readStreams } from './stream-read.ts'
 
 // With `~`, Redis trims whole nodes of this size. Doing the same means that most calls of XADD on a capped stream change only one leaf.
 const NODE_ENTRIES = 100
@@ -94,23 +93,6 @@ const range =
     )
     return isReversed ? entries.toReversed() : entries
   }
-
-const read: Handler = (args, host) => {
-  const { keys, ids, count, timeoutMs } = parseStreamRead(args)
-  if (timeoutMs !== null && host.isInScript)
-    refuse('ERR xread command is not allowed with BLOCK option from scripts')
-  const streams = readAll([...keys.entries()], ([index, key]): [Buffer, StreamEntry[]] => {
-    const stream = openStream(host, key)
-    const after = textOf(ids[index])
-    if (after === '>')
-      refuse(
-        'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
-      )
-    const from = after === '$' ? stream.tree.length : stream.rankOf(parseId(after) + 1n)
-    return [key, stream.slice(from, Math.min(from + count, stream.tree.length))]
-  }).filter(([, entries]) => entries.length > 0)
-  return streams.length === 0 ? NULL_ARRAY : new NestedMapReply(streams)
-}
 
 const setId: Handler = ([key, given, ...options], host) => {
   const id = parseId(textOf(given))
@@ -206,6 +188,6 @@ export const streamCommands: KeyCommands = {
   xlen: reading(1, 1, ([key], host) => openStream(host, key).tree.length),
   xrange: reading(3, Infinity, range('ascending')),
   xrevrange: reading(3, Infinity, range('descending')),
-  xread: reading(3, Infinity, read, Object.assign(streamKeys, { after: 'STREAMS', hasTarget: false })),
+  xread: reading(3, Infinity, readStreams, Object.assign(streamKeys, { after: 'STREAMS', hasTarget: false })),
   xinfo: { ...reading(1, Infinity, info, 1), subcommands: { stream: [2, Infinity], groups: [2, 2] } },
 }

@@ -95,7 +95,8 @@ function editPage(
       patches.push({ from, to, item: null })
     } else if (after.length > store.pageBytes) {
       patches.push({ from, to, item: null })
-      for (const item of storeSplit(store, edited.child, after, growth)) patches.push({ from: to, to, item })
+      for (const item of storeSplit(store, edited.child, before, after, growth))
+        patches.push({ from: to, to, item })
     } else {
       store.write(number, after)
       const count = countAfter(edited)
@@ -158,15 +159,20 @@ function countAfter({ child, start, edits }: EditedChild): number {
   return count
 }
 
-/** Splits a child, and returns the items that replace it. The largest part keeps the page number, so that the fewest bytes are logged. */
-function storeSplit(store: PageStore, child: Child, page: Buffer, growth: Growth): Item[] {
+/**
+ * Splits a child, and returns the items that replace it. An unchanged part keeps the page number, or else the largest part, so that the
+ * fewest bytes are logged.
+ */
+function storeSplit(store: PageStore, child: Child, before: Buffer, page: Buffer, growth: Growth): Item[] {
   const parts = splitPage(page, store.pageBytes, growth)
-  const largest = parts.reduce((best, part) => (part.page.length > best.page.length ? part : best))
-  store.write(child.number, largest.page)
+  const staying =
+    parts.find((part) => part.page.equals(before)) ??
+    parts.reduce((best, part) => (part.page.length > best.page.length ? part : best))
+  store.write(child.number, staying.page)
   return parts.map((part, index) =>
     childItem(
       index === 0 ? child.separator : part.separator,
-      part === largest ? child.number : store.add(part.page),
+      part === staying ? child.number : store.add(part.page),
       part.count,
     ),
   )

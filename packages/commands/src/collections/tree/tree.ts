@@ -24,6 +24,9 @@ const VISIT_WORK = 0.03
 const DECODE_WORK = 0.3
 const EDIT_WORK = 0.4
 
+/** Ends a visit early. */
+const STOPPED = new Error('the visitor has stopped')
+
 export class Tree {
   #store: PageStore
   root: Buffer
@@ -72,6 +75,22 @@ export class Tree {
     if (from >= to) return
     this.#store.charge((to - from) * VISIT_WORK)
     this.#visit(this.root, 0, from, to, visit)
+  }
+
+  /** Like `forEach`, but ends when `visit` returns false, and reads no further page. */
+  forEachWhile(from: number, to: number, visit: (cursor: ItemCursor) => boolean): void {
+    let next = from
+    try {
+      this.forEach(from, to, (cursor, rank) => {
+        // After a missing page, `forEach` continues only to ask for the other pages, and then throws.
+        if (rank !== next) return
+        next += 1
+        this.#store.charge(DECODE_WORK)
+        if (!visit(cursor)) throw STOPPED
+      })
+    } catch (error) {
+      if (error !== STOPPED) throw error
+    }
   }
 
   slice<Decoded>(from: number, to: number, decode: (cursor: ItemCursor) => Decoded): Decoded[] {

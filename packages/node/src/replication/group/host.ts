@@ -116,6 +116,8 @@ export interface ReplicaHost {
   slotsMayMove(): boolean
   /** True once every node supports locks, so that lock commands may enter a log. */
   mayLock(): boolean
+  /** True once every node supports programs. Until then, no shard holds a collection. */
+  mayRunPrograms(): boolean
   /** Monotonic time in ms. */
   now(): number
   /** Returns a uniform random number in [0, 1). */

@@ -7,15 +7,16 @@ import {
   encodeOwnerRecord,
   ownerKey,
   slotOf,
-  valueLength,
 } from '@quorate/protocol'
-import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
+import { entryBytes } from './program-growth.ts'
 
 export type CollectorHost = Pick<ProgramHost, 'now' | 'slot' | 'read'>
 
 export interface CollectorStep<Finding> {
   readonly effects: readonly Effect[]
   readonly finding: Finding
+  /** The size of the rows that the step deletes. */
+  readonly bytes?: number
 }
 
 /** `keep` means that there is nothing to collect. A number is the time in ms for which a restore still protects the pages. */
@@ -36,12 +37,22 @@ export function markIfDead(host: CollectorHost, id: Uint8Array): CollectorStep<V
   return { effects: [{ op: 'put', key, value, expiresAt: 0, pinned: entry.pinned }], finding: 'dead' }
 }
 
-/** Deletes rows of a dead collection, and finds how many bytes that frees. */
-export function deleteRows(host: CollectorHost, keys: readonly Uint8Array[]): CollectorStep<number> {
+/** A step ends once it has deleted this much (2 MiB), because every replica has to read the rows that it deletes. */
+export const STEP_BYTES = 2_097_152
+
+export interface Freed {
+  readonly rows: number
+  readonly bytes: number
+}
+
+/** Deletes the first of these rows of a dead collection, and at least one. */
+export function deleteRows(host: CollectorHost, keys: readonly Uint8Array[]): CollectorStep<Freed> {
+  const effects: Effect[] = []
   let bytes = 0
   for (const key of keys) {
-    const entry = host.read(key)
-    if (entry !== null) bytes += key.length + valueLength(entry.value) + ENTRY_OVERHEAD_BYTES
+    if (bytes >= STEP_BYTES) break
+    bytes += entryBytes(key, host.read(key))
+    effects.push({ op: 'delete', key })
   }
-  return { effects: keys.map((key) => ({ op: 'delete', key })), finding: bytes }
+  return { effects, finding: { rows: effects.length, bytes }, bytes }
 }

@@ -1,24 +1,62 @@
 // Fetches from disk the rows that programs tried to read but did not find in memory.
-import type { ProgramRows, ShardState } from '@quorate/state-machine'
+import { rowsOfSmallCollection } from '@quorate/commands'
+import { programLimits, slotOf } from '@quorate/protocol'
+import { keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
-import { READ_BYTES_MAX } from './program-view.ts'
 
 /** The sizes of rows are unknown until they arrive, so this many are read at a time. */
 const ROWS_PER_READ = 128
+/** With fewer keys, reading pages in advance would save at most a few fetches, and the program may not need the pages at all. */
+const READ_AHEAD_KEYS_MIN = 8
+/** Pages are read in advance up to this total (16 MiB), which leaves room for the rows that the program does use. */
+const READ_AHEAD_BYTES_MAX = programLimits.readBytes / 2
 
-/** Stops early if `rows` exceeds its size limit or the replica's state is replaced. Rejects if the store fails or a row is invalid. */
+type Source = Pick<ReplicaHost, 'store'>
+
+/**
+ * Fetches the first keys, and all others unless their rows exceed what a program may read or the replica's state is replaced. Rejects if
+ * the store fails or a row is invalid.
+ */
 export async function fetchRows(
-  { store }: Pick<ReplicaHost, 'store'>,
+  host: Source,
   replica: Replica<ShardState>,
   rows: ProgramRows,
   keys: readonly Uint8Array[],
 ): Promise<void> {
+  const isComplete = await fetchAll(host, replica, rows, keys)
+  if (isComplete && keys.length >= READ_AHEAD_KEYS_MIN)
+    await fetchAll(host, replica, rows, smallCollectionsAt(keys, rows))
+}
+
+async function fetchAll(
+  { store }: Source,
+  replica: Replica<ShardState>,
+  rows: ProgramRows,
+  keys: readonly Uint8Array[],
+): Promise<boolean> {
   const { group, generation, state } = replica
-  for (let at = 0; at < keys.length && rows.fetchedBytes <= READ_BYTES_MAX; at += ROWS_PER_READ) {
+  const bytesMax = rows.fetchedBytes + programLimits.readBytes
+  for (let at = 0; at < keys.length; at += ROWS_PER_READ) {
+    if (rows.fetchedBytes > bytesMax) return false
     const some = keys.slice(at, at + ROWS_PER_READ)
     const found = await store.getMany(group, generation, rows.rowKeys(some))
-    if (replica.condition !== 'live' || replica.state !== state) return
+    if (replica.condition !== 'live' || replica.state !== state) return false
     rows.complete(some, found)
   }
+  return true
+}
+
+/** Returns the other rows of the small collections whose heads were fetched. A script over many jobs would wait for each job's pages. */
+function smallCollectionsAt(keys: readonly Uint8Array[], rows: ProgramRows): Uint8Array[] {
+  const wanted: Uint8Array[] = []
+  let bytes = rows.fetchedBytes
+  for (const key of keys) {
+    const value = rows.fetchedValue(keyName(key))
+    const collection = value === null ? null : rowsOfSmallCollection(slotOf(key), value)
+    if (collection === null || bytes + collection.bytes > READ_AHEAD_BYTES_MAX) continue
+    bytes += collection.bytes
+    wanted.push(...collection.keys)
+  }
+  return wanted
 }

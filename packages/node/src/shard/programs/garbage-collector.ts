@@ -14,11 +14,19 @@ import { type GarbageCandidate, isServed, keyName, type ShardState } from '@quor
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { MovingShard } from '../moving-shard.ts'
-import { type CollectorHost, type CollectorStep, deleteRows, markIfDead } from './collector-steps.ts'
+import {
+  type CollectorHost,
+  type CollectorStep,
+  deleteRows,
+  markIfDead,
+  STEP_BYTES,
+} from './collector-steps.ts'
 import type { ProgramQueue } from './program-queue.ts'
 
 /** The maximum number of rows in one search step or one deletion. */
 const ROWS = 256
+/** The sizes of a collection's pages are unknown until the first deletion, which therefore asks for fewer rows. */
+const FIRST_ROWS = 32
 const SEARCH_SLOTS = 256
 /** This many collections are handled at a time, so that they share log entries. */
 const WORKERS = 64
@@ -29,8 +37,10 @@ const RETRY_MS = 100
 const SEARCH_INTERVAL_MS = 600_000
 /** The estimated work of a step for each row, in microseconds. */
 const ROW_WORK = 10
+const BYTES_PER_WORK = 512
 
-const noKey = new Uint8Array(0)
+const noKey: Uint8Array = new Uint8Array(0)
+const allSlots = (): number[] => Array.from({ length: limits.slots }, (_, slot) => slot)
 
 export interface GarbageCollectorDeps {
   readonly host: Pick<ReplicaHost, 'timers'>
@@ -44,9 +54,17 @@ export interface GarbageCollectorDeps {
 interface Candidate {
   readonly slot: number
   readonly id: Uint8Array
-  /** The bytes that this candidate contributes to `garbageBytes`. */
+  readonly pinned: boolean
+  /** The bytes that this candidate contributes to `garbageBytes`, or if it is pinned, to the garbage of its slot. */
   bytes: number
 }
+
+const ofUnknownSize = (slot: number, id: Uint8Array): GarbageCandidate => ({
+  slot,
+  id,
+  bytes: 0,
+  pinned: false,
+})
 
 /** A collector lives for one term of a leader. The next leader finds the unfinished work by a search. */
 export class GarbageCollector {
@@ -57,29 +75,51 @@ export class GarbageCollector {
   readonly #candidates = new Map<string, Candidate>()
   /** The slots that wait for a search. */
   readonly #unsearched = new Set<number>()
+  /** The size of the pinned pages that are about to be freed, by slot. */
+  readonly #pinnedBytes = new Map<number, number>()
+  /** The candidates that may be garbage of unknown size: those that a first search has found, and those that were found dead. */
+  readonly #unmeasured = new Set<Candidate>()
   readonly #timers = new Set<Timer>()
   #workers = 0
   #isSearching = false
+  /** True while the search includes slots that this leader has never searched, which may hold garbage that apply did not report to it. */
+  #isFirstSearch = false
   #isStopped = false
 
   constructor(deps: GarbageCollectorDeps) {
     this.#deps = deps
+    this.search(allSlots())
     this.#spawn(this.#searchRegularly())
   }
 
-  add({ slot, id, evictableBytes }: GarbageCandidate): void {
+  /** Returns an upper bound on the size of the slot's pinned pages that are about to be freed. */
+  pinnedGarbageBytes(slot: number): number {
+    if (this.#isFirstSearch) return Infinity
+    for (const candidate of this.#unmeasured) if (candidate.slot === slot) return Infinity
+    return this.#pinnedBytes.get(slot) ?? 0
+  }
+
+  add({ slot, id, bytes, pinned }: GarbageCandidate, isUnmeasured = false): void {
     // The rows of an arriving slot are found by a search once it is served.
     if (!this.#serves(slot)) return
     const name = keyName(ownerKey(slot, id))
-    const known = this.#candidates.get(name)?.bytes ?? 0
-    const bytes = Math.max(known, evictableBytes)
-    this.garbageBytes += bytes - known
-    this.#candidates.set(name, { slot, id, bytes })
+    const known = this.#candidates.get(name)
+    if (known !== undefined && known.bytes >= bytes) return
+    if (known !== undefined) this.#forget(known)
+    const candidate = { slot, id, pinned, bytes: 0 }
+    this.#count(candidate, bytes)
+    this.#candidates.set(name, candidate)
+    if (isUnmeasured) this.#unmeasured.add(candidate)
     if (this.#workers < WORKERS) this.#spawn(this.#work())
   }
 
-  /** Examines every owner record in these slots. */
-  search(slots: Iterable<number>): void {
+  /** Examines every owner record in slots that are new to this leader. */
+  search(slots: readonly number[]): void {
+    this.#isFirstSearch ||= slots.length > 0
+    this.#search(slots)
+  }
+
+  #search(slots: readonly number[]): void {
     for (const slot of slots) this.#unsearched.add(slot)
     if (!this.#isSearching && this.#unsearched.size > 0) this.#spawn(this.#searchAll())
   }
@@ -90,10 +130,22 @@ export class GarbageCollector {
     for (const timer of this.#timers) timer.cancel()
   }
 
+  #count(candidate: Candidate, bytes: number): void {
+    const { slot, pinned } = candidate
+    candidate.bytes += bytes
+    if (pinned) this.#pinnedBytes.set(slot, (this.#pinnedBytes.get(slot) ?? 0) + bytes)
+    else this.garbageBytes += bytes
+  }
+
+  #forget(candidate: Candidate): void {
+    this.#unmeasured.delete(candidate)
+    this.#count(candidate, -candidate.bytes)
+  }
+
   async #searchRegularly(): Promise<void> {
     for (;;) {
-      this.search(Array.from({ length: limits.slots }).keys())
       await this.#pause(SEARCH_INTERVAL_MS)
+      this.#search(allSlots())
     }
   }
 
@@ -108,7 +160,7 @@ export class GarbageCollector {
       for (let at = 0; at < slots.length; at += SEARCH_SLOTS)
         await this.#searchIn(slots.slice(at, at + SEARCH_SLOTS))
     }
-    this.#isSearching = false
+    this.#isSearching = this.#isFirstSearch = false
   }
 
   async #searchIn(all: readonly number[]): Promise<void> {
@@ -125,7 +177,7 @@ export class GarbageCollector {
       })
       if (page === null) return
       for (const { key } of page.entries)
-        if (isOwnerKey(key)) this.add({ slot: slotOf(key), id: collectionIdOf(key), evictableBytes: 0 })
+        if (isOwnerKey(key)) this.add(ofUnknownSize(slotOf(key), collectionIdOf(key)), this.#isFirstSearch)
       const { next } = page
       range = next && { slots: all.filter((slot) => slot >= next.slot), after: next.after }
     }
@@ -137,8 +189,9 @@ export class GarbageCollector {
     for (const [name, candidate] of this.#candidates) {
       this.#candidates.delete(name)
       while (this.#serves(candidate.slot) && !(await this.#collect(candidate))) await this.#pause(RETRY_MS)
-      this.garbageBytes -= candidate.bytes
-      if (candidate.bytes > 0) this.#deps.overestimated()
+      const isOverestimate = candidate.bytes > 0
+      this.#forget(candidate)
+      if (isOverestimate) this.#deps.overestimated()
     }
     this.#workers -= 1
   }
@@ -148,13 +201,14 @@ export class GarbageCollector {
     const { slot, id } = candidate
     const verdict = await this.#run(candidate, (host) => markIfDead(host, id))
     if (typeof verdict === 'number' && verdict < SEARCH_INTERVAL_MS)
-      this.#spawn(this.#pause(verdict).then(() => this.add({ slot, id, evictableBytes: 0 })))
+      this.#spawn(this.#pause(verdict).then(() => this.add(ofUnknownSize(slot, id))))
     if (verdict !== 'dead') return verdict !== null
+    if (candidate.bytes === 0) this.#unmeasured.add(candidate)
     const { moving, replica } = this.#deps
     const { epoch } = replica.state.slotOwner(slot)
     const prefix = pagePrefix(slot, id)
-    for (let after: Uint8Array = noKey; ;) {
-      const page = await moving.versions({ slots: [slot], after, prefix, limit: ROWS })
+    for (let [after, limit] = [noKey, FIRST_ROWS]; ;) {
+      const page = await moving.versions({ slots: [slot], after, prefix, limit })
       // If the slot has moved to another shard and back in the meantime, the search may have missed pages.
       if (page === null || !this.#serves(slot) || replica.state.slotOwner(slot).epoch !== epoch) return false
       const keys = page.entries.map(({ key }) => key).filter((key) => isCollectionKey(key))
@@ -162,11 +216,12 @@ export class GarbageCollector {
       if (page.next === null) keys.push(ownerKey(slot, id))
       const freed = await this.#run(candidate, (host) => deleteRows(host, keys))
       if (freed === null) return false
-      const counted = Math.min(freed, candidate.bytes)
-      candidate.bytes -= counted
-      this.garbageBytes -= counted
-      if (page.next === null) return true
-      after = page.next.after
+      this.#count(candidate, -Math.min(freed.bytes, candidate.bytes))
+      if (freed.rows < keys.length) after = keys[freed.rows - 1] ?? after
+      else if (page.next === null) return true
+      else after = page.next.after
+      // The leader fetches all rows that a step asks for, so ask only for as many as the step is likely to delete.
+      if (freed.bytes > 0) limit = Math.min(ROWS, Math.ceil((freed.rows * STEP_BYTES) / freed.bytes))
       await this.#pause(PAUSE_MS)
     }
   }
@@ -184,9 +239,14 @@ export class GarbageCollector {
         attempt: null,
         slot,
         run: (host) => {
-          const { effects, finding } = step(host)
+          const { effects, finding, bytes = 0 } = step(host)
           last = finding
-          return { effects, reply: noKey, removesFirst: true, work: ROW_WORK * (2 + effects.length) }
+          return {
+            effects,
+            reply: noKey,
+            removesFirst: true,
+            work: ROW_WORK * (2 + effects.length) + bytes / BYTES_PER_WORK,
+          }
         },
         requester: {
           answers: ([answer]) => resolve(answer?.type === 'refused' ? null : last),

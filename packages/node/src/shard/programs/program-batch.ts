@@ -15,7 +15,6 @@ import {
   valueLength,
 } from '@quorate/protocol'
 import {
-  ENTRY_OVERHEAD_BYTES,
   isExpired,
   isServed,
   keyName,
@@ -26,22 +25,12 @@ import {
 import type { Rejection } from '../../base/overloads.ts'
 import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
 import type { ProgramAdmission, ProgramGrowth } from '../evictor.ts'
+import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } from './miss-policy.ts'
 import { SLICE_WORK } from './program-executor.ts'
-import {
-  type ProgramSettings,
-  ProgramView,
-  READ_BYTES_MAX,
-  type ViewSource,
-  withoutReply,
-} from './program-view.ts'
+import { growthOf, pendingEntry } from './program-growth.ts'
+import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
 import { spliced } from './splice.ts'
 
-/**
- * A program that keeps reading rows that are not in memory is abandoned after this many fetches, or about 1.5 s of work, because the
- * shard's writes are blocked during a batch.
- */
-const FETCHES_MAX = 64
-const WORK_MAX = 1_500_000
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
 const REWRITTEN_BYTES = 4_194_304
 
@@ -90,6 +79,8 @@ export class ProgramBatch {
   readonly #source: ViewSource
   /** The random numbers of each program that has begun. */
   readonly #draws: number[][] = []
+  #restarts = 0
+  #waits = 0
   // These four fields summarize `runs`.
   readonly #pending = new Map<string, ProgramEntry | null>()
   #sessions: ProgramSessions
@@ -108,14 +99,12 @@ export class ProgramBatch {
     this.#sessions = deps.state.programSessions(stamp)
   }
 
-  /**
-   * Runs the batch. At least one program gets a result, unless the programs together exceed the fetch limits. In that case the caller must
-   * run the first program alone.
-   */
+  /** Runs the batch. At least the first program gets a result. */
   *run(): BatchSteps {
-    for (let fetches = 1; ; fetches += 1) {
+    for (;;) {
       const confirmed = this.runs.length
-      yield* this.#runMore()
+      const policy = missPolicyOf(this.#effort)
+      yield* this.#runMore(policy)
       const guessed = new Map<string, Uint8Array>()
       for (const { view } of this.runs.slice(confirmed))
         for (const key of view?.guessed ?? []) guessed.set(keyName(key), key)
@@ -124,11 +113,12 @@ export class ProgramBatch {
       const wrong = this.runs.findIndex(({ view }) => view?.guessedRight() === false)
       if (wrong < 0) return
       this.undoFrom(wrong)
-      if (fetches >= FETCHES_MAX || this.work > WORK_MAX || this.rows.fetchedBytes > READ_BYTES_MAX) break
+      this.#restarts += 1
+      if (givesUp(policy, this.#effort)) break
     }
     const [first] = this.#programs
-    if (this.#programs.length === 1 && first !== undefined)
-      this.#add(withoutEffects(first, withoutReply('tooLarge'), null))
+    if (this.runs.length === 0 && first !== undefined)
+      this.#add(withoutEffects(first, tooLarge('fetches', this.#restarts), null))
   }
 
   /** Discards the runs from `index` on. */
@@ -141,7 +131,16 @@ export class ProgramBatch {
     for (const run of this.runs.splice(0)) this.#add(run)
   }
 
-  *#runMore(): BatchSteps {
+  get #effort(): BatchEffort {
+    return {
+      restarts: this.#restarts,
+      waits: this.#waits,
+      work: this.work,
+      fetchedBytes: this.rows.fetchedBytes,
+    }
+  }
+
+  *#runMore(policy: MissPolicy): BatchSteps {
     for (const program of this.#programs.slice(this.runs.length)) {
       if (this.runs.length > 0 && this.#isFull) return
       if (!this.#mayRun(program)) {
@@ -156,13 +155,27 @@ export class ProgramBatch {
         isOwn ? leaderRights : program.request.caller,
         draws,
       )
-      const outcome = isOwn
-        ? program.run(view)
-        : yield* asSteps(this.#deps.runner.run(program.request.body, view))
+      if (policy !== 'guess') view.waitFor(policy === 'wait' ? 'all' : 'pages', () => mayWait(this.#effort))
+      const outcome = isOwn ? program.run(view) : yield* this.#runBody(program.request.body, view)
       this.work += outcome.work
       const run = this.#decide(program, view, outcome)
       if (run === null) return
       this.#add(run)
+    }
+  }
+
+  *#runBody(body: Uint8Array, view: ProgramView): Generator<readonly Uint8Array[], ProgramOutcome, void> {
+    const run: Iterator<void, ProgramOutcome> = this.#deps.runner.run(body, view)
+    try {
+      for (;;) {
+        const step = run.next()
+        if (step.done === true) return step.value
+        if (view.awaited.length > 0) this.#waits += 1
+        yield view.awaited.splice(0)
+      }
+    } finally {
+      // If the batch is abandoned, this frees the script's memory.
+      run.return?.()
     }
   }
 
@@ -187,11 +200,11 @@ export class ProgramBatch {
     const shortened = effects.map((effect) => spliced(effect, view.stored(effect.key, keyName(effect.key))))
     const logged = { attempt, slot: view.slot, result, effects: shortened }
     const bytes = loggedProgramBytes(logged)
-    const isTooLarge =
-      view.isTooLarge ||
-      reply.length > programLimits.storedReplyBytes ||
-      EFFECTS_HEADER_BYTES + bytes > limits.sectionBytes
-    if (isTooLarge) return withoutEffects(program, withoutReply('tooLarge'), view)
+    if (view.exceeded !== null) return withoutEffects(program, tooLarge(view.exceeded), view)
+    if (reply.length > programLimits.storedReplyBytes)
+      return withoutEffects(program, tooLarge('reply_bytes', reply.length), view)
+    if (EFFECTS_HEADER_BYTES + bytes > limits.sectionBytes)
+      return withoutEffects(program, tooLarge('written_bytes', EFFECTS_HEADER_BYTES + bytes), view)
     if (this.#bytes + bytes > limits.sectionBytes) return null
     if (attempt === null) return { logged, effects, view, release: nothingReserved }
     // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
@@ -222,21 +235,6 @@ export class ProgramBatch {
   }
 }
 
-function* asSteps(
-  run: Iterator<void, ProgramOutcome>,
-): Generator<readonly Uint8Array[], ProgramOutcome, void> {
-  try {
-    for (;;) {
-      const step = run.next()
-      if (step.done === true) return step.value
-      yield []
-    }
-  } finally {
-    // If the batch is abandoned, this frees the script's memory.
-    run.return?.()
-  }
-}
-
 /** Builds a run that changes nothing. The leader's own programs have no session to store a result in, so they are refused instead. */
 const withoutEffects = (
   { attempt, slot }: BatchedProgram,
@@ -248,27 +246,3 @@ const withoutEffects = (
   view,
   release: nothingReserved,
 })
-
-/** Returns the entry as later programs of the batch see it. Its version is negative, so that their WATCH detects the change. */
-function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
-  const source = effect.op === 'put' ? effect : before
-  if (effect.op === 'delete' || source === null) return null
-  return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
-}
-
-/** Computes the size change that the effects cause. It also looks up keys that were written but not read, so the view lists all keys. */
-function growthOf(view: ProgramView, { effects, removesFirst }: ProgramOutcome): ProgramGrowth {
-  const growth = { slot: view.slot, bytes: 0, pinnedBytes: 0, removesFirst }
-  const count = (key: Uint8Array, entry: ProgramEntry | null, sign: 1 | -1): void => {
-    if (entry === null) return
-    const bytes = sign * (key.length + valueLength(entry.value) + ENTRY_OVERHEAD_BYTES)
-    growth.bytes += bytes
-    if (entry.pinned) growth.pinnedBytes += bytes
-  }
-  for (const effect of effects) {
-    const before = view.stored(effect.key, keyName(effect.key))
-    count(effect.key, before, -1)
-    count(effect.key, pendingEntry(effect, before), 1)
-  }
-  return growth
-}

@@ -55,8 +55,6 @@ export class ProgramQueue {
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
-  /** True if the previous batch finished no program, so that the next batch must run only the first one. */
-  #runsAlone = false
 
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
@@ -99,7 +97,7 @@ export class ProgramQueue {
     const { replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
-    const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
+    const programs = this.#waiting.slice(0, limits.sectionCommands)
     const deps = { state, runner: executor.runner, settings: this.#deps.settings(), admit: this.#admit }
     const batch = new ProgramBatch(deps, programs, stamp)
     this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
@@ -110,8 +108,9 @@ export class ProgramQueue {
     const { host, replica, evictor } = this.#deps
     // A pop rewrites its collection's head, but is a deletion for the purposes of rule 15.
     const frees = growth.bytes < 0 || (growth.removesFirst && growth.bytes <= MOVE_GROWTH_MAX)
-    if (!frees && (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)))
-      return 'DISK_FULL'
+    const isRefused =
+      !frees && (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica))
+    if (isRefused && !growth.shrinks()) return 'DISK_FULL'
     return evictor.admitProgram(growth)
   }
 
@@ -161,7 +160,6 @@ export class ProgramQueue {
     const { replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
-    this.#runsAlone = runs.length === 0
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
     const isEmpty = runs.every(
       ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),

@@ -1,8 +1,15 @@
 // The shard as one run of a program sees it. The view records the keys that the run used, and the rows that it had to guess.
 import assert from 'node:assert/strict'
-import type { ProgramHost } from '@quorate/commands'
+import {
+  encodeLimitError,
+  type ProgramHost,
+  type ProgramLimit,
+  programLimitError,
+  type RowWaits,
+} from '@quorate/commands'
 import {
   type ChannelMessage,
+  isCollectionKey,
   type ProgramEntry,
   programLimits,
   type ProgramResult,
@@ -13,10 +20,13 @@ import {
 import { isExpired, keyName, type ProgramRows } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../base/requests.ts'
 
-/** 32 MiB: the values that one run may read, and the rows that one batch may fetch. */
-export const READ_BYTES_MAX = 33_554_432
+export const tooLarge = (limit: ProgramLimit, amount?: number): ProgramResult => ({
+  type: 'program',
+  status: 'tooLarge',
+  reply: encodeLimitError(programLimitError(limit, amount)),
+})
 
-export const withoutReply = (status: Exclude<ProgramStatus, 'replied'>): ProgramResult => ({
+export const withoutReply = (status: Exclude<ProgramStatus, 'replied' | 'tooLarge'>): ProgramResult => ({
   type: 'program',
   status,
   reply: new Uint8Array(0),
@@ -36,6 +46,16 @@ export interface ViewSource {
   readonly settings: ProgramSettings
 }
 
+/** The state of a view before a command. */
+interface Mark {
+  readonly keys: number
+  readonly guessed: number
+  readonly drawn: number
+  readonly entryCount: number
+  readonly readBytes: number
+  readonly exceeded: ProgramLimit | null
+}
+
 export class ProgramView implements ProgramHost {
   readonly now: number
   readonly slot: number
@@ -50,11 +70,18 @@ export class ProgramView implements ProgramHost {
   /** The keys that were not in memory, and were presented as absent. The run counts only if the store confirms that. */
   readonly guessed: Uint8Array[] = []
   /** Set when the run exceeds a limit. Later reads find nothing, so its outcome must be discarded. */
-  isTooLarge = false
+  exceeded: ProgramLimit | null = null
+  /** Null while the view guesses every row that is not in memory. */
+  waits: RowWaits | null = null
+  /** The keys that a retracted command has missed. The batch takes and fetches them before the run continues. */
+  readonly awaited: Uint8Array[] = []
   readonly #caller: ProgramCaller
   readonly #rows: ProgramRows
   readonly #pending: PendingEntries | null
+  /** The entries that the run has found or created. */
+  #entryCount = 0
   #readBytes = 0
+  #drawn = 0
 
   /**
    * `draws` keeps the program's random numbers across its runs. With new numbers, a command such as SPOP would want another page after each
@@ -67,8 +94,7 @@ export class ProgramView implements ProgramHost {
     draws: number[],
   ) {
     this.#caller = caller
-    let drawn = 0
-    this.random = () => (draws[drawn++] ??= settings.random())
+    this.random = () => (draws[this.#drawn++] ??= settings.random())
     this.pageBytes = settings.pageBytes
     this.collectionBytesMax = settings.collectionBytesMax
     this.#rows = rows
@@ -88,15 +114,39 @@ export class ProgramView implements ProgramHost {
     const known = this.entries.get(name)
     if (known !== undefined) return known
     assert(slotOf(key) === this.slot, 'a program used a key of another slot')
-    if (this.keys.length >= programLimits.keys || this.#readBytes > READ_BYTES_MAX) this.isTooLarge = true
-    if (this.isTooLarge) return null
+    if (this.#readBytes > programLimits.readBytes) this.exceeded ??= 'read_bytes'
+    if (this.exceeded !== null) return null
     const pending = this.#pending?.get(name)
     const entry = pending === undefined ? this.#rows.read(key, name) : pending
     if (entry === undefined) this.guessed.push(key)
-    else if (entry !== null) this.#readBytes += valueLength(entry.value)
+    else if (entry !== null) {
+      this.countEntry()
+      this.#readBytes += valueLength(entry.value)
+    }
     this.keys.push(key)
     this.entries.set(name, entry ?? null)
     return entry ?? null
+  }
+
+  /** Counts an entry towards `programLimits.keys`. */
+  countEntry(): void {
+    this.#entryCount += 1
+    if (this.#entryCount > programLimits.keys) this.exceeded ??= 'keys'
+  }
+
+  /** Lets commands wait for the rows that they miss, or only for the pages of collections, for as long as `mayWait` allows. */
+  waitFor(rows: 'all' | 'pages', mayWait: () => boolean): void {
+    let mark = this.#mark()
+    this.waits = {
+      beginCommand: () => void (mark = this.#mark()),
+      retractIfMissing: () => {
+        const missed = this.guessed.slice(mark.guessed)
+        const isWorthWaiting = rows === 'all' ? missed.length > 0 : missed.some((key) => isCollectionKey(key))
+        if (!isWorthWaiting || !mayWait()) return false
+        this.#retractTo(mark)
+        return true
+      },
+    }
   }
 
   may(access: 'read' | 'write', key: Uint8Array): boolean {
@@ -104,14 +154,34 @@ export class ProgramView implements ProgramHost {
   }
 
   receivers(message: ChannelMessage): number | null {
-    const receivers = this.isTooLarge ? 0 : this.#caller.receivers(message)
+    const receivers = this.exceeded !== null ? 0 : this.#caller.receivers(message)
     if (receivers !== 'tooSlow') return receivers
-    this.isTooLarge = true
+    this.exceeded = 'pattern_work'
     return 0
   }
 
   /** Returns true if every guessed key has been fetched and found absent. */
   guessedRight(): boolean {
     return this.guessed.every((key) => this.#rows.isAbsent(keyName(key)))
+  }
+
+  #mark(): Mark {
+    return {
+      keys: this.keys.length,
+      guessed: this.guessed.length,
+      drawn: this.#drawn,
+      entryCount: this.#entryCount,
+      readBytes: this.#readBytes,
+      exceeded: this.exceeded,
+    }
+  }
+
+  #retractTo(mark: Mark): void {
+    for (const key of this.keys.splice(mark.keys)) this.entries.delete(keyName(key))
+    for (const key of this.guessed.splice(mark.guessed)) this.awaited.push(key)
+    this.#drawn = mark.drawn
+    this.#entryCount = mark.entryCount
+    this.#readBytes = mark.readBytes
+    this.exceeded = mark.exceeded
   }
 }

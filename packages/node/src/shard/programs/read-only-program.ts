@@ -9,11 +9,16 @@ import type { Replica } from '../../replication/group/replica.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { fetchRows } from './fetch-rows.ts'
+import { FETCHED_BYTES_MAX } from './miss-policy.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
-import { type ProgramSettings, ProgramView, READ_BYTES_MAX, withoutReply } from './program-view.ts'
+import { type ProgramSettings, ProgramView, tooLarge } from './program-view.ts'
 
-/** A program that finds new keys in each fetch is given up after this many runs. */
-const RUNS_MAX = 64
+/**
+ * A program that keeps finding new keys is given up after this many runs, or this much work. Each run fetches at least one key, and a
+ * script cannot use as many keys within its slice, so only a script whose keys change with the time gets this far.
+ */
+const RUNS_MAX = 4_096
+const WORK_MAX = RUNS_MAX * (SLICE_WORK / 2)
 /** A blocked program is answered after this long, which is before its client would send another attempt. */
 const BLOCKED_MS = 1_000
 
@@ -34,6 +39,7 @@ export class ReadOnlyProgram {
   readonly #draws: number[] = []
   #rows: ProgramRows
   #runs = 0
+  #work = 0
 
   /** `t` is the log time of the read. */
   constructor(deps: ReadOnlyProgramDeps, request: ProgramRequest, t: number, callbacks: ReadCallbacks) {
@@ -70,12 +76,16 @@ export class ReadOnlyProgram {
     const step = run.next()
     // The state could change during a yield, so a long program is left to the port's fallback.
     if (step.done !== true) run.return?.()
-    const mayFetch = this.#runs < RUNS_MAX && this.#rows.fetchedBytes <= READ_BYTES_MAX
+    const work = step.done === true ? step.value.work : SLICE_WORK
+    this.#work += work
+    const mayFetch =
+      this.#runs < RUNS_MAX && this.#work < WORK_MAX && this.#rows.fetchedBytes <= FETCHED_BYTES_MAX
     if (view.guessed.length > 0 && mayFetch) this.#fetch(view.guessed)
-    else if (step.done !== true || view.isTooLarge || view.guessed.length > 0)
-      this.#answer(withoutReply('tooLarge'))
+    else if (view.guessed.length > 0) this.#answer(tooLarge('fetches', this.#runs))
+    else if (view.exceeded !== null) this.#answer(tooLarge(view.exceeded))
+    else if (step.done !== true) this.#answer(tooLarge('read_only_work', SLICE_WORK / 1_000))
     else if (step.value.blocks !== true || !this.#block(view)) this.#reply(view, step.value.reply)
-    return step.done === true ? step.value.work : SLICE_WORK
+    return work
   }
 
   /** Returns false if the program has waited long enough. */
@@ -84,7 +94,7 @@ export class ReadOnlyProgram {
     this.#request.blockedUntil ??= host.now() + BLOCKED_MS
     const leftMs = Math.floor(this.#request.blockedUntil - host.now())
     if (leftMs <= 0 || entries.size === 0) return false
-    this.#runs = 0
+    this.#runs = this.#work = 0
     blocked.add([...entries.keys()], leftMs, () => this.start())
     return true
   }
@@ -101,7 +111,7 @@ export class ReadOnlyProgram {
   }
 
   #reply({ keys: all, entries, now }: ProgramView, reply: Uint8Array): void {
-    if (reply.length > programLimits.replyBytes) return this.#answer(withoutReply('tooLarge'))
+    if (reply.length > programLimits.replyBytes) return this.#answer(tooLarge('reply_bytes', reply.length))
     const keys = all.filter((key) => !isCollectionKey(key))
     let hits = 0
     for (const key of keys) {

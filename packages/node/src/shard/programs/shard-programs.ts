@@ -1,5 +1,5 @@
 // Program support for a shard's replica: writing programs, read-only programs, and the garbage collector of collections.
-import type { ProgramAttempt } from '@quorate/protocol'
+import { limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
@@ -31,10 +31,12 @@ export interface ShardProgramsDeps {
 export class ShardPrograms {
   readonly #deps: ShardProgramsDeps & ProgramQueueDeps
   readonly #queue: ProgramQueue
-  /** Null unless the replica leads, and the shard has ever held a paged collection. */
+  /** Null unless the replica leads, and the shard may hold pages. */
   #collector: GarbageCollector | null = null
   /** The last log entry whose garbage the collector has received. */
   #reportedIndex = 0
+  /** Null until this leader has checked whether slots have moved to the shard. */
+  #hasReceivedSlots: boolean | null = null
 
   constructor(deps: ShardProgramsDeps) {
     const { host, replica } = deps
@@ -59,6 +61,12 @@ export class ShardPrograms {
     return this.#collector?.garbageBytes ?? 0
   }
 
+  /** Returns an upper bound on the size of the slot's pinned pages that are about to be freed. */
+  pinnedGarbageBytes(slot: number): number {
+    this.applied()
+    return this.#collector?.pinnedGarbageBytes(slot) ?? 0
+  }
+
   write(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
     this.#queue.add({ attempt, slot: request.slot, request, requester })
   }
@@ -72,7 +80,7 @@ export class ShardPrograms {
   applied(): void {
     const { replica, moving, evictor } = this.#deps
     const { state } = replica
-    if (!state.hasHadPages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
+    if (!this.#mayHavePages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
     this.#reportedIndex = state.appliedIndex
     this.#collector ??= new GarbageCollector({
       ...this.#deps,
@@ -81,6 +89,16 @@ export class ShardPrograms {
     })
     for (const candidate of state.garbageCandidates) this.#collector.add(candidate)
     if (state.slotChange !== null) this.#collector.search(state.slotChange.opened)
+  }
+
+  /** Apply does not set `hasHadPages` for a dead collection that arrives with its slot, so a shard that has received slots must search. */
+  get #mayHavePages(): boolean {
+    const { host, replica } = this.#deps
+    const { state } = replica
+    if (state.hasHadPages) return true
+    if (!replica.isLeader) return false
+    if (state.slotChange !== null) this.#hasReceivedSlots = null
+    return (this.#hasReceivedSlots ??= hasReceivedSlots(host, replica)) && host.mayRunPrograms()
   }
 
   caughtUp(): void {
@@ -97,8 +115,15 @@ export class ShardPrograms {
   /** Called when the replica stops leading. */
   stop(code: 'NOT_LEADER' | 'REPLICA_STOPPED'): void {
     this.#collector?.stop()
-    this.#collector = null
+    this.#collector = this.#hasReceivedSlots = null
     this.#queue.refuseAll(code)
     this.#deps.blocked.wakeAll()
   }
+}
+
+/** A shard's first slots have the epoch of its founding, and each later move gives a slot a higher one. */
+function hasReceivedSlots({ map }: ReplicaHost, { group, state }: Replica<ShardState>): boolean {
+  const foundedAt = map.map?.groups.find((one) => one.group === group)?.foundedAt ?? 0
+  for (let slot = 0; slot < limits.slots; slot += 1) if (state.slotOwner(slot).epoch > foundedAt) return true
+  return false
 }

@@ -274,3 +274,13 @@ it('a program is not abandoned because of the work that other programs in its ba
   ]
   expect(await world.wait(Promise.all(replies))).toEqual(['1', '2', 'OK'])
 })
+
+it('a read-only program follows a chain of 100 keys that are only on disk', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(
+    world.write('{t}', () => ({ effects: times(100, (at) => put(`{t}${at}`, String(at + 1))) })),
+  )
+  await world.restart()
+  const follow = (host) => ({ reply: times(100, String).reduce((at) => read(host, `{t}${at}`), '0') })
+  expect(await world.wait(world.readOnly('{t}', follow))).toBe('100')
+})

@@ -142,7 +142,10 @@ it('a program that does not fit the current section starts the next batch, and f
     }),
   })
   expect(run(1, store('a', 1), store('b', 3))).toEqual(['OK'])
-  expect(run(1, store('c', 4), store('b', 3))).toEqual(['tooLarge', 'OK'])
+  expect(run(1, store('c', 4), store('b', 3))).toEqual([
+    expect.stringContaining('(limit: written_bytes)'),
+    'OK',
+  ])
 })
 
 it('the log holds only the changed part of a value, and apply rebuilds the whole value', () => {

@@ -1,0 +1,81 @@
+// The errors of commands that exceed a limit (docs/operations/limits.md, "Limits of Redis commands"). Each carries its limit's name in its
+// text, which survives Lua's error handling and the stored reply, so that the Redis port can count it.
+import type { ScriptLimit } from '@quorate/lua'
+import { limits, programLimits } from '@quorate/protocol'
+import { ErrorReply } from './reply.ts'
+
+/** The limits that the leader checks for a whole program. */
+export type ProgramLimit =
+  | 'argument_bytes'
+  | 'keys'
+  | 'read_bytes'
+  | 'written_bytes'
+  | 'reply_bytes'
+  | 'transaction_work'
+  | 'read_only_work'
+  | 'fetches'
+  | 'pattern_work'
+
+/** The limits of one command. A script can catch these errors. */
+type CommandLimit = 'value_bytes' | 'member_bytes' | 'pages' | 'command_work' | 'collection_bytes'
+
+export type LimitName = ProgramLimit | CommandLimit | ScriptLimit
+
+const programLimitTexts: Readonly<Record<ProgramLimit, (amount: number) => string>> = {
+  argument_bytes: (amount) =>
+    `has ${amount} bytes of arguments, and the limit is ${programLimits.bodyBytes}; send smaller batches`,
+  keys: () =>
+    `uses more than ${programLimits.keys} keys and pages, not counting missing keys; work on fewer keys at a time`,
+  read_bytes: () =>
+    `reads more than ${programLimits.readBytes} bytes of values and pages; work on fewer keys or members at a time`,
+  written_bytes: (amount) =>
+    `needs ${amount} bytes of log for its changes and its reply, and the limit is ${limits.sectionBytes}; change less at a time`,
+  reply_bytes: (amount) =>
+    `has a reply of ${amount} bytes or more, and the limit is ${programLimits.replyBytes}, or ${programLimits.storedReplyBytes} if it may write; use a smaller range or count, or HSCAN, SSCAN or ZSCAN`,
+  transaction_work: (amount) => `takes more than ${amount} ms of work; send smaller transactions`,
+  read_only_work: (amount) =>
+    `takes more than ${amount} ms of work, which is the limit for a token that may not write; read less at a time`,
+  fetches: (amount) =>
+    `had to start over ${amount} times for keys that were not in memory; try again, now that more of them are`,
+  pattern_work: () =>
+    'publishes more messages than its node can match against patterns at once; publish fewer',
+}
+
+const otherLimits: Readonly<Record<Exclude<LimitName, ProgramLimit>, true>> = {
+  value_bytes: true,
+  member_bytes: true,
+  pages: true,
+  command_work: true,
+  collection_bytes: true,
+  script_work: true,
+  script_operation_work: true,
+  script_memory: true,
+}
+
+export const limitNames = Object.keys({ ...programLimitTexts, ...otherLimits }) as readonly LimitName[]
+
+export const limitError = (limit: LimitName, text: string): ErrorReply =>
+  new ErrorReply(`${text} (limit: ${limit})`)
+
+export const programLimitError = (limit: ProgramLimit, amount = 0): ErrorReply =>
+  limitError(
+    limit,
+    `ERR the command, script or transaction ${programLimitTexts[limit](amount)}; nothing was done`,
+  )
+
+/** Returns the limit that an error names, or null. */
+export function limitOf({ text }: ErrorReply): LimitName | null {
+  const name = /\(limit: (\w+)\)/.exec(text)?.[1]
+  return limitNames.find((known) => known === name) ?? null
+}
+
+/** Leaders of 0.4.0 do not say which limit a program has exceeded. */
+const unnamedLimit = new ErrorReply(
+  'ERR the command, script or transaction sends, reads, changes or returns too much at once; use smaller ranges or batches; nothing was done',
+)
+
+/** Encodes the error that accompanies `tooLarge`. Ports of 0.4.0 ignore these bytes. */
+export const encodeLimitError = ({ text }: ErrorReply): Uint8Array => Buffer.from(text, 'latin1')
+
+export const decodeLimitError = (bytes: Uint8Array): ErrorReply =>
+  bytes.length === 0 ? unnamedLimit : new ErrorReply(Buffer.from(bytes).toString('latin1'))

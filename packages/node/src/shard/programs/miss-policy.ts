@@ -1,0 +1,43 @@
+// Decides what a batch does when a program reads a row that is not in memory (docs/internals/programs.md, "Rows on disk"). A guess needs
+// one fetch for any number of keys, but a wrong guess repeats the whole program. A wait repeats only one command, but needs its own fetch.
+import { programLimits } from '@quorate/protocol'
+
+export type MissPolicy = 'guess' | 'waitForPages' | 'wait'
+
+/** What a batch has spent so far. */
+export interface BatchEffort {
+  /** How often a wrong guess has made the batch start over. */
+  readonly restarts: number
+  readonly waits: number
+  readonly work: number
+  readonly fetchedBytes: number
+}
+
+/** Three restarts take a single command from a head down to a leaf, while all programs of the batch share their fetches. */
+const GUESSING = { restarts: 3, work: 250_000 }
+/** Guesses of keys continue for longer, because most keys that a queue's script deletes or checks are indeed missing. */
+const GUESSING_KEYS = { restarts: 12, work: 1_000_000, fetchedBytes: programLimits.readBytes }
+/** The most that the rows of one program may take in memory (128 MiB), with those that it fetched in vain. */
+export const FETCHED_BYTES_MAX: number = 4 * programLimits.readBytes
+/** Each existing key needs at most one wait. The rest is for missing keys, whose number is bounded only by a script's work. */
+const WAITS_MAX = 2 * programLimits.keys
+/** The shard's writes are held during a batch, so a script that cannot wait may not start over for ever. */
+const RESTARTING = { restarts: 64, work: 2_000_000 }
+
+export function missPolicyOf({ restarts, work, fetchedBytes }: BatchEffort): MissPolicy {
+  if (
+    restarts >= GUESSING_KEYS.restarts ||
+    work > GUESSING_KEYS.work ||
+    fetchedBytes > GUESSING_KEYS.fetchedBytes
+  )
+    return 'wait'
+  return restarts >= GUESSING.restarts || work > GUESSING.work ? 'waitForPages' : 'guess'
+}
+
+export const mayWait = ({ waits, fetchedBytes }: BatchEffort): boolean =>
+  waits < WAITS_MAX && fetchedBytes <= FETCHED_BYTES_MAX
+
+/** A run that was allowed to wait can still guess wrong, because a script cannot yield inside a callback such as that of `table.sort`. */
+export const givesUp = (lastPolicy: MissPolicy, effort: BatchEffort): boolean =>
+  lastPolicy === 'wait' &&
+  (effort.restarts >= RESTARTING.restarts || effort.work > RESTARTING.work || !mayWait(effort))

@@ -246,6 +246,10 @@ class Node implements QuorateNode {
     return this.#deps?.fairQueuing.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }
 
+  limitExceeded(...report: Parameters<QuorateNode['limitExceeded']>): void {
+    this.#deps?.exceededLimits.record(...report)
+  }
+
   tokenName(token: string): string | null {
     const caller = this.#access.callerOf({ remote: '', token })
     return 'code' in caller ? null : caller.name

@@ -174,6 +174,11 @@ export interface QuorateNode {
    * @internal
    */
   hasLevel(level: number): boolean
+  /**
+   * Counts and logs a Redis command that has exceeded a limit.
+   * @internal
+   */
+  limitExceeded(where: { limit: string; command: string; database: number }, error: string): void
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

@@ -53,6 +53,8 @@ export interface NodeStatus {
   readonly near?: NearStatus
   /** Clients throttled by fair queuing in the last ten minutes. At most 16, the most recent last. */
   readonly heldClients?: readonly HeldClient[]
+  /** The limits that commands at this node's Redis ports have exceeded since it started. Absent from older nodes. */
+  readonly exceededLimits?: readonly ExceededLimit[]
   /** How far the clock is ahead of a majority of the nodes; negative if it lags, null without a majority. */
   readonly clockAheadMs?: number | null
   /** Only with TLS. */
@@ -124,6 +126,20 @@ export interface HeldClient {
   /** Time spent throttled, excluding short bursts. */
   readonly heldMs: number
   /** Time since it was last throttled. */
+  readonly lastMsAgo: number
+}
+
+/** A limit of Redis commands that has been exceeded. */
+export interface ExceededLimit {
+  /** The name that ends the error, such as `keys`. */
+  readonly limit: string
+  /** How many commands have failed. */
+  readonly count: number
+  /** The name of the last such command. */
+  readonly command: string
+  /** The database that its connection had selected. */
+  readonly database: number
+  /** Time since it failed. */
   readonly lastMsAgo: number
 }
 
@@ -345,6 +361,8 @@ export interface NodeMeasures {
   readonly locks: LockFigures
   /** The Redis databases 16 to 31 that have entries on this node. */
   readonly databases: readonly DatabaseStatus[]
+  /** How many Redis commands have exceeded each limit. */
+  readonly exceededLimits: Readonly<Record<string, number>>
   /** Pub/sub of Redis clients. */
   readonly pubsub: PubSubMeasures
   /** Bytes of changes not yet checkpointed, across all shards. */

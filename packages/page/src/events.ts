@@ -47,6 +47,8 @@ const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   redis_listening: ({ address }) => `serves Redis clients at ${String(address)}`,
   redis_command_missing: ({ command }) =>
     `does not support the Redis command ${String(command).toUpperCase()}`,
+  redis_limit_exceeded: ({ command, limit }) =>
+    `has refused the Redis command ${String(command).toUpperCase()} at the limit ${String(limit)}`,
   cluster_formed: () => 'has formed the cluster',
   cluster_joined: () => 'has joined the cluster',
   peer_lost: ({ name }) => `has lost a connection to ${String(name)}`,

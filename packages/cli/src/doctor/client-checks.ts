@@ -52,3 +52,26 @@ export const throttledClients: Check = ({ nodes }) =>
         do: 'no action is needed for a bulk job; otherwise check the client for a runaway loop, or reduce its concurrency',
       }
     })
+
+/** A queue's worker repeats a refused script within seconds, and a scheduled cleanup within the hour. */
+const RECENT_MS = 3_600_000
+
+/** Reports the limits at which Redis commands have recently failed, most recent first. */
+export const exceededLimits: Check = ({ nodes }) =>
+  nodes
+    .flatMap((node) =>
+      node.state === 'unreachable'
+        ? []
+        : (node.exceededLimits ?? []).map((one) => ({ node: node.id, ...one })),
+    )
+    .filter(({ lastMsAgo }) => lastMsAgo < RECENT_MS)
+    .toSorted((one, other) => one.lastMsAgo - other.lastMsAgo)
+    .slice(0, LISTED_MAX)
+    .map(({ node, limit, count, command, database, lastMsAgo }): Finding => ({
+      level: 'advice',
+      node,
+      what: `${pluralize(count, 'Redis command')} at ${node} exceeded the limit "${limit}", most recently ${command.toUpperCase()} in database ${database}, ${humanDuration(lastMsAgo)} ago`,
+      means:
+        'such a command changes nothing, and a library may hide the error, so jobs can fail or old values can stay',
+      do: `look for redis_limit_exceeded in the log of ${node}, which gives the whole error; docs/operations/limits.md says what to do`,
+    }))

@@ -1,5 +1,5 @@
 // All checks of `quorate doctor`, keyed by the names used in machine-readable output.
-import { slowNearCaches, throttledClients } from './client-checks.ts'
+import { exceededLimits, slowNearCaches, throttledClients } from './client-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import {
   invalidCertificates,
@@ -90,6 +90,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are even': unevenLeaders,
   /** An empty node that you can remove. */
   'drained nodes go': drainedNodes,
+  /** A Redis command that has failed at a limit in the last hour. */
+  'commands are within limits': exceededLimits,
   /** A client whose near cache delayed other clients by 100 ms or more in the last ten minutes. */
   'near caches are prompt': slowNearCaches,
   /** A client that was throttled for a second or longer in the last ten minutes. */

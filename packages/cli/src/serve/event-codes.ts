@@ -32,6 +32,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'info',
     means: 'a Redis client sent an unsupported `command`; logged once per distinct value',
   },
+  redis_limit_exceeded: {
+    level: 'warn',
+    means:
+      'a Redis `command` failed at the named `limit`; logged at most once a minute for each limit, with the `count` since the start',
+  },
   connections_full: {
     level: 'warn',
     means:

@@ -432,6 +432,14 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   ...nearDefinitions,
   ...lockDefinitions,
   ...pubsubDefinitions,
+  {
+    name: 'quorate_redis_limit_exceeded_total',
+    type: 'counter',
+    help: 'Redis commands, scripts and transactions that failed at a limit',
+    labels: ['limit'],
+    read: ({ exceededLimits }) =>
+      Object.entries(exceededLimits).map(([limit, value]) => ({ labels: { limit }, value })),
+  },
   perDatabase('quorate_database_bytes', 'Size of each Redis database from 16 to 31 that is in use', 'bytes'),
   perDatabase('quorate_database_limit_bytes', 'Size at which that database is full; 0: no limit', 'bytesMax'),
   nodeMetric(

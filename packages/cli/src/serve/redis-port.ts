@@ -24,7 +24,7 @@ export interface RedisPortDeps {
   >
   readonly node: Pick<
     QuorateNode,
-    'admits' | 'clientAddress' | 'hasLevel' | 'measures' | 'openMessages' | 'openShare'
+    'admits' | 'clientAddress' | 'hasLevel' | 'limitExceeded' | 'measures' | 'openMessages' | 'openShare'
   >
   readonly log: (event: NodeEvent) => void
 }
@@ -89,6 +89,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     openShare: (from, resume) => node.openShare(from, resume),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
     missing,
+    exceeded: (where, error) => node.limitExceeded(where, error),
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),
   })
 }

@@ -303,6 +303,19 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'the client at 10.0.0.7:51234 (token batch) was throttled by the Redis port of n2 for exceeding its fair share',
     'reduce its concurrency',
   ],
+  [
+    'commands are within limits',
+    {
+      nodes: withNode(1, {
+        exceededLimits: [
+          { limit: 'pages', count: 9, command: 'lrem', database: 0, lastMsAgo: 3_600_000 },
+          { limit: 'keys', count: 2, command: 'evalsha', database: 16, lastMsAgo: 5000 },
+        ],
+      }),
+    },
+    '2 Redis commands at n2 exceeded the limit "keys", most recently EVALSHA in database 16, 5 s ago',
+    'redis_limit_exceeded',
+  ],
 ]
 
 // The title shows the first two: facts are long.
@@ -395,12 +408,12 @@ describe('the doctor command', () => {
   })
 
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 27 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 28 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 27 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 28 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

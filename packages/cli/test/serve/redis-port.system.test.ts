@@ -43,6 +43,7 @@ async function open(
       clientAddress: addressOf(node),
       admits: (token) => node.admits(token),
       hasLevel: (level) => node.hasLevel(level),
+      limitExceeded: (where, error) => node.limitExceeded(where, error),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (address, resume) => node.openShare(address, resume),
@@ -180,4 +181,33 @@ test('a copy of a tagged entry keeps its tags, KEYS hides tag state, and FLUSHAL
   await send('FLUSHALL')
   const keys = ['shop:a', '{a}1', `${tagStatePrefix('shop:')}tag/news`]
   expect([...(await cache.delMany(keys)).values()]).toEqual([false, false, false])
+})
+
+test('a command that fails at a limit is counted under the name of the limit, which is logged once a minute', async () => {
+  const logged: NodeEvent[] = []
+  const { port, node } = await open({ log: (event) => void logged.push(event) }, {})
+  const manyKeys = `EVAL "for i = 1, 16385 do redis.call('sadd', i, 1) end" 0`
+  const answers = await sendCommands(
+    dial({ port, host: '127.0.0.1' }),
+    'SELECT 16',
+    'SADD set one',
+    manyKeys,
+    manyKeys,
+    'MULTI',
+    'SRANDMEMBER set -600000',
+    'EXEC',
+    `EVAL "return redis.call('hset', 'job', 'data', string.rep('x', 1048576))" 0`,
+    `EVAL "return redis.error_reply('ERR (limit: invented)')" 0`,
+  )
+  const counts = { keys: 2, command_work: 1, member_bytes: 1 }
+  expect(answers).toContain('uses more than 16384 keys')
+  expect(node.status().exceededLimits).toMatchObject(
+    Object.entries(counts).map(([limit, count]) => ({ limit, count, database: 16 })),
+  )
+  expect(node.measures()?.exceededLimits).toMatchObject({ ...counts, pages: 0 })
+  expect(logged.filter(({ code }) => code === 'redis_limit_exceeded')).toMatchObject([
+    { limit: 'keys', command: 'eval', error: expect.stringContaining('16384') },
+    { limit: 'command_work', command: 'exec' },
+    { limit: 'member_bytes', command: 'eval' },
+  ])
 })

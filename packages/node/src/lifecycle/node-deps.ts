@@ -18,6 +18,7 @@ import { SnapshotThrottle } from '../replication/checkpoint/snapshot-throttle.ts
 import type { NodeContext } from '../base/context.ts'
 import type { NodeEvent } from '../event.ts'
 import { EligibilityMonitor } from '../control/eligibility/eligibility-monitor.ts'
+import { ExceededLimits } from '../base/exceeded-limits.ts'
 import { FlightRecorder } from '../observability/flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
 import { MemoryBudget } from '../replication/group/memory-budget.ts'
@@ -120,6 +121,7 @@ export class NodeDeps implements NodeContext {
   readonly pairs: PeerTransport
   readonly broker: Broker
   readonly fairQueuing: FairQueuing
+  readonly exceededLimits: ExceededLimits
 
   // Replicas and their state on disk.
   readonly reclaimer: SpaceReclaimer
@@ -192,6 +194,7 @@ export class NodeDeps implements NodeContext {
     this.pairs = new PeerTransport(this)
     this.broker = new Broker(this, this.options.events)
     this.fairQueuing = new FairQueuing(this)
+    this.exceededLimits = new ExceededLimits(this)
 
     this.reclaimer = new SpaceReclaimer(this)
     this.checkpointer = new Checkpointer(this)
@@ -345,6 +348,7 @@ export class NodeDeps implements NodeContext {
       eligibility: this.eligibility,
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
       mayLock: () => this.plan.record.plan.level >= levels.locks,
+      mayRunPrograms: () => this.plan.record.plan.level >= levels.programs,
       now: this.now,
       draw: () => this.random.next(),
       leadershipChanged: (group) => this.#leadershipChanged(group),

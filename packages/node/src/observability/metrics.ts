@@ -47,6 +47,7 @@ export function collectNodeMetrics(
     shares: deps.fairQueuing.metrics,
     locks: lockStats(deps),
     databases: [...deps.replicas.all()].flatMap((one) => databaseStatus(one, deps.map.bytesMax)),
+    exceededLimits: deps.exceededLimits.metrics,
     pubsub: deps.broker.metrics,
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,

@@ -154,6 +154,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     clients: clientsStatus(info.clients),
     near: deps.nearClients.status,
     heldClients: deps.fairQueuing.throttled,
+    exceededLimits: deps.exceededLimits.status,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
       return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }

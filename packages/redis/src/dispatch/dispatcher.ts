@@ -1,6 +1,13 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
-import { CommandError, EMPTY_BUFFER, ErrorReply, UnsupportedReply } from '@quorate/commands'
+import {
+  CommandError,
+  EMPTY_BUFFER,
+  ErrorReply,
+  type LimitName,
+  limitOf,
+  UnsupportedReply,
+} from '@quorate/commands'
 import type { RawClient } from '@quorate/protocol'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
@@ -25,6 +32,8 @@ export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | '
   readonly allowsAnonymous: () => boolean
   /** Called with the name of an unsupported command or subcommand. */
   readonly missing: (command: string) => void
+  /** Called when a command, or a command of a transaction, has failed at a limit. */
+  readonly exceeded: (where: { limit: LimitName; command: string; database: number }, error: string) => void
   /** Called when a command throws an unexpected error. */
   readonly failed: (error: unknown) => void
 }
@@ -49,6 +58,8 @@ const HELLO_ARGUMENTS = 7
 
 /** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
+/** A script can return an error of any length. */
+const LOGGED_ERROR_LENGTH = 512
 /** Only these commands are logged with their first argument, the subcommand. Any other argument could be a secret. */
 const HAS_SUBCOMMANDS =
   /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
@@ -128,8 +139,22 @@ export class Dispatcher implements DirectOwner {
   }
 
   finish(job: Job, reply: PortReply): void {
-    if (reply instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(job.request.argv))
+    if (reply instanceof ErrorReply) this.#report(job.request, reply)
+    else if (job.request.name === 'exec' && Array.isArray(reply))
+      for (const one of reply) if (one instanceof ErrorReply) this.#reportLimit(job.request, one)
     this.#owner.finish(job, reply)
+  }
+
+  #report(request: Request, error: ErrorReply): void {
+    if (error instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(request.argv))
+    else this.#reportLimit(request, error)
+  }
+
+  #reportLimit({ argv }: Request, error: ErrorReply): void {
+    const limit = limitOf(error)
+    if (limit === null) return
+    const where = { limit, command: sanitize(argv[0] ?? EMPTY_BUFFER), database: this.#owner.client.database }
+    this.#deps.exceeded(where, error.text.slice(0, LOGGED_ERROR_LENGTH))
   }
 
   earlierAnswered(job: Job): Promise<void> {

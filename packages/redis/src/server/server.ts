@@ -48,6 +48,7 @@ export interface RedisServerOptions
   readonly bound?: (server: Server) => void
   /** Called with the command's name whenever a client sends an unsupported command. */
   readonly missing?: (command: string) => void
+  readonly exceeded?: ConnectionDeps['exceeded']
   /** Called with internal errors of the Redis server. */
   readonly failed: (error: unknown) => void
 }
@@ -89,6 +90,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     openShare: options.openShare,
     tooSlow,
     missing,
+    exceeded: options.exceeded ?? (() => undefined),
     failed,
   }
   let lastId = 0

@@ -7,6 +7,7 @@ import {
   decodeProgramReply,
   encodeProgram,
   ErrorReply,
+  isPinnedDatabase,
   type ProgramBody,
   programBytes,
   programLimitError,
@@ -19,7 +20,14 @@ import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
 import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
 import { runInFallback } from './fallback.ts'
-import { onlyReads, type PortProgram, prepareCommand, programOf, withScripts } from './prepare.ts'
+import {
+  onlyReads,
+  type PortProgram,
+  type PreparedCommand,
+  prepareCommand,
+  programOf,
+  withScripts,
+} from './prepare.ts'
 
 export type ProgramReplies = Extract<ProgramReply, { type: 'ran' }>
 
@@ -117,9 +125,7 @@ export async function runAtLeader(
   if (bytes > programLimits.bodyBytes)
     return { type: 'tooLarge', error: programLimitError('argument_bytes', bytes) }
   // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
-  const awaitsReply = program.commands.some(({ isPop }) => isPop)
-    ? (): boolean => !context.isEnding()
-    : undefined
+  const awaitsReply = program.commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined
   const result = await context.cache.runProgram({
     key,
     body: encodeProgram(body),
@@ -136,6 +142,10 @@ export async function runAtLeader(
   assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
   return runAtLeader(context, program, options, withScripts(program))
 }
+
+/** Queues take jobs with scripts too, as Sidekiq takes its scheduled ones. They live in pinned databases, where other scripts are rare. */
+const mayPop = ({ isPop, script, isReadOnly, database }: PreparedCommand): boolean =>
+  isPop === true || (script !== null && !isReadOnly && isPinnedDatabase(database))
 
 const isShared = ({ isTransaction, commands }: PortProgram): boolean =>
   isTransaction !== true && commands.length > 1

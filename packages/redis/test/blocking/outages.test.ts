@@ -39,6 +39,7 @@ it.each([
   ['ZADD q 1 job 2 next', ['BZPOPMIN q 0'], 'ZCARD'],
   ['RPUSH q job job', ['EXISTS q', 'LPOP q'], 'LLEN'],
   ['RPUSH q job job', ['MULTI', 'RPOPLPUSH q other', 'EXEC'], 'LLEN'],
+  ['ZADD q 1 job 2 next', [`EVAL "return redis.call('zpopmin', KEYS[1])" 1 q`], 'ZCARD'],
 ])('after %s, %j gets exactly one element through an outage', async (push, pop, length) => {
   const { worker, producer, outage } = await openWorker()
   await producer.ask(push)
@@ -74,8 +75,9 @@ it('a pop ends at its deadline if the worker has left', async () => {
   await outage(0)
 })
 
-it('a script fails at its deadline, and says that it may have been done', async () => {
+it('a script in database 0 fails at its deadline, and says that it may have been done', async () => {
   const { worker, outage } = await openWorker()
+  await worker.ask('SELECT 0')
   worker.send([`EVAL "return redis.call('incr', KEYS[1])" 1 other`])
   await outage()
   expect(await worker.answers()).toEqual([expect.stringMatching(/it may have been done$/)])

@@ -52,6 +52,7 @@ const measures: NodeMeasures = {
   overloads: { fair_share: 2, eviction: 0 } as NodeMeasures['overloads'],
   shares: { waiting: 3, tokens: [{ token: 'batch', heldMs: 1_500, waited: 40, refused: 2 }] },
   databases: [{ database: 16, bytes: 5, bytesMax: 9 }],
+  exceededLimits: { keys: 2 },
   pubsub: {
     subscriptions: 0,
     published: 0,

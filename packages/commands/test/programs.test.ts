@@ -177,6 +177,15 @@ it.each([
   expect(exec()).toBe('watchFailed')
 })
 
+it.each(['getex a persist', 'persist a'])('%s of a key without a deadline aborts no watcher', (line) => {
+  const host = new MemoryHost()
+  host.send('set', 'a', 'v')
+  const key = bytes('a')
+  const watched = [{ key, version: host.read(key)?.version ?? 0 }]
+  host.send(...line.split(' '))
+  expect(host.run([['ping']], { isTransaction, watched }).reply.type).toBe('ran')
+})
+
 it.each([
   'set a v ex 2147483647',
   'set a v pxat 9223372036854775807',

@@ -142,7 +142,10 @@ function getex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Comma
   // Redis checks that the key exists before it validates the expiry time.
   if (text === null || unit === null) return text
   const time = options.get(unit)
-  context.draft.expire(key, time === true ? null : futureTtlOf(unit as Unit, time, context.host.now, 'getex'))
+  const { draft, host } = context
+  if (time !== true) draft.expire(key, futureTtlOf(unit as Unit, time, host.now, 'getex'))
+  // Without a deadline there is nothing to remove, and a write would abort the key's watchers.
+  else if (draft.get(key)?.expiresAt !== 0) draft.expire(key, null)
   return text
 }
 

@@ -98,7 +98,7 @@ class Execution {
       if (!(await this.#commitWhole(only))) return false
     } else if (steps.length === 1 && transactions.length === 1) await this.#commitWhole(only)
     else {
-      if (trial !== null) await this.#commitTrial(trial)
+      if (trial !== null) await this.#commitTrial(trial, transactions)
       for (const step of steps) await this.#runStep(step, trial)
     }
     for (const part of last) await this.#runAlone(part, this.#context)
@@ -112,9 +112,12 @@ class Execution {
   }
 
   /** Commits `Plan.trial`. If its script uses several slots, the whole EXEC fails. */
-  async #commitTrial(transaction: Transaction): Promise<void> {
+  async #commitTrial(transaction: Transaction, all: readonly Transaction[]): Promise<void> {
+    // If the script moved to the slot of another transaction, it would run before that slot's earlier commands.
+    const declared = new Set(keysOf(transaction).map((key) => slotOf(key)))
+    const isBound = all.some((one) => one !== transaction && one.slot !== undefined && declared.has(one.slot))
     try {
-      await this.#commit(transaction)
+      await this.#commit(transaction, isBound)
     } catch (error) {
       const reply = errorReplyOf(error)
       if (reply.text === crossSlot.text) throw error
@@ -153,7 +156,8 @@ class Execution {
     }
   }
 
-  async #commit(transaction: Transaction): Promise<boolean> {
+  /** With `isBound`, even a lone script must stay in the transaction's slot. */
+  async #commit(transaction: Transaction, isBound = false): Promise<boolean> {
     const watched = [...this.#context.client.watched.values()]
     const prepared = transaction.parts.map((part) => ({ part, command: prepare(part, transaction) }))
     const sent = prepared.flatMap(({ part, command }) =>
@@ -166,7 +170,8 @@ class Execution {
       seed: newSeed(),
       watched,
       // A lone script can use any one slot, as it can outside MULTI.
-      mayChangeSlot: watched.length === 0 && (transaction.slot === undefined || prepared.length === 1),
+      mayChangeSlot:
+        !isBound && watched.length === 0 && (transaction.slot === undefined || prepared.length === 1),
     })
     if (result === null) return false
     for (const { part, command } of prepared)

@@ -76,6 +76,14 @@ describe.each(places)('%s', (place) => {
     expect(replies).toEqual([1, null, ['5', '1']])
   })
 
+  it('a script in MULTI never overtakes an earlier command on the slot of its second key', async () => {
+    const { store, multi } = open()
+    const setSecond = ['eval', `redis.call('set', KEYS[2], 5)`, '2', '{x}a', '{y}a']
+    expect(await multi(['set', '{y}a', '1'], setSecond)).toEqual(crossSlot)
+    expect(store.commits).toEqual([])
+    expect(await multi(['set', '{z}a', '1'], setSecond)).toEqual(['OK', null])
+  })
+
   it('a MULTI checks the slots of a command in the database that its SELECT has chosen', async () => {
     const { multi } = open()
     expect(await multi(['select', '16'], ['msetnx', 'a', '1', 'b', '2'])).toEqual(['OK', 1])

@@ -24,27 +24,30 @@ export async function fetchRows(
   rows: ProgramRows,
   keys: readonly Uint8Array[],
 ): Promise<void> {
-  const isComplete = await fetchAll(host, replica, rows, keys)
-  if (isComplete && keys.length >= READ_AHEAD_KEYS_MIN)
-    await fetchAll(host, replica, rows, smallCollectionsAt(keys, rows))
+  const existing = await fetchAll(host, replica, rows, keys)
+  if (existing !== null && keys.length >= READ_AHEAD_KEYS_MIN)
+    await fetchAll(host, replica, rows, smallCollectionsAt(existing, rows))
 }
 
+/** Resolves with the keys that have a row, or with null if it has stopped early. */
 async function fetchAll(
   { store }: Source,
   replica: Replica<ShardState>,
   rows: ProgramRows,
   keys: readonly Uint8Array[],
-): Promise<boolean> {
+): Promise<Uint8Array[] | null> {
   const { group, generation, state } = replica
   const bytesMax = rows.fetchedBytes + programLimits.readBytes
+  const existing: Uint8Array[] = []
   for (let at = 0; at < keys.length; at += ROWS_PER_READ) {
-    if (rows.fetchedBytes > bytesMax) return false
+    if (rows.fetchedBytes > bytesMax) return null
     const some = keys.slice(at, at + ROWS_PER_READ)
     const found = await store.getMany(group, generation, rows.rowKeys(some))
-    if (replica.condition !== 'live' || replica.state !== state) return false
+    if (replica.condition !== 'live' || replica.state !== state) return null
     rows.complete(some, found)
+    existing.push(...some.filter((_, index) => found[index] !== undefined))
   }
-  return true
+  return existing
 }
 
 /** Returns the other rows of the small collections whose heads were fetched. A script over many jobs would wait for each job's pages. */

@@ -17,7 +17,7 @@ export interface BatchEffort {
 const GUESSING = { restarts: 3, work: 250_000 }
 /** Guesses of keys continue for longer, because most keys that a queue's script deletes or checks are indeed missing. */
 const GUESSING_KEYS = { restarts: 12, work: 1_000_000, fetchedBytes: programLimits.readBytes }
-/** The most that the rows of one program may take in memory (128 MiB), with those that it fetched in vain. */
+/** A program is given up once its rows take more memory than this (128 MiB), with those that it fetched in vain. */
 export const FETCHED_BYTES_MAX: number = 4 * programLimits.readBytes
 /** Each existing key needs at most one wait. The rest is for missing keys, whose number is bounded only by a script's work. */
 const WAITS_MAX = 2 * programLimits.keys

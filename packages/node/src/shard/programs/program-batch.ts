@@ -33,6 +33,8 @@ import { spliced } from './splice.ts'
 
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
 const REWRITTEN_BYTES = 4_194_304
+/** A script can use hundreds of thousands of missing keys. Going through this many takes a few milliseconds. */
+const GUESSES_PER_SLICE = 8_192
 
 export type BatchedProgram = { readonly slot: number } & (
   | { readonly attempt: ProgramAttempt; readonly request: ProgramRequest }
@@ -99,25 +101,30 @@ export class ProgramBatch {
     this.#sessions = deps.state.programSessions(stamp)
   }
 
-  /** Runs the batch. At least the first program gets a result. */
+  /**
+   * Runs the batch. At least the first program gets a result, unless the programs together exceed the limits of fetching. In that case the
+   * caller must run the first program alone.
+   */
   *run(): BatchSteps {
     for (;;) {
       const confirmed = this.runs.length
       const policy = missPolicyOf(this.#effort)
       yield* this.#runMore(policy)
       const guessed = new Map<string, Uint8Array>()
-      for (const { view } of this.runs.slice(confirmed))
-        for (const key of view?.guessed ?? []) guessed.set(keyName(key), key)
+      yield* this.#visitGuesses(confirmed, (key) => {
+        guessed.set(keyName(key), key)
+        return true
+      })
       if (guessed.size === 0) return
       yield [...guessed.values()]
-      const wrong = this.runs.findIndex(({ view }) => view?.guessedRight() === false)
+      const wrong = yield* this.#visitGuesses(confirmed, (key) => this.rows.isAbsent(keyName(key)))
       if (wrong < 0) return
       this.undoFrom(wrong)
       this.#restarts += 1
       if (givesUp(policy, this.#effort)) break
     }
     const [first] = this.#programs
-    if (this.runs.length === 0 && first !== undefined)
+    if (this.#programs.length === 1 && first !== undefined)
       this.#add(withoutEffects(first, tooLarge('fetches', this.#restarts), null))
   }
 
@@ -140,6 +147,21 @@ export class ProgramBatch {
     }
   }
 
+  /** Visits the guessed keys of the runs from `from` on, until `visit` returns false. Returns the index of that key's run, or -1. */
+  *#visitGuesses(
+    from: number,
+    visit: (key: Uint8Array) => boolean,
+  ): Generator<readonly Uint8Array[], number, void> {
+    let visited = 0
+    for (let index = from; index < this.runs.length; index += 1)
+      for (const key of this.runs[index]?.view?.guessed ?? []) {
+        if (!visit(key)) return index
+        visited += 1
+        if (visited % GUESSES_PER_SLICE === 0) yield []
+      }
+    return -1
+  }
+
   *#runMore(policy: MissPolicy): BatchSteps {
     for (const program of this.#programs.slice(this.runs.length)) {
       if (this.runs.length > 0 && this.#isFull) return
@@ -158,7 +180,8 @@ export class ProgramBatch {
       if (policy !== 'guess') view.waitFor(policy === 'wait' ? 'all' : 'pages', () => mayWait(this.#effort))
       const outcome = isOwn ? program.run(view) : yield* this.#runBody(program.request.body, view)
       this.work += outcome.work
-      const run = this.#decide(program, view, outcome)
+      const growth = policy === 'wait' ? yield* awaitGrowth(view, outcome) : growthOf(view, outcome)
+      const run = this.#decide(program, view, outcome, growth)
       if (run === null) return
       this.#add(run)
     }
@@ -192,10 +215,13 @@ export class ProgramBatch {
   }
 
   /** Returns null if the program's effects do not fit beside the earlier ones. */
-  #decide(program: BatchedProgram, view: ProgramView, outcome: ProgramOutcome): ProgramRun | null {
+  #decide(
+    program: BatchedProgram,
+    view: ProgramView,
+    { reply, effects }: ProgramOutcome,
+    growth: ProgramGrowth,
+  ): ProgramRun | null {
     const { attempt } = program
-    const { reply, effects } = outcome
-    const growth = growthOf(view, outcome)
     const result = { type: 'program', status: 'replied', reply } as const
     const shortened = effects.map((effect) => spliced(effect, view.stored(effect.key, keyName(effect.key))))
     const logged = { attempt, slot: view.slot, result, effects: shortened }
@@ -232,6 +258,20 @@ export class ProgramBatch {
       const name = keyName(effect.key)
       this.#pending.set(name, pendingEntry(effect, view?.entries.get(name) ?? null))
     }
+  }
+}
+
+/** Waits for the keys that the run has written without reading them. A wrong guess of their sizes would repeat the whole run. */
+function* awaitGrowth(
+  view: ProgramView,
+  outcome: ProgramOutcome,
+): Generator<readonly Uint8Array[], ProgramGrowth, void> {
+  const waits = view.waits ?? assert.fail('the view does not wait')
+  for (;;) {
+    waits.beginCommand()
+    const growth = growthOf(view, outcome)
+    if (!waits.retractIfMissing()) return growth
+    yield view.awaited.splice(0)
   }
 }
 

@@ -55,6 +55,8 @@ export class ProgramQueue {
   readonly #waiting: WaitingProgram[] = []
   #waitingBytes = 0
   #running: RunningBatch | null = null
+  /** True if the previous batch finished no program, so that the next batch must run only the first one. */
+  #runsAlone = false
 
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
@@ -97,7 +99,7 @@ export class ProgramQueue {
     const { replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
-    const programs = this.#waiting.slice(0, limits.sectionCommands)
+    const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
     const deps = { state, runner: executor.runner, settings: this.#deps.settings(), admit: this.#admit }
     const batch = new ProgramBatch(deps, programs, stamp)
     this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
@@ -160,6 +162,7 @@ export class ProgramQueue {
     const { replica, barriers, blocked } = this.#deps
     const barrier = barriers.current ?? assert.fail('a leader has no invalidation barrier')
     this.#running = null
+    this.#runsAlone = runs.length === 0
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
     const isEmpty = runs.every(
       ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),

@@ -160,11 +160,6 @@ export class ProgramView implements ProgramHost {
     return 0
   }
 
-  /** Returns true if every guessed key has been fetched and found absent. */
-  guessedRight(): boolean {
-    return this.guessed.every((key) => this.#rows.isAbsent(keyName(key)))
-  }
-
   #mark(): Mark {
     return {
       keys: this.keys.length,

@@ -275,6 +275,21 @@ it('a program is not abandoned because of the work that other programs in its ba
   expect(await world.wait(Promise.all(replies))).toEqual(['1', '2', 'OK'])
 })
 
+it('a program that cannot wait is given up after it has run alone, and the next program still runs', async () => {
+  const world = await ProgramWorld.start()
+  await world.wait(
+    world.write('{t}', () => ({ effects: times(300, (at) => put(`{t}${at}`, String(at + 1))) })),
+  )
+  await world.restart()
+  const follow = (host) => ({ reply: times(300, String).reduce((at) => read(host, `{t}${at}`), '0') })
+  const replies = [
+    world.write('n', increment('n', 5)),
+    world.write('{t}', follow),
+    world.write('n', increment('n')),
+  ]
+  expect(await world.wait(Promise.all(replies))).toEqual(['1', 'tooLarge', '2'])
+})
+
 it('a read-only program follows a chain of 100 keys that are only on disk', async () => {
   const world = await ProgramWorld.start()
   await world.wait(

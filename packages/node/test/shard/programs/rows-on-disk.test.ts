@@ -3,33 +3,40 @@ import { decodeProgramReply, encodeProgram, ProgramRunner } from '@quorate/comma
 import { programLimits, valueLength } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { bytes, MemoryHost, shown } from '../../../../commands/test/memory-host.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 
 const runner = new ProgramRunner()
 const range = (length: number): string[] => Array.from({ length }, (_, at) => String(at))
 
-/** Runs one transaction against the host's entries, of which only those that `isInMemory` accepts need no fetch. */
-function runBatch(disk: MemoryHost, commands: string[][], isInMemory: (name: string) => boolean) {
+/** Runs transactions as one batch against the host's entries, of which only those that `isInMemory` accepts need no fetch. */
+function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (name: string) => boolean) {
   const fetched = new Set<string>()
+  const checksByStep = [0]
   const rows = {
     fetchedBytes: 0,
     read: (key, name) => (isInMemory(name) || fetched.has(name) ? disk.read(key) : undefined),
-    isAbsent: (name) => fetched.has(name) && !disk.entries.has(name),
+    isAbsent: (name) => {
+      checksByStep[checksByStep.length - 1] += 1
+      return fetched.has(name) && !disk.entries.has(name)
+    },
   }
   const sessions = { mayRun: () => true, mayStore: () => true, add: () => {} }
   const state = { clock: 0, programRows: () => rows, programSessions: () => sessions }
   const source = new MemoryHost()
   const settings = { random: () => source.random(), pageBytes: disk.pageBytes, collectionBytesMax: Infinity }
-  const body = encodeProgram({
-    isTransaction: true,
-    commands: commands.map((words) => ({ database: 0, argv: words.map(bytes) })),
+  const programs = transactions.map((commands) => {
+    const body = encodeProgram({
+      isTransaction: true,
+      commands: commands.map((words) => ({ database: 0, argv: words.map(bytes) })),
+    })
+    return { slot: disk.slot, attempt: {}, request: { body, caller: source } }
   })
-  const program = { slot: disk.slot, attempt: {}, request: { body, caller: source } }
-  const batch = new ProgramBatch({ state, runner, settings, admit: () => () => {} }, [program], disk.now)
+  const batch = new ProgramBatch({ state, runner, settings, admit: () => () => {} }, programs, disk.now)
   let fetches = 0
   for (const keys of batch.run()) {
+    checksByStep.push(0)
     fetches += Math.min(1, keys.length)
     for (const key of keys) {
       fetched.add(keyName(key))
@@ -37,6 +44,11 @@ function runBatch(disk: MemoryHost, commands: string[][], isInMemory: (name: str
       if (entry !== null) rows.fetchedBytes += valueLength(entry.value)
     }
   }
+  return { batch, fetches, checksByStep }
+}
+
+function runBatch(disk: MemoryHost, commands: string[][], isInMemory: (name: string) => boolean) {
+  const { batch, fetches } = finishBatch(disk, [commands], isInMemory)
   const [{ logged, effects, view }] = batch.runs
   const { status, reply } = logged.result
   const replies =
@@ -122,6 +134,33 @@ it('a script over many jobs on disk fetches their keys together, also after it h
   const { outcome, fetches } = cold(disk, [script(remove)])
   expect(outcome.written).toHaveLength(500)
   expect(fetches).toBeLessThan(10)
+})
+
+it('a long script that overwrites a key on disk without reading it succeeds', () => {
+  const disk = withChain(new MemoryHost(), 10)
+  const run = runner.run.bind(runner)
+  const spy = vi.spyOn(runner, 'run').mockImplementation(function* (body, host) {
+    return { ...(yield* run(body, host)), work: 900_000 }
+  })
+  onTestFinished(() => spy.mockRestore())
+  const commands = [script(FOLLOW.replace('return at', `return redis.call('SET', '{a}' .. at, 'end')`), '5')]
+  expect(cold(disk, commands).outcome).toEqual({ ...warm(disk, commands).outcome, replies: ['OK'] })
+})
+
+it('a script is not given up because of the rows that were fetched for a later program of its batch', () => {
+  const disk = withChain(new MemoryHost(), 10)
+  disk.send('SET', '{a}large', 'x'.repeat(1_000_000))
+  const large = range(150).map((at) => `{a}large${at}`)
+  for (const key of large) disk.entries.set(key, disk.entries.get('{a}large'))
+  const { batch } = finishBatch(disk, [[script(FOLLOW, '5')], [['EXISTS', ...large]]], () => false)
+  // The queue then runs the script alone.
+  expect(batch.runs).toHaveLength(0)
+})
+
+it('a batch yields while it checks the guesses of many missing keys', () => {
+  const exists = ['EXISTS', ...range(20_000).map((at) => `{a}${at}`)]
+  const { checksByStep } = finishBatch(new MemoryHost(), [[exists]], () => false)
+  expect(Math.max(...checksByStep)).toBeLessThan(10_000)
 })
 
 it('a script that cannot wait ends at the limit of restarts, and the error names that limit', () => {

@@ -39,11 +39,14 @@ function membersReply(names: readonly Buffer[]): SetReply {
 
 /** Keeps the names that are in all of the sets, or in none. */
 function filter(names: Buffer[], sets: readonly Dictionary[], wanted: 'all' | 'none'): Buffer[] {
-  return sets.reduce((kept, set) => {
-    if (set.length === 0) return wanted === 'all' ? [] : kept
-    const values = set.getAll(kept)
-    return kept.filter((_, index) => (values[index] === null) === (wanted === 'none'))
-  }, names)
+  let kept = names
+  readAll(sets, (set) => {
+    if (set.length > 0) {
+      const values = set.getAll(kept)
+      kept = kept.filter((_, index) => (values[index] === null) === (wanted === 'none'))
+    } else if (wanted === 'all') kept = []
+  })
+  return kept
 }
 
 /** With a limit, stops soon after it has found that many members. */

@@ -104,13 +104,13 @@ const intersection: Combine = (query) => {
     let members = first.source
       .slice(from, Math.min(to, length))
       .map(({ name, score }) => ({ name, score: orZero(score * first.weight) }))
-    for (const { source, weight } of others) {
+    readAll(others, ({ source, weight }) => {
       const scores = source.scoresOf(members.map(({ name }) => name))
       members = members.flatMap(({ name, score }, index) => {
         const other = scores[index] ?? null
         return other === null ? [] : { name, score: query.aggregate(score, other * weight) }
       })
-    }
+    })
     common = common.concat(members)
   }
   return common
@@ -118,11 +118,11 @@ const intersection: Combine = (query) => {
 
 const difference: Combine = ({ inputs: [first, ...others] }) => {
   let members = first?.source.slice(0, first.source.length) ?? []
-  for (const { source } of others) {
-    if (source.length === 0) continue
+  readAll(others, ({ source }) => {
+    if (source.length === 0) return
     const scores = source.scoresOf(members.map(({ name }) => name))
     members = members.filter((_, index) => scores[index] === null)
-  }
+  })
   return members
 }
 

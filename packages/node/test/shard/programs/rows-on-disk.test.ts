@@ -163,6 +163,22 @@ it('a batch yields while it checks the guesses of many missing keys', () => {
   expect(Math.max(...checksByStep)).toBeLessThan(10_000)
 })
 
+it.each([
+  ['SINTER', []],
+  ['SDIFF', ['{a}other']],
+  ['ZINTER', ['30']],
+  ['ZDIFF', ['31', '{a}other']],
+])('%s fetches the pages of all its inputs together', (name, first) => {
+  const disk = Object.assign(new MemoryHost(), { pageBytes: 128 })
+  const keys = range(30).map((at) => `{a}${at}`)
+  for (const key of keys) disk.send('SADD', key, ...range(40))
+  disk.send('SADD', '{a}other', '1', 'only here')
+  const commands = [[name, ...first, ...keys]]
+  const { outcome, fetches } = cold(disk, commands)
+  expect(outcome).toEqual(warm(disk, commands).outcome)
+  expect(fetches).toBeLessThan(10)
+})
+
 it('a script that cannot wait ends at the limit of restarts, and the error names that limit', () => {
   const follow = `local at = '0' while at do at = select(2, pcall(redis.call, 'GET', '{a}' .. at)) end`
   const { outcome } = cold(withChain(new MemoryHost(), 100), [script(follow)])

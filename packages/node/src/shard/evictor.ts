@@ -67,8 +67,11 @@ export interface ProgramGrowth {
   /** The change in the size of pinned entries. */
   readonly pinnedBytes: number
   readonly removesFirst: boolean
-  /** Returns true if the program's garbage is at least twice its growth, as after a trim that writes the remaining members anew. */
-  readonly shrinks: () => boolean
+  /**
+   * Returns true if, among these entries, the program's garbage is at least twice its growth, as after a trim that writes the remaining
+   * members anew.
+   */
+  readonly shrinks: (counted: 'all' | 'pinned') => boolean
 }
 
 /** The function that releases the reserved space, the status to store as the program's result, or a refusal that the client retries. */
@@ -189,7 +192,7 @@ export class Evictor {
     const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
-    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks()) {
+    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned')) {
       // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
       // quota if the pages turn out to be alive, as they do after RENAME.
       const garbageBytes = this.#garbage().pinnedGarbageBytes(slot)

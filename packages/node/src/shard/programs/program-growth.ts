@@ -37,18 +37,25 @@ export function growthOf(view: ProgramView, { effects, removesFirst }: ProgramOu
     bytes,
     pinnedBytes,
     removesFirst,
-    shrinks: () => bytes + finalGrowthOf(view, effects) <= 0,
+    shrinks: (counted) =>
+      (counted === 'all' ? bytes : pinnedBytes) + finalGrowthOf(view, effects, counted) <= 0,
   }
 }
 
 /** Returns the change in size once the collector has freed the garbage. Each head stands for its pages, so pages are left out. */
-function finalGrowthOf({ entries }: ProgramView, effects: readonly Effect[]): number {
+function finalGrowthOf(
+  { entries }: ProgramView,
+  effects: readonly Effect[],
+  counted: 'all' | 'pinned',
+): number {
+  const bytesOf = (key: Uint8Array, entry: ProgramEntry | null): number =>
+    counted === 'all' || entry?.pinned === true ? bytesWithPages(key, entry) : 0
   let growth = 0
   for (const effect of effects) {
     const { key } = effect
     if (isCollectionKey(key)) continue
     const before = entries.get(keyName(key)) ?? null
-    growth += bytesWithPages(key, pendingEntry(effect, before)) - bytesWithPages(key, before)
+    growth += bytesOf(key, pendingEntry(effect, before)) - bytesOf(key, before)
   }
   return growth
 }

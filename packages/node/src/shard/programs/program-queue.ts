@@ -112,7 +112,7 @@ export class ProgramQueue {
     const frees = growth.bytes < 0 || (growth.removesFirst && growth.bytes <= MOVE_GROWTH_MAX)
     const isRefused =
       !frees && (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica))
-    if (isRefused && !growth.shrinks()) return 'DISK_FULL'
+    if (isRefused && !growth.shrinks('all')) return 'DISK_FULL'
     return evictor.admitProgram(growth)
   }
 

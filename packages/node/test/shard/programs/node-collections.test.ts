@@ -209,6 +209,18 @@ it('a database beyond its quota accepts a trim that writes the remaining pages a
   await expectEntries(world, 302)
 })
 
+it('a full database does not grow by a program that deletes a cached entry of its slot', async () => {
+  const world = await ProgramWorld.start({ maxBytes: 200_000 })
+  await write(world, QUEUE, () => collection(QUEUE, 1, 950, { pinned: true }))
+  await write(world, QUEUE, () => [put('{16}cached', 'x'.repeat(50_000))])
+  expect(await addJob(world)).toBe('databaseFull')
+  const effects = [
+    put(`${QUEUE}job`, 'x'.repeat(20_000), { pinned: true }),
+    { op: 'delete', key: bytes('{16}cached') },
+  ]
+  expect(await world.wait(world.write(QUEUE, () => ({ effects })))).toBe('databaseFull')
+})
+
 it('a database is charged only for its own keys of a section', async () => {
   const world = await ProgramWorld.start({ maxBytes: 200_000 })
   const set = (key: string, length: number, evict?: false) => ({

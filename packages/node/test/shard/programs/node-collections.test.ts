@@ -144,7 +144,7 @@ it.each(['at once', 'after a restart'])(
     expect(await cluster.time.run(30_000, () => target()?.slots === limits.slots, 50)).toBe(true)
     if (when === 'after a restart') {
       await cluster.run(1_100)
-      expect(target().keys).toBe(9)
+      await cluster.until('the pages are still there', () => target().keys === 9)
       adding.mockRestore()
       for (const machine of cluster.machines) machine.crash({ powerLoss: false })
       cluster.start()

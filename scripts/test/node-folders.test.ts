@@ -16,7 +16,7 @@ const names = rows.map(({ name }) => name)
 const innermostFirst = rows.toSorted((a, b) => b.folder.length - a.folder.length)
 
 /** Every folder may import these. */
-const base = ['base', 'event.ts', 'node.ts', 'status.ts']
+const base = ['base', 'event.ts', 'measures.ts', 'node.ts', 'status.ts']
 /** These assemble the node, so they may import every folder. */
 const roots = ['client-service.ts', 'create-node.ts', 'index.ts']
 

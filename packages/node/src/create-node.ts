@@ -40,7 +40,8 @@ import { transferAllLeadership, transferLeadership } from './control/eligibility
 import { completeSettings } from './base/settings.ts'
 import { collectNodeMetrics } from './observability/metrics.ts'
 import { readinessInfoOf, readinessOf } from './observability/readiness.ts'
-import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
+import type { NodeMeasures } from './measures.ts'
+import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
 import { Ticker } from './lifecycle/ticker.ts'
 import { Turn } from './base/turn.ts'
 

@@ -2,14 +2,13 @@ export { createNode } from './create-node.ts'
 export type { NodeEvent } from './event.ts'
 export type { SlotOwner } from '@quorate/state-machine'
 export type { NamedAddress, NodeOptions, NodeTls, QuorateNode } from './node.ts'
+export type { NodeMeasures, ShardMeasures } from './measures.ts'
 export type {
   ClientReport,
   DatabaseStatus,
   HotReport,
-  NodeMeasures,
   NodeStatus,
   ReadinessCheck,
-  ShardMeasures,
   ShardStatus,
   SlotMoveStatus,
 } from './status.ts'

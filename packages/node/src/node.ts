@@ -13,7 +13,8 @@ import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
 import type { NodeEvent } from './event.ts'
 import type { NodeSettings } from './base/settings.ts'
-import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
+import type { NodeMeasures } from './measures.ts'
+import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
 
 /** Options of {@link createNode}. */
 export interface NodeOptions {

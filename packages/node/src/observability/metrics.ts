@@ -5,7 +5,8 @@ import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
-import type { LockFigures, NodeMeasures, ShardMeasures } from '../status.ts'
+import type { NodeMeasures, ShardMeasures } from '../measures.ts'
+import type { LockFigures } from '../status.ts'
 
 export interface ClientCounts {
   readonly connections: number

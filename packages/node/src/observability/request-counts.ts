@@ -1,7 +1,8 @@
 // Counts the client requests to this node since it started, by kind and outcome. Counting allocates nothing.
 import { type ClientReply, type ClientRequest, errorCodes, type ReadCorrection } from '@quorate/protocol'
 import { DurationHistogram } from '@quorate/storage'
-import type { RequestCount, RequestDurations, RequestKind, RequestOutcome } from '../status.ts'
+import type { RequestCount, RequestOutcome } from '../measures.ts'
+import type { RequestDurations, RequestKind } from '../status.ts'
 
 const requestKinds: readonly RequestKind[] = ['read', 'write']
 const outcomes: readonly RequestOutcome[] = ['answered', 'unknown', ...errorCodes]

@@ -1,7 +1,8 @@
 // Fair queuing for all clients of a node, on both the native and the Redis port (docs/internals/node.md, "Fair queuing").
 import type { CommandFlow } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
-import type { HeldClient, ShareMeasures } from '../../status.ts'
+import type { ShareMeasures } from '../../measures.ts'
+import type { HeldClient } from '../../status.ts'
 import { ThrottledClients } from './throttled-clients.ts'
 import { type Backlog, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'

@@ -1,6 +1,7 @@
 // Fair queuing statistics for operators: counters per token, and the clients that were throttled for a long time.
 import type { NodeContext } from '../../base/context.ts'
-import type { HeldClient, HeldToken } from '../../status.ts'
+import type { HeldToken } from '../../measures.ts'
+import type { HeldClient } from '../../status.ts'
 import { RecentClients, TokenCounts } from '../../base/client-records.ts'
 
 export class ThrottledClients {

@@ -10,7 +10,7 @@ import {
   type TopicScope,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
-import type { PubSubMeasures } from '../../status.ts'
+import type { PubSubMeasures } from '../../measures.ts'
 import { KeyspaceEventConfig } from './keyspace-event-config.ts'
 import { type Job, PubSubJobQueue } from './jobs.ts'
 import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'

@@ -2,7 +2,8 @@
 import { durationBoundsMs, DurationHistogram } from '@quorate/storage'
 import { RecentClients, TokenCounts } from '../../base/client-records.ts'
 import type { NodeContext } from '../../base/context.ts'
-import type { NearDelay, NearMeasures, NearStatus } from '../../status.ts'
+import type { NearMeasures } from '../../measures.ts'
+import type { NearDelay, NearStatus } from '../../status.ts'
 import type { Holder } from './holder.ts'
 
 /**

@@ -1,7 +1,7 @@
 // Node-wide state for watches: the memory budget, the throttle, counters, and the source and target shards of recent moves.
 import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import type { WatchMeasures } from '../../status.ts'
+import type { WatchMeasures } from '../../measures.ts'
 import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
 
 /**

@@ -125,7 +125,10 @@ test('H10: a value is not stored after its fill lease has expired, and a persist
   const late = cache.getOrSet('key', slow(cluster, 'late', 900).loader, { lease: 100 })
   await cluster.time.run(20)
   expect(await run(other.persist('key'))).toBe(true)
+  const calledAt = cluster.time.nowMs
   expect(await run(other.getOrSet('key', () => 'next'))).toBe('next')
+  // A caller that missed the end of the lease would load too, but only when its own time runs short.
+  expect(cluster.time.nowMs - calledAt).toBeLessThan(200)
   expect(await run(late)).toBe('next')
 })
 

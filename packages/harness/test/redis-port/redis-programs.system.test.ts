@@ -63,7 +63,9 @@ it('a script whose reply is too long for the leader falls back for strings, and 
     `redis.call('${write}', KEYS[1], 1) return string.rep(ARGV[1], 5000)`
   const kilobyte = 'x'.repeat(1_000)
   expect(await redis.eval(script('incrby'), 1, 'n', kilobyte)).toHaveLength(5_000_000)
-  await expect(redis.eval(script('rpush'), 1, 'q', kilobyte)).rejects.toThrow(/collection.*nothing was done/)
+  await expect(redis.eval(script('rpush'), 1, 'q', kilobyte)).rejects.toThrow(
+    /nothing was done \(limit: reply_bytes\)$/,
+  )
   expect([await redis.get('n'), await redis.exists('q')]).toEqual(['1', 0])
 })
 

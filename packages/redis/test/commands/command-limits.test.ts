@@ -27,8 +27,8 @@ it('the replies of a MULTI are bounded even for commands without keys', async ()
   const { send, multi } = open()
   await send('client', 'setname', 'x'.repeat(1_000_000))
   const names = (await multi(...many(68, () => ['client', 'getname']), ['select', '1'])) as string[]
-  expect(names.slice(-3).map((reply) => reply.slice(0, 60))).toEqual([
-    'x'.repeat(60),
+  expect(names.slice(-3).map((reply) => reply.slice(0, 70))).toEqual([
+    'x'.repeat(70),
     '-ERR the replies exceed 67108864 bytes in total (limit: reply_bytes)',
     'OK',
   ])

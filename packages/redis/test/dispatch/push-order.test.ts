@@ -20,7 +20,7 @@ interface Call {
 }
 
 function deferred<Value>() {
-  const holder = { resolve: (_: Value): void => undefined }
+  const holder: { resolve: (value: Value) => void } = { resolve: () => undefined }
   const promise = new Promise<Value>((resolve) => (holder.resolve = resolve))
   return { promise, resolve: holder.resolve }
 }

@@ -34,12 +34,14 @@ function jsonOf(reply: unknown): unknown {
 }
 
 const searchText = ({ type, spec }: Search): string =>
-  `${type}(${Object.entries(spec).map((field) => field.join('='))})`
+  `${type}(${Object.entries(spec)
+    .map((field) => field.join('='))
+    .join()})`
 
 /** Returns one line for the command and one for each subcommand. The lines leave out only the notes of key specs, which are prose. */
 function linesOf([name, arity, flags, first, last, step, categories, tips, specs, children]: Info): string[] {
   const keys = specs.map(
-    (spec) => `[${spec.flags} ${searchText(spec.begin_search)} ${searchText(spec.find_keys)}]`,
+    (spec) => `[${spec.flags.join()} ${searchText(spec.begin_search)} ${searchText(spec.find_keys)}]`,
   )
   const line = [name, arity, ...flags, `${first}/${last}/${step}`, ...categories, ...tips.toSorted(), ...keys]
   return [line.join(' '), ...children.flatMap(linesOf)]

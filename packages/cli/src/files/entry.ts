@@ -41,7 +41,15 @@ export interface Format {
 }
 
 /** A single line is not a valid entry, or a single entry cannot be represented as a line. The rest of the file is unaffected. */
-export class InvalidEntryError extends Error {}
+export class InvalidEntryError extends Error {
+  constructor(message: string) {
+    // Only the message is shown, and a stack trace would take most of the time for a file with millions of invalid lines.
+    const { stackTraceLimit } = Error
+    Error.stackTraceLimit = 0
+    super(message)
+    Error.stackTraceLimit = stackTraceLimit
+  }
+}
 
 /** No valid entry needs a longer line, because escapes and base64 expand a stored byte to at most seven characters. */
 export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes

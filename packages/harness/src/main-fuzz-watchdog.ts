@@ -2,12 +2,12 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { exceededCap } from './fuzz/caps.ts'
 import { report } from './fuzz/messages.ts'
-import { type Sample, sample, SAMPLE_MS, usageBetween, type WatchdogData } from './fuzz/resource-meter.ts'
+import { type InputStart, sample, SAMPLE_MS, usageBetween, type WatchdogData } from './fuzz/resource-meter.ts'
 
-const { caps, peak } = workerData as WatchdogData
+const { peak } = workerData as WatchdogData
 let timer: NodeJS.Timeout | undefined
 
-function check(start: Sample): void {
+function check({ start, caps }: InputStart): void {
   const now = sample()
   peak[0] = Math.max(peak[0] ?? 0, now.residentBytes)
   const reason = exceededCap(usageBetween(start, now), caps)
@@ -16,9 +16,9 @@ function check(start: Sample): void {
   process.kill(process.pid, 'SIGKILL')
 }
 
-// The main thread sends a sample when an input starts, and null when it ends.
-parentPort?.on('message', (start: Sample | null) => {
+// The main thread sends a sample and the caps when an input starts, and null when it ends.
+parentPort?.on('message', (input: InputStart | null) => {
   clearInterval(timer)
-  if (start !== null) timer = setInterval(check, SAMPLE_MS, start)
+  if (input !== null) timer = setInterval(check, SAMPLE_MS, input)
 })
 parentPort?.postMessage('ready', [])

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { inspect } from 'node:util'
-import { exceededCap, MIB } from './fuzz/caps.ts'
+import { capsFor, exceededCap, MIB } from './fuzz/caps.ts'
 import { FuzzRandom } from './fuzz/fuzz-random.ts'
 import { type FuzzJob, report } from './fuzz/messages.ts'
 import { ResourceMeter } from './fuzz/resource-meter.ts'
@@ -23,7 +23,7 @@ async function work(job: FuzzJob, directory: string): Promise<void> {
   const { targets } = (await import(job.module)) as { targets: readonly FuzzTarget[] }
   const target =
     targets.find(({ name }) => name === job.target) ?? assert.fail(`unknown target ${job.target}`)
-  const [generate, meter] = await Promise.all([target.open(directory), ResourceMeter.start(job.caps)])
+  const [generate, meter] = await Promise.all([target.open(directory), ResourceMeter.start()])
   const residentMax = process.memoryUsage.rss() + KEPT_BYTES_MAX
   for (let number = job.first; number <= job.last; number += 1) {
     report({ type: 'began', input: number })
@@ -31,9 +31,10 @@ async function work(job: FuzzJob, directory: string): Promise<void> {
     report({ type: 'generated', preview: previewOf(input) })
     if (job.first === job.last)
       writeFileSync(path.join(job.directory, `${target.name}-${number}`), input.bytes)
-    const { result, usage: measured } = await meter.measure(() => input.feed())
+    const caps = capsFor(job.caps, input.bytes.length)
+    const { result, usage: measured } = await meter.measure(caps, () => input.feed())
     const usage = target.isInNode ? measured : { ...measured, blockedMs: 0 }
-    const reason = exceededCap(usage, job.caps)
+    const reason = exceededCap(usage, caps)
     if (reason !== null) return report({ type: 'failed', reason })
     report({ type: 'passed', outcome: result, usage })
     if (Date.now() >= job.endsAt || process.memoryUsage.rss() > residentMax) return

@@ -20,6 +20,15 @@ export const defaultCaps: Usage = {
   elapsedMs: 180_000,
 }
 
+/** A large input can hold millions of keys or lines, and each takes about 10 µs. Work that is not linear still exceeds the cap by far. */
+const CPU_MS_PER_MIB = 3_000
+
+/** Returns the caps for an input of this size. */
+export const capsFor = (caps: Usage, inputBytes: number): Usage => ({
+  ...caps,
+  cpuMs: caps.cpuMs + CPU_MS_PER_MIB * Math.floor(inputBytes / MIB),
+})
+
 /** Returns a message that names the exceeded cap, or null if usage is within all caps. */
 export function exceededCap(usage: Usage, caps: Usage): string | null {
   if (usage.memoryBytes > caps.memoryBytes) return `took more than ${caps.memoryBytes / MIB} MiB of memory`

@@ -11,8 +11,13 @@ export interface Sample {
   readonly residentBytes: number
 }
 
-export interface WatchdogData {
+/** What the watchdog is told when an input starts. */
+export interface InputStart {
+  readonly start: Sample
   readonly caps: Usage
+}
+
+export interface WatchdogData {
   /** The peak resident memory in bytes since the input started. The array is shared with the main thread. */
   readonly peak: Float64Array
 }
@@ -42,18 +47,18 @@ export class ResourceMeter {
   readonly #watchdog: Worker
   readonly #peak = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
 
-  private constructor(caps: Usage) {
-    const workerData: WatchdogData = { caps, peak: this.#peak }
+  private constructor() {
+    const workerData: WatchdogData = { peak: this.#peak }
     this.#watchdog = new Worker(new URL('../main-fuzz-watchdog.js', import.meta.url), { workerData })
   }
 
-  static async start(caps: Usage): Promise<ResourceMeter> {
-    const meter = new ResourceMeter(caps)
+  static async start(): Promise<ResourceMeter> {
+    const meter = new ResourceMeter()
     await once(meter.#watchdog, 'message')
     return meter
   }
 
-  async measure<Result>(work: () => Promise<Result>): Promise<{ result: Result; usage: Usage }> {
+  async measure<Result>(caps: Usage, work: () => Promise<Result>): Promise<{ result: Result; usage: Usage }> {
     const start = sample()
     let [turn, blockedMs] = [start, 0]
     const noteTurn = (): void => {
@@ -63,7 +68,7 @@ export class ResourceMeter {
     }
     const turns = setInterval(noteTurn, SAMPLE_MS)
     this.#peak[0] = 0
-    this.#watchdog.postMessage(start, [])
+    this.#watchdog.postMessage({ start, caps } satisfies InputStart, [])
     try {
       const result = await work()
       noteTurn()

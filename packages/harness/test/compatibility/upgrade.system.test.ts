@@ -6,13 +6,17 @@ import { lastRelease } from '../../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-directory.ts'
 import { runBuilt } from '../support/run-built.ts'
 
-test.each([
+const releases = [
   { from: lastRelease, steps: 'n1,n2,n1,n1,n3', finalized: 'still starts' },
   // The last release of a lower level.
   { from: '66dfe779', steps: 'n1,n2,n3,n1,n1', finalized: 'refuses to start' },
   // The oldest release that can run beside today's nodes.
   { from: '02fa112', steps: 'n1,n1,n1,n2,n3', finalized: 'refuses to start' },
-])(
+]
+/** The nightly tier sets UPGRADE_RELEASES=3. CI has short cases for the older releases in mixed-versions.system.test.ts. */
+const releaseCount = Number(process.env['UPGRADE_RELEASES'] ?? 1)
+
+test.each(releases.slice(0, releaseCount))(
   'a cluster of $from is partly upgraded, rolled back and fully upgraded, while clients of all versions work',
   async ({ from, steps, finalized }) => {
     const out = makeWorkDirectory('upgrade')

@@ -26,6 +26,13 @@ const maxCopiesPerMachine = ({ map }: PlacementWorld, machines: readonly number[
     return Math.max(...counts.values())
   })
 
+/** Counts the copies that are on the same machine as an earlier copy of their shard. */
+const surplusCopies = ({ map }: PlacementWorld, machines: readonly number[]): number =>
+  shardsOf(map).reduce((sum, group) => {
+    const used = hostsOf(group).map((node) => machines[map.nodes.findIndex((one) => one.dirId === node)])
+    return sum + used.length - new Set(used).size
+  }, 0)
+
 describe('two nodes on each of three machines', () => {
   const machines = [1, 1, 2, 2, 3, 3]
 
@@ -75,12 +82,18 @@ it('copies share no machine if there are enough machines, and spreading them aft
   fc.assert(
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
       const world = founded(machines, { copies })
-      const shared = maxCopiesPerMachine(world, machines).filter((most) => most > 1).length
-      // An exchange may leave nodes with uneven loads, for which a few others move.
-      expect(world.settle().moves.length).toBeLessThanOrEqual(shared === 0 ? 0 : 2 * shared + 2)
+      const surplus = surplusCopies(world, machines)
+      // Each surplus copy moves, and another may move in exchange. Two more moves even out the loads, which can differ from the start.
+      expect(world.settle().moves.length).toBeLessThanOrEqual(2 * surplus + 2)
       expect(Math.max(...maxCopiesPerMachine(world, machines)) === 1).toBe(new Set(machines).size >= copies)
     }),
-    { numRuns: 50 },
+    {
+      numRuns: 50,
+      examples: [
+        [[0, 1, 2, 3, 1, 3, 0], 3],
+        [[5, 2, 5, 2, 0, 3, 4, 5], 5],
+      ],
+    },
   )
 })
 

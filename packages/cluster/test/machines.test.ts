@@ -83,8 +83,10 @@ it('copies share no machine if there are enough machines, and spreading them aft
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
       const world = founded(machines, { copies })
       const surplus = surplusCopies(world, machines)
+      const { moves } = world.settle()
       // Each surplus copy moves, and another may move in exchange. Two more moves even out the loads, which can differ from the start.
-      expect(world.settle().moves.length).toBeLessThanOrEqual(2 * surplus + 2)
+      expect(moves.length).toBeLessThanOrEqual(2 * surplus + 2)
+      expect(moves.filter(({ why }) => surplus === 0 && why !== 'balance')).toEqual([])
       expect(Math.max(...maxCopiesPerMachine(world, machines)) === 1).toBe(new Set(machines).size >= copies)
     }),
     {

@@ -11,7 +11,7 @@ export interface Sample {
   readonly residentBytes: number
 }
 
-/** What the watchdog is told when an input starts. */
+/** The message that the main thread posts to the worker thread when an input starts. */
 export interface InputStart {
   readonly start: Sample
   readonly caps: Usage

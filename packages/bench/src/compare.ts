@@ -13,7 +13,7 @@ import { measure, warmUp, type System, taskOf } from './system.ts'
 import { startCeiling } from './systems/ceiling.ts'
 import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
-import { redisPackages, startRedis } from './systems/redis.ts'
+import { hasValkey, redisPackages, startRedis } from './systems/redis.ts'
 
 /** How long to wait until a 0.3.0 node treats a client as its only client. That requires 5 s without a request from any other client. */
 const ALONE_AFTER_MS = 5_500
@@ -127,11 +127,7 @@ function withInstalledLines(options: BenchOptions): BenchOptions {
 }
 
 function isInstalled(name: SystemName, install: boolean): boolean {
-  if (name !== 'valkey') return hasPackages(name, starters[name].packages ?? {}, install)
-  // Debian 12 has no Valkey package, so the benchmark never tries to install it.
-  const isFound = missingPackages([{ name, packages: { 'valkey-server': 'valkey-server' } }]).length === 0
-  if (!isFound) progress('no comparison with Valkey: valkey-server is not on the PATH')
-  return isFound
+  return name === 'valkey' ? hasValkey() : hasPackages(name, starters[name].packages ?? {}, install)
 }
 
 /** Installs missing packages only if `install` is set, because a benchmark should not modify its host. */

@@ -1,5 +1,5 @@
 // Inspects the benchmark host: finds a disk-backed directory, and reads Linux's CPU, process and disk statistics.
-import { cpuMsOf } from '@quorate/harness'
+import { cpuMsOf, waitFor } from '@quorate/harness'
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -9,6 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** The magic numbers of in-memory file systems, from linux/magic.h: TMPFS_MAGIC and RAMFS_MAGIC. */
 const MEMORY_FILE_SYSTEMS = new Set([0x0102_1994, 0x8584_58f6])
 const SAMPLE_MS = 300
+/** Processes are idle if together they use at most a tenth of a core for a second. */
+const IDLE = { spanMs: 1_000, cpuMs: 100 }
 /**
  * The index of the "sectors written" field in /sys/dev/block/MAJOR:MINOR/stat. Its unit is 512 bytes, regardless of the disk's sector size.
  */
@@ -41,6 +43,16 @@ export async function backgroundCpuLoad(): Promise<number | null> {
 /** Returns the total CPU time of a process in ms, or NaN if the process is not running or there is no /proc. */
 export function cpuMsOrNaN(pid: number | null): number {
   return pid !== null && existsSync(`/proc/${pid}`) ? cpuMsOf([pid]) : Number.NaN
+}
+
+/** Waits until the processes are idle. Resolves with false if they are still busy after the timeout. */
+export async function becomeIdle(pids: readonly number[], timeoutMs: number): Promise<boolean> {
+  const isIdle = await waitFor(async () => {
+    const beforeMs = cpuMsOf(pids)
+    await sleep(IDLE.spanMs)
+    return cpuMsOf(pids) - beforeMs <= IDLE.cpuMs ? true : null
+  }, timeoutMs)
+  return isIdle !== null
 }
 
 /**

@@ -11,6 +11,9 @@ const NAMES_MAX = 100_000
  */
 const ZIPF_EXPONENT = 0.99
 
+/** A prime above any number of keys, so that steps of this size visit each key once. */
+const STRIDE = 2_654_435_761
+
 /** All keys have this length, so their total size follows from their count. */
 export const KEY_BYTES = 12
 
@@ -23,12 +26,29 @@ export function everyKeyOnce(count: number): NextKey {
   return () => (next < count ? keyName(next++) : null)
 }
 
+/** Like `everyKeyOnce`, in an order that spreads the popular keys of `skewedKeys` over the whole sequence. */
+export function everyKeyScattered(count: number): NextKey {
+  let taken = 0
+  let number = 0
+  return () => {
+    if (taken++ >= count) return null
+    number = (number + STRIDE) % count
+    return keyName(number)
+  }
+}
+
+/** Returns the keys from the number `first` on, without an end. */
+export function newKeys(first: number): () => string {
+  let next = first
+  return () => keyName(next++)
+}
+
 export function eachOnce(keys: readonly string[]): NextKey {
   let next = 0
   return () => keys[next++] ?? null
 }
 
-export function randomKeys(count: number, seed: number): NextKey {
+export function randomKeys(count: number, seed: number): () => string {
   const names = firstNames(count <= NAMES_MAX ? count : 0)
   const draw = xorshift32(seed)
   return () => {
@@ -38,7 +58,7 @@ export function randomKeys(count: number, seed: number): NextKey {
 }
 
 /** Draws keys by Zipf's law, with a binary search in the cumulative weights. */
-export function skewedKeys(count: number, seed: number): NextKey {
+export function skewedKeys(count: number, seed: number): () => string {
   const names = firstNames(Math.min(count, NAMES_MAX))
   let total = 0
   const cumulative = Float64Array.from(

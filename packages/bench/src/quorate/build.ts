@@ -27,7 +27,10 @@ export const thisBuild = (): Build => buildIn(root)
  * Resolves the value of `--against` as a directory, the last release or a commit of this repository, in that order.
  * @throws if the value is none of these, or is a directory that has not been built.
  */
-export function findBaseline(given: string): { build: Build } | { commit: string } {
+export function findBaseline(
+  given: string,
+  flag: string = '--against',
+): { build: Build } | { commit: string } {
   // `npm run release` creates a directory named `release`, which must not be mistaken for a checkout.
   const isRelease = given === 'release' && !existsSync(path.join(given, LAUNCHER))
   if (!isRelease && existsSync(given)) return { build: buildIn(given) }
@@ -36,7 +39,7 @@ export function findBaseline(given: string): { build: Build } | { commit: string
   const { status, stdout } = spawnSync('git', query, { cwd: root, encoding: 'utf8' })
   if (status !== 0)
     throw new Error(
-      `--against: ${revision} is neither a directory nor a commit of this repository. In a shallow clone, run \`git fetch --unshallow\`.`,
+      `${flag}: ${revision} is neither a directory nor a commit of this repository. In a shallow clone, run \`git fetch --unshallow\`.`,
     )
   return { commit: stdout.trim() }
 }

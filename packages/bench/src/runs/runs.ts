@@ -3,6 +3,7 @@ import type { NamedRun } from '@quorate/harness'
 import { collectionBenchmark } from './collections.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
+import { fullCache } from './full/full-cache.ts'
 import { largeSlot } from './large-slot.ts'
 import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
@@ -15,6 +16,7 @@ import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
   firstGet,
+  fullCache,
   largeSlot,
   limitBenchmark,
   lockBenchmark,

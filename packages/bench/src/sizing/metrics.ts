@@ -9,7 +9,7 @@ export interface Point {
 }
 
 /** `ENTRY_BYTES` is the overhead of an entry beyond its key and value. `CACHED_BYTES_PER_SHARD` is a default that `--memory` overrides. */
-const ENTRY_BYTES = 64
+export const ENTRY_BYTES = 64
 const CACHED_BYTES_PER_SHARD = 64 * 2 ** 20
 
 const dataBytes = ({ keys, valueBytes }: Point): number => keys * (KEY_BYTES + valueBytes + ENTRY_BYTES)

@@ -1,6 +1,15 @@
 // Benchmarks a single Redis or Valkey server without replicas that syncs each write before replying. This is the minimal setup in which
 // acknowledged writes survive a crash.
-import { outputOf, redis, type Server, singleRedis, startServers } from '@quorate/harness'
+import {
+  type Flags,
+  missingPackages,
+  outputOf,
+  progress,
+  redis,
+  type Server,
+  singleRedis,
+  startServers,
+} from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { usesRedisBenchmark } from '../lines.ts'
 import { LoadProcess } from '../load/load-process.ts'
@@ -13,7 +22,24 @@ export const redisPackages: Readonly<Record<string, string>> = {
   ...redisBenchmarkPackages,
 }
 
-export const syncedRedis: Server = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
+/** The flags with which a server syncs each write before it replies. */
+export const syncFlags: Flags = { appendonly: 'yes', appendfsync: 'always' }
+
+export const syncedRedis: Server = singleRedis(syncFlags)
+
+/** Returns a server that runs Valkey with the flags of a Redis server. */
+export const asValkey = ({ ports, command }: Server, environment: Record<string, string> = {}): Server => ({
+  ports,
+  command: (...place) => ({ ...command(...place), program: 'valkey-server', environment }),
+})
+
+/** Returns whether Valkey is installed, and warns if it is not. Debian 12 has no Valkey package, so the benchmark never installs it. */
+export function hasValkey(): boolean {
+  const needs = [{ name: 'valkey', packages: { 'valkey-server': 'valkey-server' } }]
+  const isFound = missingPackages(needs).length === 0
+  if (!isFound) progress('no comparison with Valkey: valkey-server is not on the PATH')
+  return isFound
+}
 
 /**
  * Starts the server and picks its load generator by the system's name:
@@ -26,11 +52,7 @@ export async function startRedis(
   name: 'redis' | 'redis-benchmark' | 'valkey',
 ): Promise<System> {
   const program = name === 'valkey' ? 'valkey-server' : 'redis-server'
-  const server: Server = {
-    ports: syncedRedis.ports,
-    command: (...place) => ({ ...syncedRedis.command(...place), program }),
-  }
-  const servers = await startServers(server, 1, directory)
+  const servers = await startServers(name === 'valkey' ? asValkey(syncedRedis) : syncedRedis, 1, directory)
   const address = servers.endpoints[0] ?? ''
   const client = await LoadProcess.start({ to: 'redis', address }, options)
   const benchmark = new RedisBenchmark()

@@ -5,16 +5,15 @@ import { encodeKey, slotOf } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuMsOf, dataDirectoryOf, QuorateCluster, waitFor } from '@quorate/harness'
+import { cpuMsOf, dataDirectoryOf, QuorateCluster } from '@quorate/harness'
+import { becomeIdle } from '../../host.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
 import type { Target } from './connections.ts'
 import type { Load } from './loads.ts'
 
 const SHARDS = 8
 const KEYS = 1_000
-/** Nodes are idle if together they use at most a tenth of a core for a second. */
-const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
+const IDLE_TIMEOUT_MS = 60_000
 
 export interface FairnessCluster {
   /** Returns the endpoints, token and keys that the greedy client or the ordinary clients use under this load. */
@@ -64,16 +63,10 @@ export async function startFairnessCluster(directory: string, launcher?: string)
       ),
     }),
     cpuMs: () => cpuMsOf(pids),
-    untilIdle: () => untilIdle(pids),
+    untilIdle: async () => {
+      if (!(await becomeIdle(pids, IDLE_TIMEOUT_MS)))
+        throw new Error(`the nodes are still busy ${IDLE_TIMEOUT_MS} ms after the last request`)
+    },
     end: () => cluster.kill(),
   }
-}
-
-async function untilIdle(pids: readonly number[]): Promise<void> {
-  const isIdle = await waitFor(async () => {
-    const beforeMs = cpuMsOf(pids)
-    await sleep(IDLE.spanMs)
-    return cpuMsOf(pids) - beforeMs <= IDLE.cpuMs ? true : null
-  }, IDLE.timeoutMs)
-  if (isIdle === null) throw new Error(`the nodes are still busy ${IDLE.timeoutMs} ms after the last request`)
 }

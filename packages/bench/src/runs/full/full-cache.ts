@@ -1,0 +1,139 @@
+// Measures a large cache that is full and evicts, within memory and beyond it (docs/contributing/performance.md, "A large cache").
+import { amount, checkRun, count, type Flags, type NamedRun, text } from '@quorate/harness'
+import { newKeys } from '../../load/keys.ts'
+import { syncFlags } from '../../systems/redis.ts'
+import { type CacheServers, MIB, settle, withClient } from './cache-servers.ts'
+import {
+  entryBytes,
+  fill,
+  KEYS_PER_ENTRY,
+  type LoadTimes,
+  measureLoad,
+  skewedMix,
+  writerOf,
+  writesOf,
+} from './loads.ts'
+import { fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
+import { ResultTable } from './result-table.ts'
+import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
+import { ValkeyServer } from './valkey-server.ts'
+
+const HEADER = [
+  'system',
+  'load',
+  'ops/s',
+  'p99 ms',
+  'CPU us/op',
+  'disk B/op',
+  'memory MiB',
+  'hits %',
+  'evicted',
+  'refused',
+  'failed',
+  'new terms',
+]
+
+interface Plan extends LoadTimes {
+  readonly directory: string
+  readonly table: ResultTable
+  readonly nodes: number
+  readonly maxBytes: number
+  readonly entries: number
+  readonly valueBytes: number
+  /** The values of `--memory` to measure. */
+  readonly memories: readonly string[]
+}
+
+export const fullCache: NamedRun = checkRun({
+  name: 'full-cache',
+  about: 'measure a skewed mix and new keys in a large, full cache, within memory and beyond it',
+  flags: {
+    ...subjectFlags,
+    mebibytes: count('size limit of the cache', 1_024, SHARD_BYTES_MIN / MIB),
+    valueBytes: count('size of each value', 1_000),
+    memory: text(
+      'comma-separated values of --memory for the nodes; `default` omits the flag',
+      'default,256MiB',
+    ),
+    nodes: count('number of nodes', 3),
+    inFlight: count('operations in flight', 256),
+    warm: amount('seconds of each load before it is measured', 20),
+    seconds: count('seconds for which each load is measured', 40),
+  },
+  check: async (values, directory) => {
+    const { builds, includesValkey } = selectSubjects(values)
+    const maxBytes = values.mebibytes * MIB
+    const entries = Math.floor(maxBytes / entryBytes(values.valueBytes))
+    const table = new ResultTable(HEADER)
+    const plan = { ...values, directory, table, maxBytes, entries, memories: values.memory.split(',') }
+    for (const build of builds) await measureBuild(build, plan)
+    if (includesValkey) {
+      await measureValkey('Valkey, syncs each write', syncFlags, plan)
+      await measureValkey('Valkey, no persistence', {}, plan)
+    }
+    table.print(
+      `${values.mebibytes} MiB: ${entries} values of ${values.valueBytes} bytes, ${values.inFlight} operations in flight`,
+    )
+    return []
+  },
+})
+
+/** Fills the cache once. Each memory setting starts from a copy of that state, because new keys evict the keys of the mix. */
+async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
+  const nodes = await QuorateNodes.open({ ...plan, build })
+  try {
+    await nodes.start(fillingOptions(plan.maxBytes))
+    await fill(nodes, plan.entries, plan.valueBytes)
+    await settle(nodes)
+    await nodes.stop()
+    const restoreData = plan.memories.length > 1 ? nodes.saveData() : null
+    for (const [at, memory] of plan.memories.entries()) {
+      if (at > 0) restoreData?.()
+      await nodes.start(memory === 'default' ? {} : { flags: { memory } })
+      await measureLoads(memory === 'default' ? build.name : `${build.name}, --memory ${memory}`, nodes, plan)
+      await nodes.stop()
+    }
+  } finally {
+    await nodes.end()
+  }
+}
+
+/** Valkey counts its memory differently, so its limit is set to the memory that equally many entries take. */
+async function measureValkey(name: string, flags: Flags, plan: Plan): Promise<void> {
+  const valkey = await ValkeyServer.start(plan.directory, flags)
+  try {
+    await fill(valkey, plan.entries, plan.valueBytes)
+    await valkey.limitMemory(await valkey.countedBytes())
+    await measureLoads(name, valkey, plan)
+  } finally {
+    await valkey.end()
+  }
+}
+
+function measureLoads(name: string, servers: CacheServers, plan: Plan): Promise<void> {
+  return withClient(servers, async (client) => {
+    const write = writerOf(client, plan.valueBytes)
+    const loads = {
+      mix: skewedMix(client, write, plan.entries),
+      'new keys': writesOf(write, newKeys(KEYS_PER_ENTRY * plan.entries)),
+    }
+    for (const [load, operation] of Object.entries(loads)) {
+      await settle(servers)
+      const { tally, ...figures } = await measureLoad(servers, operation, plan)
+      plan.table.add(
+        name,
+        load,
+        figures.perSecond,
+        tally.latencyMs(99),
+        figures.cpuUs,
+        figures.writtenBytes,
+        figures.memoryBytes / MIB,
+        tally.hitPercent,
+        figures.evictions,
+        figures.refusals,
+        tally.counts.failed,
+        figures.newTerms,
+      )
+    }
+  })
+}

@@ -1,0 +1,174 @@
+// The nodes of one build, as the runs of a large cache start, restart and observe them.
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type * as Client from '@quorate/client'
+import { dataDirectoryOf, type Flags, type Machine, QuorateCluster, waitFor } from '@quorate/harness'
+import type { NodeStatus } from '@quorate/node'
+import type { Build } from '../../quorate/build.ts'
+import { READY_TIMEOUT_MS } from '../../quorate/cluster.ts'
+import { type CacheClient, type CacheCounters, type CacheServers, MIB } from './cache-servers.ts'
+
+/** The smallest size limit that a node accepts for each shard. */
+export const SHARD_BYTES_MIN: number = 12 * MIB
+const DEFAULT_SHARDS = 8
+const QUERY_TIMEOUT_MS = 30_000
+
+interface NodesPlan {
+  readonly build: Build
+  readonly directory: string
+  readonly nodes: number
+  /** The size limit of the cache; 0 is no limit. */
+  readonly maxBytes: number
+  /** Default: as many as `quorate serve` would create. */
+  readonly shards?: number
+}
+
+/** The settings that may change from one start of the nodes to the next. */
+export interface StartOptions {
+  readonly flags?: Flags
+  readonly nodeArguments?: readonly string[]
+}
+
+/** Returns options with which a node keeps all entries in memory, so that the writes of a fill need no look-ups on disk. */
+export const fillingOptions = (maxBytes: number): StartOptions => ({ flags: { memory: 2 * maxBytes } })
+
+export class QuorateNodes implements CacheServers {
+  readonly #plan: NodesPlan
+  readonly #cluster: QuorateCluster
+
+  private constructor(plan: NodesPlan, cluster: QuorateCluster) {
+    this.#plan = plan
+    this.#cluster = cluster
+  }
+
+  /** Creates the machines in a new folder of `directory`, without starting them. */
+  static async open(given: NodesPlan): Promise<QuorateNodes> {
+    const plan = { ...given, directory: mkdtempSync(path.join(given.directory, 'quorate-')) }
+    const fitting = plan.maxBytes === 0 ? DEFAULT_SHARDS : Math.floor(plan.maxBytes / SHARD_BYTES_MIN)
+    const cluster = await QuorateCluster.open({
+      nodes: plan.nodes,
+      shards: plan.shards ?? Math.min(DEFAULT_SHARDS, fitting),
+      directory: plan.directory,
+      launcher: plan.build.launcher,
+      extraPorts: ['http', 'redis'],
+      // The container image and the systemd unit set this variable too.
+      environment: { MALLOC_ARENA_MAX: '2' },
+      observer: { timeout: QUERY_TIMEOUT_MS },
+    })
+    return new QuorateNodes(plan, cluster)
+  }
+
+  get machines(): readonly Machine[] {
+    return this.#cluster.machines
+  }
+
+  get redisAddress(): string {
+    return this.#cluster.machine('n1').address('redis').listen
+  }
+
+  async start({ flags, nodeArguments = [] }: StartOptions = {}): Promise<void> {
+    for (const machine of this.machines) {
+      const ports = { http: machine.address('http').listen, redis: machine.address('redis').listen }
+      this.#cluster.install(machine, {
+        nodeArguments,
+        flags: { ...ports, 'max-bytes': this.#plan.maxBytes, ...flags },
+      })
+    }
+    await this.#cluster.start(READY_TIMEOUT_MS)
+  }
+
+  stop(): Promise<void> {
+    return this.#cluster.stop()
+  }
+
+  /** Restarts one node after the other, each when the one before it is ready again. */
+  async restartInTurn(): Promise<void> {
+    for (const machine of this.machines) {
+      await machine.stop()
+      machine.start()
+      const isReady = async (): Promise<true | null> =>
+        (await query(machine, 'readyz').catch(() => null))?.ok === true ? true : null
+      if ((await waitFor(isReady, READY_TIMEOUT_MS)) === null)
+        throw new Error(`${machine.name} is not ready after its restart:\n${machine.logTail()}`)
+    }
+  }
+
+  /** Copies the data of the stopped nodes. Returns a function that puts the copy back while the nodes are stopped again. */
+  saveData(): () => void {
+    const copyOf = ({ name }: Machine): string => path.join(this.#plan.directory, `${name}-copy`)
+    for (const machine of this.machines) replaceFolder(copyOf(machine), dataDirectoryOf(machine))
+    return () => {
+      for (const machine of this.machines) replaceFolder(dataDirectoryOf(machine), copyOf(machine))
+    }
+  }
+
+  /** Connects the client of the nodes' own build. */
+  async connect(): Promise<CacheClient> {
+    const { connect } = (await import(pathToFileURL(this.#plan.build.client).href)) as typeof Client
+    const cache = await connect(this.#cluster.endpoints, { codec: 'raw' })
+    return {
+      read: async (key) => (await cache.get(key)) !== undefined,
+      write: (key, value, ttl) =>
+        ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl }),
+      close: () => cache.close(),
+    }
+  }
+
+  /** Returns the number of entries on the node that has the most. This is cheaper than `counters`. */
+  async entries(): Promise<number> {
+    return highestTotal(await this.#statuses(), 'keys')
+  }
+
+  async counters(): Promise<CacheCounters> {
+    const statuses = await this.#statuses()
+    const refusals = await Promise.all(this.machines.map(refusalsOf))
+    return {
+      entries: highestTotal(statuses, 'keys'),
+      evictions: highestTotal(statuses, 'evictions'),
+      refusals: sum(refusals),
+      terms: Math.max(...statuses.map(({ shards }) => sum(shards.map(({ term }) => term)))),
+    }
+  }
+
+  async end(): Promise<void> {
+    await this.#cluster.kill()
+    // The logs stay, because they explain a failed run.
+    for (const { name, disk } of this.machines)
+      for (const folder of [disk.directory, path.join(this.#plan.directory, `${name}-copy`)])
+        rmSync(folder, { recursive: true, force: true })
+  }
+
+  async #statuses(): Promise<NodeStatus[]> {
+    const statuses = await this.#cluster.statuses()
+    if (statuses.length === 0) throw new Error(`no node answers:\n${this.#cluster.machine('n1').logTail()}`)
+    return statuses
+  }
+}
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
+
+/** Adds up a figure over the shards of each node, and returns the highest sum. Group 0 is the meta group, not a shard. */
+const highestTotal = (statuses: readonly NodeStatus[], figure: 'keys' | 'evictions'): number =>
+  Math.max(...statuses.map(({ shards }) => sum(shards.map((shard) => (shard.group > 0 ? shard[figure] : 0)))))
+
+const query = (machine: Machine, route: string): Promise<Response> =>
+  fetch(`http://${machine.address('http').listen}/${route}`, {
+    headers: { connection: 'close' },
+    signal: AbortSignal.timeout(QUERY_TIMEOUT_MS),
+  })
+
+async function refusalsOf(machine: Machine): Promise<number> {
+  const metrics = await (await query(machine, 'metrics')).text()
+  return sum(
+    [...metrics.matchAll(/^quorate_overloaded_total\{.*\} (\S+)$/gm)].map(([, count]) => Number(count)),
+  )
+}
+
+function replaceFolder(target: string, source: string): void {
+  rmSync(target, { recursive: true, force: true })
+  cpSync(source, target, { recursive: true })
+  // Otherwise the kernel would write the copy during the next measurement, which counts all writes to the disk.
+  execFileSync('sync', ['--file-system', target])
+}

@@ -1,0 +1,42 @@
+// Selects the systems that a run of a large cache measures: this build, another build and Valkey.
+import { HarnessUsageError, optional, text } from '@quorate/harness'
+import { type Build, cachedBuildOf, findBaseline, thisBuild } from '../../quorate/build.ts'
+import { hasValkey } from '../../systems/redis.ts'
+
+export interface NamedBuild extends Build {
+  readonly name: string
+}
+
+export interface Subjects {
+  readonly builds: readonly NamedBuild[]
+  readonly includesValkey: boolean
+}
+
+interface SubjectValues {
+  readonly beside: string | undefined
+  readonly only: string | undefined
+}
+
+export const subjectFlags: Readonly<Record<keyof SubjectValues, ReturnType<typeof optional<string>>>> = {
+  beside: optional(text('another build: a built checkout, a commit or `release`')),
+  only: optional(text('comma-separated systems to measure, of this, other and valkey (default: all)')),
+}
+
+/** Pass false as `supportsValkey` for a run that measures only Quorate. */
+export function selectSubjects({ beside, only }: SubjectValues, supportsValkey: boolean = true): Subjects {
+  const known = ['this', ...(beside === undefined ? [] : ['other']), ...(supportsValkey ? ['valkey'] : [])]
+  const wanted = only?.split(',') ?? known
+  const unknown = wanted.find((name) => !known.includes(name))
+  if (unknown === 'other') throw new HarnessUsageError('--only other needs --beside')
+  if (unknown !== undefined)
+    throw new HarnessUsageError(`--only: "${unknown}" is none of ${known.join(', ')}`)
+  const builds = wanted.includes('this') ? [{ ...thisBuild(), name: 'this build' }] : []
+  if (beside !== undefined && wanted.includes('other'))
+    builds.push({ ...otherBuild(beside), name: 'other build' })
+  return { builds, includesValkey: wanted.includes('valkey') && hasValkey() }
+}
+
+function otherBuild(given: string): Build {
+  const found = findBaseline(given, '--beside')
+  return 'build' in found ? found.build : cachedBuildOf(found.commit)
+}

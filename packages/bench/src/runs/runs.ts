@@ -3,7 +3,11 @@ import type { NamedRun } from '@quorate/harness'
 import { collectionBenchmark } from './collections.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
+import { allKeys } from './full/all-keys.ts'
+import { churn } from './full/churn.ts'
 import { fullCache } from './full/full-cache.ts'
+import { keyCost } from './full/key-cost.ts'
+import { hitRate } from './hit-rate/hit-rate.ts'
 import { largeSlot } from './large-slot.ts'
 import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
@@ -17,6 +21,10 @@ import { watchBenchmark } from './watch/watch.ts'
 export const namedRuns: readonly NamedRun[] = [
   firstGet,
   fullCache,
+  hitRate,
+  keyCost,
+  allKeys,
+  churn,
   largeSlot,
   limitBenchmark,
   lockBenchmark,

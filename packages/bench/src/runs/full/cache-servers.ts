@@ -21,6 +21,8 @@ export interface CacheCounters {
   readonly refusals: number
   /** The sum of the terms of all Raft groups. */
   readonly terms: number
+  /** The terms that were won without a transfer of leadership; NaN for nodes up to 0.4.0, which do not count them. */
+  readonly elections: number
 }
 
 export interface CacheServers {
@@ -28,6 +30,8 @@ export interface CacheServers {
   /** The address of a port that speaks the Redis protocol. */
   readonly redisAddress: string
   connect(): Promise<CacheClient>
+  /** Returns the number of entries. This is cheaper than `counters`. */
+  entries(): Promise<number>
   counters(): Promise<CacheCounters>
   /** Kills the servers, and deletes their data. */
   end(): Promise<void>

@@ -1,5 +1,5 @@
 // Measures a large cache that is full and evicts, within memory and beyond it (docs/contributing/performance.md, "A large cache").
-import { amount, checkRun, count, type Flags, type NamedRun, text } from '@quorate/harness'
+import { amount, checkRun, count, type Flags, type NamedRun, printLine, text } from '@quorate/harness'
 import { newKeys } from '../../load/keys.ts'
 import { syncFlags } from '../../systems/redis.ts'
 import { type CacheServers, MIB, settle, withClient } from './cache-servers.ts'
@@ -31,6 +31,7 @@ const HEADER = [
   'refused',
   'failed',
   'new terms',
+  'elections',
 ]
 
 interface Plan extends LoadTimes {
@@ -83,7 +84,7 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
   const nodes = await QuorateNodes.open({ ...plan, build })
   try {
     await nodes.start(fillingOptions(plan.maxBytes))
-    await fill(nodes, plan.entries, plan.valueBytes)
+    await measureFill(build.name, nodes, plan)
     await settle(nodes)
     await nodes.stop()
     const restoreData = plan.memories.length > 1 ? nodes.saveData() : null
@@ -96,6 +97,15 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<void> {
   } finally {
     await nodes.end()
   }
+}
+
+/** Reports the elections of the fill too, because no other load is as heavy. */
+async function measureFill(name: string, nodes: QuorateNodes, { entries, valueBytes }: Plan): Promise<void> {
+  const before = await nodes.counters()
+  await fill(nodes, entries, valueBytes)
+  const { terms, elections } = await nodes.counters()
+  const counted = Number.isNaN(elections) ? '' : `, ${elections - before.elections} elections`
+  printLine(`${name}, during the fill: ${terms - before.terms} new terms${counted}`)
 }
 
 /** Valkey counts its memory differently, so its limit is set to the memory that equally many entries take. */
@@ -133,6 +143,7 @@ function measureLoads(name: string, servers: CacheServers, plan: Plan): Promise<
         figures.refusals,
         tally.counts.failed,
         figures.newTerms,
+        figures.elections,
       )
     }
   })

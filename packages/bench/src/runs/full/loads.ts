@@ -149,6 +149,7 @@ export interface LoadFigures {
   readonly evictions: number
   readonly refusals: number
   readonly newTerms: number
+  readonly elections: number
 }
 
 /** Runs a load for `warm` seconds, and then measures it for `seconds`. */
@@ -179,6 +180,7 @@ export async function measureLoad(
     evictions: after.evictions - before.evictions,
     refusals: after.refusals - before.refusals,
     newTerms: after.terms - before.terms,
+    elections: after.elections - before.elections,
   }
 }
 

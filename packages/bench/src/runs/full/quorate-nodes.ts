@@ -37,6 +37,8 @@ export const fillingOptions = (maxBytes: number): StartOptions => ({ flags: { me
 export class QuorateNodes implements CacheServers {
   readonly #plan: NodesPlan
   readonly #cluster: QuorateCluster
+  /** The elections of the processes that `restartInTurn` has ended, because a node's counters start with its process. */
+  #earlierElections = 0
 
   private constructor(plan: NodesPlan, cluster: QuorateCluster) {
     this.#plan = plan
@@ -86,6 +88,7 @@ export class QuorateNodes implements CacheServers {
   /** Restarts one node after the other, each when the one before it is ready again. */
   async restartInTurn(): Promise<void> {
     for (const machine of this.machines) {
+      this.#earlierElections += electionsIn(await metricsOf(machine))
       await machine.stop()
       machine.start()
       const isReady = async (): Promise<true | null> =>
@@ -116,18 +119,19 @@ export class QuorateNodes implements CacheServers {
     }
   }
 
-  /** Returns the number of entries on the node that has the most. This is cheaper than `counters`. */
+  /** Returns the number of entries on the node that has the most. */
   async entries(): Promise<number> {
     return highestTotal(await this.#statuses(), 'keys')
   }
 
   async counters(): Promise<CacheCounters> {
     const statuses = await this.#statuses()
-    const refusals = await Promise.all(this.machines.map(refusalsOf))
+    const metrics = (await Promise.all(this.machines.map(metricsOf))).join('\n')
     return {
       entries: highestTotal(statuses, 'keys'),
       evictions: highestTotal(statuses, 'evictions'),
-      refusals: sum(refusals),
+      refusals: sum(samplesOf('quorate_overloaded_total', metrics)),
+      elections: this.#earlierElections + electionsIn(metrics),
       terms: Math.max(...statuses.map(({ shards }) => sum(shards.map(({ term }) => term)))),
     }
   }
@@ -159,11 +163,14 @@ const query = (machine: Machine, route: string): Promise<Response> =>
     signal: AbortSignal.timeout(QUERY_TIMEOUT_MS),
   })
 
-async function refusalsOf(machine: Machine): Promise<number> {
-  const metrics = await (await query(machine, 'metrics')).text()
-  return sum(
-    [...metrics.matchAll(/^quorate_overloaded_total\{.*\} (\S+)$/gm)].map(([, count]) => Number(count)),
-  )
+const metricsOf = async (machine: Machine): Promise<string> => (await query(machine, 'metrics')).text()
+
+const samplesOf = (name: string, metrics: string): number[] =>
+  Array.from(metrics.matchAll(new RegExp(`^${name}\\{.*\\} (\\S+)$`, 'gm')), ([, value]) => Number(value))
+
+function electionsIn(metrics: string): number {
+  const samples = samplesOf('quorate_shard_elections_total', metrics)
+  return samples.length === 0 ? Number.NaN : sum(samples)
 }
 
 function replaceFolder(target: string, source: string): void {

@@ -54,6 +54,7 @@ export class ValkeyServer implements CacheServers {
       evictions: numberAfter('evicted_keys:', info),
       refusals: numberAfter('errorstat_OOM:count=', info),
       terms: 0,
+      elections: 0,
     }
   }
 

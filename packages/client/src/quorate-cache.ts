@@ -5,6 +5,9 @@ import {
   type KeyCommandBody,
   type Program,
   type ProgramResult,
+  type KeyPage,
+  type KeyRange,
+  limits,
   type RawClient,
   QuorateError,
   type PageRequest,
@@ -68,6 +71,7 @@ import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import { ReadThrough } from './read-through.ts'
+import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanEntries, scanPage } from './scan/scan.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
@@ -301,6 +305,16 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
         }
       },
     })
+  }
+
+  scanKeys(range: KeyRange, limit: number = limits.scanEntries): AsyncGenerator<KeyPage> {
+    const { topology } = this.#options
+    return scanKeys(range, limit, { topology, fetch: (page) => this.#operations.keyPage(page) })
+  }
+
+  countKeys(range: KeyRange, timeout?: number): ReturnType<RawClient['countKeys']> {
+    const { topology } = this.#options
+    return countKeys(range, { topology, fetch: (page) => this.#operations.keyPage(page, timeout) })
   }
 
   scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {

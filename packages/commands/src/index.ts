@@ -12,7 +12,6 @@ export * from './errors.ts'
 export type { ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
-export { belongsToNativeLock } from './keys/native-locks.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
 export {
   decodeLimitError,

@@ -3,6 +3,14 @@ import assert from 'node:assert/strict'
 import { ByteReader } from './bytes/byte-reader.ts'
 import { ByteWriter } from './bytes/byte-writer.ts'
 import type { Answer, Position, RefusalCode, Result } from './command.ts'
+import {
+  countPageBytesMax,
+  keyPageBytesMax,
+  readCountPage,
+  readKeyPage,
+  writeCountPage,
+  writeKeyPage,
+} from './key-scan.ts'
 import { pageBytesMax, readPage, writePage } from './scan-codec.ts'
 import { readProgramResult, writeProgramResult } from './section/effects-section.ts'
 import {
@@ -37,6 +45,8 @@ const WRONG_TYPE = 34
 const PROGRAM = 35
 const PLACEHOLDER_DELETED = 36
 const PLACEHOLDER_TOUCHED = 37
+const KEYS = 38
+const COUNTS = 39
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
@@ -115,6 +125,10 @@ export function answerBytesMax(answer: Answer): number {
       return fixed + result.reply.length
     case 'page':
       return fixed + pageBytesMax(result.entries)
+    case 'keys':
+      return fixed + keyPageBytesMax(result)
+    case 'counts':
+      return fixed + countPageBytesMax(result)
     case 'slots':
       return fixed + slotsBytes(result.holds) + digestsBytes(result.digests)
     default:
@@ -190,6 +204,10 @@ function resultCodeOf(result: Result) {
       return PROGRAM
     case 'page':
       return PAGE
+    case 'keys':
+      return KEYS
+    case 'counts':
+      return COUNTS
     case 'slots':
       return SLOTS
     case 'unchanged':
@@ -240,6 +258,12 @@ function writeResult(writer: ByteWriter, result: Result): void {
       return
     case 'page':
       writePage(writer, result)
+      return
+    case 'keys':
+      writeKeyPage(writer, result)
+      return
+    case 'counts':
+      writeCountPage(writer, result)
       return
     case 'slots':
       writeSlots(writer, result.holds, 0)
@@ -311,6 +335,10 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
       return readProgramResult(reader)
     case PAGE:
       return { type: 'page', ...readPage(reader) }
+    case KEYS:
+      return { type: 'keys', ...readKeyPage(reader) }
+    case COUNTS:
+      return { type: 'counts', ...readCountPage(reader) }
     case SLOTS:
       return readHeldSlots(reader)
     default:

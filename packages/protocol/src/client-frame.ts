@@ -112,7 +112,7 @@ export type ClientRequest =
       readonly how?: RelaxedRead
       readonly near?: NearRead
     }
-  /** Requires a node with `FEATURE_SCANS`. Answered by one `page`. */
+  /** Requires a node with `FEATURE_SCANS`. Answered by one `page`, or as `section.returns` asks. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
   /** Requires a node with `FEATURE_PROGRAMS`. Gets one answer. */
   | { readonly type: 'program'; readonly requestId: number; readonly section: ProgramSection }

@@ -3,6 +3,7 @@ import { type Level, levels } from './levels.ts'
 import type { LockAcquisitionInfo } from './lock.ts'
 import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from './rate-limit.ts'
+import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Page } from './scan.ts'
 import { INTEGER_LENGTH, type Value } from './value.ts'
 
@@ -418,3 +419,5 @@ export type Result =
    */
   | { readonly type: 'unchanged'; readonly version: number }
   | ({ readonly type: 'page' } & Page)
+  | ({ readonly type: 'keys' } & KeyPage)
+  | ({ readonly type: 'counts' } & CountPage)

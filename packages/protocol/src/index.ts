@@ -64,6 +64,9 @@ export { answerBytesMax, decodeAnswer, encodeAnswer } from './answer.ts'
 
 // Reads of many keys: pages of a scan, and copies of a shard.
 export type * from './scan.ts'
+export { nextSlotIn } from './slot-bitmap.ts'
+export type { CountPage, DatabaseCount, KeyPage, ScannedKey } from './key-scan.ts'
+export { databaseOfKey, isDataKind, keyKindOf, mayBeLockOrPlaceholder } from './key-kind.ts'
 export { scannedEntryBytes, startsWith } from './scan-codec.ts'
 export type * from './copy.ts'
 export { copiedEntryBytes } from './client/copy-codec.ts'
@@ -173,6 +176,7 @@ export {
   FEATURE_PLACEHOLDER_ANSWERS,
   FEATURE_PROGRAMS,
   FEATURE_RELAXED_READS,
+  FEATURE_KEY_SCANS,
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
   isIncompatibleHello,

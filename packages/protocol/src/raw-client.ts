@@ -1,7 +1,14 @@
 // The low-level client methods that only the Redis port uses (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
+import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
 import type { Value } from './value.ts'
+
+/** The keys that begin with `prefix` and lie in one of the slot ranges, which are inclusive. */
+export interface KeyRange {
+  readonly prefix: Uint8Array
+  readonly slots: readonly { readonly first: number; readonly last: number }[]
+}
 
 export interface RawClient {
   /** Reads a key linearizably. Resolves with the stored, undecoded value, or with null if `get` would miss. */
@@ -17,4 +24,11 @@ export interface RawClient {
    * must not modify the program's bytes until the promise settles.
    */
   runProgram(program: Program): Promise<ProgramResult | null>
+  /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. */
+  scanKeys(range: KeyRange, limit?: number): AsyncGenerator<KeyPage>
+  /**
+   * Counts the data keys of the databases whose keys all begin with the prefix, and omits empty databases. Resolves with null if a shard is
+   * still counting its stored keys, a node is too old, or the token may not read all of the keys. `timeout` applies to each request.
+   */
+  countKeys(range: KeyRange, timeout?: number): Promise<CountPage['databases']>
 }

@@ -3,14 +3,17 @@ import assert from 'node:assert/strict'
 import type { ByteReader } from './bytes/byte-reader.ts'
 import type { ByteWriter } from './bytes/byte-writer.ts'
 import { limits } from './limits.ts'
-import type { Page, ScannedEntry, ScanSection } from './scan.ts'
+import type { Page, ScanCursor, ScannedEntry, ScanSection } from './scan.ts'
+import { nextSlotIn } from './slot-bitmap.ts'
 import { readValue, valueLength, writeValue } from './value.ts'
 
 const SLOTS_BYTES = limits.slots / 8
 /** `group u32 | slots | afterLength u16 | prefixLength u16 | limit u16`. */
 const SECTION_BYTES = 4 + SLOTS_BYTES + 6
-/** `count u16 | hasNext bool | slot u16 | length u16`, plus a cursor key of maximum length. */
-const PAGE_BYTES_MAX = 7 + limits.keyBytes
+/** `hasNext bool | slot u16 | length u16`, plus a key of maximum length. */
+export const CURSOR_BYTES_MAX: number = 5 + limits.keyBytes
+/** `count u16`, and the cursor. */
+const PAGE_BYTES_MAX = 2 + CURSOR_BYTES_MAX
 /** `keyLength u16 | version f64 | expiresAt f64 | valueLength u32`. */
 const ENTRY_BYTES = 22
 /** The bit of an entry's `keyLength` that marks the entry as pinned. Real key lengths never use this bit. */
@@ -53,7 +56,7 @@ export function readScanSection(reader: ByteReader): ScanSection {
 }
 
 function validateScan({ slots, after, prefix, limit }: ScanSection): string | null {
-  if (slots.length !== SLOTS_BYTES || slots.every((byte) => byte === 0))
+  if (slots.length !== SLOTS_BYTES || nextSlotIn(slots, 0) === limits.slots)
     return 'slot bitmap of a scan is empty or has the wrong length'
   if (prefix.length > limits.keyBytes || after.length > limits.keyBytes)
     return 'scan prefix or cursor too long'
@@ -77,6 +80,10 @@ export function writePage(writer: ByteWriter, { entries, next }: Page): void {
     writer.u32(valueLength(value), 'value length')
     writeValue(writer, value)
   }
+  writeCursor(writer, next)
+}
+
+export function writeCursor(writer: ByteWriter, next: ScanCursor | null): void {
   writer.flag(next !== null)
   if (next === null) return
   writer.u16(next.slot, 'slot')
@@ -97,10 +104,14 @@ export function readPage(reader: ByteReader): Page {
     const entry = { key, version, value: readValue(reader, reader.u32(), 'copy'), expiresAt }
     entries.push((markedLength & PINNED) === 0 ? entry : { ...entry, pinned: true })
   }
-  if (!reader.flag()) return { entries, next: null }
+  return { entries, next: readCursor(reader) }
+}
+
+export function readCursor(reader: ByteReader): ScanCursor | null {
+  if (!reader.flag()) return null
   const slot = reader.u16()
   if (slot >= limits.slots) reader.fail('slot out of range')
-  return { entries, next: { slot, after: readKey(reader, reader.u16()) } }
+  return { slot, after: readKey(reader, reader.u16()) }
 }
 
 function writeKey(writer: ByteWriter, key: Uint8Array): void {

@@ -18,6 +18,11 @@ export interface ScanSection {
   readonly prefix: Uint8Array
   /** The maximum number of entries to return, from 1 to `limits.scanEntries`. A short or even empty page is not necessarily the last. */
   readonly limit: number
+  /**
+   * Asks for a `KeyPage` or a `CountPage` instead of entries, and requires `FEATURE_KEY_SCANS`. A count covers whole slots, so it ignores
+   * `after` and `limit`. It covers the databases whose keys all start with `prefix`.
+   */
+  readonly returns?: 'keys' | 'counts'
 }
 
 export interface ScannedEntry {

@@ -96,11 +96,17 @@ export const FEATURE_PLACEHOLDER_ANSWERS = 8_388_608
  * @sender node
  */
 export const FEATURE_READ_CORRECTIONS = 16_777_216
+/**
+ * The node serves key scans and key counts.
+ * @sender node
+ */
+export const FEATURE_KEY_SCANS = 33_554_432
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
   FEATURE_RELAXED_READS |
   FEATURE_SCANS |
+  FEATURE_KEY_SCANS |
   FEATURE_CLUSTER_PLAN |
   FEATURE_SLOT_MOVES |
   FEATURE_TOKENS |

@@ -100,12 +100,26 @@ export interface ListedKey {
   readonly type: string
 }
 
+/** Some keys of a database, without its prefix. */
+export interface NamePage {
+  readonly names: readonly Buffer[]
+  /** The number of slots and rows that a shard looked at to find them. */
+  readonly examined: number
+}
+
+/** The rest of a range of slots that one SCAN could not finish. It needs no closing. */
+export interface OpenScan {
+  readonly pages: AsyncIterator<NamePage>
+  /** The slot after the range. */
+  readonly end: number
+}
+
 /** Stores unfinished scans between SCAN calls. */
 export interface Cursors {
   /** Stores a scan and returns its cursor. Only the same `owner` can resume it. */
-  keep(scan: AsyncIterator<Buffer>, owner: object, database: Buffer): string
+  keep(scan: OpenScan, owner: object, database: Buffer): string
   /** Returns null if the cursor is unknown, has been evicted, or belongs to another owner or database. */
-  take(cursor: string, owner: object, database: Buffer): AsyncIterator<Buffer> | null
+  take(cursor: string, owner: object, database: Buffer): OpenScan | null
 }
 
 /** `args` excludes the command name. */
@@ -179,9 +193,6 @@ export type Commands = Readonly<Record<string, Command>>
 
 /** Runs a command of a transaction by itself. A failure is returned as an error reply. */
 export type CommandExecutor = (request: Request, context: Context) => Promise<PortReply>
-
-/** Returns true if the stored key belongs to a database other than 0. */
-export const hasPrefix = (key: Buffer): boolean => /^\0db\d+\0/.test(key.toString('latin1', 0, 8))
 
 /** Returns the key as the cluster stores it, with the prefix of the selected database. */
 export const keyOf = ({ client }: Context, name: Buffer): Buffer => storedKey(client.database, name)

@@ -1,4 +1,5 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
+import assert from 'node:assert/strict'
 import {
   ABORT_IF_REFUSED,
   describeOverload,
@@ -22,6 +23,7 @@ import { copyOf, nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { commandChannel, traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
+import type { KeyScanDeps } from '../scan/key-scan.ts'
 import { PageCall, type ScanPageRequest } from '../scan/page-call.ts'
 import { pageIn, type FetchedPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
@@ -360,6 +362,21 @@ export class UserOperations implements CallOwner {
     } as const
     this.#notifyObservers(options, { ...event, attempts })
     return { page: pageIn(result), section, t: position.t, version: position.version }
+  }
+
+  /** Fetches one page of keys or counts. Observers and traces do not see it, because only the Redis port asks for such pages. */
+  async keyPage(
+    request: ScanPageRequest,
+    timeoutMs: number = this.#timeoutMs,
+  ): ReturnType<KeyScanDeps['fetch']> {
+    const refusal = this.#refusal(0, false)
+    if (refusal !== null) throw errorOf(refusal, 'not-done')
+    const call = new PageCall(request, this.#calls.now, timeoutMs)
+    const end = await this.#endOf(call, undefined)
+    if ('failure' in end) throw errorOf(end.failure, end.outcome)
+    const { result } = end.answer
+    assert(call.accepts(result), 'the link accepted another result for a scan')
+    return { result, section: call.sectionFor(end.group) }
   }
 
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<CallResult> {

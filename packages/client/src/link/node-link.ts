@@ -403,7 +403,7 @@ export class NodeLink implements Destination {
         this.#pending.set(request.id, request)
       }
       const nearReads = this.#near?.takeUnreportedReads(this.#features)
-      this.#connection.send(frameOf(requests, mapEpoch, this.#topology, nearReads))
+      this.#connection.send(frameOf(requests, mapEpoch, this.#topology, this.#features, nearReads))
     }
   }
 

@@ -1,5 +1,6 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
+  FEATURE_KEY_SCANS,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
@@ -35,17 +36,18 @@ export function packFrames(requests: readonly Request[]): Request[][] {
   return frames
 }
 
-/** Encodes the requests as one frame. */
+/** Encodes the requests as one frame, for a node with these feature bits. */
 export function frameOf(
   requests: readonly Request[],
   mapEpoch: number,
   topology: Topology,
+  features: number,
   nearReads = 0,
 ): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
-  for (const request of requests) writeRequest(frame, request, topology)
+  for (const request of requests) writeRequest(frame, request, topology, features)
   return frame.finish(nearReads)
 }
 
@@ -55,7 +57,7 @@ function bytesMaxOf({ calls, draftBytes, near }: Request): number {
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
-function writeRequest(frame: RequestsWriter, request: Request, topology: Topology): void {
+function writeRequest(frame: RequestsWriter, request: Request, topology: Topology, features: number): void {
   const { id: requestId, group, session, how, calls, draftBytes, sentAt, isMarked } = request
   const time = topology.timeOf(group) ?? session?.time ?? null
   // The log time is unknown only when the first session is opened. The leader then refuses the command as `LATE`, and returns its log time.
@@ -81,7 +83,9 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     const section = encodeSection({ kind: 'openSession', group, notAfter: notAfter(first) })
     frame.section(requestId, group, section)
   } else if (first instanceof PageCall) {
-    frame.scan(requestId, first.sectionFor(group))
+    const section = first.sectionFor(group)
+    const { returns: _, ...plain } = section
+    frame.scan(requestId, (features & FEATURE_KEY_SCANS) === 0 ? plain : section)
   } else if (request.near === null) {
     frame.keys(requestId, group, calls, how)
   } else {

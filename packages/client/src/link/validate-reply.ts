@@ -4,6 +4,7 @@ import { commandForms } from '@quorate/protocol'
 import type { PrecedingCommands } from '../api/command-sequence.ts'
 import type { Call, Request } from '../calls/call.ts'
 import { isConditional } from '../calls/operation-body.ts'
+import { PageCall } from '../scan/page-call.ts'
 
 /** Returns why the reply does not match the request, or null if it does. A single mismatch invalidates all answers in the reply. */
 export function validateReply(
@@ -34,11 +35,11 @@ function answers(
 ): boolean {
   const { op, form, near } = call
   const { type } = result
+  if (call instanceof PageCall) return call.accepts(result)
   if (form !== null) return type === 'lost' ? call.isConditional : form.results.some((one) => one === type)
   if (type === 'entry' || type === 'absent') return op === 'get'
   if (type === 'unchanged') return result.version === near?.known?.version
   if (type === 'program') return op === 'program'
-  if (type === 'page') return op === 'scan'
   return type === 'sessionOpened' && op === 'open' && result.session.group === group
 }
 

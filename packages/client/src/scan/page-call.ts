@@ -1,14 +1,18 @@
 // The call that fetches one page of a scan: an unbatched read, sent to the shard that owns the slot at which the scan resumes.
-import { type GroupId, type Outcome, quotedKey, type ScanSection } from '@quorate/protocol'
+import { type GroupId, type Outcome, quotedKey, type Result, type ScanSection } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
+
+export type ScanResult = Extract<Result, { type: 'page' | 'keys' | 'counts' }>
 
 /** Specifies the page to fetch. */
 export interface ScanPageRequest {
   readonly prefix: Uint8Array
   /** The slot at which the scan resumes. */
   readonly slot: number
+  /** Equals `returns` of the sections. */
+  readonly returns?: ScanSection['returns']
   /** Builds the request for this page, limited to the slots of the given group. */
   readonly sectionFor: (group: GroupId) => ScanSection
 }
@@ -26,6 +30,15 @@ export class PageCall extends Call {
     this.end = new Promise((resolve) => {
       this.#settle = resolve
     })
+  }
+
+  get returns(): ScanSection['returns'] {
+    return this.#request.returns
+  }
+
+  /** A node that is too old for key scans gets a plain scan, and answers with entries. */
+  accepts(result: Result): result is ScanResult {
+    return result.type === this.returns || (result.type === 'page' && this.returns !== 'counts')
   }
 
   /** Memoizes the request per group. Any of the attempts may be the one that is answered, so all must request the same slots. */

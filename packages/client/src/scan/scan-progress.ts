@@ -1,5 +1,13 @@
 // Tracks a scan's progress: the slots that remain, and the position at which to resume.
-import { type GroupId, limits, QuorateError, type ScanCursor, slotOfPrefix } from '@quorate/protocol'
+import {
+  type GroupId,
+  type KeyRange,
+  limits,
+  nextSlotIn,
+  QuorateError,
+  type ScanCursor,
+  slotOfPrefix,
+} from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 
 /** An inclusive range of slots. */
@@ -12,15 +20,31 @@ const ALL_SLOTS: SlotRange = [0, limits.slots - 1]
  * its slot moves to another shard during the scan.
  */
 export class ScanProgress {
-  readonly #slots: Uint8Array = new Uint8Array(limits.slots / 8)
+  readonly #slots: Uint8Array
   #position: ScanCursor | null
 
-  constructor(prefix: Uint8Array, [first, last]: SlotRange = ALL_SLOTS) {
-    const only = slotOfPrefix(prefix)
-    for (let slot = first; slot <= last; slot += 1)
-      if (only === null || slot === only)
-        this.#slots[slot >> 3] = (this.#slots[slot >> 3] ?? 0) | (1 << (slot & 7))
+  /** `slots` is a bitmap, which the progress takes over. */
+  constructor(slots: Uint8Array) {
+    this.#slots = slots
     this.#position = this.#first()
+  }
+
+  static within(prefix: Uint8Array, [first, last]: SlotRange = ALL_SLOTS): ScanProgress {
+    const slots = new Uint8Array(limits.slots / 8)
+    forEachSlot(prefix, [{ first, last }], (slot) => addSlot(slots, slot))
+    return new ScanProgress(slots)
+  }
+
+  /** Divides the slots by their present shards, so that the parts can be scanned concurrently. */
+  static byShard(prefix: Uint8Array, ranges: KeyRange['slots'], topology: Topology): ScanProgress[] {
+    const parts = new Map<GroupId, Uint8Array>()
+    forEachSlot(prefix, ranges, (slot) => {
+      const group = topology.groupOf(slot)
+      let slots = parts.get(group)
+      if (slots === undefined) parts.set(group, (slots = new Uint8Array(limits.slots / 8)))
+      addSlot(slots, slot)
+    })
+    return [...parts.values()].map((slots) => new ScanProgress(slots))
   }
 
   /** The position at which the scan resumes; null once the scan is complete. */
@@ -32,10 +56,13 @@ export class ScanProgress {
   of(group: GroupId, topology: Topology): Uint8Array {
     const from = this.#position?.slot ?? 0
     const slots = new Uint8Array(limits.slots / 8)
-    for (let slot = from; slot < limits.slots; slot += 1)
+    for (
+      let slot = nextSlotIn(this.#slots, from);
+      slot < limits.slots;
+      slot = nextSlotIn(this.#slots, slot + 1)
+    )
       // Always include the first slot. The request was routed by that slot, and the shard refuses it if it has moved since.
-      if (hasSlot(this.#slots, slot) && (slot === from || topology.groupOf(slot) === group))
-        slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
+      if (slot === from || topology.groupOf(slot) === group) addSlot(slots, slot)
     return slots
   }
 
@@ -51,9 +78,8 @@ export class ScanProgress {
         `the node returned a scan cursor that does not advance (slot ${next.slot})`,
       )
     const end = next?.slot ?? limits.slots
-    for (let slot = 0; slot < end; slot += 1)
-      if (hasSlot(requested, slot))
-        this.#slots[slot >> 3] = (this.#slots[slot >> 3] ?? 0) & ~(1 << (slot & 7))
+    for (let slot = nextSlotIn(requested, 0); slot < end; slot = nextSlotIn(requested, slot + 1))
+      this.#slots[slot >> 3] = (this.#slots[slot >> 3] ?? 0) & ~(1 << (slot & 7))
     this.#position = next ?? this.#first()
   }
 
@@ -65,12 +91,24 @@ export class ScanProgress {
   }
 
   #first(): ScanCursor | null {
-    const at = this.#slots.findIndex((byte) => byte !== 0)
-    return at < 0 ? null : positionAt(at * 8 + Math.log2((this.#slots[at] ?? 0) & -(this.#slots[at] ?? 0)))
+    const slot = nextSlotIn(this.#slots, 0)
+    return slot === limits.slots ? null : positionAt(slot)
   }
 }
 
 const positionAt = (slot: number): ScanCursor => ({ slot, after: new Uint8Array(0) })
+
+/** Visits the slots of the ranges that can have keys with the prefix. */
+function forEachSlot(prefix: Uint8Array, ranges: KeyRange['slots'], visit: (slot: number) => void): void {
+  const only = slotOfPrefix(prefix)
+  for (const { first, last } of ranges)
+    for (let slot = Math.max(first, only ?? first); slot <= Math.min(last, only ?? last); slot += 1)
+      visit(slot)
+}
+
+function addSlot(slots: Uint8Array, slot: number): void {
+  slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
+}
 
 function hasSlot(slots: Uint8Array, slot: number): boolean {
   return ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0

@@ -43,7 +43,7 @@ export async function* scanEntries<Item>({
   fetchPage,
   toItem,
 }: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
-  const progress = new ScanProgress(prefix, slots)
+  const progress = ScanProgress.within(prefix, slots)
   let wanted = entriesMax
   for (let { position } = progress; position !== null && wanted > 0; { position } = progress) {
     const { slot, after } = position
@@ -68,7 +68,7 @@ export async function scanPage(
   topology: Topology,
   fetchPage: ScanSpec<unknown>['fetchPage'],
 ): Promise<Page & { readonly t: number }> {
-  const progress = new ScanProgress(prefixBytes(prefix), slots)
+  const progress = ScanProgress.within(prefixBytes(prefix), slots)
   const { page, t } = await fetchPage({
     prefix,
     slot: slots[0],

@@ -31,7 +31,7 @@ export class CurrentEntries {
   constructor(filter: WatchFilter) {
     const slot = slotOfFilter(filter)
     this.#filter = filter
-    this.#progress = new ScanProgress(filter.key, slot === null ? undefined : [slot, slot])
+    this.#progress = ScanProgress.within(filter.key, slot === null ? undefined : [slot, slot])
     this.#finishedAt = new Float64Array(slot === null ? limits.slots : 1).fill(Infinity)
   }
 

@@ -1,22 +1,14 @@
 // The part of KEYS, FLUSHDB and their relatives that runs inside a slot's transaction. The port names that transaction's keys, and handles
 // all other keys itself.
-import { valueLength } from '@quorate/protocol'
+import { keyKindOf } from '@quorate/protocol'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
-import { decodeStored } from '../values.ts'
 import { typeOf } from './keys.ts'
-import { belongsToNativeLock } from './native-locks.ts'
-
-/** The maximum size of a lock record. Longer values cannot be locks, so they are not decoded. */
-const LOCK_RECORD_BYTES_MAX = 4_096
 
 function kindOf(context: CommandContext, name: Buffer): 'missing' | 'lock' | 'data' {
   const key = keyOf(context, name)
   const value = context.draft.get(key)?.value
   if (value === undefined) return 'missing'
-  return valueLength(value) <= LOCK_RECORD_BYTES_MAX &&
-    belongsToNativeLock({ key, value: decodeStored(value) })
-    ? 'lock'
-    : 'data'
+  return keyKindOf(key, value) === 'lock' ? 'lock' : 'data'
 }
 
 /** Both commands reply with the name and type of each key that a scan would list afterwards. */

@@ -162,7 +162,8 @@ export class FrameGenerator {
     const prefix = this.#random.chance(0.5) ? this.#key() : new Uint8Array()
     const limit = this.#random.pick([1, limits.scanEntries])
     const section = { group: this.#group(), slots: this.#slots(), after: new Uint8Array(), prefix, limit }
-    return { type: 'scan', requestId: 0, section }
+    const returns = this.#random.pick([null, 'keys', 'counts'] as const)
+    return { type: 'scan', requestId: 0, section: returns === null ? section : { ...section, returns } }
   }
 
   #lock(): LockRequest {

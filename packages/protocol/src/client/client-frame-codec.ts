@@ -17,6 +17,7 @@ import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeLockRequests, encodeLockRequests } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { programSectionBytes, readProgramSection, writeProgramSection } from './program-codec.ts'
+import type { ScanSection } from '../scan.ts'
 import { unreachable } from '../unreachable.ts'
 import { decodeWatchRequest, encodeWatchRequest } from './watch-codec.ts'
 
@@ -26,9 +27,11 @@ export const REQUESTS_HEADER_BYTES = 13
 export const WRITE = 1
 export const READ = 2
 export const RELAXED_READ = 3
-export const SCAN = 4
+const SCAN = 4
 export const NEAR_READ = 5
 export const PROGRAM = 6
+const KEY_SCAN = 7
+const KEY_COUNT = 8
 /** The size of one version in a near cache's read request, which ends with the client's cached version of each key. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
@@ -202,10 +205,15 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
 
 function typeOf(request: ClientRequest): number {
   if (request.type === 'write') return WRITE
-  if (request.type === 'scan') return SCAN
+  if (request.type === 'scan') return scanTypeOf(request.section)
   if (request.type === 'program') return PROGRAM
   if (request.near !== undefined) return NEAR_READ
   return request.how === undefined ? READ : RELAXED_READ
+}
+
+export function scanTypeOf({ returns }: ScanSection): number {
+  if (returns === undefined) return SCAN
+  return returns === 'keys' ? KEY_SCAN : KEY_COUNT
 }
 
 /** Returns the length of `consistency u8` and, for a stale read, of `hasMaxAge u8`, `maxAge f64`. */
@@ -263,6 +271,10 @@ function readRequest(reader: ByteReader): ClientRequest {
       return { type: 'program', requestId, section: readProgramSection(reader) }
     case SCAN:
       return { type: 'scan', requestId, section: readScanSection(reader) }
+    case KEY_SCAN:
+      return { type: 'scan', requestId, section: { ...readScanSection(reader), returns: 'keys' } }
+    case KEY_COUNT:
+      return { type: 'scan', requestId, section: { ...readScanSection(reader), returns: 'counts' } }
     default:
       return reader.fail('unknown request type')
   }

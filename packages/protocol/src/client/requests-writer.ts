@@ -25,7 +25,7 @@ import {
   READ,
   RELAXED_READ,
   REQUESTS_HEADER_BYTES,
-  SCAN,
+  scanTypeOf,
   TYPE_AND_ID_BYTES,
   WRITE,
   WRITE_BYTES,
@@ -158,7 +158,7 @@ export class RequestsWriter {
   }
 
   scan(requestId: number, section: ScanSection): void {
-    this.#writer.u8(SCAN, 'request type')
+    this.#writer.u8(scanTypeOf(section), 'request type')
     this.#writer.natural(requestId, 'requestId')
     writeScanSection(this.#writer, section)
   }

@@ -18,6 +18,7 @@ import type {
   StageSection,
   Value,
 } from '../../src/index.ts'
+import { keyKinds } from '../../src/key-scan.ts'
 import { limits } from '../../src/index.ts'
 
 export const U32_MAX = 0xffff_ffff
@@ -344,6 +345,21 @@ const result: fc.Arbitrary<Result> = fc.oneof(
         { requiredKeys: ['key', 'version', 'value', 'expiresAt'] },
       ),
       { maxLength: 4 },
+    ),
+    next: fc.option(fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })),
+  }),
+  fc.record({
+    type: fc.constant('keys' as const),
+    keys: fc.array(fc.record({ key, kind: fc.constantFrom(...keyKinds) }), { maxLength: 4 }),
+    examined: fc.nat(),
+    next: fc.option(fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })),
+  }),
+  fc.record({
+    type: fc.constant('counts' as const),
+    databases: fc.option(
+      fc.array(fc.record({ database: fc.nat(31), keys: natural, expiring: natural, isExact: fc.boolean() }), {
+        maxLength: 32,
+      }),
     ),
     next: fc.option(fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })),
   }),

@@ -1,13 +1,11 @@
 // Commands that operate on all keys of a database.
-import { type OperationEvent, QuorateError } from '@quorate/client'
+import { QuorateError } from '@quorate/client'
 import {
-  belongsToNativeLock,
   bufferOf,
   CommandError,
   DATABASES,
   EMPTY_BUFFER,
   integerOf,
-  isPinnedDatabase,
   keywordOf,
   OK,
   parseOptions,
@@ -15,19 +13,23 @@ import {
   type Reply,
   syntaxError,
 } from '@quorate/commands'
-import { isPlaceholder, isTagStateKey, limits, slotOf, startsWith } from '@quorate/protocol'
-import { ALL_SLOTS, hasSlot, rangesWithin } from '../cluster/topology.ts'
-import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
+import { databaseOfKey, limits } from '@quorate/protocol'
+import { ALL_SLOTS } from '../cluster/topology.ts'
+import type { Command, Commands, Context, OpenScan } from '../context.ts'
 import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
-import { typeOfDecoded } from '../keyspace/codec.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { nameOf } from '../keyspace/key-read.ts'
+import { type KeyFilter, listNames, reportedSlots } from '../keyspace/list-names.ts'
 
 /** The number of keys that FLUSHDB and FLUSHALL delete per batch. */
 const BATCH = 1_000
 const COUNT = 10
-/** A SCAN page may exceed COUNT by this many keys, so that it can end at a slot boundary. */
-const PAGE_MAX = 10_000
+/** The number of slots with which a SCAN begins. */
+const FIRST_SLOTS = 16
+/** A SCAN begins no further slots once the shards have examined this many slots and rows, or ten times COUNT if that is more. */
+const EXAMINED_MIN = 2_000
+/** A SCAN may examine this many more slots and rows, so that it can end at a slot boundary. */
+const EXAMINED_EXCESS_MAX = 10_000
 /** The total number of keys is unknown, so RANDOMKEY picks from a sample of this many keys, starting at a random slot. */
 const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
@@ -44,56 +46,9 @@ const literalPrefixOf = (pattern: Buffer): Buffer => {
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, PREFIX_BYTES_MAX))
 }
 
-/** Returns true for a stored key that belongs to the database. */
-const isInDatabase = (database: number, key: Buffer): boolean =>
-  database === 0 ? !hasPrefix(key) : startsWith(key, prefixOf(database))
-
-/** Selects the keys of a scan. */
-interface KeyFilter {
-  readonly literalPrefix?: Buffer
-  readonly type?: string
-}
-
-/** Returns the first and last slot in which the database can have keys. */
-function slotsOf(database: number): readonly [number, number] {
-  const slot = slotOf(prefixOf(database))
-  return isPinnedDatabase(database) ? [slot, slot] : [0, limits.slots - 1]
-}
-
-/** Iterates over the keys of the client's database, without the database prefix. */
-async function* namesOf(
-  context: Context,
-  { literalPrefix = EMPTY_BUFFER, type }: KeyFilter = {},
-  [from, to]: readonly [first: number, last: number] = [0, limits.slots - 1],
-): AsyncGenerator<Buffer> {
-  const { cache, overlay, clusterClient, topology } = context
-  const { database } = context.client
-  const prefix = prefixOf(database)
-  const [lowest, highest] = slotsOf(database)
-  if (to < lowest || from > highest) return
-  const start = new Uint8Array(Buffer.concat([prefix, literalPrefix]))
-  const ranges = rangesWithin(clusterClient?.listedRanges(topology()) ?? ALL_SLOTS, {
-    first: Math.max(from, lowest),
-    last: Math.min(to, highest),
-  })
-  for (const { first, last } of ranges)
-    for await (const entry of cache.scan(start, { slots: [first, last] })) {
-      const key = bufferOf(entry.key)
-      if (belongsToNativeLock(entry) || overlay?.has(nameOf(key)) === true) continue
-      if (type !== undefined && typeOfDecoded(entry.value) !== type) continue
-      if (isInDatabase(database, key)) yield key.subarray(prefix.length)
-    }
-  for (const listed of overlay?.values() ?? []) {
-    if (listed === null || (type ?? listed.type) !== listed.type) continue
-    const { key } = listed
-    if (startsWith(key, start) && hasSlot(ranges, slotOf(key)) && isInDatabase(database, key))
-      yield key.subarray(prefix.length)
-  }
-}
-
 const [LIST_KEYS, FLUSH_KEYS] = [Buffer.from('listkeys'), Buffer.from('flushkeys')]
 
-const listedAmong = (keys: readonly Buffer[]): Buffer[] => [LIST_KEYS, ...keys]
+const listedAmong = (stored: readonly Buffer[]): Buffer[] => [LIST_KEYS, ...stored]
 
 async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
   const options = parseOptions(rest, { MATCH: 'value', COUNT: 'value', TYPE: 'value' } as const)
@@ -112,83 +67,92 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
 /** Filters the keys, yielding to the event loop regularly, because a long pattern can take a millisecond per long key. */
 async function matching(
   { client }: Context,
-  names: AsyncIterable<Buffer> | Iterable<Buffer>,
+  names: readonly Buffer[],
   matches: (name: Buffer) => boolean,
 ): Promise<Buffer[]> {
   const found: Buffer[] = []
-  let count = 0
-  for await (const name of names) {
+  for (const [at, name] of names.entries()) {
     if (matches(name)) found.push(name)
-    count += 1
-    if (count % MATCHES_PER_CHECK === 0) await client.slice.yieldIfOver()
+    if ((at + 1) % MATCHES_PER_CHECK === 0) await client.slice.yieldIfOver()
   }
   return found
 }
 
-interface NamePage {
-  readonly cursor: string
-  readonly names: readonly Buffer[]
-}
-
 /**
- * Reads one page. A cursor is normally the slot at which the next page starts, so any node can resume the scan at any time. Only when a
- * page ends inside a very large slot does the cursor identify an open scan that this node keeps in memory.
+ * Reads the keys for one SCAN. A cursor is normally the slot at which the next SCAN starts, so any node can resume the scan at any time.
+ * Only when a SCAN ends among very large slots does the cursor identify an open scan that this node keeps in memory.
  */
 async function pageFrom(
   context: Context,
   cursor: string,
   count: number,
   filter: KeyFilter,
-): Promise<NamePage> {
+): Promise<{ readonly cursor: string; readonly names: readonly Buffer[] }> {
   const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
   if (!(position >= 0)) throw new CommandError('ERR invalid cursor')
-  if (position >= limits.slots) {
-    const kept = context.cursors.take(
-      String(position - limits.slots),
-      context.cache,
-      prefixOf(context.client.database),
-    )
-    if (kept === null)
-      throw new CommandError(
-        'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
-      )
-    return nextOf(context, kept, count)
+  const isResumed = position >= limits.slots
+  const examinedMax = Math.max(EXAMINED_MIN, 10 * count)
+  // A resumed scan has lost its slot boundary already, so it gains nothing by exceeding COUNT.
+  const excess = isResumed ? 0 : EXAMINED_EXCESS_MAX
+  const open = (first: number, width: number): OpenScan => {
+    const end = Math.min(limits.slots, first + width)
+    return { pages: listNames(context, filter, [{ first, last: end - 1 }]), end }
   }
   const names: Buffer[] = []
-  let [first, width] = [position, 16]
-  while (first < limits.slots && names.length < count) {
-    const next = Math.min(limits.slots, first + width)
-    const found = namesOf(context, filter, [first, next - 1])
-    for (let one = await found.next(); one.done !== true; one = await found.next())
-      if (names.push(one.value) >= count + PAGE_MAX)
-        return { cursor: saveCursor(context, restOf(context, found, filter, next)), names }
-    first = next
-    width *= 8
+  let examined = 0
+  // The slots of other nodes would look empty, and make the ranges below far too wide.
+  const start = Math.max(position, reportedSlots(context).find(({ last }) => last >= position)?.first ?? 0)
+  let range = isResumed ? takeScan(context, position) : open(start, FIRST_SLOTS)
+  for (;;) {
+    const page = await range.pages.next()
+    if (page.done !== true) {
+      for (const name of page.value.names) names.push(name)
+      examined += page.value.examined
+      if (names.length >= count + excess || examined >= examinedMax + excess)
+        return { cursor: keepScan(context, range), names }
+      continue
+    }
+    const { end } = range
+    if (end === limits.slots) return { cursor: '0', names }
+    const done = Math.max(names.length / count, examined / examinedMax)
+    if (isResumed || done >= 1) return { cursor: String(end), names }
+    // Take as many slots as should do the rest of the work, but grow slowly, because a few slots say little about the others.
+    range = open(end, Math.max(FIRST_SLOTS, Math.ceil((end - start) * Math.min(8, 1 / done - 1))))
   }
-  return { cursor: first === limits.slots ? '0' : String(first), names }
 }
 
-const saveCursor = ({ cursors, cache, client }: Context, rest: AsyncIterator<Buffer>): string =>
-  String(Number(cursors.keep(rest, cache, prefixOf(client.database))) + limits.slots)
+const keepScan = ({ cursors, cache, client }: Context, open: OpenScan): string =>
+  String(Number(cursors.keep(open, cache, prefixOf(client.database))) + limits.slots)
 
-async function* restOf(
-  context: Context,
-  found: AsyncIterable<Buffer>,
-  filter: KeyFilter,
-  next: number,
-): AsyncGenerator<Buffer> {
-  yield* found
-  if (next < limits.slots) yield* namesOf(context, filter, [next, limits.slots - 1])
+function takeScan({ cursors, cache, client }: Context, position: number): OpenScan {
+  const kept = cursors.take(String(position - limits.slots), cache, prefixOf(client.database))
+  if (kept !== null) return kept
+  throw new CommandError(
+    'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
+  )
 }
 
-async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: number): Promise<NamePage> {
-  const names: Buffer[] = []
-  while (names.length < count) {
-    const { done, value } = await rest.next()
-    if (done === true) return { cursor: '0', names }
-    names.push(value)
+async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
+  const matches = matcherOf(pattern)
+  const found: Buffer[] = []
+  for await (const { names } of listNames(context, { literalPrefix: literalPrefixOf(pattern) }))
+    for (const name of await matching(context, names, matches)) found.push(name)
+  return found
+}
+
+async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply> {
+  const sample: Buffer[] = []
+  const start = Math.floor(Math.random() * limits.slots)
+  const filter = { limit: RANDOMKEY_SAMPLE_SIZE }
+  for (const range of [
+    { first: start, last: limits.slots - 1 },
+    { first: 0, last: start - 1 },
+  ]) {
+    for await (const { names } of listNames(context, filter, [range]))
+      if (sample.push(...names) >= RANDOMKEY_SAMPLE_SIZE) break
+    if (sample.length >= RANDOMKEY_SAMPLE_SIZE) break
   }
-  return { cursor: saveCursor(context, rest), names }
+  return sample[Math.floor(Math.random() * sample.length)] ?? null
 }
 
 const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))
@@ -200,6 +164,7 @@ const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keyw
 async function flush(args: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
   if (!args.every(isFlushMode)) return syntaxError()
   const { cache, overlay } = context
+  const { database } = context.client
   const batch: Buffer[] = []
   let hasStarted = (overlay?.size ?? 0) > 0
   const clear = async (): Promise<void> => {
@@ -208,8 +173,14 @@ async function flush(args: readonly Buffer[], context: Context, isAll: boolean):
     for (const end of results) if (typeof end !== 'boolean') throw end
   }
   try {
-    for await (const key of keysOf(context, isAll))
-      if (overlay?.has(nameOf(key)) !== true && batch.push(key) >= BATCH) await clear()
+    for await (const page of cache.scanKeys({ prefix: prefixOf(isAll ? 0 : database), slots: ALL_SLOTS }))
+      for (const { key: stored, kind } of page.keys) {
+        // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
+        // entries had no time to live.
+        if (kind === 'lock' || !(isAll || databaseOfKey(stored) === database)) continue
+        const key = bufferOf(stored)
+        if (overlay?.has(nameOf(key)) !== true && batch.push(key) >= BATCH) await clear()
+      }
     await clear()
     return OK
   } catch (error) {
@@ -221,66 +192,23 @@ async function flush(args: readonly Buffer[], context: Context, isAll: boolean):
 const flushCommand = (isAll: boolean): Command => ({
   arguments: [0, 1],
   run: (given, context) => flush(given, context, isAll),
-  databaseWide: (keys, given, database) => [
+  databaseWide: (stored, given, database) => [
     FLUSH_KEYS,
-    ...keys.filter((key) => given.every(isFlushMode) && (isAll || isInDatabase(database, key))),
+    ...stored.filter((key) => given.every(isFlushMode) && (isAll || databaseOfKey(key) === database)),
   ],
 })
 
-/**
- * Iterates over the stored keys (with their database prefix) of one or all databases. Unlike a normal scan, it includes keys that
- * `getOrSet` is loading. Otherwise a value loaded before the flush could be stored after it.
- */
-async function* keysOf({ cache, client: { database } }: Context, isAll: boolean): AsyncGenerator<Buffer> {
-  const found: Buffer[] = []
-  const observer = ({ result }: OperationEvent): void => {
-    if (result?.type !== 'page') return
-    for (const { key, value } of result.entries)
-      // Scans also hide tag state, which would otherwise stay for ever if its entries had no time to live.
-      if (isTagStateKey(key) || (value.type === 'bytes' && isPlaceholder(value.bytes)))
-        found.push(Buffer.from(key))
-  }
-  const isOwn = (key: Buffer): boolean => isAll || isInDatabase(database, key)
-  const entries = cache.scan(isAll ? new Uint8Array() : new Uint8Array(prefixOf(database)), { observer })
-  for (let isOver = false; !isOver;) {
-    const next = await entries.next()
-    if (next.done === true) isOver = true
-    else if (!belongsToNativeLock(next.value)) found.push(Buffer.from(next.value.key))
-    yield* found.splice(0).filter(isOwn)
-  }
-}
-
 export const scanCommands: Commands = {
-  keys: {
-    databaseWide: listedAmong,
-    isReadOnly: true,
-    arguments: [1, 1],
-    run: ([pattern = EMPTY_BUFFER], context) =>
-      matching(context, namesOf(context, { literalPrefix: literalPrefixOf(pattern) }), matcherOf(pattern)),
-  },
+  keys: { databaseWide: listedAmong, isReadOnly: true, arguments: [1, 1], run: keys },
   scan: { databaseWide: listedAmong, isReadOnly: true, arguments: [1, Infinity], run: scan },
-  randomkey: {
-    databaseWide: listedAmong,
-    isReadOnly: true,
-    arguments: [0, 0],
-    run: async (_, context) => {
-      const names: Buffer[] = []
-      const start = Math.floor(Math.random() * limits.slots)
-      for await (const name of namesOf(context, {}, [start, limits.slots - 1]))
-        if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
-      if (names.length < RANDOMKEY_SAMPLE_SIZE)
-        for await (const name of namesOf(context)) if (names.push(name) === RANDOMKEY_SAMPLE_SIZE) break
-      return names[Math.floor(Math.random() * names.length)] ?? null
-    },
-  },
+  randomkey: { databaseWide: listedAmong, isReadOnly: true, arguments: [0, 0], run: randomKey },
   dbsize: {
     databaseWide: listedAmong,
     isReadOnly: true,
     arguments: [0, 0],
     run: async (_, context) => {
       let count = 0
-      const names = namesOf(context)
-      while ((await names.next()).done !== true) count += 1
+      for await (const { names } of listNames(context)) count += names.length
       return count
     },
   },

@@ -4,9 +4,9 @@ import type { RawClient } from '@quorate/protocol'
 
 export interface Store
   extends
-    Pick<Cache, 'get' | 'getEntry' | 'set' | 'del' | 'delMany' | 'scan' | 'transact'>,
+    Pick<Cache, 'get' | 'getEntry' | 'set' | 'del' | 'delMany' | 'transact'>,
     Partial<Pick<Cache, 'shardMap' | 'status'>>,
-    Pick<RawClient, 'runProgram'> {}
+    Pick<RawClient, 'runProgram' | 'scanKeys' | 'countKeys'> {}
 
 /** A key with the version that it had at WATCH. */
 export interface WatchedKey {

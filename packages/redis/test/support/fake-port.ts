@@ -8,6 +8,7 @@ import { ClientPool } from '../../src/server/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
+import { OpenScans } from '../../src/keyspace/cursors.ts'
 import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
@@ -38,6 +39,7 @@ export async function connectFake(
       allowsAnonymous: () => true,
       serverInfoFor: () => ({ isCluster: false }),
       keyMutex: new KeyMutex(),
+      cursors: new OpenScans(),
       hasLevel: () => true,
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),

@@ -7,7 +7,19 @@ import {
   QuorateError,
 } from '@quorate/client'
 import { decodeStored, ProgramRunner } from '@quorate/commands'
-import { type Program, type ProgramResult, slotOf, type Value } from '@quorate/protocol'
+import {
+  type DatabaseCount,
+  databaseOfKey,
+  isDataKind,
+  keyKindOf,
+  type KeyPage,
+  type KeyRange,
+  type Program,
+  type ProgramResult,
+  slotOf,
+  type Value,
+} from '@quorate/protocol'
+import { hasSlot } from '../../src/cluster/topology.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 
 export type State = ReadonlyMap<string, unknown>
@@ -140,10 +152,23 @@ export class ModelStore {
     })
   }
 
-  async *scan(prefix: Uint8Array, { slots: [first, last] = [0, Infinity] } = {}) {
-    for (const [name, value] of this.state)
-      if (name.startsWith(nameOf(prefix)) && first <= slotOfName(name) && slotOfName(name) <= last)
-        yield { key: Buffer.from(name, 'latin1'), value }
+  async *scanKeys({ prefix, slots }: KeyRange): AsyncGenerator<KeyPage> {
+    const keys = [...this.state]
+      .filter(([name]) => name.startsWith(nameOf(prefix)) && hasSlot(slots, slotOfName(name)))
+      .map(([name, value]) => {
+        const key = Buffer.from(name, 'latin1')
+        return { key, kind: keyKindOf(key, storedOf(value)) }
+      })
+    yield { keys, examined: keys.length, next: null }
+  }
+
+  async countKeys({ prefix, slots }: KeyRange): Promise<DatabaseCount[] | null> {
+    if (this.#place === 'fallback') return null
+    const counts = new Map<number, number>()
+    for await (const { keys } of this.scanKeys({ prefix, slots }))
+      for (const { key, kind } of keys)
+        if (isDataKind(kind)) counts.set(databaseOfKey(key), (counts.get(databaseOfKey(key)) ?? 0) + 1)
+    return [...counts].map(([database, keys]) => ({ database, keys, expiring: 0, isExact: true }))
   }
 
   #versionOf(key: Key | undefined): number {

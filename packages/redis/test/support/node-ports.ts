@@ -5,8 +5,8 @@ import { TestCluster } from '../../../node/test/support/cluster.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'
 import { connectFake } from './fake-port.ts'
 
-export async function startNodes(names: readonly string[]) {
-  const cluster = new TestCluster({ names })
+export async function startNodes(names: readonly string[], shards = 1) {
+  const cluster = new TestCluster({ names, shards })
   await cluster.formed()
   const { time, hub } = cluster
   let ports = 0

@@ -72,7 +72,7 @@ export function collectionOf(value: Uint8Array): CollectionHeader | null {
   return isCollectionHead(value, 1) ? decodeCollectionHeader(value.subarray(1)) : null
 }
 
-export function entryValue(entry: Entry): Value {
+export function entryValue(entry: Pick<Entry, 'value'>): Value {
   return decodeValue(entry.value)
 }
 

@@ -1,17 +1,22 @@
 // Builds scan pages by merging rows from the store with newer entries in memory.
 import {
+  decodeValue,
   isCollectionKey,
+  type KeyPage,
+  keyKindOf,
   lastPageKey,
   limits,
+  nextSlotIn,
   type Page,
   type ScannedEntry,
   scannedEntryBytes,
+  type ScannedKey,
   type ScanCursor,
   type ScanSection,
   stagedEntryBytes,
   startsWith,
 } from '@quorate/protocol'
-import { decodeEntryRow, type Entry, entryValue, isExpired } from '../entries/entry.ts'
+import { decodeEntryRow, type Entry, entryValue, isExpired, viewEntryRow } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { CopiedEntry, CopiedPage, CopyRequest } from './shard-copy.ts'
@@ -33,10 +38,15 @@ export interface PagePlan {
   readonly walk: EntryWalk | null
 }
 
+type PagedEntry = Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'>
+
+/** A `view` of a value is valid only until the next write. */
+type Take = 'copy' | 'view'
+
 interface Candidate {
   readonly key: Uint8Array
   /** Decodes the entry on demand. Returns null if the entry was deleted. */
-  readonly entry: () => Entry | null
+  readonly entry: (take: Take) => PagedEntry | null
 }
 
 export class PageReader {
@@ -89,12 +99,27 @@ export class PageReader {
       if (entries.length === section.limit || bytes >= PAGE_BYTES)
         return { entries, next: { slot, after: key } }
     }
-    return {
-      entries,
-      next:
-        skipPages(cursorAfter(rows, isWhole), section.prefix) ??
-        (end === limits.slots ? null : { slot: end, after: noKey }),
+    return { entries, next: cursorAfterPage(section, end, { rows, isWhole }) }
+  }
+
+  /** Like `read`, but copies no values. */
+  readKeys(
+    { section, end, t }: Pick<ScanTicket, 'section' | 'end' | 't'>,
+    walked: WalkedEntries,
+    clock: number,
+  ): KeyPage | null {
+    const keys: ScannedKey[] = []
+    const pageUpTo = (next: ScanCursor | null): KeyPage => {
+      const slots = this.#slots.nonEmptyIn(section.slots, next?.slot ?? end, PAGE_SLOTS).length
+      return { keys, examined: slots + Math.max(walked.rows.length, keys.length), next }
     }
+    for (const { slot, key, entry } of this.#walk(section, end, walked, 'view')) {
+      if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
+      if (isExpired(entry.deadline, t)) return null
+      keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)) })
+      if (keys.length === section.limit) return pageUpTo({ slot, after: key })
+    }
+    return pageUpTo(cursorAfterPage(section, end, walked))
   }
 
   /** Builds an unfiltered page for a copy. It includes expired entries and ignores the state of their slots. */
@@ -135,7 +160,8 @@ export class PageReader {
     section: Pick<ScanSection, 'slots' | 'after' | 'prefix'>,
     end: number,
     { rows, isWhole }: WalkedEntries,
-  ): Generator<{ readonly slot: number; readonly key: Uint8Array; readonly entry: Entry }> {
+    take: Take = 'copy',
+  ): Generator<{ readonly slot: number; readonly key: Uint8Array; readonly entry: PagedEntry }> {
     const first = firstSlot(section.slots)
     const last = isWhole ? undefined : rows.at(-1)
     let at = 0
@@ -151,7 +177,7 @@ export class PageReader {
         if (table !== null && table.count > 0)
           candidates = merged(candidates, this.#dirty(table, slot, range))
       for (const { key, entry: make } of candidates) {
-        const entry = make()
+        const entry = make(take)
         if (entry !== null) yield { slot, key, entry }
       }
       if (isLast) return
@@ -169,7 +195,10 @@ export class PageReader {
   /** Yields the slot's entries in one table of the overlay, sorted by key. */
   *#dirty(table: EntryTable, slot: number, range: KeyRange): Generator<Candidate> {
     for (const ref of recordsInOrder(table.records, this.#recordsOf(table).of(slot), range))
-      yield { key: table.key(ref), entry: () => table.known(ref) }
+      yield {
+        key: table.key(ref),
+        entry: (take) => (take === 'copy' ? table.known(ref) : viewOf(table, ref)),
+      }
   }
 
   #recordsOf(table: EntryTable): RecordsBySlot {
@@ -190,6 +219,19 @@ function cursorAfter(rows: WalkedEntries['rows'], isWhole: boolean): ScanCursor 
   return last === undefined ? null : { slot: last.slot, after: new Uint8Array(last.key) }
 }
 
+/** Returns the cursor after a scan page that used up its rows. */
+function cursorAfterPage(
+  { prefix }: ScanSection,
+  end: number,
+  { rows, isWhole }: WalkedEntries,
+): ScanCursor | null {
+  return skipPages(cursorAfter(rows, isWhole), prefix) ?? cursorAt(end)
+}
+
+/** Returns the cursor at the beginning of a slot, or null after the last slot. */
+export const cursorAt = (slot: number): ScanCursor | null =>
+  slot === limits.slots ? null : { slot, after: noKey }
+
 /** Moves a cursor that lies among the pages of collections past all of them, because a scan shows none. */
 function skipPages(cursor: ScanCursor | null, prefix: Uint8Array): ScanCursor | null {
   if (cursor === null) return null
@@ -204,7 +246,19 @@ function bitmapOf(slots: readonly number[]): Uint8Array {
 }
 
 function stored({ key, value }: WalkedEntries['rows'][number]): Candidate {
-  return { key, entry: () => decodeEntryRow(key, value) }
+  return { key, entry: (take) => (take === 'copy' ? decodeEntryRow(key, value) : viewEntryRow(value)) }
+}
+
+function viewOf({ records }: EntryTable, ref: number): PagedEntry | null {
+  if (records.isAbsent(ref)) return null
+  const at = records.valueAt(ref)
+  const value = records.chunk(ref).bytes.subarray(at, at + records.valueLength(ref))
+  return {
+    value,
+    version: records.version(ref),
+    deadline: records.deadline(ref),
+    pinned: records.isPinned(ref),
+  }
 }
 
 /** Merges two lists in key order. If a key is in both lists, `newer` wins. */
@@ -220,12 +274,7 @@ function* merged(older: Iterator<Candidate>, newer: Iterable<Candidate>): Genera
 }
 
 /** Returns the lowest slot in a bitmap. The bitmap must not be empty. */
-export function firstSlot(slots: Uint8Array): number {
-  const at = slots.findIndex((byte) => byte !== 0)
-  return at * 8 + lowestBit(slots[at] ?? 0)
-}
-
-const lowestBit = (byte: number): number => 31 - Math.clz32(byte & -byte)
+export const firstSlot = (slots: Uint8Array): number => nextSlotIn(slots, 0)
 
 /** Returns the smallest key greater than `key`. */
 function keyAfter(key: Uint8Array): Uint8Array {

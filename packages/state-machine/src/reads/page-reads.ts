@@ -1,11 +1,11 @@
 // Runs scans and copies page by page, using rows fetched from the store (rule 27). shard-scan.ts and shard-copy.ts describe how the host
 // drives them.
-import type { Position, ScanSection } from '@quorate/protocol'
+import type { Position, Result, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import type { ReadState } from './read-state.ts'
-import { firstSlot, PageReader } from './page-reader.ts'
+import { cursorAt, firstSlot, PageReader } from './page-reader.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './shard-scan.ts'
 
@@ -26,6 +26,7 @@ export class PageReads {
       const position = this.#positionOf(section, Math.max(t, this.#now.clock))
       return { type: 'answers', answers: [{ type: 'refused', code: 'MOVED', position }] }
     }
+    if (section.returns === 'counts') return this.#count(section, Math.max(t, this.#now.clock))
     const ticket: ScanTicket = {
       owner: this,
       section,
@@ -45,10 +46,21 @@ export class PageReads {
     if (!isCurrent) return this.beginScan(section, ticket.t)
     // As in a single-key read, the log clock may have advanced past the scan's time `t` while the rows were fetched.
     const t = Math.max(ticket.t, clock)
+    if (section.returns === 'keys') {
+      const keys = this.#pages.readKeys({ section, end, t }, walked, clock)
+      return keys === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'keys', ...keys })
+    }
     const page = this.#pages.read({ section, end, t }, walked, clock)
-    if (page === null) return { type: 'tick', t }
-    const position = this.#positionOf(section, t)
-    return { type: 'answers', answers: [{ type: 'applied', position, result: { type: 'page', ...page } }] }
+    return page === null ? { type: 'tick', t } : this.#answer(section, t, { type: 'page', ...page })
+  }
+
+  #count(section: ScanSection, t: number): ScanStep {
+    const end = this.#slots.firstUnserved(section.slots)
+    return this.#answer(section, t, { type: 'counts', databases: null, next: cursorAt(end) })
+  }
+
+  #answer(section: ScanSection, t: number, result: Result): ScanStep {
+    return { type: 'answers', answers: [{ type: 'applied', position: this.#positionOf(section, t), result }] }
   }
 
   beginCopy(request: CopyRequest): CopyStep {

@@ -2,7 +2,7 @@
  * The per-slot totals of a shard, kept in typed arrays instead of objects, so that a write only updates a few numbers. A freeze copies
  * about 28 bytes for each slot that has changed since the previous freeze.
  */
-import { limits } from '@quorate/protocol'
+import { limits, nextSlotIn } from '@quorate/protocol'
 import { assert, failInvariant } from '../assert.ts'
 import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
 import { hashContent, noContent, type SlotContent } from './slot-content.ts'
@@ -90,12 +90,12 @@ export class SlotContents {
    */
   nonEmptyIn(slots: Uint8Array, end: number, limit: number): number[] {
     const filled: number[] = []
-    const last = Math.min(end, this.#indexBySlot.length)
-    for (let slot = 0; slot < last && filled.length < limit; slot += 1) {
-      const index = (this.#indexBySlot[slot] ?? 0) - 1
-      if (index >= 0 && this.#field(index, COUNT) > 0 && ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
-        filled.push(slot)
-    }
+    for (
+      let slot = nextSlotIn(slots, 0);
+      slot < end && filled.length < limit;
+      slot = nextSlotIn(slots, slot + 1)
+    )
+      if (this.has(slot)) filled.push(slot)
     return filled
   }
 

@@ -1,6 +1,6 @@
 // The ownership of a shard's slots (docs/internals/shards.md, "Moving slots"), stored as a single row of kind 1. A shard's slots are not
 // contiguous, but most have identical `SlotOwner` records, so each distinct record is stored once with a list of its slots.
-import { limits } from '@quorate/protocol'
+import { limits, nextSlotIn } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { emptySum, type Hash, hashOf } from '../hash.ts'
@@ -92,12 +92,8 @@ export class SlotOwnership {
   /** Returns the first slot in the bitmap that is not served, or `limits.slots` if all are served. */
   firstUnserved(bitmap: Uint8Array): number {
     const served = this.#owners.map(({ state }) => isServed(state))
-    for (let slot = 0; slot < limits.slots; slot += 1)
-      if (
-        ((bitmap[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&
-        served[this.#indexBySlot[slot] ?? 0] !== true
-      )
-        return slot
+    for (let slot = nextSlotIn(bitmap, 0); slot < limits.slots; slot = nextSlotIn(bitmap, slot + 1))
+      if (served[this.#indexBySlot[slot] ?? 0] !== true) return slot
     return limits.slots
   }
 

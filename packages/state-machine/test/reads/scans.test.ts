@@ -28,10 +28,17 @@ const scan: fc.Arbitrary<ScanAction> = fc
     after: fc.option(fc.constantFrom(...allKeys)),
     limit: fc.constantFrom(1, 2, 3, limits.scanEntries),
     ahead: fc.constantFrom(0, 0, 400),
+    isKeysOnly: fc.boolean(),
   })
-  .map(({ keys, prefix, after, limit, ahead }) => {
+  .map(({ keys, prefix, after, limit, ahead, isKeysOnly }) => {
     const fits = after !== null && startsWith(after, text(prefix))
-    const section = { group: GROUP, slots: bitmapOf(keys), prefix: text(prefix), limit }
+    const section = {
+      group: GROUP,
+      slots: bitmapOf(keys),
+      prefix: text(prefix),
+      limit,
+      ...(isKeysOnly && { returns: 'keys' as const }),
+    }
     return { do: 'scan', section: { ...section, after: fits ? after : text('') }, ahead }
   })
 
@@ -73,10 +80,16 @@ class ScanRun extends ShardScenarioRun {
       t: Math.max(t, this.model.clock),
     })
     if (answer.type === 'refused') return expect(this.model.slots[first]).toBeUndefined()
-    if (answer.result.type !== 'page') throw new Error(answer.result.type)
-    const { entries, next } = answer.result
+    const { result } = answer
+    if (result.type !== 'page' && result.type !== 'keys') throw new Error(result.type)
+    expect(result.type).toBe(section.returns ?? 'page')
+    const { next } = result
+    const entries = result.type === 'page' ? result.entries : result.keys
+    const expected = this.#expected(section, answer.position.t, next)
     this.pages += 1
-    expect(plain(entries)).toBe(plain(this.#expected(section, answer.position.t, next)))
+    expect(plain(entries)).toBe(
+      plain(result.type === 'page' ? expected : expected.map(({ key }) => ({ key, kind: 'string' }))),
+    )
     expect(entries.length).toBeLessThanOrEqual(section.limit)
     // An entry that another shard serves by now may have changed there.
     const end = next === null ? limits.slots : next.slot + Number(next.after.length > 0)
@@ -93,7 +106,11 @@ class ScanRun extends ShardScenarioRun {
   }
 
   /** Returns every entry of the scan up to `next`, as the model has it now. */
-  #expected(section: ScanSection, t: number, next: { slot: number; after: Uint8Array } | null): unknown[] {
+  #expected(
+    section: ScanSection,
+    t: number,
+    next: { slot: number; after: Uint8Array } | null,
+  ): { key: Uint8Array }[] {
     const slots = slotsOf(section)
     return Object.entries(this.model.entries)
       .map(([name, entry]) => ({ key: new Uint8Array(Buffer.from(name, 'hex')), ...entry }))
@@ -170,20 +187,26 @@ test('a scan shows the entries that a running checkpoint is writing, and entries
   expect(keysOf(replica, 'key:', 10)).toHaveLength(4)
 })
 
-test('a scan waits for a tick if an entry expires between the log clock and the time of the scan', () => {
-  const replica = filled(0)
-  write(replica, 0, 1, 5, 1_000)
-  const slots = new Uint8Array(limits.slots / 8).fill(0xff)
-  const section = { group: GROUP, slots, after: text(''), prefix: text(''), limit: 5 }
-  const at = (t: number): ScanStep => {
-    const step = replica.state.beginScan(section, t)
-    return step.type === 'fetch' ? replica.state.completeScan(step.ticket, replica.walk(step.walk)) : step
-  }
-  expect(at(1_001)).toMatchObject({ answers: [{ result: { entries: { length: 1 } } }] })
-  expect(at(1_002)).toEqual({ type: 'tick', t: 1_002 })
-  replica.append(commandsEntry(1_002, { kind: 'tick', group: GROUP }))
-  expect(at(1_002)).toMatchObject({ answers: [{ result: { entries: [] } }] })
-})
+test.each([
+  ['a scan', {}, 'entries'],
+  ['a key scan', { returns: 'keys' }, 'keys'],
+] as const)(
+  '%s waits for a tick if an entry expires between the log clock and the time of the scan',
+  (_, kind, found) => {
+    const replica = filled(0)
+    write(replica, 0, 1, 5, 1_000)
+    const slots = new Uint8Array(limits.slots / 8).fill(0xff)
+    const section = { group: GROUP, slots, after: text(''), prefix: text(''), limit: 5, ...kind }
+    const at = (t: number): ScanStep => {
+      const step = replica.state.beginScan(section, t)
+      return step.type === 'fetch' ? replica.state.completeScan(step.ticket, replica.walk(step.walk)) : step
+    }
+    expect(at(1_001)).toMatchObject({ answers: [{ result: { [found]: { length: 1 } } }] })
+    expect(at(1_002)).toEqual({ type: 'tick', t: 1_002 })
+    replica.append(commandsEntry(1_002, { kind: 'tick', group: GROUP }))
+    expect(at(1_002)).toMatchObject({ answers: [{ result: { [found]: [] } }] })
+  },
+)
 
 /** Returns the keys of all pages. */
 function keysOf(

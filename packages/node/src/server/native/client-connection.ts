@@ -45,7 +45,7 @@ import { Outbox, type Outgoing } from './outbox.ts'
 import { beginProgram, type ProgramConnection } from './program-requests.ts'
 import type { Responder } from './responder.ts'
 import { SessionOwnership } from './session-ownership.ts'
-import { beginRead, cloneRead, type ClientRead, timeOf } from './read-request.ts'
+import { beginRead, cloneRead, isCount, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
@@ -311,7 +311,8 @@ export class ClientConnection {
       request.type === 'read'
         ? mayRead(caller, request.section.keys)
         : mayReadPrefix(caller, request.section.prefix)
-    if (!isAllowed) return end.denied()
+    // A Redis port counts keys for INFO, which most libraries send by themselves. Its refusal is no sign of misuse, so it is not logged.
+    if (!isAllowed) return isCount(request) ? end.refused('NOT_ALLOWED') : end.denied()
     const { counts } = this.#deps.hot
     if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
       counts.read(request.section.keys)

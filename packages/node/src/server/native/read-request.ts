@@ -6,6 +6,9 @@ import type { Rejection } from '../../base/overloads.ts'
 
 export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
 
+export const isCount = (request: ClientRead): boolean =>
+  request.type === 'scan' && request.section.returns === 'counts'
+
 /**
  * Copies a scan's bytes, because the connection reuses the frame's buffer after this turn. A plain read's keys were already copied during
  * decoding.

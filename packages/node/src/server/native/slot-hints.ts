@@ -6,6 +6,7 @@ import {
   commandKeys,
   type ClientRequest,
   type GroupId,
+  nextSlotIn,
   type SlotHint,
   slotOf,
 } from '@quorate/protocol'
@@ -85,11 +86,6 @@ const isMoved = (answer: Answer): boolean => answer.type === 'refused' && answer
 function slotsOf(request: ClientRequest): readonly number[] {
   if (request.type === 'read') return request.section.keys.map(slotOf)
   if (request.type === 'program') return [slotOf(request.section.key)]
-  if (request.type === 'scan') {
-    const { slots } = request.section
-    const byte = slots.findIndex((bits) => bits !== 0)
-    const bits = slots[byte] ?? 0
-    return byte < 0 ? [] : [byte * 8 + Math.log2(bits & -bits)]
-  }
+  if (request.type === 'scan') return [nextSlotIn(request.section.slots, 0)]
   return commandKeys(request.section).map(slotOf)
 }

@@ -1,0 +1,88 @@
+// Lists and counts keys without fetching their values, for the Redis port (docs/internals/redis-port.md, "Whole databases").
+import assert from 'node:assert/strict'
+import {
+  type CountPage,
+  type DatabaseCount,
+  type KeyPage,
+  keyKindOf,
+  type KeyRange,
+  limits,
+  type Page,
+  QuorateError,
+  type ScanSection,
+} from '@quorate/protocol'
+import type { Topology } from '../route/topology.ts'
+import type { ScanPageRequest, ScanResult } from './page-call.ts'
+import { ScanProgress } from './scan-progress.ts'
+
+/** Listing asks this many shards at a time. More would only make other clients wait behind the pages. */
+const LISTED_SHARDS = 4
+/** Counts are small, so they are limited only to leave space for the client's other operations. */
+const COUNTED_SHARDS = 64
+
+export interface KeyScanDeps {
+  readonly topology: Topology
+  readonly fetch: (request: ScanPageRequest) => Promise<{ result: ScanResult; section: ScanSection }>
+}
+
+export async function* scanKeys(range: KeyRange, limit: number, deps: KeyScanDeps): AsyncGenerator<KeyPage> {
+  for await (const result of pagesOf(range, { returns: 'keys', limit }, LISTED_SHARDS, deps)) {
+    assert(result.type !== 'counts', 'the link accepted counts for a key scan')
+    yield result.type === 'keys' ? result : keysOf(result)
+  }
+}
+
+/** Converts the page of a node that is too old for key scans. That node does not report its work, so this assumes the most. */
+const keysOf = ({ entries, next }: Page): KeyPage => ({
+  keys: entries.map(({ key, value }) => ({ key, kind: keyKindOf(key, value) })),
+  examined: next === null ? entries.length : limits.scanEntries,
+  next,
+})
+
+export async function countKeys(range: KeyRange, deps: KeyScanDeps): Promise<CountPage['databases']> {
+  const sums = new Map<number, DatabaseCount>()
+  try {
+    for await (const result of pagesOf(range, { returns: 'counts', limit: 1 }, COUNTED_SHARDS, deps)) {
+      assert(result.type === 'counts', 'the link accepted another result for a count')
+      if (result.databases === null) return null
+      for (const count of result.databases) sums.set(count.database, added(count, sums.get(count.database)))
+    }
+  } catch (error) {
+    if (error instanceof QuorateError && ['MIXED_VERSIONS', 'NOT_ALLOWED'].includes(error.code)) return null
+    throw error
+  }
+  return [...sums.values()].toSorted((left, right) => left.database - right.database)
+}
+
+const added = (one: DatabaseCount, other: DatabaseCount | undefined): DatabaseCount => ({
+  database: one.database,
+  keys: one.keys + (other?.keys ?? 0),
+  expiring: one.expiring + (other?.expiring ?? 0),
+  isExact: one.isExact && other?.isExact !== false,
+})
+
+/**
+ * Yields the pages of all slots. The slots are divided by their shards at the start, and each part follows its slots if they move, so each
+ * slot is covered exactly once. No request is in flight while the caller holds a page.
+ */
+async function* pagesOf(
+  { prefix, slots }: KeyRange,
+  kind: Pick<ScanSection, 'returns' | 'limit'>,
+  concurrency: number,
+  { topology, fetch }: KeyScanDeps,
+): AsyncGenerator<ScanResult> {
+  const parts = ScanProgress.byShard(prefix, slots, topology)
+  const nextPage = async (progress: ScanProgress): Promise<ScanResult> => {
+    const { slot, after } = progress.position ?? assert.fail('a finished part of a scan was resumed')
+    const { result, section } = await fetch({
+      prefix,
+      slot,
+      returns: kind.returns,
+      sectionFor: (group) => ({ group, slots: progress.of(group, topology), after, prefix, ...kind }),
+    })
+    progress.advance(section.slots, result.next)
+    if (progress.position !== null) parts.push(progress)
+    return result
+  }
+  while (parts.length > 0) yield* await Promise.all(parts.splice(0, concurrency).map(nextPage))
+}

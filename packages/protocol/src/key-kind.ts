@@ -1,0 +1,101 @@
+// Classifies entries for the Redis commands that list, count or flush a database (docs/internals/redis-port.md, "Whole databases").
+import { createValuePacker, type ValuePacker } from './bytes/msgpack-value.ts'
+import { utf8 } from './bytes/text.ts'
+import { decodeCollectionHeader } from './collection.ts'
+import { DATABASE_PREFIXES } from './companion-keys.ts'
+import type { KeyKind } from './key-scan.ts'
+import { isDecodedLock } from './lock.ts'
+import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
+import { hasTagStateMark, isTagStateKey } from './tags.ts'
+import type { Value } from './value.ts'
+
+/** Returns true for a *data key*, which Redis clients see in lists and counts. Its kind is its Redis type. */
+export const isDataKind = (kind: KeyKind): boolean =>
+  kind !== 'lock' && kind !== 'placeholder' && kind !== 'tagState'
+
+/** Returns the kind of an entry that is neither a page nor an owner record. */
+export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
+  if (hasTagStateMark(key) && isTagStateKey(key)) return 'tagState'
+  if (value.type === 'integer') return 'string'
+  const { bytes } = value
+  if (!mayBeLockOrPlaceholder(key, 0, key.length, bytes, 0, bytes.length))
+    return decodeCollectionHeader(bytes)?.type ?? 'string'
+  if (isPlaceholder(bytes)) return 'placeholder'
+  return isLockRecord(key, bytes) ? 'lock' : (decodeCollectionHeader(bytes)?.type ?? 'string')
+}
+
+/** The maximum size of a lock record. Longer values cannot be locks, so they are not decoded. */
+const LOCK_RECORD_BYTES_MAX = 4_096
+const ONCE = utf8(':once')
+/** The MessagePack of the name of a lock's first field. */
+const LOCK_FIELD = Uint8Array.of(0xab, ...utf8('quorateLock'))
+const FIXMAP = 0x80
+const MAP_16 = 0xde
+
+/**
+ * Rules out almost every entry by a few bytes, and allocates nothing, because apply calls it twice for each write. The key is
+ * `keys[keyAt..keyAt + keyLength)`, and the value, without its type tag, is `bytes[at..at + length)`.
+ */
+export function mayBeLockOrPlaceholder(
+  keys: Uint8Array,
+  keyAt: number,
+  keyLength: number,
+  bytes: Uint8Array,
+  at: number,
+  length: number,
+): boolean {
+  const first = bytes[at] ?? 0
+  if (first === PLACEHOLDER_MARK[0]) return length === PLACEHOLDER_BYTES
+  if (((first & 0xf0) !== FIXMAP && first !== MAP_16) || length > LOCK_RECORD_BYTES_MAX) return false
+  return (
+    hasAt(bytes, at + (first === MAP_16 ? 3 : 1), LOCK_FIELD) ||
+    (keyLength >= ONCE.length && hasAt(keys, keyAt + keyLength - ONCE.length, ONCE))
+  )
+}
+
+function hasAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
+  for (let index = 0; index < part.length; index += 1) if (bytes[at + index] !== part[index]) return false
+  return true
+}
+
+let packer: ValuePacker | null = null
+
+/**
+ * Returns true for a held lock, and for the record that `quorate lock --once` writes to stop other hosts from repeating a job. They are not
+ * cached data. If FLUSHDB, or SCAN with DEL, deleted a held lock, the next waiter would start while the holder is still working.
+ */
+function isLockRecord(key: Uint8Array, bytes: Uint8Array): boolean {
+  let value: unknown
+  try {
+    // msgpackr adds a property to its input, so it gets a copy.
+    value = (packer ??= createValuePacker()).unpack(Buffer.from(bytes))
+  } catch {
+    return false
+  }
+  if (isDecodedLock(value)) return true
+  const { startedAt, keptMs } = (value ?? {}) as Readonly<Record<string, unknown>>
+  return (
+    typeof startedAt === 'number' && typeof keptMs === 'number' && hasAt(key, key.length - ONCE.length, ONCE)
+  )
+}
+
+const DATABASE_MARK = utf8('\0db')
+/** Database 0 has no keys that begin with the mark, up to this many digits and a zero byte. */
+const DIGITS_MAX = 4
+const ZERO = 0x30
+
+/** Returns the Redis database of the key, or -1 if it has a prefix like those of databases, but of none that exists. */
+export function databaseOfKey(key: Uint8Array): number {
+  if (!hasAt(key, 0, DATABASE_MARK)) return 0
+  let number = 0
+  for (let digits = 0; digits <= DIGITS_MAX; digits += 1) {
+    const byte = key[DATABASE_MARK.length + digits] ?? -1
+    if (byte === 0 && digits > 0) {
+      const prefix = DATABASE_PREFIXES[number - 1]
+      return prefix !== undefined && hasAt(key, 0, prefix) ? number : -1
+    }
+    if (byte < ZERO || byte > ZERO + 9) return 0
+    number = 10 * number + byte - ZERO
+  }
+  return 0
+}

@@ -161,6 +161,10 @@ type ShardMetricField =
 
 /** The metrics of one replica. */
 export interface ShardMeasures extends Pick<ShardStatus, ShardMetricField> {
+  /** Terms that this replica won after it had found no leader. */
+  readonly elections: number
+  /** Terms that this replica won because a leader asked it to take over. */
+  readonly transfers: number
   /** True if the group has a leader, as far as this replica knows. */
   readonly leaderKnown: boolean
   /** Open client sessions. */

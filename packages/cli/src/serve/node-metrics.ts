@@ -286,8 +286,20 @@ const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag
   term: perShard(
     'gauge',
     'quorate_shard_term',
-    'Term of the replica; each election raises it',
+    'Term of the replica; each election and each transfer of leadership raises it',
     ({ term }) => term,
+  ),
+  elections: perShard(
+    'counter',
+    'quorate_shard_elections_total',
+    'Elections that this node won because the shard had no leader, such as after a start or a failure',
+    ({ elections }) => elections,
+  ),
+  transfers: perShard(
+    'counter',
+    'quorate_shard_leader_transfers_total',
+    'Leaderships that another node handed to this node, for example to balance the load',
+    ({ transfers }) => transfers,
   ),
   lastIndex: perShard(
     'gauge',

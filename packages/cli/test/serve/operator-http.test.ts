@@ -100,6 +100,8 @@ const measures: NodeMeasures = {
     sessions: 4,
     queuedBytes: 5,
     snapshotsInstalled: 6,
+    elections: 2,
+    transfers: 1,
   })),
 }
 

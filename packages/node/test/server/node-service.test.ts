@@ -247,6 +247,27 @@ describe('an orderly stop', () => {
     expect(old.halted).toBe(null)
   })
 
+  it('the metrics count transfers of leadership apart from elections', async () => {
+    const cluster = new TestCluster()
+    const old = await cluster.formed()
+    const termsWon = (of: typeof old) => {
+      const { elections, transfers } = of.node?.measures().shards.find(({ group }) => group === 1) ?? {}
+      return { elections, transfers }
+    }
+    const before = new Map(cluster.followers().map((follower) => [follower, termsWon(follower)]))
+    old.node?.transferLeadership(1)
+    await cluster.until('another leads', () => before.has(cluster.leader() ?? old))
+    const second = cluster.leader() ?? old
+    expect(termsWon(second)).toEqual({ ...before.get(second), transfers: 1 })
+    await cluster.converged()
+    const others = new Map(cluster.followers().map((follower) => [follower, termsWon(follower)]))
+    second.crash({ powerLoss: false })
+    await cluster.until('a third leads', () => others.has(cluster.leader() ?? second))
+    const third = cluster.leader() ?? second
+    const { elections = 0, transfers } = others.get(third) ?? {}
+    expect(termsWon(third)).toEqual({ elections: elections + 1, transfers })
+  })
+
   it('a stop during the start waits for the start, and leaves a directory that can be started again', async () => {
     for (let seed = 1; seed <= 10; seed += 1) {
       const cluster = new TestCluster({ names: ['n1'], seed })

@@ -46,6 +46,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
    */
   installing = false
   snapshotsInstalled = 0
+  /** How often this replica became leader because it found no leader, and because a leader asked it to. */
+  readonly termsWon: { elections: number; transfers: number } = { elections: 0, transfers: 0 }
   /** First index that the log still holds. */
   firstIndex: number
   behaviour: ReplicaBehaviour | null = null
@@ -61,6 +63,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #stepping = false
   #closed = false
   #wasLeader = false
+  /** The last term that a leader asked this replica to campaign for. */
+  #transferTerm = 0
 
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
@@ -173,7 +177,10 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   receive(message: GroupMessage): void {
     if (this.condition === 'condemned') return
     if (this.installing && !allowedWhileInstalling.has(message.message.type)) return
-    if (message.message.type === 'timeoutNow' && !this.#mayTakeOver()) return
+    if (message.message.type === 'timeoutNow') {
+      if (!this.#mayTakeOver()) return
+      this.#transferTerm = message.message.term + 1
+    }
     this.#entries.incoming = message
     try {
       this.step({ type: 'message', from: message.from, message: message.message })
@@ -395,7 +402,10 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   #statusChanged(): void {
-    if (this.isLeader && !this.#wasLeader) this.#beginClock()
+    if (this.isLeader && !this.#wasLeader) {
+      this.#beginClock()
+      this.termsWon[this.raft.currentTerm === this.#transferTerm ? 'transfers' : 'elections'] += 1
+    }
     if (!this.isLeader && this.#wasLeader) this.proposals.leadershipLost()
     if (this.isLeader !== this.#wasLeader) this.#emitLeadershipEvent()
     this.#wasLeader = this.isLeader

@@ -21,6 +21,8 @@ export interface Disk {
   /** Like `rename`, but does not block this thread. */
   replace(from: string, to: string): Promise<void>
   unlink(path: string): void
+  /** Like `unlink`, but does not block this thread while the file system frees the file's blocks. A disk in memory needs none. */
+  remove?(path: string): Promise<void>
   syncDirectory(directory: string): Promise<void>
   /** Bytes that an unprivileged process may still write on the file system of `directory`. */
   freeBytes(directory: string): number

@@ -27,6 +27,7 @@ export function createRealDisk(): Disk {
     rename: (from, to) => guarded('rename', from, () => fs.renameSync(from, to)),
     replace: (from, to) => completed('rename', from, (done) => fs.rename(from, to, done)),
     unlink: (file) => guarded('unlink', file, () => fs.unlinkSync(file)),
+    remove: (file) => completed('unlink', file, (done) => fs.unlink(file, done)),
     syncDirectory,
     freeBytes: (directory) => guarded('statfs', directory, () => freeBytesOf(directory)),
     totalBytes: (directory) => guarded('statfs', directory, () => totalBytesOf(directory)),

@@ -76,12 +76,14 @@ export class SegmentFiles {
     if (oldest === undefined) return
     const from = this.pathOf(oldest.number)
     const reused = recycle(oldest.file, async (number) => {
-      this.#disk.rename(from, this.pathOf(number))
+      await this.#disk.replace(from, this.pathOf(number))
       await this.#disk.syncDirectory(this.directory)
     })
     if (reused !== null) return reused
     oldest.file.close()
-    this.#disk.unlink(from)
+    // Freeing a segment takes tens of milliseconds, and hundreds on a busy disk, which would delay heartbeats.
+    if (this.#disk.remove === undefined) this.#disk.unlink(from)
+    else await this.#disk.remove(from)
     await this.#disk.syncDirectory(this.directory)
   }
 

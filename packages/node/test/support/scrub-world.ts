@@ -173,7 +173,6 @@ export class ScrubWorld {
     return new Scrubber({
       storage: {
         store,
-        sizes: { isSmall: false },
         get lowOnSpace() {
           return isFull()
         },

@@ -1,14 +1,8 @@
-// Slowly reads the whole state store about once per `scrubMs`, to detect damage before the data is needed (docs/internals/storage.md).
+// Reads the whole state store about once per `scrubMs`, to detect damage before the data is needed (docs/internals/storage.md).
 import { META_GROUP } from '@quorate/protocol'
 import { asError, type Random, type Timer } from '@quorate/runtime'
 import { createScrub, type Scrub } from '@quorate/state-machine'
-import {
-  DamagedRowError,
-  type ReplicaHead,
-  type StateSnapshot,
-  type StateStore,
-  type Storage,
-} from '@quorate/storage'
+import { DamagedRowError, type ReplicaHead, type StateSnapshot, type StateStore } from '@quorate/storage'
 import { createMetaScrub } from './scrub-meta.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import type { NodeContext } from '../../base/context.ts'
@@ -25,7 +19,6 @@ export interface ScrubberDeps extends Pick<NodeContext, 'now' | 'timers' | 'even
     readonly store: Pick<StateStore, 'openSnapshot' | 'verifyFiles'>
     /** No store snapshot may be open while this is true, because a snapshot keeps LevelDB from deleting obsolete files. */
     readonly lowOnSpace: boolean
-    readonly sizes: Pick<Storage['sizes'], 'isSmall'>
   }
   readonly replicas: {
     /** Returns all replicas of the node, in whatever condition. */
@@ -38,13 +31,13 @@ export interface ScrubberDeps extends Pick<NodeContext, 'now' | 'timers' | 'even
 
 /** Bytes read and checked per step. This blocks the event loop for well under a millisecond. */
 const PAGE_BYTES = 65_536
-/** Minimum pause between two pages (6 MiB/s). With a very large store, a pass therefore takes longer than `scrubMs`. */
-const PAGE_MS_MIN = 10
 /**
- * Maximum pause between two pages (64 KiB/s). LevelDB cannot drop overwritten data while a view is open, so reading a small replica must
- * not be spread over the whole day. The scrubber sleeps at the end of the pass instead.
+ * The pause between two pages (at most 32 MiB/s). It is short because an open view keeps the obsolete tables of all replicas on disk. With
+ * a very large store, a pass still takes longer than `scrubMs`.
  */
-const PAGE_MS_MAX = 1_000
+const PAGE_MS = 2
+/** A pass is spread over at most this long for each page, so that a small store is checked soon after a start. */
+const PASS_MS_PER_PAGE = 1_000
 /** Interval between checks of whether a full disk has free space again. */
 const DISK_FULL_RETRY_MS = 10_000
 
@@ -57,8 +50,8 @@ interface Walk {
 
 /**
  * Each pass has three steps:
- * 1. Read each live replica through a frozen view of its newest checkpoint. A mismatch quarantines the replica, unless it stopped or
- * installed a snapshot during the read.
+ * 1. Read each live replica through a frozen view of its newest checkpoint, and sleep between replicas. A mismatch quarantines the replica,
+ * unless it stopped or installed a snapshot during the read.
  * 2. Verify the store's files against LevelDB's own checksums. A damaged file quarantines all replicas of the node.
  * 3. Sleep for the rest of `scrubMs`.
  */
@@ -97,19 +90,24 @@ export class Scrubber {
     while (!this.#stopped) {
       const startedAt = now()
       await this.#pass()
-      await this.#pause(Math.max(startedAt + settings.scrubMs - now(), PAGE_MS_MIN))
+      await this.#pause(Math.max(startedAt + settings.scrubMs - now(), PAGE_MS))
     }
   }
 
   async #pass(): Promise<void> {
-    const { replicas, random, event } = this.#deps
+    const { replicas, random, event, now } = this.#deps
     this.#rows = 0
     const all = [...replicas.all()].map(({ replica }) => replica)
     // Start at a random replica. Otherwise a node that never stays up for a whole pass would read the same replicas every time.
     const first = Math.floor(random.next() * all.length)
     let walked = 0
-    for (const replica of [...all.slice(first), ...all.slice(0, first)])
+    const startedAt = now()
+    for (const [at, replica] of [...all.slice(first), ...all.slice(0, first)].entries()) {
+      // Sleeping first keeps the scrubber from competing with a node that has just started.
+      const dueAt = startedAt + (this.#passMs() * (at + 1)) / (all.length + 1)
+      await this.#pause(Math.max(dueAt - now(), PAGE_MS))
       if (await this.#walk(replica)) walked += 1
+    }
     await this.#verifyFiles()
     if (!this.#stopped) event({ code: 'scrubbed', replicas: walked, rows: this.#rows })
   }
@@ -156,7 +154,7 @@ export class Scrubber {
   async #read(walk: Walk): Promise<boolean | 'full'> {
     const { replica, view, scrub } = walk
     for (;;) {
-      await this.#pause(this.#pageMs())
+      await this.#pause(PAGE_MS)
       if (!this.#isCurrent(walk)) return false
       if (this.#deps.storage.lowOnSpace) return 'full'
       const page = await view.next(PAGE_BYTES)
@@ -177,12 +175,10 @@ export class Scrubber {
     return false
   }
 
-  #pageMs(): number {
-    const { storage, replicas, settings } = this.#deps
-    // A small disk has no space for the files that an open view pins for minutes, so read at the maximum rate.
-    if (storage.sizes.isSmall) return PAGE_MS_MIN
-    const pages = replicas.storedBytes / PAGE_BYTES + 1
-    return Math.min(Math.max(settings.scrubMs / pages, PAGE_MS_MIN), PAGE_MS_MAX)
+  /** Returns the time over which a pass spreads its replicas. */
+  #passMs(): number {
+    const { replicas, settings } = this.#deps
+    return Math.min(settings.scrubMs, (replicas.storedBytes / PAGE_BYTES + 1) * PASS_MS_PER_PAGE)
   }
 
   /** Verifies the store's files. A damaged file can hide a row of any replica, or resurrect an older row. */

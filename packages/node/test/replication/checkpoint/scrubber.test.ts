@@ -18,7 +18,7 @@ function lastRow(world: ScrubWorld, group: number, kind: number) {
 describe('the scrubber', () => {
   it('G2: the scrubber quarantines no healthy replica over several passes while checkpoints run', async () => {
     const world = await ScrubWorld.open([META_GROUP, 1, 2])
-    const scrubber = world.scrubber()
+    const scrubber = world.scrubber({ scrubMs: 300 })
     scrubber.start()
     let checkpoints = 0
     let whileWalking = 0
@@ -29,7 +29,7 @@ describe('the scrubber', () => {
       void world.checkpoint().then(() => {
         checkpoints += 1
         if (openViews() > 0) whileWalking += 1
-        world.time.timers.after(700, again)
+        world.time.timers.after(3, again)
       })
     }
     again()
@@ -189,22 +189,25 @@ describe('the pace of the scrubber', () => {
   })
 
   it.each([
-    { storedBytes: 0, expectedMs: 1_000, why: 'at most a second, however little there is' },
-    { storedBytes: 999 * 65_536, expectedMs: 100, why: 'spread over scrubMs' },
-    { storedBytes: 1e15, expectedMs: 10, why: 'at least 10 ms, however much there is' },
+    { storedBytes: 0, expectedMs: 1_000 },
+    { storedBytes: 29 * 65_536, expectedMs: 30_000 },
+    { storedBytes: 1e15, expectedMs: 100_000 },
   ])(
-    'with $storedBytes stored bytes, the scrubber waits $expectedMs ms between pages: $why',
+    'with $storedBytes stored bytes, the scrubber spreads the replicas over $expectedMs ms and reads each without long pauses',
     async ({ storedBytes, expectedMs }) => {
-      const world = await ScrubWorld.open([1])
+      const world = await ScrubWorld.open([1, 2, 3])
+      const startedAt = world.time.nowMs
       const readAt: number[] = []
-      countPages(world, () => readAt.push(world.time.nowMs))
+      countPages(world, () => readAt.push(world.time.nowMs - startedAt))
       await world.pass({ storedBytes })
-      expect(readAt.length).toBeGreaterThan(3)
-      for (const [at, moment] of readAt.slice(1).entries()) {
-        const passed = Math.round((moment - (readAt[at] ?? 0)) * 1_000) / 1_000
-        expect(passed).toBeGreaterThanOrEqual(expectedMs)
-        // The memory twin takes up to a millisecond for each read.
-        expect(passed).toBeLessThan(expectedMs + 5)
+      const pagesPerReplica = readAt.length / 3
+      expect(pagesPerReplica).toBeGreaterThan(3)
+      for (const [at, moment] of readAt.entries()) {
+        const [replica, page] = [Math.floor(at / pagesPerReplica), at % pagesPerReplica]
+        const sinceDueMs = moment - ((replica + 1) * expectedMs) / 4
+        expect(sinceDueMs).toBeGreaterThanOrEqual(2 * page)
+        // The memory engine takes up to a millisecond for each read.
+        expect(sinceDueMs).toBeLessThan(7 * (page + 1))
       }
     },
   )

@@ -33,5 +33,6 @@ export {
   type StateStore,
   StoreFailedError,
   type WalkResult,
+  WRITE_BUFFER_BYTES_MIN,
 } from './state/state-store.ts'
 export type { DirectoryFormat, DirectoryIdentity, Storage, StorageOptions } from './storage.ts'

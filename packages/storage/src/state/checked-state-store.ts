@@ -272,10 +272,14 @@ export class CheckedStateStore implements StateStore {
     return this.#engine.fileBytes(from, to)
   }
 
-  async mergeFiles(group: number): Promise<void> {
+  async mergeFiles(group: number): Promise<boolean> {
     this.#assertUsable()
     const { from, to } = groupRange(group)
     return this.#engine.mergeFiles(from, to)
+  }
+
+  resizeWriteBuffer(bytes: number): void {
+    this.#engine.resizeWriteBuffer(bytes)
   }
 
   async verifyFiles(): Promise<string | null> {

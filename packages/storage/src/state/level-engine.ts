@@ -2,17 +2,27 @@
 // interface.
 import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
+import { clearTimeout, setTimeout } from 'node:timers'
 import { diskLimitsFor } from '../disk-limits.ts'
 import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './level-database.ts'
 import { endOfTurn, errorCode, checkDatabaseFiles, syncDirectory, verifyTables } from './level-files.ts'
-import { hasOneVersion, markOneVersion, type CompactableDatabase, mergeVersions } from './level-versions.ts'
+import { HeldFiles } from './level-held-files.ts'
+import {
+  hasOneVersion,
+  LAST_KEY,
+  markOneVersion,
+  type CompactableDatabase,
+  mergeVersions,
+} from './level-versions.ts'
 import { frozenIterator, type LevelSnapshot } from './level-views.ts'
+import { ROW_OVERHEAD_BYTES, WriteBuffer } from './level-write-buffer.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
 import { splitRange } from './split-range.ts'
+import { WRITE_BUFFER_BYTES_MIN } from './state-store.ts'
 
 export interface LevelEngineOptions {
-  /** The size of LevelDB's write buffer. Two such buffers may be in memory at once. Default: 16 MiB. */
+  /** A fixed size for LevelDB's write buffer. Two such buffers may be in memory at once. By default, the buffer can be resized. */
   readonly writeBufferBytes?: number
   /** LevelDB's block cache. Default 32 MiB. */
   readonly cacheBytes?: number
@@ -20,8 +30,12 @@ export interface LevelEngineOptions {
   readonly tableBytes?: number
 }
 
-/** Large enough that compactions are rare, and small enough that startup replays the buffer in under a second. */
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024
+/** The largest write buffer. A larger one would delay startup, which replays the buffer, by more than a few seconds. */
+const WRITE_BUFFER_BYTES_MAX = 256 * 1024 * 1024
+/** Files of this size are held open. Only a write buffer that has grown, or a very large batch, makes such files. */
+const HELD_FILE_BYTES_MIN = 2 * WRITE_BUFFER_BYTES_MIN
+/** A view that stays open for this long belongs to a snapshot, a backup or the scrubber. The view of a scan closes much sooner. */
+const SHORT_VIEW_MS = 1_000
 const CACHE_BYTES = 32 * 1024 * 1024
 /**
  * The maximum number of tables that LevelDB keeps open. With more tables than this, lookups must reopen them and become four times slower.
@@ -74,10 +88,13 @@ export async function openLevelEngine(
     await checkDatabaseFiles(directory)
     const isMerged = await hasOneVersion(directory)
     await mkdir(directory, { recursive: true })
-    const part = diskLimitsFor(createRealDisk().totalBytes(directory)).tableScale
-    const tableBytes = options.tableBytes ?? part * TABLE_BYTES
+    const { isSmall, tableScale } = diskLimitsFor(createRealDisk().totalBytes(directory))
+    const tableBytes = options.tableBytes ?? tableScale * TABLE_BYTES
+    // The reserve of a small disk has no room for the tables of a larger buffer.
+    const fixedBufferBytes =
+      options.writeBufferBytes ?? (isSmall ? tableScale * WRITE_BUFFER_BYTES_MIN : null)
     const opened = await openDatabase<LevelDatabase>(directory, {
-      writeBufferSize: options.writeBufferBytes ?? part * WRITE_BUFFER_BYTES,
+      writeBufferSize: fixedBufferBytes ?? 2 * WRITE_BUFFER_BYTES_MAX,
       cacheSize: options.cacheBytes ?? CACHE_BYTES,
       maxOpenFiles: OPEN_TABLES_MAX,
       maxFileSize: tableBytes,
@@ -91,7 +108,7 @@ export async function openLevelEngine(
       await opened.close()
       throw error
     }
-    return new LevelEngine(directory, opened, tableBytes)
+    return new LevelEngine(directory, opened, tableBytes, fixedBufferBytes === null)
   } catch (error) {
     throw classifyDatabaseError(`the state store in ${directory} cannot be opened`, error)
   }
@@ -110,16 +127,41 @@ class LevelEngine implements RowEngine {
    * of the event loop's time under a lookup workload.
    */
   #newest: LevelSnapshot | null = null
-  /** The number of open views. Each view pins all tables that existed when it was opened. */
-  #views = 0
+  /** For each open view, a promise that resolves when it closes. A view pins all tables that existed when it was opened. */
+  readonly #views = new Set<Promise<void>>()
+  /** Null if the buffer has a fixed size. LevelDB then flushes it without being asked. */
+  readonly #writeBuffer: WriteBuffer | null
+  readonly #heldFiles: HeldFiles
   /** Resolves once all reads from snapshots older than the last write have finished. */
   #outdated: Promise<void> = Promise.resolve()
 
-  constructor(directory: string, opened: OpenedDatabase<LevelDatabase>, tableBytes: number) {
+  constructor(
+    directory: string,
+    opened: OpenedDatabase<LevelDatabase>,
+    tableBytes: number,
+    isResizable: boolean,
+  ) {
     this.#directory = directory
     this.#tableBytes = tableBytes
     this.#opened = opened
     this.#database = opened.database
+    this.#writeBuffer = isResizable
+      ? new WriteBuffer(WRITE_BUFFER_BYTES_MIN, WRITE_BUFFER_BYTES_MAX, () => this.#flush())
+      : null
+    this.#heldFiles = new HeldFiles(directory, HELD_FILE_BYTES_MIN)
+    void this.#heldFiles.update()
+  }
+
+  resizeWriteBuffer(bytes: number): void {
+    this.#writeBuffer?.resize(bytes)
+  }
+
+  /** Writes the buffer to a table, and deletes the tables that no view needs any more. LevelDB does both before it compacts any range. */
+  async #flush(): Promise<void> {
+    await this.#heldFiles.update()
+    // This rejects only if the database is closing. If LevelDB cannot write the table, the next write fails.
+    await this.#database.compactRange(LAST_KEY, LAST_KEY).catch(() => {})
+    await this.#heldFiles.update()
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
@@ -138,12 +180,15 @@ class LevelEngine implements RowEngine {
 
   newBatch(): RowBatch {
     const batch = this.#database.batch()
+    let bytes = 0
     return {
       put: (key, value) => {
         batch.put(key, value)
+        bytes += ROW_OVERHEAD_BYTES + key.length + value.length
       },
       del: (key) => {
         batch.del(key)
+        bytes += ROW_OVERHEAD_BYTES + key.length
       },
       write: async () => {
         // Wait for older snapshots to close. This write may trigger a compaction, which would otherwise keep old row versions for those
@@ -156,6 +201,7 @@ class LevelEngine implements RowEngine {
         }
         // The batch may be in a new log file whose directory entry is not durable yet.
         await syncDirectory(this.#directory)
+        await this.#writeBuffer?.written(bytes)
       },
       discard: () => batch.close(),
     }
@@ -168,15 +214,18 @@ class LevelEngine implements RowEngine {
       highWaterMarkBytes: VIEW_READ_BYTES,
       fillCache: false,
     })
-    this.#views += 1
-    let isOpen = true
+    let resolveClosed: () => void
+    const closed = new Promise<void>((resolve) => {
+      resolveClosed = resolve
+    })
+    this.#views.add(closed)
     return {
       next: (rowsMax) => this.#reads.run(() => mapCorruptionError(iterator.nextv(rowsMax))),
       seek: (key) => iterator.seek(key),
       close: async () => {
         await iterator.close()
-        if (isOpen) this.#views -= 1
-        isOpen = false
+        this.#views.delete(closed)
+        resolveClosed()
       },
     }
   }
@@ -185,13 +234,28 @@ class LevelEngine implements RowEngine {
     return this.#database.approximateSize(from, to)
   }
 
-  async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void> {
+  async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<boolean> {
     const measure = (start: Uint8Array, end: Uint8Array) => this.#database.approximateSize(start, end)
     for (const part of await splitRange({ from, to }, TABLES_PER_COMPACTION * this.#tableBytes, measure)) {
-      // Stop if a view is open. It would keep the old tables alongside the new tables, on a disk that is already full.
-      if (this.#views > 0) return
+      // An open view would keep the old tables alongside the new tables, on a disk that may already be full.
+      if (!(await this.#viewsHaveClosed())) return false
       await this.#database.compactRange(part.from, part.to)
     }
+    // LevelDB deletes files only after a flush or a compaction, so the tables that a view pinned during the last step would stay.
+    if (!(await this.#viewsHaveClosed())) return false
+    await this.#flush()
+    return true
+  }
+
+  /** Waits for the views that are open now. Returns false if one of them is still open after `SHORT_VIEW_MS`. */
+  #viewsHaveClosed(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(false), SHORT_VIEW_MS)
+      void Promise.all(this.#views).then(() => {
+        clearTimeout(timer)
+        return resolve(true)
+      })
+    })
   }
 
   verifyFiles(): Promise<string | null> {
@@ -202,8 +266,12 @@ class LevelEngine implements RowEngine {
     return endOfTurn()
   }
 
-  close(): Promise<void> {
-    return this.#opened.close()
+  async close(): Promise<void> {
+    try {
+      await this.#opened.close()
+    } finally {
+      await this.#heldFiles.close()
+    }
   }
 }
 

@@ -11,7 +11,7 @@ import type { OpenStateStore, StateStore } from './state-store.ts'
 
 export type LevelStateStoreOptions = LevelEngineOptions
 
-/** Returns an `OpenStateStore` with custom buffer sizes. The defaults are a 16 MiB write buffer and a 32 MiB block cache. */
+/** Returns an `OpenStateStore` with custom buffer sizes. The defaults are a resizable write buffer and a 32 MiB block cache. */
 export function createLevelStateStore(options: LevelStateStoreOptions = {}): OpenStateStore {
   return Object.assign(
     (directory: string, dirId: string, isFirst = false) => open(directory, dirId, isFirst, options),

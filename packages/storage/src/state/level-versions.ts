@@ -14,7 +14,7 @@ const MARK_FILE = 'one-version'
 /** 2 GiB, the most extra disk space that LevelDB needs during a compaction. */
 const COMPACTION_HEADROOM_BYTES = 2_147_483_648
 /** A key that sorts after every row key. */
-const LAST_KEY = Buffer.alloc(64, 0xff)
+export const LAST_KEY: Uint8Array = Buffer.alloc(64, 0xff)
 
 export interface CompactableDatabase extends IterableDatabase {
   batch(): {

@@ -55,7 +55,11 @@ export class MemoryEngine implements RowEngine {
     return 0
   }
 
-  async mergeFiles(): Promise<void> {}
+  async mergeFiles(): Promise<boolean> {
+    return true
+  }
+
+  resizeWriteBuffer(): void {}
 
   openView(from: Uint8Array, to: Uint8Array): RowView {
     const rows = this.#directory.rows.range(from, to)

@@ -21,10 +21,12 @@ export interface RowEngine {
    */
   fileBytes(from: Uint8Array, to: Uint8Array): Promise<number>
   /**
-   * Compacts the files in this key range to drop deleted rows. Stops early if a view is open, because the view would keep the old files on
-   * disk.
+   * Compacts the files in this key range to drop deleted rows. Stops early and returns false if a view stays open, because the view would
+   * keep the old files on disk.
    */
-  mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void>
+  mergeFiles(from: Uint8Array, to: Uint8Array): Promise<boolean>
+  /** See `StateStore.resizeWriteBuffer`. */
+  resizeWriteBuffer(bytes: number): void
   /** Yields to the event loop for one turn. */
   endOfTurn(): Promise<void>
   close(): Promise<void>

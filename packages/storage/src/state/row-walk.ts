@@ -2,14 +2,16 @@
 import type { RowSnapshot } from './row-snapshot.ts'
 import type { RowWalk, StateRow, WalkResult } from './state-store.ts'
 
+/** `snapshot` must start at the walk's first slot and key. */
 export async function walkRows(snapshot: RowSnapshot, walk: RowWalk): Promise<WalkResult> {
-  const { kind, slots, key, prefix, limit, bytesMax } = walk
+  const { kind, slots, prefix, limit, bytesMax } = walk
   const rows: StateRow[] = []
   let bytes = 0
   for (const [at, slot] of slots.entries()) {
     const matches = (row: StateRow): boolean =>
       row.kind === kind && row.slot === slot && startsWith(row.key, prefix)
-    snapshot.seek({ kind, slot, key: at === 0 ? key : prefix })
+    // LevelDB seeks on the event loop, and steps over every deleted row on its way. The first read finds the start in the thread pool.
+    if (at > 0) snapshot.seek({ kind, slot, key: prefix })
     for (let ready = await snapshot.peek(); ready.length > 0; ready = await snapshot.peek()) {
       let taken = 0
       for (const row of ready) {

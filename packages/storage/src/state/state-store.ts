@@ -1,6 +1,9 @@
 import type { Configuration } from '@quorate/raft'
 import type { LogPosition } from '../log/log.ts'
 
+/** The smallest write buffer. Compactions of a small store are rare with it, and startup replays it in well under a second. */
+export const WRITE_BUFFER_BYTES_MIN: number = 16 * 1024 * 1024
+
 /**
  * A row of replicated state. `kind` is defined by the state machine (1..250). `slot` is 0..16383, and 0 for rows that belong to no slot.
  */
@@ -125,10 +128,15 @@ export interface StateStore {
   /** Returns the approximate disk usage of the group's rows, including deleted rows that have not been compacted away. */
   fileBytes(group: number): Promise<number>
   /**
-   * Reclaims the space of the group's deleted rows by compacting its files, which needs little extra space. Stops early if a view is open,
-   * in which case the caller must try again later.
+   * Reclaims the space of the group's deleted rows by compacting its files, which needs little extra space. Stops early and returns false
+   * if a view stays open, in which case the caller must try again later.
    */
-  mergeFiles(group: number): Promise<void>
+  mergeFiles(group: number): Promise<boolean>
+  /**
+   * Sets how many bytes of written rows the store collects in memory before it sorts them into a file, within 16 to 256 MiB. A larger
+   * buffer makes compactions rewrite less. Rows are durable regardless of the buffer.
+   */
+  resizeWriteBuffer(bytes: number): void
   close(): Promise<void>
 }
 

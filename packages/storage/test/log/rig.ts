@@ -124,6 +124,7 @@ export class Rig {
       verifyFiles: unused,
       fileBytes: unused,
       mergeFiles: unused,
+      resizeWriteBuffer: unused,
       close: async () => {},
     }
   }

@@ -1,5 +1,5 @@
 // A database in which another release has left two versions of a row in two levels, the older one above the newer.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -59,6 +59,11 @@ async function leaveOldVersion(): Promise<void> {
   await database.close()
 }
 
+function tableBytes(): number {
+  const tables = readdirSync(directory).filter((name) => name.endsWith('.ldb'))
+  return tables.reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
+}
+
 function megabytesOfLevel1(database: RawDatabase): number {
   const line = /^ +1 +\d+ +(?<size>\d+) /m.exec(database.getProperty('leveldb.stats'))
   return Number(line?.groups?.['size'] ?? Number.NaN)
@@ -95,7 +100,24 @@ it('sharedRows finds the keys that two tables of the same level share', () => {
   expect(sharedRows(tables).map(String)).toEqual(['m'])
 })
 
-it('mergeFiles frees the space of deleted rows, unless a view is open', async () => {
+it('the engine writes a table when its write buffer is full, whose size can change', async () => {
+  const engine = await openLevelEngine(directory)
+  const write = async (megabytes: number): Promise<void> => {
+    const batch = engine.newBatch()
+    batch.put(Buffer.from(`k${megabytes}`), Buffer.alloc(megabytes * MIB))
+    await batch.write()
+  }
+  engine.resizeWriteBuffer(20 * MIB)
+  await write(17)
+  await write(1)
+  await write(2)
+  // A table with all three rows proves that the first two did not fill the buffer.
+  await vi.waitFor(() => expect(tableBytes()).toBeGreaterThan(20 * MIB), { timeout: 20_000 })
+  await engine.close()
+  expect(readdirSync(directory).filter((name) => name.endsWith('.ldb'))).toHaveLength(1)
+})
+
+it('mergeFiles frees the space of deleted rows, unless a view stays open', async () => {
   const engine = await openLevelEngine(directory, { writeBufferBytes: MIB, tableBytes: MIB })
   // One write each, so that LevelDB moves rows to files before their deletions meet them in memory.
   for (const [at, key] of KEYS.entries()) {
@@ -107,10 +129,22 @@ it('mergeFiles frees the space of deleted rows, unless a view is open', async ()
   for (const key of KEYS) deletions.del(key)
   await deletions.write()
   const view = engine.openView(BEFORE, FAR)
-  await engine.mergeFiles(BEFORE, FAR)
+  expect(await engine.mergeFiles(BEFORE, FAR)).toBe(false)
   expect(await engine.fileBytes(BEFORE, FAR)).toBeGreaterThan(10 * MIB)
   await view.close()
-  await engine.mergeFiles(BEFORE, FAR)
+  // Short views overlap each other, so that one of them is open at every moment.
+  const merging = { isDone: false }
+  const merged = engine.mergeFiles(BEFORE, FAR).finally(() => (merging.isDone = true))
+  let short = engine.openView(BEFORE, FAR)
+  while (!merging.isDone) {
+    const next = engine.openView(BEFORE, FAR)
+    await short.next(1)
+    await short.close()
+    short = next
+  }
+  await short.close()
+  expect(await merged).toBe(true)
+  expect(tableBytes()).toBeLessThan(MIB)
   expect(await engine.fileBytes(BEFORE, FAR)).toBeLessThan(MIB)
   await engine.close()
 })

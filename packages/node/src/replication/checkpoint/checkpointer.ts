@@ -1,9 +1,15 @@
 // Writes applied changes to the state store, each replica atomically, and then compacts the log up to that checkpoint
 // (docs/internals/storage.md).
 import { encodeConfiguration } from '@quorate/protocol'
-import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
+import {
+  type ReplicaCheckpoint,
+  type ReplicaHead,
+  type Storage,
+  WRITE_BUFFER_BYTES_MIN,
+} from '@quorate/storage'
 import { asError, type Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
+import type { MemoryBudget } from '../group/memory-budget.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import type { Journal } from '../../base/journal.ts'
 import type { Replica } from '../group/replica.ts'
@@ -16,12 +22,15 @@ interface CheckpointedReplica {
 }
 
 export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
-  readonly storage: Pick<Storage, 'store' | 'log' | 'sizes'>
+  readonly storage: Pick<Storage, 'store' | 'log' | 'sizes' | 'hasHeadroomAfter'>
   readonly memorySizes: Pick<MemorySizes, 'changedBytesMax'>
+  readonly memory: Pick<MemoryBudget, 'bytes'>
   readonly journal: Pick<Journal, 'append' | 'whenSynced'>
   readonly replicas: {
     get(group: number): CheckpointedReplica | undefined
     all(): Iterable<CheckpointedReplica>
+    /** Approximate size of all replicas in the store, in bytes. */
+    readonly storedBytes: number
   }
   readonly reclaimer: Pick<SpaceReclaimer, 'maybeReclaim' | 'close'>
 }
@@ -31,6 +40,23 @@ interface CheckpointRequest {
   readonly resolve: (checkpoint: number) => void
   readonly reject: (error: Error) => void
 }
+
+interface FrozenReplica {
+  readonly replica: Replica
+  readonly checkpoint: ReplicaCheckpoint
+  /** The memory that the frozen changes use. */
+  readonly bytes: number
+}
+
+/**
+ * A checkpoint of the usual size is written in about this many batches. LevelDB doubles a batch's memory whenever the batch is full, and
+ * copying a batch of 64 MiB or more would block the event loop for over 100 ms.
+ */
+const BATCHES_PER_CHECKPOINT = 8
+/** The write buffer is this fraction of the stored bytes. LevelDB compacts four buffers at once, and rewrites most of the store for them. */
+const WRITE_BUFFER_FRACTION = 1 / 4
+/** The tables of up to this many write buffers wait for a compaction, which then needs as much space again. */
+const WRITE_BUFFERS_ON_DISK = 12
 
 /** Delay before the next checkpoint when a caller is waiting for it. */
 const RESCHEDULE_MS = 2
@@ -179,7 +205,7 @@ export class Checkpointer {
   }
 
   #due(): boolean {
-    const { settings, storage, memorySizes, now } = this.#deps
+    const { settings, storage, memory, memorySizes, now } = this.#deps
     const elapsed = now() - this.#lastAt
     if (elapsed < settings.checkpointMsMin) return false
     // A small disk or little memory requires more frequent checkpoints than the settings specify.
@@ -188,9 +214,9 @@ export class Checkpointer {
       storage.sizes.checkpointLogBytesMax,
       memorySizes.changedBytesMax / 4,
     )
-    return (
-      storage.log.stats.bytesWritten - this.#lastBytes >= logBytesMax || elapsed >= settings.checkpointMsMax
-    )
+    // Sweeps and deletions change much more in memory than they write to the log.
+    const bytes = Math.max(storage.log.stats.bytesWritten - this.#lastBytes, memory.bytes)
+    return bytes >= logBytesMax || elapsed >= settings.checkpointMsMax
   }
 
   #start(): void {
@@ -203,27 +229,27 @@ export class Checkpointer {
   async #checkpoint(): Promise<void> {
     const wanted = this.#wanted
     this.#wanted = []
-    const { storage, journal, replicas } = this.#deps
+    const { storage, journal, replicas, settings, memorySizes } = this.#deps
     const { store, log } = storage
     this.#lastAt = this.#deps.now()
     this.#lastBytes = log.stats.bytesWritten
-    const chosen: { readonly replica: Replica; readonly checkpoint: ReplicaCheckpoint }[] = []
+    const chosen: FrozenReplica[] = []
     for (const { replica } of replicas.all()) {
       if (replica.condition !== 'live' || replica.installing) continue
       if (replica.state.appliedIndex === this.durableIndex(replica.group)) continue
-      chosen.push({ replica, checkpoint: freeze(replica) })
+      chosen.push({ replica, bytes: replica.state.overlayBytes, checkpoint: freeze(replica) })
     }
     if (chosen.length > 0) {
       // A checkpoint must never be ahead of this node's own log (rule 13), so wait for the log sync. The state is frozen before this wait,
       // because a leader with a slower disk than its followers may never reach a moment when everything applied is also synced.
       await journal.whenSynced()
-      const number = await store.checkpoint(
-        chosen.map((one) => one.checkpoint),
-        log.syncedPosition,
-      )
-      for (const { replica, checkpoint } of chosen) {
-        replica.released()
-        this.adopt(checkpoint.head, number)
+      const batches = inBatches(chosen, settings.checkpointLogBytes / BATCHES_PER_CHECKPOINT)
+      for (const batch of batches) {
+        // A flush after each batch would make several small tables, and LevelDB starts a compaction after every four.
+        store.resizeWriteBuffer(
+          batch === batches.at(-1) ? this.#writeBufferBytes() : memorySizes.changedBytesMax,
+        )
+        await this.#write(batch)
       }
     }
     this.#deps.reclaimer.maybeReclaim()
@@ -233,6 +259,44 @@ export class Checkpointer {
     this.#onRelease.clear()
     for (const again of waiting) again()
   }
+
+  async #write(batch: readonly FrozenReplica[]): Promise<void> {
+    const { store, log } = this.#deps.storage
+    const number = await store.checkpoint(
+      batch.map((one) => one.checkpoint),
+      log.syncedPosition,
+    )
+    for (const { replica, checkpoint } of batch) {
+      replica.released()
+      this.adopt(checkpoint.head, number)
+    }
+  }
+
+  /** Returns the size of the store's write buffer, which grows with the data while memory and disk have room. */
+  #writeBufferBytes(): number {
+    const { storage, replicas, memorySizes } = this.#deps
+    // The memory for dirty entries includes their copies in LevelDB.
+    let bytes = Math.min(replicas.storedBytes * WRITE_BUFFER_FRACTION, memorySizes.changedBytesMax)
+    while (bytes >= WRITE_BUFFER_BYTES_MIN && !storage.hasHeadroomAfter(bytes * WRITE_BUFFERS_ON_DISK))
+      bytes /= 2
+    return bytes
+  }
+}
+
+/** Groups replicas into batches of at most `bytesMax`. A replica is never divided, because its rows and its head must be written atomically. */
+function inBatches(replicas: readonly FrozenReplica[], bytesMax: number): FrozenReplica[][] {
+  const batches: FrozenReplica[][] = []
+  let bytes = 0
+  for (const replica of replicas) {
+    const last = batches.at(-1)
+    bytes += replica.bytes
+    if (last !== undefined && bytes <= bytesMax) last.push(replica)
+    else {
+      batches.push([replica])
+      bytes = replica.bytes
+    }
+  }
+  return batches
 }
 
 function freeze(replica: Replica): ReplicaCheckpoint {

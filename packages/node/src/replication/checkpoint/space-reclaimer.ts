@@ -1,5 +1,5 @@
-// Reclaims the space of deleted entries while the disk is full. LevelDB keeps them in its files until new writes trigger a compaction, but
-// a node with a full disk refuses writes.
+// Reclaims the space of deleted entries (docs/internals/storage.md, "Disk space and errors"). LevelDB keeps them in its files until new
+// writes trigger a compaction, but a flushed cache may get few writes, and a node with a full disk refuses them.
 import type { Storage } from '@quorate/storage'
 
 export interface SpaceReclaimerDeps {
@@ -8,11 +8,24 @@ export interface SpaceReclaimerDeps {
   readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
 }
 
-/** A shard's files are rewritten once this fraction of their data is deleted. Below that, a rewrite is not worth its cost. */
+/** On a full disk, a shard's files are rewritten once this fraction of their data is deleted. */
 const DELETED_RATIO_MIN = 1 / 16
+/** A shard that has lost more than this fraction of its entries since the last checkpoint is still being emptied. */
+const SHRINKING_RATIO = 1 / 16
+/** While there is space, the node rewrites files only if that frees at least 16 MiB in all. */
+const RECLAIMED_BYTES_MIN = 16_777_216
+
+/** The size of a shard's entries in the past. */
+interface ShardSizes {
+  /** At the previous checkpoint. */
+  readonly lastBytes: number
+  /** The largest size since the shard's files were last rewritten. */
+  peakBytes: number
+}
 
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
+  #sizes = new Map<number, ShardSizes>()
   #isBusy = false
   /** True if a checkpoint, which may contain deletions, was written since the last pass began. */
   #isDue = false
@@ -25,7 +38,7 @@ export class SpaceReclaimer {
   /** Called after each checkpoint, because checkpoints write deletions to the store's files. */
   maybeReclaim(): void {
     this.#isDue = true
-    if (this.#isBusy || !this.#deps.storage.lowOnSpace) return
+    if (this.#isBusy) return
     this.#isBusy = true
     // Errors can be ignored, because the next checkpoint reports a failed store.
     this.#run()
@@ -41,15 +54,60 @@ export class SpaceReclaimer {
   }
 
   async #run(): Promise<void> {
-    const { storage, replicas } = this.#deps
-    while (this.#isDue && storage.lowOnSpace) {
+    const { storage } = this.#deps
+    // Only a full disk is worth a second pass at once. `#shrunkShards` needs time between its calls to see whether a shard still shrinks.
+    do {
       this.#isDue = false
-      // Process every shard, even after some space is free. Otherwise writes would soon fill that space and be refused again.
-      for (const { group, bytes } of replicas.storedByShard()) {
-        if (this.#isClosed) return
-        const inFiles = await storage.store.fileBytes(group)
-        if (inFiles - bytes > inFiles * DELETED_RATIO_MIN) await storage.store.mergeFiles(group)
-      }
+      await (storage.lowOnSpace ? this.#reclaimAll() : this.#reclaimShrunk())
+    } while (this.#isDue && storage.lowOnSpace)
+  }
+
+  /** Processes every shard, even after some space is free. Otherwise writes would soon fill that space and be refused again. */
+  async #reclaimAll(): Promise<void> {
+    const { storage, replicas } = this.#deps
+    for (const { group, bytes } of replicas.storedByShard()) {
+      if (this.#isClosed) return
+      const inFiles = await storage.store.fileBytes(group)
+      if (inFiles - bytes > inFiles * DELETED_RATIO_MIN && !(await storage.store.mergeFiles(group))) return
     }
+  }
+
+  async #reclaimShrunk(): Promise<void> {
+    const { store } = this.#deps.storage
+    const wasteful: { readonly group: number; readonly sizes: ShardSizes }[] = []
+    let wastedBytes = 0
+    for (const [group, sizes] of await this.#shrunkShards()) {
+      const inFiles = await store.fileBytes(group)
+      if (inFiles > 2 * sizes.lastBytes) {
+        wasteful.push({ group, sizes })
+        wastedBytes += inFiles - sizes.lastBytes
+      } else sizes.peakBytes = sizes.lastBytes
+    }
+    if (wastedBytes < RECLAIMED_BYTES_MIN) return
+    for (const { group, sizes } of wasteful) {
+      if (this.#isClosed || !(await store.mergeFiles(group))) return
+      sizes.peakBytes = sizes.lastBytes
+    }
+  }
+
+  /**
+   * Returns the shards that have lost over half of their entries and have stopped shrinking. The size of the files cannot decide this.
+   * Under churn they also grow to twice the entries, but then LevelDB's own compactions free that space at a lower cost.
+   */
+  async #shrunkShards(): Promise<Map<number, ShardSizes>> {
+    const { storage, replicas } = this.#deps
+    const before = this.#sizes
+    const shrunk = new Map<number, ShardSizes>()
+    this.#sizes = new Map()
+    for (const { group, bytes } of replicas.storedByShard()) {
+      const known = before.get(group)
+      // After a start, only the files show how large the shard has been.
+      const peakBytes = Math.max(bytes, known?.peakBytes ?? (await storage.store.fileBytes(group)) / 2)
+      const sizes = { lastBytes: bytes, peakBytes }
+      this.#sizes.set(group, sizes)
+      const isSteady = known !== undefined && bytes >= known.lastBytes * (1 - SHRINKING_RATIO)
+      if (isSteady && 2 * bytes < peakBytes) shrunk.set(group, sizes)
+    }
+    return shrunk
   }
 }

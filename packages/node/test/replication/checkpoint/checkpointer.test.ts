@@ -21,9 +21,14 @@ interface Fake {
   readonly compacted: unknown[]
   /** No replica needs the log up to this index. */
   readonly sender: { compactionIndexMax: number }
+  /** The sizes that the checkpointer reads, and the size that it gave the write buffer. */
+  readonly sizes: { dirty: number; stored: number; changedMax: number; free: number; writeBuffer: number }
 }
 
-function fake(): Fake {
+const MIB = 1_048_576
+
+/** `overlayBytes` has an element for each replica. The replicas share their log and their applied index. */
+function fake(overlayBytes: readonly number[] = [0]): Fake {
   const time = new VirtualTime()
   const { timers, clock } = new VirtualProcess(time)
   const written: number[][] = []
@@ -38,7 +43,9 @@ function fake(): Fake {
   const wanted: Fake['wanted'] = []
   const compacted: unknown[] = []
   const sender = { compactionIndexMax: Infinity }
-  const state = {
+  const sizes = { dirty: 0, stored: 0, changedMax: Infinity, free: Infinity, writeBuffer: 0 }
+  const state = (bytes: number) => ({
+    overlayBytes: bytes,
     get appliedIndex() {
       return replica.appliedIndex
     },
@@ -49,8 +56,11 @@ function fake(): Fake {
       changes: [],
       changeCount: 0,
     }),
-  }
+  })
   const store = {
+    resizeWriteBuffer: (bytes: number) => {
+      sizes.writeBuffer = bytes
+    },
     checkpointNumber: 0,
     checkpoint: async (replicas: readonly { head: { appliedIndex: number } }[]) => {
       written.push(replicas.map((one) => one.head.appliedIndex))
@@ -58,15 +68,15 @@ function fake(): Fake {
       return store.checkpointNumber
     },
   }
-  const hosted = {
+  const hosted = overlayBytes.map((bytes, at) => ({
     sender,
     replica: {
-      group: 1,
+      group: at + 1,
       incarnation: 1,
       condition: 'live',
       installing: false,
       generation: 1,
-      state,
+      state: state(bytes),
       released: () => {},
       raft: replica,
       get firstIndex() {
@@ -79,19 +89,39 @@ function fake(): Fake {
       appliedConfiguration: configuration,
       appliedConfigurationIndex: 0,
     },
-  }
+  }))
   const log = { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted }
   const deps: unknown = {
-    storage: { store, log, sizes: { checkpointLogBytesMax: Infinity } },
+    storage: {
+      store,
+      log,
+      sizes: { checkpointLogBytesMax: Infinity },
+      hasHeadroomAfter: (bytes: number) => 2 * bytes <= sizes.free,
+    },
     timers,
     settings: { checkpointMsMin: 100, checkpointMsMax: 10_000, checkpointLogBytes: 1_000 },
     now: () => clock.monotonicMs(),
-    replicas: { get: (group: number) => (group === 1 ? hosted : undefined), all: () => [hosted] },
+    replicas: {
+      get: (group: number) => hosted[group - 1],
+      all: () => hosted,
+      get storedBytes() {
+        return sizes.stored
+      },
+    },
     journal: {
       append: (record: unknown) => compacted.push(record),
       whenSynced: () => synced.whenSynced(replica.appliedIndex),
     },
-    memorySizes: { changedBytesMax: Infinity },
+    memorySizes: {
+      get changedBytesMax() {
+        return sizes.changedMax
+      },
+    },
+    memory: {
+      get bytes() {
+        return sizes.dirty
+      },
+    },
     reclaimer: { maybeReclaim: () => {}, close: () => {} },
     halt: (error: Error) => {
       throw error
@@ -106,6 +136,7 @@ function fake(): Fake {
     wanted,
     compacted,
     sender,
+    sizes,
   }
 }
 
@@ -143,6 +174,37 @@ describe('requested checkpoints', () => {
     const { checkpointer } = fake()
     await checkpointer.stop()
     await expect(checkpointer.now(1)).rejects.toThrow('the node is shutting down')
+  })
+})
+
+describe('the size of checkpoints', () => {
+  it('a large checkpoint is written in several batches, each with whole replicas', async () => {
+    // A batch may hold an eighth of the 1,000 bytes after which a checkpoint is due.
+    const { time, checkpointer, written } = fake([60, 60, 60, 500, 0, 10])
+    await time.until(checkpointer.now(1))
+    expect(written.map((batch) => batch.length)).toEqual([2, 1, 1, 2])
+    expect([1, 2, 3, 4, 5, 6].map((group) => checkpointer.durableIndex(group))).toEqual([5, 5, 5, 5, 5, 5])
+  })
+
+  it('a checkpoint is due when the changes in memory reach the limit, even if the log has hardly grown', async () => {
+    const { time, written, sizes } = fake()
+    sizes.dirty = 999
+    await time.run(1_000)
+    expect(written).toEqual([])
+    sizes.dirty = 1_000
+    await time.run(100)
+    expect(written).toEqual([[5]])
+  })
+
+  it.each([
+    { limit: 'a quarter of the data', changedMax: 256, free: 100_000, expected: 200 },
+    { limit: 'the memory for dirty entries', changedMax: 24, free: 100_000, expected: 24 },
+    { limit: 'the free disk space', changedMax: 256, free: 2_000, expected: 50 },
+  ])('the write buffer is limited by $limit', async ({ changedMax, free, expected }) => {
+    const { time, checkpointer, sizes } = fake()
+    Object.assign(sizes, { stored: 800 * MIB, changedMax: changedMax * MIB, free: free * MIB })
+    await time.until(checkpointer.now(1))
+    expect(sizes.writeBuffer).toBe(expected * MIB)
   })
 })
 

@@ -6,18 +6,20 @@ import {
 } from '../../../src/replication/checkpoint/space-reclaimer.ts'
 
 /** Shards whose files hold 100 bytes each, of which so many are entries that live. Each merge frees the rest. */
-function worldOf(ttls: readonly number[]) {
+function worldOf(ttls: number[]) {
   const time = new VirtualTime()
   const inFiles = new Map(ttls.map((_, at) => [at + 1, 100]))
   const merged: number[] = []
-  const world = { time, merged, isLow: true, missing: Infinity }
+  const world = { time, merged, inFiles, isLow: true, missing: Infinity, hasView: false }
   const store = {
     fileBytes: async (group: number) => inFiles.get(group) ?? 0,
     mergeFiles: async (group: number) => {
+      if (world.hasView) return false
       merged.push(group)
       world.missing -= (inFiles.get(group) ?? 0) - (ttls[group - 1] ?? 0)
       inFiles.set(group, ttls[group - 1] ?? 0)
       if (world.missing <= 0) world.isLow = false
+      return true
     },
   }
   const storage = {
@@ -50,4 +52,55 @@ it('the reclaimer does nothing while there is space, and merges the files of all
   reclaimer.maybeReclaim()
   await world.time.run(10)
   expect(world.merged).toEqual([1, 2, 3])
+})
+
+const MIB = 1_048_576
+
+/** Returns a node with free space and two shards. `checkpoint` sets the MiB of the entries in each, and returns the shards that were merged. */
+function spaciousNode(fileMegabytes: number) {
+  const live = [0, 0]
+  const { world, reclaimer } = worldOf(live)
+  world.isLow = false
+  for (const group of [1, 2]) world.inFiles.set(group, fileMegabytes * MIB)
+  const checkpoint = async (...megabytes: number[]): Promise<number[]> => {
+    live.splice(0, 2, ...megabytes.map((each) => each * MIB))
+    reclaimer.maybeReclaim()
+    await world.time.run(10)
+    return world.merged.splice(0)
+  }
+  return { world, checkpoint }
+}
+
+it('the reclaimer merges the files of a shard that has lost most of its entries, once the deletions have ended', async () => {
+  const { checkpoint } = spaciousNode(100)
+  for (const megabytes of [100, 100, 40, 10, 0]) expect(await checkpoint(megabytes, 100)).toEqual([])
+  expect(await checkpoint(0, 100)).toEqual([1])
+  expect(await checkpoint(0, 100)).toEqual([])
+})
+
+it('the reclaimer leaves a cache under churn alone, however large its files become', async () => {
+  const { world, checkpoint } = spaciousNode(100)
+  for (const megabytes of [100, 100, 97, 100, 60, 60, 100]) {
+    expect(await checkpoint(megabytes, megabytes)).toEqual([])
+    world.inFiles.set(1, 500 * MIB)
+  }
+})
+
+it('the reclaimer merges the files of entries that were deleted before a restart, unless they are small', async () => {
+  for (const [fileMegabytes, expected] of [
+    [100, [1, 2]],
+    [5, []],
+  ] as const) {
+    const { checkpoint } = spaciousNode(fileMegabytes)
+    expect(await checkpoint(1, 1)).toEqual([])
+    expect(await checkpoint(1, 1)).toEqual(expected)
+  }
+})
+
+it('the reclaimer tries again after a view has interrupted it', async () => {
+  const { world, checkpoint } = spaciousNode(100)
+  world.hasView = true
+  for (const megabytes of [100, 0, 0, 0]) expect(await checkpoint(megabytes, 100)).toEqual([])
+  world.hasView = false
+  expect(await checkpoint(0, 100)).toEqual([1])
 })

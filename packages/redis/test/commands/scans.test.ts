@@ -92,7 +92,9 @@ it('the port lists, counts and flushes with plain scans at nodes that are too ol
   expect((await answers()).toSorted()).toEqual(
     [':12', '*2', 'key:10', 'key:11', '+OK', ':0', ':1'].toSorted(),
   )
-  expect(cluster.received.filter((one) => one.type === 'scan' && one.section.returns !== undefined)).toEqual(
-    [],
-  )
+  expect(
+    cluster.received.filter(
+      ({ request }) => request.type === 'scan' && request.section.returns !== undefined,
+    ),
+  ).toEqual([])
 })

@@ -402,10 +402,9 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   #statusChanged(): void {
-    if (this.isLeader && !this.#wasLeader) {
-      this.#beginClock()
+    if (this.isLeader && !this.#wasLeader) this.#beginClock()
+    if (this.isLeader && !this.#wasLeader)
       this.termsWon[this.raft.currentTerm === this.#transferTerm ? 'transfers' : 'elections'] += 1
-    }
     if (!this.isLeader && this.#wasLeader) this.proposals.leadershipLost()
     if (this.isLeader !== this.#wasLeader) this.#emitLeadershipEvent()
     this.#wasLeader = this.isLeader

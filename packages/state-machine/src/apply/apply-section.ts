@@ -44,7 +44,7 @@ function applySection(
     case 'tick':
       return [done(context)]
     case 'sweep':
-      sweep(section.limit, context)
+      sweep(section.limit, entry.expiring, context)
       return [done(context)]
     case 'evict':
       evict(section.victims, context)

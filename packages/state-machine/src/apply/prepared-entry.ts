@@ -26,6 +26,11 @@ export interface MissingKey {
   readonly slot: number
 }
 
+export interface ExpiringKey extends MissingKey {
+  /** The key's deadline in the index. */
+  readonly deadline: number
+}
+
 /** A section of commands. The commands are read directly from the payload. */
 export interface PreparedCommands {
   readonly kind: 'commands'
@@ -53,8 +58,8 @@ export interface PreparedEntry {
   readonly missing: readonly MissingKey[]
   /** The entries fetched for `missing`, by key name. Filled in when the store responds. */
   readonly fetched: Map<string, MaybeEntry>
-  /** Keys that the log entry's sweeps may remove, with their deadlines in the index. */
-  readonly expiring: readonly { readonly key: Uint8Array; readonly name: string; readonly deadline: number }[]
+  /** Keys that the log entry's sweeps may remove, in the order of the deadline index. */
+  readonly expiring: readonly ExpiringKey[]
   /** Set if a sweep needs more of the deadline index than is in memory. The caller must run this scan and then prepare the entry again. */
   readonly scan: RowScan | null
 }
@@ -90,8 +95,8 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
   if (isValid) walk.lookUpCommandKeys()
   if (isValid && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
-    expiring = expired?.map(({ name, deadline }) => ({ key: keyFromName(name), name, deadline })) ?? []
-    for (const { key } of expiring) walk.noteIfMissing(key, 0, key.length, state.known.hash(key))
+    expiring = expired?.map(({ name, deadline }) => expiringKey(name, deadline, state.known)) ?? []
+    for (const { key, hash } of expiring) walk.noteIfMissing(key, 0, key.length, hash)
     scan = expired === null ? state.deadlines.scan() : null
   }
   const missing = isValid ? walk.missing : noneMissing
@@ -218,6 +223,11 @@ class PayloadScanner {
   }
 }
 
+export function expiringKey(name: string, deadline: number, known: InMemoryEntries): ExpiringKey {
+  const key = keyFromName(name)
+  return { name, key, hash: known.hash(key), slot: slotOf(key), deadline }
+}
+
 function* changedKeys({ programs }: EffectsSection): Iterable<Uint8Array> {
   for (const { effects } of programs) for (const { key } of effects) yield key
 }
@@ -248,7 +258,7 @@ function expiredFor(
       if (cursor.changes !== null) for (const { key } of cursor.changes) touched.add(keyName(key))
     }
   }
-  return deadlines.expired(clock, sweeps, (name) => touched.has(name))
+  return deadlines.expired(clock, sweeps, touched)
 }
 
 function nameAt({ bytes, keyAt, keyLength }: CommandCursor): string {
@@ -269,9 +279,10 @@ export function fillMissing(
     const row = rows[at]
     fetched.set(name, row === undefined ? null : decodeEntryRow(key, row))
   }
-  for (const { key, name, deadline } of expiring) {
-    const entry = known.find(key, known.hash(key)) ?? fetched.get(name)
-    if (entry?.deadline !== deadline)
-      throw new BadStateError(`slot ${slotOf(key)}: indexed deadline ${deadline} has no matching entry`)
+  for (const { key, name, hash, slot, deadline } of expiring) {
+    const { table, ref } = known.locate(key, 0, key.length, hash)
+    // A record that marks a key as absent has the deadline 0.
+    if ((ref === 0 ? fetched.get(name)?.deadline : table.records.deadline(ref)) !== deadline)
+      throw new BadStateError(`slot ${slot}: indexed deadline ${deadline} has no matching entry`)
   }
 }

@@ -1,26 +1,24 @@
 // Removes expired entries in (deadline, key) order (docs/internals/time.md). Each removal is a separate change with its own version.
-import { slotOf } from '@quorate/protocol'
-import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, getEntry, type HashedKey, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
-import { assert } from '../assert.ts'
-import { isExpired } from '../entries/entry.ts'
-import { keyFromName } from '../entries/key-name.ts'
+import { assert, failInvariant } from '../assert.ts'
+import { isExpired, type MaybeEntry } from '../entries/entry.ts'
+import { type ExpiringKey, expiringKey } from './prepared-entry.ts'
 
-export function sweep(limit: number, context: ApplyContext): void {
+/** `prepared` holds the keys as `prefetch` found them, which spares converting and hashing them again. */
+export function sweep(limit: number, prepared: readonly ExpiringKey[], context: ApplyContext): void {
   const { clock, deadlines } = context
   const found = deadlines.expired(clock, limit)
   assert(
     found !== null,
     `group ${context.group}: a sweep of ${limit} entries goes past the prefetched deadlines`,
   )
-  for (const { name, deadline } of found) {
-    const key = keyFromName(name)
-    const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
-    const before = getEntry(hashedKey, context)
-    assert(
-      before !== null && isExpired(before.deadline, clock),
-      `group ${context.group}: indexed deadline ${deadline} has no matching entry`,
-    )
+  for (const [at, { name, deadline }] of found.entries()) {
+    // The lists differ if an earlier section of the log entry has removed an expired key.
+    const hashedKey = prepared[at]?.name === name ? prepared[at] : expiringKey(name, deadline, context.known)
+    const before = viewEntry(hashedKey, context)
+    if (before === null || !isExpired(before.deadline, clock))
+      failInvariant(`group ${context.group}: indexed deadline ${deadline} has no matching entry`)
     context.lastVersion += 1
     context.removals.push({
       cause: 'expired',
@@ -28,9 +26,28 @@ export function sweep(limit: number, context: ApplyContext): void {
       version: context.lastVersion,
       removedVersion: before.version,
       deadline,
-      key,
+      key: hashedKey.key,
     })
-    putEntry(hashedKey, before, null, context)
+    // Report the change first, because `putEntry` may free the memory of the value.
     reportChange('expired', hashedKey, before, null, context)
+    putEntry(hashedKey, before, null, context)
+  }
+}
+
+/** Like `getEntry`, but does not copy the value, which is therefore valid only until the next put. */
+function viewEntry(hashedKey: HashedKey, context: ApplyContext): MaybeEntry {
+  const { key, hash } = hashedKey
+  const { table, ref } = context.known.locate(key, 0, key.length, hash)
+  if (ref === 0) return getEntry(hashedKey, context)
+  const { records } = table
+  if (records.isAbsent(ref)) return null
+  const valueAt = records.valueAt(ref)
+  return {
+    value: records.chunk(ref).bytes.subarray(valueAt, valueAt + records.valueLength(ref)),
+    version: records.version(ref),
+    deadline: records.deadline(ref),
+    pinned: records.isPinned(ref),
+    low: records.low(ref) >>> 0,
+    high: records.high(ref) >>> 0,
   }
 }

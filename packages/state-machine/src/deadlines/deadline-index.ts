@@ -10,7 +10,7 @@
  * Members in slots that this shard does not serve are *suspended*: sweeps must not remove them, and the leader must not wait for their
  * deadlines. They are resumed when their slot is served again.
  */
-import { assert } from '../assert.ts'
+import { assert, failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import {
   deadlineSortKey,
@@ -20,10 +20,12 @@ import {
   nameOf,
   slotOfDeadline,
 } from './deadline-name.ts'
+import { DeadlineWindow } from './deadline-window.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { RowChange, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { SortedStrings } from './sorted-strings.ts'
 import { StringHeap } from './string-heap.ts'
 
 /**
@@ -33,12 +35,15 @@ import { StringHeap } from './string-heap.ts'
 export const DEADLINE_WINDOW = 4096
 
 const DEADLINE_FORMAT = 1
+const noNames: ReadonlySet<string> = new Set()
 const rowValue = Uint8Array.of(DEADLINE_FORMAT)
 
 /** The changes to the index between two checkpoints. */
 interface Changes {
-  /** Maps a sort key to true if it was added to the index, or false if it was removed. */
+  /** Maps a sort key to true if it was added to the index, or false if it was removed. These changes are newer than `swept`. */
   readonly members: Map<string, boolean>
+  /** Sort keys that were removed from the front of the index. They are kept apart because there may be millions. */
+  readonly swept: SortedStrings
   /** Added sort keys that lie beyond the in-memory window (at or above its horizon). Some may have been removed again. */
   readonly later: StringHeap
   /**
@@ -51,7 +56,7 @@ interface Changes {
 export class DeadlineIndex {
   readonly #windowMax: number
   /** The in-memory front of the index: the sort keys below `#horizon` whose slots are served, in ascending order. */
-  #window: string[] = []
+  #window: DeadlineWindow = new DeadlineWindow()
   /** The exclusive upper bound of the window. Null if the window covers the entire index. */
   #horizon: string | null = null
   readonly #slots: Pick<SlotTable, 'isServed' | 'unserved'>
@@ -75,7 +80,7 @@ export class DeadlineIndex {
    * (`lookAhead`).
    */
   get earliest(): number | null | 'unknown' {
-    const [first] = this.#window
+    const first = this.#window.at(0)
     if (first !== undefined) return deadlineOf(first)
     return this.#horizon === null ? null : 'unknown'
   }
@@ -86,7 +91,7 @@ export class DeadlineIndex {
   }
 
   get frozenCount(): number {
-    return this.#frozen?.members.size ?? 0
+    return this.#frozen === null ? 0 : this.#frozen.members.size + this.#frozen.swept.size
   }
 
   /** Records that the deadline of the key `name` changed from `before` to `after`. 0 means no deadline or no entry. */
@@ -99,12 +104,13 @@ export class DeadlineIndex {
   /** Suspends the deadlines of slots that are no longer served. */
   suspendSlots(slots: readonly number[]): void {
     const closed = new Set(slots)
-    this.#window = this.#window.filter((text) => {
+    const served = this.#window.toArray().filter((text) => {
       const slot = slotOfDeadline(text)
       if (!closed.has(slot)) return true
       this.#suspend(text, slot)
       return false
     })
+    this.#window = new DeadlineWindow(served)
   }
 
   /** Resumes the deadlines of slots that are served again. */
@@ -120,7 +126,8 @@ export class DeadlineIndex {
     }
     if (!isComplete) return this.#resetWindow()
     const back = members.filter((text) => this.#isInWindow(text))
-    if (back.length > 0) this.#window = [...this.#window, ...back].toSorted(compareStrings)
+    if (back.length > 0)
+      this.#window = new DeadlineWindow([...this.#window.toArray(), ...back].toSorted(compareStrings))
     // The window may have been trimmed since these members were suspended, so some may now lie beyond the horizon.
     for (const text of members)
       if (!this.#isInWindow(text) && this.#isChanged(text) === true) this.#active.later.push(text)
@@ -128,12 +135,13 @@ export class DeadlineIndex {
 
   /** Empties the window, so that it is refilled from the store and from the changes that have not been checkpointed yet. */
   #resetWindow(): void {
-    for (const text of this.#window) if (this.#isChanged(text) === true) this.#active.later.push(text)
+    for (const text of this.#window.toArray())
+      if (this.#isChanged(text) === true) this.#active.later.push(text)
     for (const changes of [this.#active, this.#frozen]) {
       for (const text of changes?.suspended ?? []) this.#active.later.push(text)
       if (changes !== null) changes.suspended = []
     }
-    this.#window = []
+    this.#window = new DeadlineWindow()
     this.#horizon = ''
     this.#suspended.clear()
     this.#suspendedCount = 0
@@ -156,22 +164,23 @@ export class DeadlineIndex {
   }
 
   /**
-   * Returns the names and deadlines of the keys that a sweep of `count` entries at time `clock` may remove. Keys for which `isTouched` is
-   * true are included but do not count towards `count`. Returns null if more of the index must be loaded first.
+   * Returns the names and deadlines of the keys that a sweep of `count` entries at time `clock` may remove. Keys in `touched`
+   * are included but do not count towards `count`. Returns null if more of the index must be loaded first.
    */
   expired(
     clock: number,
     count: number,
-    isTouched: (name: string) => boolean = () => false,
+    touched: ReadonlySet<string> = noNames,
   ): { readonly name: string; readonly deadline: number }[] | null {
     const found: { name: string; deadline: number }[] = []
     let left = count
-    for (const text of this.#window) {
+    for (let index = 0; index < this.#window.length; index++) {
+      const text = this.#window.at(index) ?? ''
       const deadline = deadlineOf(text)
       if (deadline > clock || left === 0) return found
       const name = nameOf(text)
       found.push({ name, deadline })
-      if (!isTouched(name)) left -= 1
+      if (touched.size === 0 || !touched.has(name)) left -= 1
     }
     const isComplete = left === 0 || this.#horizon === null || deadlineOf(this.#horizon) > clock
     return isComplete ? found : null
@@ -208,7 +217,7 @@ export class DeadlineIndex {
   /** Shortens the window if it has grown too long. Called between log entries. */
   trim(): void {
     if (this.#window.length <= 2 * this.#windowMax) return
-    const dropped = this.#window.splice(this.#windowMax)
+    const dropped = this.#window.truncate(this.#windowMax)
     this.#horizon = dropped[0] ?? this.#horizon
     for (const text of dropped) if (this.#isChanged(text) === true) this.#active.later.push(text)
   }
@@ -226,6 +235,8 @@ export class DeadlineIndex {
 
   *frozenRows(): Generator<RowChange> {
     assert(this.#frozen !== null, 'deadlines: nothing is frozen')
+    // The order matters, because a swept member may have been added again.
+    for (const key of this.#frozen.swept.bytes()) yield { kind: rowKind.deadline, slot: 0, key, value: null }
     for (const [text, isMember] of this.#frozen.members)
       yield { kind: rowKind.deadline, slot: 0, key: deadlineRowKey(text), value: isMember ? rowValue : null }
   }
@@ -239,7 +250,7 @@ export class DeadlineIndex {
   #add(text: string, isServed: boolean): void {
     this.#mark(text, true)
     if (!this.#isInWindow(text)) this.#active.later.push(text)
-    else if (isServed) this.#window.splice(this.#lowerBound(text), 0, text)
+    else if (isServed) this.#window.insert(text)
     else this.#suspend(text, slotOfDeadline(text))
   }
 
@@ -250,15 +261,21 @@ export class DeadlineIndex {
       return
     }
     if (!this.#isInWindow(text)) return
-    const position = this.#lowerBound(text)
-    assert(this.#window[position] === text, `deadline ${deadlineOf(text)} of a key is not in the index`)
-    this.#window.splice(position, 1)
+    if (!this.#window.remove(text)) failInvariant(`deadline ${deadlineOf(text)} of a key is not in the index`)
   }
 
   #mark(text: string, isMember: boolean): void {
-    const { members } = this.#active
-    if (!members.has(text)) this.#active.bytes += text.length + ENTRY_OVERHEAD_BYTES
-    members.set(text, isMember)
+    const active = this.#active
+    // Additions and removals of a member alternate, so a second change undoes the first, and the store needs neither. The bytes stay
+    // counted, because `later` may still hold the string.
+    if (active.members.size > 0 && active.members.delete(text)) return
+    if (!isMember && text === this.#window.at(0) && active.swept.append(text)) {
+      // The buffer of `swept` may be half empty.
+      active.bytes += 2 * text.length
+    } else {
+      active.members.set(text, isMember)
+      active.bytes += text.length + ENTRY_OVERHEAD_BYTES
+    }
   }
 
   /**
@@ -266,7 +283,7 @@ export class DeadlineIndex {
    * key.
    */
   #isChanged(text: string): boolean | undefined {
-    return this.#active.members.get(text) ?? this.#frozen?.members.get(text)
+    return changeIn(this.#active, text) ?? (this.#frozen === null ? undefined : changeIn(this.#frozen, text))
   }
 
   #isInWindow(text: string): boolean {
@@ -297,7 +314,7 @@ export class DeadlineIndex {
       this.#horizon = above(text)
       const slot = this.#slots.unserved.count === 0 ? null : slotOfDeadline(text)
       if (slot === null || this.#slots.isServed(slot)) {
-        this.#window.push(text)
+        this.#window.insert(text)
         taken += 1
       } else {
         this.#suspend(text, slot)
@@ -312,18 +329,6 @@ export class DeadlineIndex {
     if (second !== undefined && frozen !== undefined && (first === undefined || second < first))
       return { heap: frozen, text: second }
     return first === undefined ? undefined : { heap: active, text: first }
-  }
-
-  /** Returns the index in the window at which `text` is, or would be inserted. */
-  #lowerBound(text: string): number {
-    let low = 0
-    let high = this.#window.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#window[middle] ?? '') < text) low = middle + 1
-      else high = middle
-    }
-    return low
   }
 }
 
@@ -342,6 +347,11 @@ const compareStrings = (left: string, right: string): number => (left < right ? 
 /** Returns the smallest string that sorts after `text`. */
 const above = (text: string): string => `${text}\0`
 
+function changeIn({ members, swept }: Changes, text: string): boolean | undefined {
+  // Even an empty map would compute the string's hash.
+  return (members.size === 0 ? undefined : members.get(text)) ?? (swept.has(text) ? false : undefined)
+}
+
 function noChanges(): Changes {
-  return { members: new Map(), later: new StringHeap(), suspended: [], bytes: 0 }
+  return { members: new Map(), swept: new SortedStrings(), later: new StringHeap(), suspended: [], bytes: 0 }
 }

@@ -1,11 +1,20 @@
 // A key's *name* is the key as a string, for use in maps. Latin-1 has one character per byte, so two names are equal exactly when their
 // keys are.
 
+/** V8 keeps typed arrays up to this size on its heap. Asking for the `buffer` of such an array moves it off the heap, which is slow. */
+const ON_HEAP_BYTES_MAX = 64
+const scratch = Buffer.allocUnsafeSlow(ON_HEAP_BYTES_MAX)
+
 export function keyName(key: Uint8Array): string {
-  const buffer = key instanceof Buffer ? key : Buffer.from(key.buffer, key.byteOffset, key.byteLength)
-  return buffer.toString('latin1')
+  if (key instanceof Buffer) return key.toString('latin1')
+  if (key.length > ON_HEAP_BYTES_MAX)
+    return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
+  scratch.set(key)
+  return scratch.toString('latin1', 0, key.length)
 }
 
 export function keyFromName(name: string): Uint8Array {
-  return new Uint8Array(Buffer.from(name, 'latin1'))
+  const key = new Uint8Array(name.length)
+  for (let at = 0; at < name.length; at++) key[at] = name.charCodeAt(at)
+  return key
 }

@@ -1,0 +1,90 @@
+// The rows that the deadline index gives to checkpoints. deadlines.test.ts checks the index as a part of a shard.
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { runsOf } from '../../../../scripts/property-runs.ts'
+import { DeadlineIndex } from '../../src/deadlines/deadline-index.ts'
+import { deadlineRowKey, deadlineSortKey } from '../../src/deadlines/deadline-name.ts'
+import { keyName } from '../../src/entries/key-name.ts'
+import { SlotTable } from '../../src/slots/slot-table.ts'
+
+function checkpoint(index: DeadlineIndex): [text: string, isMember: boolean][] {
+  index.freeze()
+  const rows = [...index.frozenRows()]
+  expect(index.frozenCount).toBe(rows.length)
+  index.release()
+  return rows.map(({ key, value }) => [keyName(key), value !== null])
+}
+
+test('a deadline that is set and replaced between two checkpoints leaves no row and no tombstone', () => {
+  const index = new DeadlineIndex(4, new SlotTable())
+  for (let deadline = 1; deadline <= 100; deadline++) index.replace('k', deadline - 1, deadline)
+  expect(checkpoint(index)).toEqual([[deadlineSortKey(100, 'k'), true]])
+})
+
+test('a swept deadline takes little more memory than its bytes', () => {
+  const index = new DeadlineIndex(1_000, new SlotTable())
+  for (let deadline = 1; deadline <= 100; deadline++) index.replace(`${deadline + 100}`, 0, deadline)
+  checkpoint(index)
+  for (const { name, deadline } of index.expired(100, 100) ?? []) index.replace(name, deadline, 0)
+  expect(index.bytes).toBe(100 * 2 * (8 + 3))
+  expect(checkpoint(index).filter(([, isMember]) => !isMember)).toHaveLength(100)
+})
+
+/** Few keys and deadlines, so that a member often returns after its removal, as it does when a slot moves away and back. */
+const steps = fc.array(
+  fc.oneof(
+    { weight: 4, arbitrary: fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), fc.nat(2)) },
+    { weight: 3, arbitrary: fc.constantFrom('checkpoint', 'sweep', 'scan') },
+  ),
+  { minLength: 40, maxLength: 80 },
+)
+
+test('the stored rows and the front of the index match the deadlines, even if removed members return', () => {
+  fc.assert(
+    fc.property(steps, fc.constantFrom(1, 2, 100), (all, windowMax) => {
+      const index = new DeadlineIndex(windowMax, new SlotTable())
+      const deadlines = new Map<string, number>()
+      const stored = new Set<string>()
+      let isFrozen = false
+      const members = (): string[] =>
+        [...deadlines].flatMap(([name, at]) => (at === 0 ? [] : [deadlineSortKey(at, name)])).toSorted()
+      const replace = (name: string, deadline: number): void => {
+        index.replace(name, deadlines.get(name) ?? 0, deadline)
+        deadlines.set(name, deadline)
+        index.trim()
+      }
+      const scan = (): void => {
+        const wanted = index.scan()
+        const rows = [...stored].toSorted().filter((text) => text >= keyName(wanted?.key ?? Uint8Array.of()))
+        wanted?.complete(
+          rows.slice(0, wanted.limit).map((text) => ({ key: deadlineRowKey(text), value: Uint8Array.of(1) })),
+        )
+      }
+      const advanceCheckpoint = (): void => {
+        isFrozen = !isFrozen
+        if (isFrozen) return index.freeze()
+        for (const { key, value } of index.frozenRows())
+          if (value === null) stored.delete(keyName(key))
+          else stored.add(keyName(key))
+        index.release()
+      }
+      const front = (count: number): NonNullable<ReturnType<DeadlineIndex['expired']>> => {
+        while (index.expired(9, count) === null) scan()
+        const found = index.expired(9, count) ?? []
+        expect(found.map(({ name, deadline }) => deadlineSortKey(deadline, name))).toEqual(
+          members().slice(0, count),
+        )
+        return found
+      }
+      for (const step of all) {
+        if (step === 'checkpoint') advanceCheckpoint()
+        else if (step === 'scan') front(4)
+        else if (step === 'sweep') for (const { name } of front(1)) replace(name, 0)
+        else replace(...step)
+      }
+      for (let half = 0; half < 4; half++) advanceCheckpoint()
+      expect([...stored].toSorted()).toEqual(members())
+    }),
+    { numRuns: runsOf(500) },
+  )
+})

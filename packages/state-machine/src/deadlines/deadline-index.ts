@@ -28,11 +28,10 @@ import type { SlotTable } from '../slots/slot-table.ts'
 import { SortedStrings } from './sorted-strings.ts'
 import { StringHeap } from './string-heap.ts'
 
-/**
- * How many rows of the deadline index are loaded per scan. The in-memory window holds up to twice as many. At this size the store is rarely
- * queried, even with a sweep every few milliseconds.
- */
+/** A window that has grown to twice this many members is cut back to this size. */
 export const DEADLINE_WINDOW = 4096
+/** The rows that one scan loads: enough for four sweeps, and few enough that the store returns them in one read. */
+const SCAN_ROWS = 1024
 
 const DEADLINE_FORMAT = 1
 const noNames: ReadonlySet<string> = new Set()
@@ -191,7 +190,7 @@ export class DeadlineIndex {
     const horizon = this.#horizon
     if (horizon === null) return null
     const releases = this.#releases
-    const limit = this.#windowMax
+    const limit = Math.min(this.#windowMax, SCAN_ROWS)
     return {
       kind: rowKind.deadline,
       slot: 0,

@@ -31,8 +31,6 @@ const SLICE_BYTES = 64 * 1024
 /** The fixed processing cost of a row, expressed as an equivalent number of bytes. */
 const ROW_COST_BYTES = 192
 const DROP_ROWS = 1_000
-/** The size of one page of a scan. */
-const SCAN_BYTES = 64 * 1024
 /** Row kinds up to this value belong to the state machine. Higher kinds are reserved for the store. */
 const KIND_MAX = 250
 const SLOT_MAX = 16_383
@@ -120,15 +118,7 @@ export class CheckedStateStore implements StateStore {
     return this.#withSnapshot(
       group,
       this.#view(group, generation, rowKey(group, generation, from), to),
-      async (snapshot) => {
-        const rows: StateRow[] = []
-        while (rows.length < limit) {
-          const page = await snapshot.next(SCAN_BYTES)
-          if (page.length === 0) break
-          rows.push(...page)
-        }
-        return rows.slice(0, limit)
-      },
+      (snapshot) => snapshot.take(limit),
     )
   }
 

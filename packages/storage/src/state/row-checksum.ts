@@ -1,7 +1,7 @@
 // The checksum appended to every stored value. Each row needs its own checksum because LevelDB returns corrupt bytes without an error
 // (docs/internals/storage.md).
 import zlib from 'node:zlib'
-import { asBuffer } from './row-key.ts'
+import { readUint32 } from './row-key.ts'
 
 export const ROW_CHECKSUM_BYTES = 4
 
@@ -17,6 +17,6 @@ export function appendChecksum(key: Uint8Array, value: Uint8Array): Buffer {
 export function verifyChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array | null {
   if (sealed.length < ROW_CHECKSUM_BYTES) return null
   const value = new Uint8Array(sealed.buffer, sealed.byteOffset, sealed.length - ROW_CHECKSUM_BYTES)
-  const expected = asBuffer(sealed).readUInt32BE(value.length)
+  const expected = readUint32(sealed, value.length)
   return zlib.crc32(value, zlib.crc32(key)) === expected ? value : null
 }

@@ -36,6 +36,12 @@ export function readUint64(bytes: Buffer, offset: number): number {
   return bytes.readUInt32BE(offset) * TWO_TO_32 + bytes.readUInt32BE(offset + 4)
 }
 
+/** Reads a big-endian number. Wrapping the bytes in a `Buffer` for that would take longer than the rest of a row's checks. */
+export function readUint32(bytes: Uint8Array, at: number): number {
+  const low = ((bytes[at + 1] ?? 0) << 16) | ((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0)
+  return (bytes[at] ?? 0) * 0x100_0000 + low
+}
+
 export function rowKey(
   group: number,
   generation: number,
@@ -61,12 +67,11 @@ function inRange(name: string, value: number, max: number): void {
 /** Parses the numeric fields of a row key. Returns null if the key is too short. */
 export function parseKeyPrefix(key: Uint8Array): RowKeyPrefix | null {
   if (key.length < KEY_PREFIX_BYTES) return null
-  const bytes = asBuffer(key)
   return {
-    group: bytes.readUInt32BE(0),
-    generation: readUint64(bytes, 4),
-    kind: bytes.readUInt8(12),
-    slot: bytes.readUInt16BE(13),
+    group: readUint32(key, 0),
+    generation: readUint32(key, 4) * TWO_TO_32 + readUint32(key, 8),
+    kind: key[12] ?? 0,
+    slot: readUint32(key, 11) & SLOT_MAX,
   }
 }
 

@@ -42,6 +42,23 @@ export class RowSnapshot implements StateSnapshot {
     }
   }
 
+  /**
+   * Returns the next `count` rows, or fewer at the end. It asks the engine for all of them at once. Rows that wait for further reads would
+   * outlive the young generation, and keep their buffers until the next full garbage collection.
+   */
+  async take(count: number): Promise<readonly StateRow[]> {
+    const rows: StateRow[] = []
+    while (rows.length < count) {
+      this.#rowsToRead = count - rows.length
+      const ready = await this.peek()
+      if (ready.length === 0) break
+      const taken = ready.slice(0, count - rows.length)
+      rows.push(...taken)
+      this.drop(taken.length)
+    }
+    return rows
+  }
+
   /** Returns the next rows without consuming them, or an empty array at the end. Call `drop` to consume them. */
   async peek(): Promise<readonly StateRow[]> {
     if (this.#buffered.length === 0) await this.#read()

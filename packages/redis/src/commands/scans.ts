@@ -1,28 +1,21 @@
 // Commands that operate on all keys of a database.
-import { QuorateError } from '@quorate/client'
 import {
-  bufferOf,
   CommandError,
   DATABASES,
   EMPTY_BUFFER,
   integerOf,
   keywordOf,
-  OK,
   parseOptions,
   prefixOf,
   type Reply,
   syntaxError,
 } from '@quorate/commands'
 import { databaseOfKey, limits } from '@quorate/protocol'
-import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { Command, Commands, Context, OpenScan } from '../context.ts'
-import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
+import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
-import { nameOf } from '../keyspace/key-read.ts'
 import { type KeyFilter, listNames, reportedSlots } from '../keyspace/list-names.ts'
 
-/** The number of keys that FLUSHDB and FLUSHALL delete per batch. */
-const BATCH = 1_000
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
 const FIRST_SLOTS = 16
@@ -157,41 +150,9 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
 
 const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keywordOf(option))
 
-/**
- * Deletes the keys of all slots, even on the cluster port. A client may not know every node after a restart, and must not get OK while keys
- * remain.
- */
-async function flush(args: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
-  if (!args.every(isFlushMode)) return syntaxError()
-  const { cache, overlay } = context
-  const { database } = context.client
-  const batch: Buffer[] = []
-  let hasStarted = (overlay?.size ?? 0) > 0
-  const clear = async (): Promise<void> => {
-    const results = [...(await cache.delMany(batch.splice(0))).values()]
-    hasStarted ||= results.some((end) => !(end instanceof QuorateError) || end.outcome === 'unknown')
-    for (const end of results) if (typeof end !== 'boolean') throw end
-  }
-  try {
-    for await (const page of cache.scanKeys({ prefix: prefixOf(isAll ? 0 : database), slots: ALL_SLOTS }))
-      for (const { key: stored, kind } of page.keys) {
-        // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
-        // entries had no time to live.
-        if (kind === 'lock' || !(isAll || databaseOfKey(stored) === database)) continue
-        const key = bufferOf(stored)
-        if (overlay?.has(nameOf(key)) !== true && batch.push(key) >= BATCH) await clear()
-      }
-    await clear()
-    return OK
-  } catch (error) {
-    if (hasStarted && error instanceof QuorateError) return partialFailure(failureOf(error))
-    throw error
-  }
-}
-
 const flushCommand = (isAll: boolean): Command => ({
   arguments: [0, 1],
-  run: (given, context) => flush(given, context, isAll),
+  run: (given, context) => (given.every(isFlushMode) ? flushKeys(context, isAll) : syntaxError()),
   databaseWide: (stored, given, database) => [
     FLUSH_KEYS,
     ...stored.filter((key) => given.every(isFlushMode) && (isAll || databaseOfKey(key) === database)),

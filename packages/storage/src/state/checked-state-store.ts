@@ -6,7 +6,7 @@ import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
 import { generationRange, groupRange, rowKey, SYSTEM_GROUP } from './row-key.ts'
-import { appendChecksum, verifyChecksum } from './row-checksum.ts'
+import { appendChecksum, appendChecksumInScratch, verifyChecksum } from './row-checksum.ts'
 import { RowSnapshot } from './row-snapshot.ts'
 import { walkRows } from './row-walk.ts'
 import {
@@ -350,7 +350,7 @@ export class CheckedStateStore implements StateStore {
           assert.fail(`invalid state machine row: kind ${kind}, slot ${slot}`)
         const key = rowKey(group, generation, change)
         if (value === null) batch.del(key)
-        else batch.put(key, appendChecksum(key, value))
+        else batch.put(key, appendChecksumInScratch(key, value))
         sliceBytes += ROW_COST_BYTES + key.length + (value?.length ?? 0)
         if (sliceBytes < SLICE_BYTES) continue
         sliceBytes = 0

@@ -4,6 +4,7 @@ import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { clearTimeout, setTimeout } from 'node:timers'
 import { diskLimitsFor } from '../disk-limits.ts'
+import { type BatchDatabase, LevelBatches } from './level-batches.ts'
 import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './level-database.ts'
 import { endOfTurn, errorCode, checkDatabaseFiles, syncDirectory, verifyTables } from './level-files.ts'
 import { HeldFiles } from './level-held-files.ts'
@@ -60,20 +61,12 @@ const VIEW_READ_BYTES = 64 * 1024
 const READS_IN_FLIGHT_MAX = 4
 
 /** The subset of the ClassicLevel 3 API that this engine uses, with `Uint8Array` keys and values. */
-interface LevelDatabase extends CompactableDatabase {
+interface LevelDatabase extends CompactableDatabase, Omit<BatchDatabase, 'batch'> {
   getMany(
     keys: readonly Uint8Array[],
     options: { snapshot: LevelSnapshot },
   ): Promise<(Uint8Array | undefined)[]>
-  batch(): LevelBatch
   approximateSize(start: Uint8Array, end: Uint8Array): Promise<number>
-}
-
-interface LevelBatch {
-  put(key: Uint8Array, value: Uint8Array): unknown
-  del(key: Uint8Array): unknown
-  write(options: { sync: true }): Promise<void>
-  close(): Promise<void>
 }
 
 /**
@@ -118,6 +111,7 @@ class LevelEngine implements RowEngine {
   readonly #directory: string
   readonly #opened: OpenedDatabase<LevelDatabase>
   readonly #database: LevelDatabase
+  readonly #batches: LevelBatches
   readonly #tableBytes: number
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
   /**
@@ -145,6 +139,7 @@ class LevelEngine implements RowEngine {
     this.#tableBytes = tableBytes
     this.#opened = opened
     this.#database = opened.database
+    this.#batches = new LevelBatches(opened.database)
     this.#writeBuffer = isResizable
       ? new WriteBuffer(WRITE_BUFFER_BYTES_MIN, WRITE_BUFFER_BYTES_MAX, () => this.#flush())
       : null
@@ -179,7 +174,7 @@ class LevelEngine implements RowEngine {
   }
 
   newBatch(): RowBatch {
-    const batch = this.#database.batch()
+    const batch = this.#batches.begin()
     let bytes = 0
     return {
       put: (key, value) => {
@@ -195,7 +190,7 @@ class LevelEngine implements RowEngine {
         // snapshots.
         await this.#outdated
         try {
-          await batch.write({ sync: true })
+          await batch.write()
         } finally {
           this.#written()
         }
@@ -203,7 +198,7 @@ class LevelEngine implements RowEngine {
         await syncDirectory(this.#directory)
         await this.#writeBuffer?.written(bytes)
       },
-      discard: () => batch.close(),
+      discard: async () => batch.discard(),
     }
   }
 

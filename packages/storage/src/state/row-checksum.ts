@@ -9,8 +9,20 @@ export const ROW_CHECKSUM_BYTES = 4
 export function appendChecksum(key: Uint8Array, value: Uint8Array): Buffer {
   const sealed = Buffer.allocUnsafe(value.length + ROW_CHECKSUM_BYTES)
   sealed.set(value, 0)
-  sealed.writeUInt32BE(zlib.crc32(value, zlib.crc32(key)), value.length)
+  sealed.writeUInt32BE(checksumOf(key, value), value.length)
   return sealed
+}
+
+/** Large enough for most rows. */
+const scratch = new Uint8Array(16_384)
+const scratchView = new DataView(scratch.buffer)
+
+/** Like `appendChecksum`, but the result may be valid only until the next call. This spares an allocation for each row of a checkpoint. */
+export function appendChecksumInScratch(key: Uint8Array, value: Uint8Array): Uint8Array {
+  if (value.length + ROW_CHECKSUM_BYTES > scratch.length) return appendChecksum(key, value)
+  scratch.set(value)
+  scratchView.setUint32(value.length, checksumOf(key, value))
+  return scratch.subarray(0, value.length + ROW_CHECKSUM_BYTES)
 }
 
 /** Returns a view of the value without its checksum, or null if the checksum does not match this key and value. */
@@ -18,5 +30,9 @@ export function verifyChecksum(key: Uint8Array, sealed: Uint8Array): Uint8Array 
   if (sealed.length < ROW_CHECKSUM_BYTES) return null
   const value = new Uint8Array(sealed.buffer, sealed.byteOffset, sealed.length - ROW_CHECKSUM_BYTES)
   const expected = readUint32(sealed, value.length)
-  return zlib.crc32(value, zlib.crc32(key)) === expected ? value : null
+  return checksumOf(key, value) === expected ? value : null
+}
+
+function checksumOf(key: Uint8Array, value: Uint8Array): number {
+  return zlib.crc32(value, zlib.crc32(key))
 }

@@ -33,6 +33,7 @@ export interface RowEngine {
 }
 
 export interface RowBatch {
+  /** Copies `value`, so the caller may reuse its memory. */
   put(key: Uint8Array, value: Uint8Array): void
   del(key: Uint8Array): void
   /**

@@ -55,9 +55,10 @@ export interface NodeOptions {
   readonly maxBytes?: number
   /**
    * Bytes of memory for caching entries, shared by the node's shards. Other entries are read from disk. Default: 64 MiB per shard, or less
-   * in a small container. Throws a RangeError if the container is too small for the value.
+   * in a small container. `auto` takes more while the machine has memory to spare, as `quorate serve` does. Throws a RangeError if the
+   * container is too small for the value.
    */
-  readonly memory?: number
+  readonly memory?: number | 'auto'
   /**
    * How long a node may be silent before others replace it, in ms. Above 0, shards are also rebalanced onto new nodes. Use the same value
    * on all nodes. Default 0: replicas move only when you order it.

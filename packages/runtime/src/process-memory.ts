@@ -10,6 +10,8 @@ export interface ProcessMemory {
   readonly isShared: boolean
   /** Resident memory, excluding file-backed pages, which the operating system can reclaim when needed. */
   usedBytes(): number
+  /** The machine's memory that programs can still take without swapping. If this is missing, a node's cache does not grow by itself. */
+  availableBytes?(): number
   /** Schedules a garbage collection, provided that it is expected to take at most 20 ms. */
   collect(): void
 }

@@ -1,7 +1,6 @@
 export { BadStateError } from './rows/bad-state-error.ts'
 export { BrokenInvariantError } from './assert.ts'
 export { ENTRY_OVERHEAD_BYTES, isExpired } from './entries/entry.ts'
-export type { ColdScan } from './eviction/cold-cursor.ts'
 export { type KeySeed, keySeedOf } from './entries/key-hash.ts'
 export type {
   AppliedEntry,
@@ -22,6 +21,9 @@ export type { CopiedEntry, CopiedPage, CopyRequest, CopyStep, CopyTicket } from 
 export type { EntryWalk, ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
 export { isServed, type SlotOwner, type SlotState } from './slots/slot-owner.ts'
 export { awaitsReconciliation } from './slots/slot-steps.ts'
+export { ChunkPool } from './entries/chunk-pool.ts'
+export { EVICTION_SLACK } from './eviction/s3-fifo.ts'
+export type { VictimRequest } from './eviction/victim-batch.ts'
 export { HOT_BYTES_MAX } from './shard-machine.ts'
 export { createShardState, restoreShardState } from './create-shard-state.ts'
 export type {

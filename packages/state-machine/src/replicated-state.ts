@@ -27,7 +27,7 @@ export interface RowScan extends RowKey {
   complete(rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): void
 }
 
-/** Records that the system, rather than a client, removed an entry, which explains a later miss (docs/internals/time.md, "Eviction"). */
+/** Records that the system, rather than a client, removed an entry, which explains a later miss (docs/internals/eviction.md). */
 export interface Removal {
   /** `expired`: the entry reached its deadline. `evicted`: the shard's leader removed it to free space. */
   readonly cause: 'expired' | 'evicted'

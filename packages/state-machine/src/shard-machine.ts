@@ -1,5 +1,5 @@
 // The replicated state machine of a shard. It implements `ReplicatedState` and reads on top of the tables in this package's subfolders.
-import type { Answer, ScanSection, SlotDigest, Victim } from '@quorate/protocol'
+import type { Answer, ScanSection, SlotDigest } from '@quorate/protocol'
 import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
@@ -7,10 +7,12 @@ import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
-import { ColdCursor, type ColdScan } from './eviction/cold-cursor.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
-import { EvictionHand } from './eviction/eviction-hand.ts'
+import { S3Fifo } from './eviction/s3-fifo.ts'
+import { VictimSearch } from './eviction/victim-search.ts'
+import { ShardLoader } from './loading/shard-loader.ts'
+import { ShardCache } from './shard-cache.ts'
 import { hashOf, hashToHex } from './hash.ts'
 import { InMemoryEntries } from './entries/in-memory-entries.ts'
 import { LookedUpKeys } from './entries/looked-up-keys.ts'
@@ -58,8 +60,10 @@ export class ShardMachine implements ShardState {
   readonly #sessions: SessionTable = new SessionTable()
   readonly #known: InMemoryEntries
   readonly #deadlines: DeadlineIndex
-  readonly #hand: EvictionHand
-  readonly #cold: ColdCursor
+  readonly #policy: S3Fifo
+  readonly #loader: ShardLoader
+  readonly cache: ShardCache
+  readonly eviction: VictimSearch
   readonly #reads: PointReads
   readonly #pages: PageReads
   readonly counts: ShardCounts = { ...zeroShardCounts }
@@ -89,11 +93,16 @@ export class ShardMachine implements ShardState {
 
   constructor(group: number, options: ShardStateOptions) {
     this.group = group
-    this.#known = new InMemoryEntries(options.hotBytesMax ?? HOT_BYTES_MAX, options.keySeed ?? noSeed)
+    const { hotBytesMax = HOT_BYTES_MAX, keySeed = noSeed, chunkPool } = options
+    const quota = typeof hotBytesMax === 'number' ? (): number => hotBytesMax : hotBytesMax
+    const policy = new S3Fifo(quota)
+    this.#policy = policy
+    this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)
-    this.#hand = new EvictionHand(this.#known, this.#slots)
-    this.#cold = new ColdCursor(this.#known, this.#slots)
-    this.#reads = new PointReads(this, this.#known, this.#slots, this.counts)
+    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy])
+    this.cache = new ShardCache(this.#known.hot, this.#loader, policy)
+    this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader)
+    this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     this.#pages = new PageReads(this, this.#known.overlay, this.#slots)
   }
 
@@ -167,14 +176,6 @@ export class ShardMachine implements ShardState {
     return this.#known.overlay.bytes + this.#deadlines.bytes
   }
 
-  get hotBytes(): number {
-    return this.#known.hot.bytes
-  }
-
-  shrinkCache(): boolean {
-    return this.#known.hot.shrinkCache()
-  }
-
   get scan(): RowScan | null {
     return this.#scan
   }
@@ -215,18 +216,10 @@ export class ShardMachine implements ShardState {
     return this.#deadlines.lookAhead()
   }
 
-  chooseVictims(bytes: number, count: number): readonly Victim[] | null {
-    return this.#hand.choose(bytes, count)
-  }
-
-  scanCold(): ColdScan | null {
-    return this.#cold.scan()
-  }
-
   prefetch(entry: AppliedEntry): readonly RowKey[] {
     // Discard the result of any earlier prefetch, and allow its entries to be evicted from memory again.
+    if (this.#prepared !== null) this.#known.hot.unpin()
     this.#prepared = null
-    this.#known.hot.unpin()
     const prepared = this.#prepare(entry)
     this.#scan = prepared.scan
     this.#prepared = { entry: prepared, at: this.#appliedIndex }
@@ -277,6 +270,8 @@ export class ShardMachine implements ShardState {
       slots: this.#slots,
       sessions: this.#sessions,
       known: this.#known,
+      loader: this.#loader,
+      policy: this.#policy,
       fetched: prepared.fetched,
       deadlines: this.#deadlines,
       removals,
@@ -305,6 +300,7 @@ export class ShardMachine implements ShardState {
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
     this.#deadlines.trim()
     this.#cacheUnchanged(prepared)
+    this.#known.hot.unpin(entry.payload.length)
     this.#dropReferences()
     return answers
   }
@@ -335,12 +331,10 @@ export class ShardMachine implements ShardState {
   }
 
   #cacheUnchanged({ missing, fetched }: PreparedEntry): void {
-    const { hot } = this.#known
     for (const { name, key, hash } of missing) {
       const known = fetched.get(name)
-      if (known !== undefined && !this.#known.isDirty(key, hash)) hot.insert(key, hash, known)
+      if (known !== undefined) this.#known.cacheRow(key, hash, known)
     }
-    hot.unpin()
   }
 
   beginRead(keys: readonly Uint8Array[], t: number): ReadStep {
@@ -352,7 +346,7 @@ export class ShardMachine implements ShardState {
   }
 
   programRows(): ProgramRows {
-    return new ProgramRows(this, this.#known)
+    return new ProgramRows(this, this.#known, this.#policy)
   }
 
   programSessions(stamp: number): ProgramSessions {
@@ -464,7 +458,7 @@ export class ShardMachine implements ShardState {
     this.#slots.restored()
     this.#sessions.restore(sessionRows)
     this.#deadlines.restore()
-    if (head.entries > 0) this.#known.hot.markPartial()
+    if (head.entries > 0) this.#loader.restored()
     this.#appliedIndex = checkpoint.appliedIndex
     this.#appliedTerm = checkpoint.appliedTerm
     this.#clock = head.clock

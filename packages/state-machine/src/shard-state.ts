@@ -1,8 +1,10 @@
 // The replicated state of a shard, as its host sees it.
-import type { ScanSection, SlotDigest, Victim } from '@quorate/protocol'
+import type { ScanSection, SlotDigest } from '@quorate/protocol'
 import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
-import type { ColdScan } from './eviction/cold-cursor.ts'
+import type { ChunkPool } from './entries/chunk-pool.ts'
+import type { VictimSearch } from './eviction/victim-search.ts'
+import type { ShardCache } from './shard-cache.ts'
 import type { KeySeed } from './entries/key-hash.ts'
 import type { ProgramRows } from './programs/program-rows.ts'
 import type { ProgramSessions } from './programs/program-sessions.ts'
@@ -50,22 +52,10 @@ export interface ShardState extends ReplicatedState {
   readonly slotChange: SlotChange | null
   /** Counters of read hits, read misses, evictions and expiries since this object was created. Not part of the replicated state. */
   readonly counts: Readonly<ShardCounts>
-  /**
-   * Chooses up to `count` in-memory entries to evict, totalling about `bytes`. Each call examines a limited number of entries, so it may
-   * return fewer, and many calls in a row may return an empty list. Returns null once all entries have been examined and none is evictable.
-   */
-  chooseVictims(bytes: number, count: number): readonly Victim[] | null
-  /** The total size of the clean entries cached in memory. Clean entries are also in the store. */
-  readonly hotBytes: number
-  /**
-   * Spends about 1 ms dropping clean entries from memory after `hotBytesMax` has been lowered. Returns true if it dropped any, in which
-   * case it should be called again.
-   */
-  shrinkCache(): boolean
-  /**
-   * Returns a store scan that finds eviction victims that are not in memory. Successive scans cycle through the store in (slot, key) order.
-   */
-  scanCold(): ColdScan | null
+  /** The entries in memory. Not part of the replicated state. */
+  readonly cache: ShardCache
+  /** Chooses entries to evict. Not part of the replicated state. */
+  readonly eviction: Pick<VictimSearch, 'begin' | 'setUsage' | 'beginWarmUp'>
   /**
    * Starts reading up to 1,000 keys at log time `t` (in ms). Returns one of:
    * - the answers, in the order of `keys`;
@@ -133,9 +123,11 @@ export interface ShardStateOptions {
   /**
    * The size limit of the in-memory cache of clean entries. Default: 64 MiB. Does not affect the replicated state.
    *
-   * For a limit that can change, pass a function, which is called on every use. The host must call `shrinkCache` when the limit decreases.
+   * For a limit that can change, pass a function, which is called on every use. The host must call `cache.trim` when the limit decreases.
    */
   readonly hotBytesMax?: number | (() => number)
+  /** Memory that several shards share. The host must call `cache.clear` when it discards such a state. */
+  readonly chunkPool?: ChunkPool
   /**
    * The process's secret seed for the in-memory hash tables. Default: all zeros. A host that accepts keys from clients should pass a random
    * seed. Does not affect the replicated state.

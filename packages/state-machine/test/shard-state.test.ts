@@ -48,7 +48,7 @@ describe('the state of a shard', () => {
           canonicals.set(hash, canonical)
         }
       }),
-      { numRuns: 60 },
+      { numRuns: 75 },
     )
     expect(hashes.size).toBeGreaterThan(400)
   })

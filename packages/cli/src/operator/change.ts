@@ -134,7 +134,7 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
 
 /**
  * Describes how much a lower size limit will evict. Only the byte count is reliable: the forecast's entry count and duration assume
- * average-sized entries, but the least recently used entries may be much smaller or larger.
+ * average-sized entries, but the least used entries may be much smaller or larger.
  */
 function explainLimit({ forecast }: ClusterView): string[] {
   if (forecast === undefined) return []

@@ -268,7 +268,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'memory',
     flags: '--memory <size>',
     description:
-      'memory for entries on this node, for example 2GiB (default: 64MiB per shard, less in a small container)',
+      'memory for entries on this node, for example 2GiB (default: as much as the machine or container can spare)',
     variable: 'QUORATE_MEMORY',
     parse: parseMemory,
   },

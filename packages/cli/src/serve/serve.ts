@@ -58,7 +58,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
     ...(flags.labels === undefined ? {} : { labels: flags.labels }),
     ...(shards === undefined ? {} : { shards }),
     ...(maxBytes === undefined ? {} : { maxBytes }),
-    ...(memory === undefined ? {} : { memory }),
+    memory: memory ?? 'auto',
     allowOrigins: flags.allowOrigin ?? [],
     ...(replaceAfter === undefined ? {} : { replaceAfter }),
     redisNotify: flags.redisNotify ?? '',

@@ -22,7 +22,7 @@ const POLL_MS = 100
 const PROGRESS_MS = 10_000
 const MIB = 1_048_576
 /**
- * The bytes charged per entry in addition to its key and value: a fixed overhead of 64 (docs/internals/time.md, "Eviction"), plus 1 for the
+ * The bytes charged per entry in addition to its key and value: a fixed overhead of 64 (docs/internals/eviction.md), plus 1 for the
  * value's tag.
  */
 const ENTRY_OVERHEAD_BYTES = 64 + 1

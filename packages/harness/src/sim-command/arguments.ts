@@ -28,7 +28,8 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --seeds A..B      runs a range of seeds and prints a summary
   --time T          simulated seconds of load and faults in every run (default 60)
   --shards S        number of shards in every run (default: half of the seeds have 4, the others 1 to 64)
-  --cache           every run evicts and loads through getOrSet (default: a third of the runs evict, and half use getOrSet)
+  --cache           every run evicts, has little memory and loads through getOrSet
+                    (default: a third of the runs evict, a third have little memory, and half use getOrSet)
   --moves           nodes occasionally restart at different addresses, usually all at once (default: off)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: half of the runs self-heal)
   --slot-moves      operators open and retire shards, and move slots back and forth (default: off)

@@ -105,12 +105,21 @@ const PAGE_BYTES = [96, 128, 256]
 /** The memory limits to choose from. With a limit of 1 byte, every row must be fetched again after each checkpoint. */
 const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]
 
+/** Without programs, this part of the runs has little memory. With `cache`, all have. */
+const LITTLE_MEMORY_PROBABILITY = 1 / 3
+/** The range of a shard's memory in such a run: from nothing, over an index of cold keys alone, to more than all entries need. */
+const SHARD_MEMORY_BYTES = [100, 30_000] as const
+
 /** One run in ten has tiny limits, so that it hits boundary cases constantly. */
 const TINY_PROBABILITY = 0.1
 
 /** Generates a run's plan from its seed. Settings that `overrides` does not mention get the same values as without overrides. */
 export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
-  const drawn = withPrograms(drawPlan(new SeededRandom(seed, 'plan'), overrides), seed, overrides)
+  const drawn = withPrograms(
+    withMemory(drawPlan(new SeededRandom(seed, 'plan'), overrides), seed, overrides),
+    seed,
+    overrides,
+  )
   const sized = overrides.shards === undefined ? drawn : withShards(drawn, overrides.shards)
   const plan =
     overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
@@ -182,6 +191,14 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     : plan.settings
   const drawn = { ...plan, settings, shards, maxBytes }
   return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
+}
+
+/** Returns the plan with so little memory that entries move between memory and the store, if the seed draws that. */
+function withMemory(plan: RunPlan, seed: number, { cache = false }: RunOverrides): RunPlan {
+  const random = new SeededRandom(seed, 'memory')
+  if (!random.chance(LITTLE_MEMORY_PROBABILITY) && !cache) return plan
+  const [least, most] = SHARD_MEMORY_BYTES
+  return { ...plan, memory: Math.ceil(plan.shards * least * (most / least) ** random.next()) }
 }
 
 /** Returns the plan with tiny pages and little memory, if a requested workload runs programs. */

@@ -5,10 +5,14 @@ import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../replic
 
 const MIB = 1_048_576
 
-/** Throws a RangeError if there is not enough memory to cache `requestedBytes` of entries. If `memory` is undefined, there is no limit. */
-export function resolveMemorySizes(memory: ProcessMemory | undefined, requestedBytes?: number): MemorySizes {
+/** Throws a RangeError if there is not enough memory to cache `requested` bytes of entries. If `memory` is undefined, there is no limit. */
+export function resolveMemorySizes(
+  memory: ProcessMemory | undefined,
+  requested?: number | 'auto',
+): MemorySizes {
+  const requestedBytes = requested === 'auto' ? undefined : requested
   if (requestedBytes !== undefined && !(Number.isSafeInteger(requestedBytes) && requestedBytes > 0))
-    throw new RangeError(`memory must be a positive integer (bytes), got ${requestedBytes}`)
+    throw new RangeError(`memory must be a positive integer (bytes) or 'auto', got ${requestedBytes}`)
   if (memory === undefined) return memorySizes(Infinity, requestedBytes)
   const available = availableBytes(memory)
   const needed = baseBytes(memory.isShared) + neededBytes(requestedBytes)
@@ -16,7 +20,7 @@ export function resolveMemorySizes(memory: ProcessMemory | undefined, requestedB
     throw new RangeError(
       `keeping ${inMebibytes(requestedBytes)} of entries in memory needs ${inMebibytes(needed)} in total, but ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
     )
-  return memorySizes(available - baseBytes(memory.isShared), requestedBytes)
+  return memorySizes(available - baseBytes(memory.isShared), requested)
 }
 
 /** Returns a warning if the available memory is below a node's minimum, or null otherwise. */

@@ -276,6 +276,7 @@ export class NodeDeps implements NodeContext {
     this.copies.tick()
     this.slotMover.tick()
     this.#announcer.tick()
+    this.replicas.tick()
     this.#idleGc.tick()
     this.eligibility.shedLeadership()
     // This must come after everything that steps replicas, so that no heartbeat is sent for a leader that has just stepped down.

@@ -7,8 +7,8 @@ export function memoryStatus({ processMemory, memory, replicas }: NodeDeps): Mem
   return {
     limitBytes: processMemory?.containerBytes ?? null,
     usedBytes: processMemory?.usedBytes() ?? null,
-    entryBytes: shards.reduce((sum, { state }) => sum + state.hotBytes, 0),
-    entryBytesMax: shards.length * memory.shardEntryBytes(),
+    entryBytes: shards.reduce((sum, { state }) => sum + state.cache.bytes, 0),
+    entryBytesMax: memory.quotas.totalBytes,
     changedBytes: memory.bytes,
   }
 }

@@ -1,4 +1,4 @@
-// Computes a shard's quota of the cluster's size limit (docs/internals/time.md, "Eviction").
+// Computes a shard's quota of the cluster's size limit (docs/internals/eviction.md).
 import { limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'

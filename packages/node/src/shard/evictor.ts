@@ -1,5 +1,5 @@
 /**
- * Keeps a shard within its size limit (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits together with all
+ * Keeps a shard within its size limit (docs/internals/eviction.md). The leader admits a write only if it fits together with all
  * writes in flight, and proposes evictions as soon as the shard exceeds the limit. Apply never checks the limit.
  */
 import {
@@ -12,7 +12,12 @@ import {
   type Victim,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate/state-machine'
+import {
+  ENTRY_OVERHEAD_BYTES,
+  EVICTION_SLACK,
+  type ShardState,
+  type ShardStats,
+} from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
@@ -23,9 +28,9 @@ import type { Rejection } from '../base/overloads.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import { PINNED_FRACTION, ShrinkThrottle } from './shrink-throttle.ts'
-import { VictimSource } from './victim-source.ts'
+import { findVictims } from './find-victims.ts'
 
-/** Delay before continuing an unfinished search for victims. The search may first have to clear the recently-used mark of every entry. */
+/** Delay before continuing an unfinished search for victims. The search may first have to lower the use counter of every entry. */
 export const EVICT_RETRY_MS = 1
 /** Delay before retrying when nothing could be evicted. */
 export const EVICT_IDLE_MS = 100
@@ -44,10 +49,8 @@ const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROW
  */
 const LOCK_RESERVE_FRACTION = 0.05
 
-/**
- * Eviction starts above the limit and continues until the shard is this fraction below it, so that not every write triggers an eviction.
- */
-const SLACK = 1 / 32
+/** This far above the limit, eviction is falling behind, and writes would soon be refused. */
+const URGENT_EXCESS = 1 / 16
 /**
  * `replace` commands may grow the pinned entries up to this fraction of the shard's limit. They need a separate bound because, when it
  * admits a `replace`, the leader does not know whether the entry is pinned.
@@ -93,12 +96,12 @@ interface Reservation {
 type SlotGrowth = readonly [slot: number, bytes: number]
 
 const noSlots: readonly SlotGrowth[] = []
+const noEntries = { keys: 0, bytes: 0 }
 
 export class Evictor {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
   readonly #propose: () => void
-  readonly #victims: VictimSource
   readonly #databases: DatabaseQuotas
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
@@ -135,7 +138,6 @@ export class Evictor {
     this.#host = host
     this.#replica = replica
     this.#propose = propose
-    this.#victims = new VictimSource(host, replica)
     this.#databases = new DatabaseQuotas(host.map, replica)
   }
 
@@ -145,7 +147,10 @@ export class Evictor {
       this.#termStart = Number.POSITIVE_INFINITY
       this.#neededBytes = 0
       this.#shrinkThrottle.end()
-    } else if (this.#termStart === Number.POSITIVE_INFINITY) this.#termStart = raft.lastIndex
+    } else if (this.#termStart === Number.POSITIVE_INFINITY) {
+      this.#termStart = raft.lastIndex
+      this.#state.eviction.beginWarmUp()
+    }
     this.maybeEvict()
   }
 
@@ -241,7 +246,10 @@ export class Evictor {
 
   /** Evicts entries if necessary. Called when log entries are applied, the role changes or a write is refused. */
   maybeEvict(): void {
-    if (this.#limit === 0) return this.#shrinkThrottle.end()
+    const limit = this.#limit
+    const { keys, bytes } = limit === 0 ? noEntries : this.#stats
+    this.#state.eviction.setUsage({ keys, bytes, limit, isLeader: this.#replica.isLeader })
+    if (limit === 0) return this.#shrinkThrottle.end()
     if (!this.#leads) return this.stop()
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
@@ -254,7 +262,10 @@ export class Evictor {
       removalBatchSize(this.#state.stats, fixed.evictEntries),
       Math.ceil(excess / averageBytes),
     )
-    this.#victims.choose(excess, count, (victims) => this.#evict(victims && this.#skipTracked(victims)))
+    const isUrgent = this.#neededBytes > 0 || bytes > limit * (1 + URGENT_EXCESS)
+    findVictims(this.#host, this.#replica, { bytes: excess, count, isUrgent }, (victims) =>
+      this.#evict(victims && this.#skipTracked(victims)),
+    )
   }
 
   stop(): void {
@@ -298,7 +309,7 @@ export class Evictor {
     if (refused <= 0) this.#neededBytes = 0
     const above = Math.max(bytes - limit, refused)
     if (above <= 0) return 0
-    return Math.min(above + limit * SLACK, bytes - pinnedBytes)
+    return Math.min(above + limit * EVICTION_SLACK, bytes - pinnedBytes)
   }
 
   /** Skips the victims that near caches hold. Near cache hits never reach this node, so the hottest entries would appear unused. */

@@ -103,13 +103,16 @@ it('a new leader admits no write until it has applied its inherited log entries,
 it('the evictor polls again at once while the eviction hand has more entries to check, and rarely afterwards', async () => {
   const delays: number[] = []
   const due: (() => void)[] = []
-  // The hand has to clear every mark first, 2,048 at a look.
+  // The hand has to lower every counter first, a few thousand in each search.
   const given: (readonly Victim[] | null)[] = Array.from({ length: 5_000 }, () => [])
   const state = {
     stats: { bytes: 2 * BYTES_MAX, pinnedBytes: 0, keys: 10 },
     appliedIndex: 0,
-    chooseVictims: () => given.shift() ?? null,
-    scanCold: () => null,
+    eviction: {
+      begin: () => ({ type: 'victims', victims: given.shift() ?? null }),
+      setUsage: () => {},
+      beginWarmUp: () => {},
+    },
   }
   const raft = { servesReads: true, lastIndex: 0 }
   const replica = { group: 1, condition: 'live', isLeader: true, raft, state }
@@ -143,8 +146,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()
   }
-  // The hand looks in memory, then in the store, then pauses.
-  expect(new Set(delays.slice(-2))).toEqual(new Set([EVICT_RETRY_MS, EVICT_IDLE_MS]))
+  expect(delays.slice(-2)).toEqual([EVICT_IDLE_MS, EVICT_IDLE_MS])
 })
 
 it('a shard that has grown beyond its limit still accepts writes when the limit is lowered again', () => {

@@ -340,6 +340,7 @@ describe('the limit', () => {
     for (const machine of cluster.machines) machine.crash({ powerLoss: true })
     for (const machine of cluster.machines)
       machine.start({
+        memory: 1,
         removed: (_, some) => {
           for (const { key, removedVersion } of some) world.evicted.add(`${textOf(key)}#${removedVersion}`)
         },
@@ -351,8 +352,9 @@ describe('the limit', () => {
     await cluster.wait(next.open())
     await flood(world, next, named(60, 1_000))
     expect(leader.shard(1)?.evictions).toBeGreaterThan(before)
-    // The new entries are in memory; nobody has used the old ones since the restart.
-    for (const name of named(60, 1_000)) expect(valueIn(await cluster.wait(next.get(name)))).not.toBeNull()
+    // Nothing has been read, so the small queue holds the newest entries, and evicts the ones before them.
+    expect([...world.evicted].filter((name) => name < 'key-001000').length).toBeGreaterThan(before)
+    for (const name of named(5, 1_055)) expect(valueIn(await cluster.wait(next.get(name)))).not.toBeNull()
     await nothingIsLost(world)
   })
 })

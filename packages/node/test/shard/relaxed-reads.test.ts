@@ -54,6 +54,7 @@ function shardOf(world: World): Shard {
       return world.clock
     },
     earliestDeadline: null,
+    eviction: { setUsage: () => {} },
     beginRead: (_: unknown, t: number): ReadStep =>
       world.fetching === null ? world.evaluate(t) : { type: 'fetch', ticket: {} as never, rows: [] },
     completeRead: (): ReadStep => world.evaluate(world.clock),

@@ -90,11 +90,11 @@ export class ProgramWorld {
     this.client.session = session ?? this.client.session
   }
 
-  /** Restarts all nodes after a checkpoint, so that no entry is in memory. */
+  /** Restarts all nodes after a checkpoint, with so little memory that they load no entry. */
   async restart(): Promise<void> {
     await this.cluster.run(1_100)
     for (const machine of this.cluster.machines) machine.crash({ powerLoss: false })
-    this.cluster.start(this.#options)
+    this.cluster.start({ ...this.#options, memory: 1 })
     await this.connect()
   }
 

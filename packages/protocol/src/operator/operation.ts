@@ -117,7 +117,7 @@ export interface LimitForecast {
   readonly maxBytesLeast: number
   /** Estimate of the bytes to evict. */
   readonly bytes: number
-  /** Estimate of the entries to evict, assuming average size. Many more are evicted if the least recently used are small. */
+  /** Estimate of the entries to evict, assuming average size. Many more are evicted if the least used are small. */
   readonly entries: number
   /** Estimate of how long the evictions take, for entries of average size. */
   readonly ms: number

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { totalmem } from 'node:os'
+import { freemem, totalmem } from 'node:os'
 import process from 'node:process'
 import type { ProcessMemory } from '../process-memory.ts'
 import { findCgroupLimit } from './cgroup-limit.ts'
@@ -20,6 +20,8 @@ export function createRealProcessMemory(): ProcessMemory {
     },
     isShared: process.platform !== 'linux' || process.env['MALLOC_ARENA_MAX'] !== undefined,
     usedBytes: () => anonymousBytes() ?? process.memoryUsage.rss(),
+    // On Linux this is `MemAvailable`, which includes the page cache. Elsewhere it may count only unused pages.
+    availableBytes: freemem,
     collect,
   }
 }

@@ -2,6 +2,9 @@
 import { isCollectionHead, isCollectionKey } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
+import type { S3Fifo } from '../eviction/s3-fifo.ts'
+import type { ShardLoader } from '../loading/shard-loader.ts'
+import { contentOf } from '../entries/entry-content.ts'
 import { type Entry, entryBytes, type MaybeEntry, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
@@ -26,6 +29,8 @@ export interface ApplyContext {
   readonly slots: SlotTable
   readonly sessions: SessionTable
   readonly known: InMemoryEntries
+  readonly loader: ShardLoader
+  readonly policy: S3Fifo
   /** The entries fetched from the store for keys that are not in memory, by key name. */
   readonly fetched: ReadonlyMap<string, MaybeEntry>
   readonly deadlines: DeadlineIndex
@@ -56,15 +61,20 @@ export interface HashedKey {
  */
 export function getEntry({ key, hash, slot }: HashedKey, context: ApplyContext): MaybeEntry {
   const inMemory = context.known.find(key, hash)
-  return inMemory === undefined ? storedEntry(key, slot, context) : inMemory
+  return inMemory === undefined ? storedEntry(key, hash, slot, context) : inMemory
 }
 
 /**
  * Returns the stored entry for a key that is not in memory. `prefetch` has already fetched every such key that the store could contain, and
  * no key has dropped out of memory since.
  */
-export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: ApplyContext): MaybeEntry {
-  if (known.hot.holdsAll) return null
+export function storedEntry(
+  key: Uint8Array,
+  hash: number,
+  slot: number,
+  { known, fetched }: ApplyContext,
+): MaybeEntry {
+  if (!known.mayBeCold(hash)) return null
   const entry = fetched.get(keyName(key))
   assert(entry !== undefined, `a key of slot ${slot} was not fetched`)
   return entry
@@ -97,7 +107,24 @@ export function putEntry(
   const [deadlineBefore, deadlineAfter] = [before?.deadline ?? 0, after?.deadline ?? 0]
   if (deadlineBefore !== deadlineAfter)
     context.deadlines.replace(keyName(key), deadlineBefore, deadlineAfter, context.slots.isServed(slot))
+  if (before !== null) context.known.beforeReplace(key, 0, key.length, hash, entryBytes(key, before))
+  if ((before === null) !== (after === null))
+    context.loader.countEntry(key, 0, key.length, after === null ? -1 : 1)
+  informPolicy(key, hash, before, after, context.policy)
   const { active } = context.known.overlay
   const ref = active.putEntry(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
+}
+
+function informPolicy(
+  key: Uint8Array,
+  hash: number,
+  before: MaybeEntry,
+  after: MaybeEntry,
+  policy: S3Fifo,
+): void {
+  if (after === null) policy.forget(hash)
+  else if (before !== null && contentOf(before.value) === 'value') policy.used(hash)
+  else if (!after.pinned)
+    policy.inserted(key, 0, key.length, hash, after.version, entryBytes(key, after), before !== null)
 }

@@ -3,10 +3,10 @@
  * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
 import { type CommandCursor, commandCondition, isCollectionHead, isCollectionKey } from '@quorate/protocol'
-import { type ApplyContext, getEntry, storedEntry } from './apply-context.ts'
+import { type ApplyContext, storedEntry } from './apply-context.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
-import { contentOf, TAGGED_PLACEHOLDER_BYTES } from './entry-change.ts'
+import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
 import { deadlineAfter } from './execute.ts'
 import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
@@ -15,6 +15,7 @@ import { keyName } from '../entries/key-name.ts'
 const before = {
   exists: false,
   isHead: false,
+  isPlaceholder: false,
   version: 0,
   deadline: 0,
   pinned: false,
@@ -42,7 +43,7 @@ export function applySet(
   if (activeRef !== 0) loadFromRecord(active, activeRef)
   else {
     const { table, ref } = known.locate(bytes, keyAt, keyLength, hash)
-    if (ref === 0) loadFromStore(cursor, slot, context)
+    if (ref === 0) loadFromStore(cursor, hash, slot, context)
     else loadFromRecord(table, ref)
     if (table === active) activeRef = ref
   }
@@ -52,7 +53,9 @@ export function applySet(
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
   const { exists, low, high } = before
   // Report the change before calling `put`, which may overwrite the old value.
-  if (context.changes !== null) reportSet(cursor, hash, slot, deadline, context)
+  if (context.changes !== null) reportSet(cursor, slot, deadline, context)
+  if (exists && activeRef === 0)
+    known.beforeReplace(bytes, keyAt, keyLength, hash, keyLength + before.valueLength + ENTRY_OVERHEAD_BYTES)
   const after = active.put(
     activeRef,
     bytes,
@@ -67,6 +70,10 @@ export function applySet(
     pins,
   )
   if (exists) active.records.setVisited(after, true)
+  else context.loader.countEntry(bytes, keyAt, keyLength, 1)
+  if (exists && !before.isPlaceholder) context.policy.used(hash)
+  else if (!pins)
+    context.policy.inserted(bytes, keyAt, keyLength, hash, version, active.records.entryBytes(after), exists)
   context.slots.replace(
     slot,
     exists ? 0 : 1,
@@ -88,18 +95,11 @@ export function applySet(
   return true
 }
 
-function reportSet(
-  cursor: CommandCursor,
-  hash: number,
-  slot: number,
-  deadline: number,
-  context: ApplyContext,
-): void {
+function reportSet(cursor: CommandCursor, slot: number, deadline: number, context: ApplyContext): void {
   const { bytes, keyAt, keyLength, valueAt, valueLength } = cursor
   const key = bytes.subarray(keyAt, keyAt + keyLength)
   const value = bytes.subarray(valueAt, valueAt + valueLength)
-  const old = before.valueLength === TAGGED_PLACEHOLDER_BYTES ? getEntry({ key, hash, slot }, context) : null
-  const content = old === null ? 'value' : contentOf(old.value)
+  const content = before.isPlaceholder ? 'placeholder' : 'value'
   context.changes?.push({
     kind: 'set',
     key,
@@ -116,21 +116,27 @@ function reportSet(
 
 function loadFromRecord({ records }: EntryTable, ref: number): void {
   const valueAt = records.readHeader(ref, before)
-  before.isHead = isCollectionHead(records.chunk(ref).bytes, valueAt + 1, before.valueLength - 1)
+  const { bytes } = records.chunk(ref)
+  before.isHead = isCollectionHead(bytes, valueAt + 1, before.valueLength - 1)
+  before.isPlaceholder =
+    before.valueLength === TAGGED_PLACEHOLDER_BYTES &&
+    contentOf(bytes.subarray(valueAt, valueAt + before.valueLength)) === 'placeholder'
 }
 
 function loadFromStore(
   { bytes, keyAt, keyLength }: CommandCursor,
+  hash: number,
   slot: number,
   context: ApplyContext,
 ): void {
-  const entry = storedEntry(bytes.subarray(keyAt, keyAt + keyLength), slot, context)
+  const entry = storedEntry(bytes.subarray(keyAt, keyAt + keyLength), hash, slot, context)
   before.exists = entry !== null
   before.version = entry?.version ?? 0
   before.deadline = entry?.deadline ?? 0
   before.pinned = entry?.pinned ?? false
   before.valueLength = entry?.value.length ?? 0
   before.isHead = entry !== null && isCollectionHead(entry.value, 1)
+  before.isPlaceholder = entry !== null && contentOf(entry.value) === 'placeholder'
   before.low = (entry?.low ?? 0) | 0
   before.high = (entry?.high ?? 0) | 0
 }

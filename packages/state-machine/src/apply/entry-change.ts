@@ -1,15 +1,9 @@
 // Reports the changes that a log entry made, for watchers and keyspace notifications. The report is built only if the host requests it.
-import { isCollectionKey, isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
+import { isCollectionKey } from '@quorate/protocol'
+import { contentOf } from '../entries/entry-content.ts'
 import type { MaybeEntry } from '../entries/entry.ts'
-import type { EntryChange, EntryContent } from '../replicated-state.ts'
+import type { EntryChange } from '../replicated-state.ts'
 import type { ApplyContext, HashedKey } from './apply-context.ts'
-
-/** The length of a placeholder, including its type tag. Values of any other length can be ruled out without reading them. */
-export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
-
-/** Distinguishes a user's value from a placeholder. `value` starts with its type tag. */
-export const contentOf = (value: Uint8Array): EntryContent =>
-  value.length === TAGGED_PLACEHOLDER_BYTES && isPlaceholder(value.subarray(1)) ? 'placeholder' : 'value'
 
 /**
  * Reports the change that was just made, whose version is `context.lastVersion`. `firstVersion` is the version of the first change in the

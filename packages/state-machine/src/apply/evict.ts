@@ -1,4 +1,4 @@
-// Evicts the entries that the leader chose (docs/internals/time.md, "Eviction"). An entry is removed only if its version has not changed
+// Evicts the entries that the leader chose (docs/internals/eviction.md). An entry is removed only if its version has not changed
 // since it was chosen, so that a newer write survives.
 import { slotOf, type Victim } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
@@ -22,6 +22,7 @@ export function evict(victims: readonly Victim[], context: ApplyContext): void {
       key: key.slice(),
     })
     putEntry(hashedKey, before, null, context)
+    context.policy.evicted(hashedKey.hash, version)
     reportChange('evicted', hashedKey, before, null, context)
   }
 }

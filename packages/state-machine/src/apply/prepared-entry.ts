@@ -214,7 +214,7 @@ class PayloadScanner {
 
   noteIfMissing(bytes: Uint8Array, at: number, length: number, hash: number): void {
     const { known } = this.#state
-    if (known.hot.holdsAll || known.locate(bytes, at, length, hash).ref !== 0) return
+    if (!known.mayBeCold(hash) || known.locate(bytes, at, length, hash).ref !== 0) return
     const key = bytes.subarray(at, at + length)
     const name = keyName(key)
     this.#missing ??= new Map()

@@ -1,10 +1,11 @@
 /**
- * A hash table of entries that allocates no object per entry (docs/internals/sessions.md, "Memory"). It consists of an arena of records and
+ * A hash table of entries that allocates no object per entry (docs/internals/memory.md). It consists of an arena of records and
  * an index into the arena. A new value overwrites the old value in place if it fits. Therefore a frozen table must not be modified while a
  * checkpoint reads it, and all reads return copies.
  */
 import { ownedCopy } from '@quorate/protocol'
-import { type Entry, type MaybeEntry, PIN_HASHED } from './entry.ts'
+import type { ChunkPool } from './chunk-pool.ts'
+import { type Entry, type EntryFields, type MaybeEntry, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
 import { RecordIndex } from './record-index.ts'
@@ -13,13 +14,15 @@ const lanes: Lanes = { low: 0, high: 0 }
 
 export class EntryTable {
   /** Stores the records, and provides the accessors for their fields. */
-  readonly records: RecordArena = new RecordArena()
+  readonly records: RecordArena
   readonly #index: RecordIndex = new RecordIndex()
   #count = 0
   #bytes = 0
-  #appendedBytes = 0
-  /** The record that `dropOldest` dropped most recently, or 0 if it has dropped nothing. */
-  #dropped = 0
+  #deadBytes = 0
+
+  constructor(pool: ChunkPool | null = null) {
+    this.records = new RecordArena(pool)
+  }
 
   /** The number of keys, including keys recorded as absent. */
   get count(): number {
@@ -34,9 +37,13 @@ export class EntryTable {
     return this.#bytes
   }
 
-  /** The total size of all records ever appended. */
-  get appendedBytes(): number {
-    return this.#appendedBytes
+  /** The part of `bytes` that superseded and removed records use. */
+  get deadBytes(): number {
+    return this.#deadBytes
+  }
+
+  get liveBytes(): number {
+    return this.#bytes - this.#deadBytes
   }
 
   /**
@@ -94,7 +101,7 @@ export class EntryTable {
   }
 
   /** Stores an `Entry` object, or marks the key as absent, and returns the record. */
-  putEntry(key: Uint8Array, hash: number, known: MaybeEntry): number {
+  putEntry(key: Uint8Array, hash: number, known: EntryFields | null): number {
     const before = this.find(key, 0, key.length, hash)
     if (known === null) return this.putAbsent(before, key, 0, key.length, hash)
     const { value, version, deadline, pinned } = known
@@ -102,28 +109,61 @@ export class EntryTable {
     return this.put(before, key, 0, key.length, hash, source, 0, value.length, version, deadline, pinned)
   }
 
-  /** Copies a record from another table into this table. */
-  putRecord(other: EntryTable, ref: number): void {
-    const { records } = other
-    const from = records.chunk(ref)
-    const [keyAt, keyLength, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
-    const before = this.find(from.bytes, keyAt, keyLength, hash)
-    if (records.isAbsent(ref)) {
-      this.putAbsent(before, from.bytes, keyAt, keyLength, hash)
-      return
-    }
-    const valueLength = records.valueLength(ref)
-    // An entry that was deleted and then recreated gets a new record at the end. Eviction judges age by position, and would treat a reused
-    // record as old.
-    const forceAppend = before !== 0 && this.records.isAbsent(before)
-    const to = this.#allocateRecord(before, from.bytes, keyAt, keyLength, hash, valueLength, forceAppend)
-    const valueAt = records.valueAt(ref)
-    const value = from.bytes.subarray(valueAt, valueAt + valueLength)
-    this.records.chunk(to).bytes.set(value, this.records.valueAt(to))
-    const [version, deadline] = [records.version(ref), records.deadline(ref)]
-    const [low, high] = [records.low(ref), records.high(ref)]
-    this.records.fill(to, valueLength, version, deadline, low, high, records.isPinned(ref))
-    this.records.setVisited(to, records.isVisited(ref))
+  /** Applies a record of a newer table to this table: copies an entry, or removes a key that the record marks as absent. */
+  merge({ records: from }: EntryTable, ref: number): void {
+    const { bytes } = from.chunk(ref)
+    const [at, length, hash] = [from.keyAt(ref), from.keyLength(ref), from.keyHash(ref)]
+    const before = this.find(bytes, at, length, hash)
+    const valueLength = from.valueLength(ref)
+    const unused = before === 0 ? -1 : this.records.capacity(before) - valueLength
+    // A record may stay for a long time, so it is reused only if the value nearly fills it.
+    if (!from.isAbsent(ref) && unused >= 0 && unused * 8 <= valueLength) return this.#copy(from, ref, before)
+    if (before !== 0) this.remove(before)
+    if (!from.isAbsent(ref))
+      this.#copy(from, ref, this.#allocateRecord(0, bytes, at, length, hash, valueLength))
+  }
+
+  /** Moves a record to the end of the table. */
+  move(ref: number): void {
+    const { records } = this
+    const hash = records.keyHash(ref)
+    const { bytes } = records.chunk(ref)
+    const to = this.#append(bytes, records.keyAt(ref), records.keyLength(ref), hash, records.valueLength(ref))
+    if (records.isAbsent(ref)) records.fillAbsent(to)
+    else this.#copy(records, ref, to)
+    this.#index.replace(hash, ref, to)
+    this.#supersede(ref)
+  }
+
+  #copy(from: RecordArena, ref: number, to: number): void {
+    const { records } = this
+    const [at, length] = [from.valueAt(ref), from.valueLength(ref)]
+    records.chunk(to).bytes.set(from.chunk(ref).bytes.subarray(at, at + length), records.valueAt(to))
+    records.fill(
+      to,
+      length,
+      from.version(ref),
+      from.deadline(ref),
+      from.low(ref),
+      from.high(ref),
+      from.isPinned(ref),
+    )
+    if (from.isVisited(ref)) records.setVisited(to, true)
+  }
+
+  /** Forgets a record's key. Unless the record is large, its memory stays in use until `freeChunk`. */
+  remove(ref: number): void {
+    this.#index.remove(this.records.keyHash(ref), ref)
+    this.#count -= 1
+    this.#supersede(ref)
+  }
+
+  /** Frees the sealed chunk of `ref`, all of whose records are dead. */
+  freeChunk(ref: number): void {
+    const { deadBytes } = this.records.chunk(ref)
+    this.#bytes -= deadBytes
+    this.#deadBytes -= deadBytes
+    this.records.freeChunk(ref)
   }
 
   /** Returns a copy of the entry. */
@@ -139,6 +179,19 @@ export class EntryTable {
       high: records.high(ref) >>> 0,
     }
     return entry
+  }
+
+  /** Returns the entry of a record that is not absent. Its value is a view, which is valid until the table changes. */
+  view(ref: number): EntryFields {
+    const { records } = this
+    const at = records.valueAt(ref)
+    const value = records.chunk(ref).bytes.subarray(at, at + records.valueLength(ref))
+    return {
+      value,
+      version: records.version(ref),
+      deadline: records.deadline(ref),
+      pinned: records.isPinned(ref),
+    }
   }
 
   /** Returns a copy of the tagged value. */
@@ -162,25 +215,6 @@ export class EntryTable {
     return next
   }
 
-  /** The record that `dropOldest` will drop next, even if it is superseded. 0 if the table is empty. */
-  get oldest(): number {
-    return this.records.next(this.#dropped)
-  }
-
-  /**
-   * Drops the oldest record, so that lookups no longer find it. Its memory is released when its whole chunk is freed. Returns false if the
-   * table is empty.
-   */
-  dropOldest(): boolean {
-    const { records, oldest } = this
-    if (oldest === 0) return false
-    this.#bytes -= records.countedBytes(oldest)
-    if (!records.isSuperseded(oldest)) this.#count -= 1
-    records.drop(oldest)
-    this.#dropped = oldest
-    return true
-  }
-
   #allocateRecord(
     before: number,
     bytes: Uint8Array,
@@ -188,7 +222,6 @@ export class EntryTable {
     length: number,
     hash: number,
     valueLength: number,
-    forceAppend = false,
   ): number {
     if (before === 0) {
       const ref = this.#append(bytes, at, length, hash, valueLength)
@@ -200,22 +233,24 @@ export class EntryTable {
     const capacity = records.capacity(before)
     const isOwn = records.hasOwnChunk(before)
     // Reuse the record if the value fits, unless that would leave a large record less than half full.
-    if (!forceAppend && valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
+    if (valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
     // Grow the capacity by half, so that the superseded records of a steadily growing value waste at most a few times its size.
-    const newCapacity =
-      isOwn || forceAppend ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
-    const counted = records.countedBytes(before)
+    const newCapacity = isOwn ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
     const ref = this.#append(bytes, at, length, hash, newCapacity)
     this.#index.replace(hash, before, ref)
-    if (records.supersede(before)) this.#bytes -= counted
+    this.#supersede(before)
     return ref
+  }
+
+  #supersede(ref: number): void {
+    const counted = this.records.countedBytes(ref)
+    if (this.records.supersede(ref)) this.#bytes -= counted
+    else this.#deadBytes += counted
   }
 
   #append(bytes: Uint8Array, at: number, length: number, hash: number, capacity: number): number {
     const ref = this.records.append(hash, bytes, at, length, capacity)
-    const counted = this.records.countedBytes(ref)
-    this.#bytes += counted
-    this.#appendedBytes += counted
+    this.#bytes += this.records.countedBytes(ref)
     return ref
   }
 }

@@ -22,6 +22,9 @@ export interface Entry {
   readonly high: number
 }
 
+/** An entry without its hash. The value may be a view of a row. */
+export type EntryFields = Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'>
+
 /** An entry, or null if the key is known to be absent. In an overlay, null marks a deletion. */
 export type MaybeEntry = Entry | null
 
@@ -58,7 +61,7 @@ export const PIN_HASHED = 1
 
 const lanes: Lanes = { low: 0, high: 0 }
 
-export function entryBytes(key: Uint8Array, entry: Entry): number {
+export function entryBytes(key: Uint8Array, entry: EntryFields): number {
   return key.length + entry.value.length + ENTRY_OVERHEAD_BYTES
 }
 
@@ -107,7 +110,7 @@ const ROW_HEAD_BYTES = 17
  * Decodes a row for callers that forward the entry immediately. It skips the hash and returns the value as a view of the row, because
  * copying millions of values would keep the garbage collector busy and delay clients.
  */
-export function viewEntryRow(row: Uint8Array): Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'> {
+export function viewEntryRow(row: Uint8Array): EntryFields {
   const format = row[0]
   if ((format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT) || row.length <= ROW_HEAD_BYTES)
     throw new BadStateError(`entry row: truncated or unknown format (format ${format}, ${row.length} bytes)`)

@@ -1,67 +1,57 @@
 /**
- * An in-memory cache of clean entries: recent rows of the store, and keys known to be absent. It is limited in bytes and evicts in FIFO
- * order.
+ * The in-memory cache of clean entries: rows of the store, and keys known to be absent (docs/internals/memory.md).
  *
- * The entries are spread over several tables, oldest first. Writes go to the overlay, never to these tables, and after a checkpoint the
- * overlay becomes the newest table. Older tables may therefore hold stale records, which newer records shadow.
- *
- * A stale record must never become visible again, so a newer table is never dropped before an older one. Eviction always starts with the
- * oldest table. If there are too many tables, one is merged into the next older table, overwriting the stale records there.
+ * Writes go to the overlay, never to this cache. After a checkpoint the overlay is *released*, and its records are merged into the cache's
+ * one table in small steps. Until then they shadow that table's records. If the table exceeds its limit, a clock drops the records that were
+ * not used since its hand last passed.
  */
-import type { MaybeEntry } from './entry.ts'
+import type { ChunkPool } from './chunk-pool.ts'
+import { COLD_KEY_BYTES, ColdKeys } from './cold-keys.ts'
+import type { EntryFields } from './entry.ts'
 import { EntryTable } from './entry-table.ts'
+import type { Overlay } from './overlay.ts'
+import { RecordCursor } from './record-cursor.ts'
+import { RECORD_WORK, TableCompactor } from './table-compactor.ts'
 
-export interface HotTableLimits {
-  /** Tables beyond this number are merged, because a miss has to search every table. At least 2. */
-  readonly tablesMax: number
-  /**
-   * After a checkpoint, an overlay within both of these limits is copied into the newest table instead of becoming a table of its own. The
-   * limits keep the copy to about 1 ms.
-   */
-  readonly copiedEntriesMax: number
-  readonly copiedBytesMax: number
-  /** The maximum number of records merged per call, which takes about 0.1 ms. */
-  readonly mergedMax: number
-}
+/** Live records may use this part of the limit. The rest is room for dead ones, without which compaction would copy far too much. */
+const LIVE_FRACTION = 7 / 8
+/** Compaction begins when the dead records exceed this fraction of the live ones. */
+const DEAD_FRACTION = 1 / 8
+/** 64 KiB of dead records are not worth a compaction, unless the limit is very low. */
+const DEAD_BYTES_MIN = 65_536
+/** The index of cold keys is given up if it would use more than this fraction of the limit. */
+const COLD_INDEX_FRACTION = 1 / 2
+const SPARE_FRACTION = 1 / 16
+/** Records are also dropped once the table has used this fraction of its chunks. */
+const FULLNESS_MAX = 0.9
+/** The work of one call, in bytes copied: about 0.1 ms. */
+const TRIM_WORK = 131_072
+/** Each byte that enters the cache pays for this much work, so that merging and compaction keep up with any load. */
+const WORK_PER_BYTE = 16
 
-const defaultTables: HotTableLimits = {
-  tablesMax: 8,
-  copiedEntriesMax: 4_096,
-  copiedBytesMax: 4_194_304,
-  mergedMax: 64,
-}
-/**
- * The maximum number of tables waiting to be merged. If overlays are released faster than they can be merged, the oldest table is dropped.
- */
-const WAITING_MAX = 8
-/** 256 KiB. A merge step stops once it has processed this many bytes. */
-const MERGED_BYTES = 262_144
-/** The maximum number of records evicted per call, so that releasing a large overlay does not stall the event loop. */
-const EVICTIONS_PER_CALL = 256
-/** The maximum number of records that `shrinkCache` evicts per call, which takes about 1 ms. */
-const SHRINK_EVICTIONS_MAX = 4_096
-/**
- * A new table is started when the current one reaches a quarter of the cache's limit. Tables are kept small because a table's index is
- * freed only when the entire table is dropped.
- */
-const TABLE_SIZE_DIVISOR = 4
-/** A table may always grow to 64 KiB before a new one is started. This matters only if the cache's limit is very low. */
-const TABLE_BYTES_MIN = 65_536
+/** Returns the work for `trim` after about this many bytes have entered memory. */
+export const workFor = (addedBytes: number): number => WORK_PER_BYTE * (RECORD_WORK + addedBytes)
 
 export class HotEntries {
+  readonly cold: ColdKeys = new ColdKeys()
   readonly #limit: () => number
-  readonly #limits: HotTableLimits
-  #tables: readonly EntryTable[] = []
-  /** The table that is being merged into its predecessor, or null if no merge is in progress. */
-  #merging: EntryTable | null = null
+  readonly #overlay: Overlay
+  #table: EntryTable
+  #compactor: TableCompactor
+  readonly #hand: RecordCursor = new RecordCursor()
+  /** `#table`, followed by the released overlays, oldest first. A merged record is removed from its overlay. */
+  #tables: readonly EntryTable[]
+  /** The record of the oldest released overlay that was merged last, or 0. */
+  #merged = 0
   #pinned = false
-  /** See `holdsAll`. Initially true, because a new shard's store is empty. */
-  #holdsAll = true
 
-  /** If `bytesMax` is a function, it is called on every use, because the limit may change. */
-  constructor(bytesMax: number | (() => number), limits: HotTableLimits = defaultTables) {
-    this.#limit = typeof bytesMax === 'number' ? () => bytesMax : bytesMax
-    this.#limits = limits
+  /** `bytesMax` is called on every use, because the limit may change. */
+  constructor(bytesMax: () => number, overlay: Overlay, pool: ChunkPool) {
+    this.#limit = bytesMax
+    this.#overlay = overlay
+    this.#table = new EntryTable(pool)
+    this.#compactor = new TableCompactor(this.#table)
+    this.#tables = [this.#table]
   }
 
   /** The tables, oldest first. */
@@ -69,128 +59,135 @@ export class HotEntries {
     return this.#tables
   }
 
+  /** The memory that counts against the limit. Released overlays do not count, because they are about to be merged. */
   get bytes(): number {
-    let bytes = 0
-    for (const table of this.#tables) bytes += table.bytes
-    return bytes
+    return this.#table.bytes + this.cold.bytes
   }
 
-  /** True while this cache and the overlays together hold every row of the store. A key that is not in memory then does not exist. */
-  get holdsAll(): boolean {
-    return this.#holdsAll
+  /** True if all cold entries would fit with room to spare. Without that margin, a shard near its limit would be loaded again and again. */
+  get canHoldCold(): boolean {
+    const wanted = this.cold.entryBytes + this.#limit() * SPARE_FRACTION
+    return wanted <= this.#room && this.#table.records.fullness < FULLNESS_MAX / 2
   }
 
-  /** Records that the store has entries that were never cached. `holdsAll` stays false from then on. */
-  markPartial(): void {
-    this.#holdsAll = false
+  /** True if an index of this many cold keys would fit with room to spare. */
+  canIndex(keys: number): boolean {
+    return keys * COLD_KEY_BYTES <= (this.#limit() * COLD_INDEX_FRACTION) / 2
   }
 
-  /** Suspends eviction until `unpin`, so that every entry cached now stays available. */
+  /** Returns true if an entry of this size fits without dropping another. */
+  hasRoomFor(entryBytes: number): boolean {
+    return entryBytes <= this.#room && this.#table.records.fullness < FULLNESS_MAX
+  }
+
+  /** True if `trim` has something to do. */
+  get needsTrim(): boolean {
+    if (this.#pinned) return false
+    return (
+      this.#tables.length > 1 ||
+      this.#isIndexTooLarge() ||
+      this.#mustDrop() ||
+      this.#compactor.isDue(this.#deadBytesMax())
+    )
+  }
+
+  /** Suspends `trim` until `unpin`, so that no key loses its record, and none becomes cold. */
   pin(): void {
     this.#pinned = true
   }
 
-  unpin(): void {
+  /** `addedBytes` is about how much the overlay has grown meanwhile. */
+  unpin(addedBytes = 0): void {
     this.#pinned = false
-    this.trim()
+    this.trim(TRIM_WORK + workFor(addedBytes))
   }
 
-  /** Caches an entry. The caller must ensure that it matches the store and that no overlay contains the key. */
-  insert(key: Uint8Array, hash: number, known: MaybeEntry): void {
-    this.#newest().putEntry(key, hash, known)
-    this.trim()
+  /** Caches a row of the store. The key must have no record in memory. The caller updates the index of cold keys, and then calls `trim`. */
+  insert(key: Uint8Array, hash: number, known: EntryFields | null): void {
+    this.#table.putEntry(key, hash, known)
   }
 
-  /** Adds the entries of an overlay that has just been written to the store. */
+  /** Adds an overlay that has just been written to the store. */
   adopt(released: EntryTable): void {
-    if (released.count > this.#limits.copiedEntriesMax || released.bytes > this.#limits.copiedBytesMax)
-      this.#tables = [...this.#tables, released]
-    else
-      for (let ref = released.next(0); ref !== 0; ref = released.next(ref))
-        this.#newest().putRecord(released, ref)
+    if (released.count > 0) this.#tables = [...this.#tables, released]
     this.trim()
   }
 
-  /**
-   * Evicts a large batch after the limit has been lowered. `trim` is not enough for this, because an idle shard never calls it. Returns
-   * false if the cache is within its limit, or if eviction is suspended until `unpin`.
-   */
-  shrinkCache(): boolean {
-    if (this.#pinned || this.bytes <= this.#limit()) return false
-    this.trim(SHRINK_EVICTIONS_MAX)
-    return true
+  /** Forgets everything, and returns the memory to the pool. */
+  clear(): void {
+    this.#table.records.freeAll()
+    // A checkpoint in progress may still release an overlay, and nobody would return the chunks for that.
+    this.#table = new EntryTable()
+    this.#compactor = new TableCompactor(this.#table)
+    this.#tables = [this.#table]
+    this.#merged = 0
+    this.#hand.reset()
+    this.cold.reset()
   }
 
-  /** Does a small, bounded amount of merging and eviction, so it must be called often. */
-  trim(evictionsMax: number = EVICTIONS_PER_CALL): void {
+  /** Merges, drops and compacts. Each copies about `work` bytes at most, so this must be called often. */
+  trim(work: number = TRIM_WORK): void {
     if (this.#pinned) return
-    const bytesMax = this.#limit()
-    const { tablesMax } = this.#limits
-    while (this.#tables.length > tablesMax + WAITING_MAX || this.#exceedsLimitWithoutOldest(bytesMax))
-      this.#dropOldest()
-    if (this.#tables.length > tablesMax) this.#merge()
-    for (let evictions = 0; evictions < evictionsMax && this.bytes > bytesMax; evictions++)
-      if (!this.#evict()) this.#dropOldest()
+    if (this.#tables.length > 1) this.#merge(work)
+    for (let left = 2 * work; left > 0 && this.#mustDrop(); left -= RECORD_WORK / 2) this.#advanceHand()
+    if (this.#isIndexTooLarge()) this.cold.reset()
+    this.#compactor.run(this.#deadBytesMax(), work)
   }
 
-  /**
-   * Merges the smallest table into the next older table, because that is cheapest. Nothing is merged into the oldest table, which is being
-   * evicted: it would never become empty, and its index and chunk numbers would grow forever.
-   */
-  #merge(): void {
-    const tables = this.#tables
-    if (this.#merging === null || tables.indexOf(this.#merging) < 2)
-      this.#merging = tables.slice(2).reduce((least, table) => (table.count < least.count ? table : least))
-    const merging = this.#merging
-    const older = tables[tables.indexOf(merging) - 1]
-    let bytes = 0
-    for (let merged = 0; merged < this.#limits.mergedMax && bytes < MERGED_BYTES; merged++) {
-      const ref = merging.oldest
-      if (ref === 0) {
-        this.#tables = tables.filter((table) => table !== merging)
-        this.#merging = null
-        return
+  /** How many more bytes of entries fit. Negative above the limit. */
+  get #room(): number {
+    return (this.#limit() - this.cold.bytes) * LIVE_FRACTION - this.#table.liveBytes
+  }
+
+  #mustDrop(): boolean {
+    return this.#table.count > 0 && !this.hasRoomFor(0)
+  }
+
+  #isIndexTooLarge(): boolean {
+    return this.cold.count > 0 && this.cold.bytes > this.#limit() * COLD_INDEX_FRACTION
+  }
+
+  #deadBytesMax(): number {
+    const { liveBytes, deadBytes } = this.#table
+    if (deadBytes === 0) return 0
+    const least = Math.min(DEAD_BYTES_MIN, (this.#limit() - this.cold.bytes) * DEAD_FRACTION)
+    return Math.max(liveBytes * DEAD_FRACTION, least)
+  }
+
+  #merge(work: number): void {
+    for (let left = work; left > 0 && this.#table.records.fullness < FULLNESS_MAX;) {
+      const released = this.#tables[1]
+      if (released === undefined) return
+      const ref = released.next(this.#merged)
+      if (ref !== 0) {
+        left -= RECORD_WORK + released.records.valueLength(ref)
+        this.#table.merge(released, ref)
+        // Otherwise this record would shadow its copy, and the copy could be dropped without its key becoming cold.
+        released.remove(ref)
       }
-      bytes += merging.records.countedBytes(ref)
-      if (!merging.records.isSuperseded(ref)) older?.putRecord(merging, ref)
-      merging.dropOldest()
+      this.#merged = ref
+      if (ref === 0) this.#tables = this.#tables.filter((table) => table !== released)
     }
   }
 
-  /** Evicts one record; returns false if the oldest table is empty. */
-  #evict(): boolean {
-    const [oldest] = this.#tables
-    if (oldest === undefined) return true
-    if (this.#holdsAll && this.#isOnlyCopy(oldest)) this.#holdsAll = false
-    return oldest.dropOldest()
-  }
-
-  /** Returns true if the next record to be evicted holds an entry whose key is not in any newer table. */
-  #isOnlyCopy({ records, oldest: ref }: EntryTable): boolean {
-    if (ref === 0 || records.isAbsent(ref) || records.isSuperseded(ref)) return false
+  #advanceHand(): void {
+    const table = this.#table
+    const { records } = table
+    const ref = this.#hand.next(table)
+    if (ref === 0 || records.isSuperseded(ref)) return
+    if (records.isVisited(ref)) return records.setVisited(ref, false)
     const { bytes } = records.chunk(ref)
     const [at, length, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
-    return this.#tables.every((table, age) => age === 0 || table.find(bytes, at, length, hash) === 0)
+    if (!records.isAbsent(ref) && !this.#isShadowed(bytes, at, length, hash))
+      this.cold.add(bytes, at, length, hash, records.entryBytes(ref))
+    table.remove(ref)
   }
 
-  /** True if the limit is exceeded even without the oldest table. Then that table is dropped as a whole, which costs nothing. */
-  #exceedsLimitWithoutOldest(bytesMax: number): boolean {
-    const [oldest] = this.#tables
-    return this.#tables.length > 1 && oldest !== undefined && this.bytes - oldest.bytes > bytesMax
-  }
-
-  #dropOldest(): void {
-    const [oldest] = this.#tables
-    if (oldest !== undefined && oldest.count > 0) this.#holdsAll = false
-    this.#tables = this.#tables.slice(1)
-  }
-
-  #newest(): EntryTable {
-    const last = this.#tables.at(-1)
-    const full = Math.max(TABLE_BYTES_MIN, this.#limit() / TABLE_SIZE_DIVISOR)
-    if (last !== undefined && last !== this.#merging && last.appendedBytes < full) return last
-    const next = new EntryTable()
-    this.#tables = [...this.#tables, next]
-    return next
+  /** Returns true if the key has a newer record than that in `#table`. */
+  #isShadowed(bytes: Uint8Array, at: number, length: number, hash: number): boolean {
+    const { active, frozen } = this.#overlay
+    if (active.find(bytes, at, length, hash) !== 0) return true
+    if (frozen !== null && frozen.find(bytes, at, length, hash) !== 0) return true
+    return this.#tables.some((table, age) => age > 0 && table.find(bytes, at, length, hash) !== 0)
   }
 }

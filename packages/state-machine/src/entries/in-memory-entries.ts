@@ -1,10 +1,11 @@
 /**
  * Looks up keys in memory, newest source first: the active overlay, the frozen overlay, then the hot entries. A key that is in none of them
- * must be read from the store.
+ * must be read from the store, unless the index of cold keys proves that it is absent.
  */
-import type { MaybeEntry } from './entry.ts'
+import { ChunkPool } from './chunk-pool.ts'
+import { entryBytes, type EntryFields, type MaybeEntry } from './entry.ts'
 import type { EntryTable } from './entry-table.ts'
-import { HotEntries, type HotTableLimits } from './hot-entries.ts'
+import { HotEntries, workFor } from './hot-entries.ts'
 import { keyHash, type KeySeed } from './key-hash.ts'
 import { Overlay } from './overlay.ts'
 
@@ -21,8 +22,8 @@ export class InMemoryEntries {
   readonly #seed: KeySeed
   readonly #found: FoundRecord
 
-  constructor(hotBytesMax: number | (() => number), seed: KeySeed, hotTables?: HotTableLimits) {
-    this.hot = new HotEntries(hotBytesMax, hotTables)
+  constructor(hotBytesMax: () => number, seed: KeySeed, pool: ChunkPool = new ChunkPool()) {
+    this.hot = new HotEntries(hotBytesMax, this.overlay, pool)
     this.#seed = seed
     this.#found = { table: this.overlay.active, ref: 0 }
   }
@@ -43,13 +44,39 @@ export class InMemoryEntries {
     return found
   }
 
+  /** Returns false if a key with this hash is certainly absent, provided that it has no record in memory. */
+  mayBeCold(hash: number): boolean {
+    return this.hot.cold.mayInclude(hash)
+  }
+
+  /** Caches what the store holds for a key, unless the key has got a record meanwhile. The row must be current (rule 27). */
+  cacheRow(key: Uint8Array, hash: number, row: EntryFields | null): void {
+    if (this.has(key, 0, key.length, hash)) return
+    if (row !== null) this.hot.cold.remove(key, 0, key.length, hash, entryBytes(key, row))
+    this.hot.insert(key, hash, row)
+    this.hot.trim(workFor(key.length + (row?.value.length ?? 0)))
+  }
+
+  /** Must be called before an existing entry of `size` bytes is replaced in the overlay, because its key may be cold. */
+  beforeReplace(bytes: Uint8Array, at: number, length: number, hash: number, size: number): void {
+    const { cold } = this.hot
+    if (cold.count > 0 && !this.has(bytes, at, length, hash)) cold.remove(bytes, at, length, hash, size)
+  }
+
+  /** Returns true if the key has a record in memory, even one that marks it as absent. */
+  has(bytes: Uint8Array, at: number, length: number, hash: number): boolean {
+    const { ref } = this.locate(bytes, at, length, hash)
+    this.clearLastResult()
+    return ref !== 0
+  }
+
   /** Forgets the last result, so that its table can be freed. */
   clearLastResult(): void {
     this.#found.table = this.overlay.active
     this.#found.ref = 0
   }
 
-  /** Returns a copy of the entry; undefined if the store must be read. */
+  /** Returns a copy of the entry; undefined if the key has no record in memory. */
   find(key: Uint8Array, hash: number): MaybeEntry | undefined {
     return this.#copyOf(this.locate(key, 0, key.length, hash))
   }

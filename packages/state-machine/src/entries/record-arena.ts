@@ -9,23 +9,9 @@
  * The key directly follows the header, so that comparing it touches no extra cache line.
  */
 import { assert } from '../assert.ts'
+import type { ChunkPool } from './chunk-pool.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
-
-/** Records are aligned to units of this size. */
-const UNIT_BYTES = 8
-
-/** A block of memory that holds consecutive records of an entry table. */
-export interface RecordChunk {
-  readonly bytes: Uint8Array
-  /** A view of the same memory with one float per 8-byte unit. */
-  readonly floats: Float64Array
-  /** A view of the same memory with two words per 8-byte unit. Native byte order is safe because the words never leave the process. */
-  readonly words: Int32Array
-  /** A view of the same memory for accessing values, which are always little-endian. */
-  readonly view: DataView
-  /** The number of units that records occupy, from the start of the chunk. */
-  used: number
-}
+import { CHUNK_UNITS, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
 
 /** The fields of a record that a write needs before it replaces the record. */
 export interface RecordHeader {
@@ -38,27 +24,16 @@ export interface RecordHeader {
   high: number
 }
 
-function recordChunk(units: number): RecordChunk {
-  const buffer = new ArrayBuffer(units * UNIT_BYTES)
-  return {
-    bytes: new Uint8Array(buffer),
-    floats: new Float64Array(buffer),
-    words: new Int32Array(buffer),
-    view: new DataView(buffer),
-    used: 0,
-  }
-}
-
 /** An empty placeholder for freed chunks. */
 const noChunk: RecordChunk = recordChunk(0)
 
-/** The size of a full chunk: 1 MiB. */
-const CHUNK_UNITS = 131_072
 const UNIT_BITS = 17
 const UNIT_MASK = CHUNK_UNITS - 1
 const CHUNKS_MAX = 32_768
-/** The size of the first chunk: 4 KiB. Chunk sizes double from there, so a table with few entries stays small. */
+/** The size of the first chunk: 4 KiB. Chunks grow with the arena, so a table with few entries stays small. */
 const FIRST_CHUNK_UNITS = 512
+/** A new chunk of a long-lived arena has about this fraction of the arena's size, because unused room in it counts against no limit. */
+const POOLED_GROWTH = 1 / 16
 /** 128 KiB. A larger record gets its own chunk, which is freed when the record is superseded. */
 const OWN_CHUNK_UNITS = 16_384
 /** A record whose value capacity is below this size never has its own chunk, however long its key is. */
@@ -69,14 +44,11 @@ const CACHE_LINE_WORDS = 16
 const HEAD_BYTES = 40
 const KEY_LENGTH_MASK = 0xffff
 const ABSENT = 0x1_0000
-/** Flag: a newer record for the same key has replaced this record. */
+/** Flag: the record is dead, because a newer record for the same key has replaced it, or because it was removed. */
 const SUPERSEDED = 0x2_0000
 /** Flag: the entry is never evicted. */
 const PINNED = 0x4_0000
-/**
- * Flag: the entry has been used since it was inserted or last checked for eviction (SIEVE's visited bit). This flag is local, not part of
- * the replicated state.
- */
+/** Flag: the entry was used since the hand of the hot entries last passed it. This flag is not part of the replicated state. */
 const VISITED = 0x8_0000
 
 // Field offsets in the record header, in 32-bit words.
@@ -88,16 +60,27 @@ const CAPACITY = 8
 const KEY_HASH = 9
 
 export class RecordArena {
-  #chunks: RecordChunk[] = []
-  /** The number of the chunk to which small records are appended. */
-  #last = -1
-  /** Numbers of chunks that `supersede` has freed. */
+  /** Number 0 is never used, so that no reference is 0. */
+  readonly #chunks: RecordChunk[] = [noChunk]
+  readonly #pool: ChunkPool | null
+  /** The total size of the chunks for small records. */
+  #sharedUnits = 0
+  /** The number of the chunk to which small records are appended, or 0. */
+  #last = 0
+  /** The numbers of freed chunks. */
   readonly #free: number[] = []
   /** How many times a freed chunk number has been reused. Records in such a chunk precede older records in iteration order. */
   reusedChunks = 0
-  /** The chunk and unit up to which records have been dropped. References below this position are invalid. */
-  #droppedChunk = 0
-  #droppedUnit = 0
+
+  /** An arena with a pool must return its chunks with `freeAll`. */
+  constructor(pool: ChunkPool | null) {
+    this.#pool = pool
+  }
+
+  /** The fraction of the possible chunks that is in use. Each large record takes one. */
+  get fullness(): number {
+    return (this.#chunks.length - this.#free.length) / CHUNKS_MAX
+  }
 
   chunk(ref: number): RecordChunk {
     return this.#chunks[ref >>> UNIT_BITS] ?? noChunk
@@ -203,6 +186,11 @@ export class RecordArena {
     return this.keyLength(ref) + this.capacity(ref) + ENTRY_OVERHEAD_BYTES
   }
 
+  /** Returns the size of the record's entry, as the shard's limit counts it. */
+  entryBytes(ref: number): number {
+    return this.keyLength(ref) + this.valueLength(ref) + ENTRY_OVERHEAD_BYTES
+  }
+
   /**
    * Loads the first two cache lines of each record, which hold its header and the start of its key. Skips a record at the very end of its
    * chunk. Overwrites `refs`.
@@ -219,7 +207,6 @@ export class RecordArena {
   }
 
   hasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
-    if (this.isDropped(ref)) return false
     const { words, bytes: own } = this.chunk(ref)
     const head = (ref & UNIT_MASK) * 2
     if (((words[head + KEY_AND_FLAGS] ?? 0) & KEY_LENGTH_MASK) !== length) return false
@@ -230,10 +217,10 @@ export class RecordArena {
 
   /**
    * A faster `hasKey` for a reference that is known to have pointed to this key earlier. A reference can come to point to another key only
-   * if its chunk number is reused. That happens only for chunks with a single record, so only references to offset 0 need a key comparison.
+   * if its chunk number is reused. An overlay frees only chunks with a single record, so only references to offset 0 need a key comparison.
    */
   stillHasKey(ref: number, bytes: Uint8Array, at: number, length: number): boolean {
-    return (ref & UNIT_MASK) !== 0 ? !this.isDropped(ref) : this.hasKey(ref, bytes, at, length)
+    return (ref & UNIT_MASK) !== 0 || this.hasKey(ref, bytes, at, length)
   }
 
   /** Appends a record that can hold a value of `capacity` bytes. The record is marked absent until `fill` is called. */
@@ -281,16 +268,58 @@ export class RecordArena {
     words[index] = ((words[index] ?? 0) & ~VISITED) | ABSENT
   }
 
-  /** Marks a record as replaced by a newer record. Returns whether its memory was freed. */
+  /** Marks a record as dead. Returns whether its memory was freed. */
   supersede(ref: number): boolean {
     const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     const { words } = this.chunk(ref)
     words[index] = (words[index] ?? 0) | SUPERSEDED
-    if (!this.hasOwnChunk(ref)) return false
-    const number = ref >>> UNIT_BITS
+    const isOwn = this.hasOwnChunk(ref)
+    if (isOwn) this.#forget(ref >>> UNIT_BITS)
+    else this.chunk(ref).deadBytes += this.countedBytes(ref)
+    return isOwn
+  }
+
+  /** Returns the first record of the chunk with the most dead bytes, or 0 if no record is dead. */
+  firstOfDeadest(): number {
+    let deadest = 0
+    let most = 0
+    for (const [number, { deadBytes }] of this.#chunks.entries()) {
+      if (deadBytes <= most) continue
+      deadest = number
+      most = deadBytes
+    }
+    return deadest << UNIT_BITS
+  }
+
+  /** Returns the first record of a chunk that the pool wants back, or 0. */
+  firstDraining(): number {
+    const slab = this.#pool?.draining ?? null
+    if (slab === null) return 0
+    const number = this.#chunks.findIndex(({ bytes }) => bytes.buffer === slab)
+    return number < 0 ? 0 : number << UNIT_BITS
+  }
+
+  /** Appends no more records to the chunk of `ref`. */
+  seal(ref: number): void {
+    if (this.isGrowing(ref)) this.#last = 0
+  }
+
+  /** Frees the sealed chunk of `ref`, all of whose records are dead. */
+  freeChunk(ref: number): void {
+    const chunk = this.chunk(ref)
+    this.#sharedUnits -= chunk.floats.length
+    this.#forget(ref >>> UNIT_BITS)
+    this.#pool?.release(chunk)
+  }
+
+  /** Frees all chunks. The arena must not be used afterwards. */
+  freeAll(): void {
+    for (const chunk of this.#chunks.splice(1)) this.#pool?.release(chunk)
+  }
+
+  #forget(number: number): void {
     this.#chunks[number] = noChunk
     this.#free.push(number)
-    return true
   }
 
   /**
@@ -310,34 +339,15 @@ export class RecordArena {
    * insertion order: see `isGrowing`.
    */
   next(ref: number): number {
-    let number = ref >>> UNIT_BITS
-    let unit = ref === 0 ? 0 : (ref & UNIT_MASK) + this.#units(ref)
-    while (number < this.#chunks.length) {
-      const used = this.#chunks[number]?.used ?? 0
-      // Unit 0 of chunk 0 stays unused, so that no reference is 0.
-      if (number === 0 && unit === 0 && used > 0) unit = 1
-      if (unit < used) return (number << UNIT_BITS) | unit
-      number += 1
-      unit = 0
-    }
+    const unit = (ref & UNIT_MASK) + this.#units(ref)
+    return unit < this.chunk(ref).used ? (ref & ~UNIT_MASK) | unit : this.afterChunk(ref)
+  }
+
+  /** Returns the first record after the chunk of `ref`, or 0 at the end. */
+  afterChunk(ref: number): number {
+    for (let number = (ref >>> UNIT_BITS) + 1; number < this.#chunks.length; number++)
+      if (this.#chunks[number] !== noChunk) return number << UNIT_BITS
     return 0
-  }
-
-  /** Drops this record and all records before it, and frees the chunks before this record's chunk. */
-  drop(ref: number): void {
-    const number = ref >>> UNIT_BITS
-    const end = (ref & UNIT_MASK) + this.#units(ref)
-    for (let passed = this.#droppedChunk; passed < number; passed++) this.#chunks[passed] = noChunk
-    this.#droppedChunk = number
-    // Cap the position, because a chunk that holds one large record may extend beyond the highest offset that a reference can encode.
-    this.#droppedUnit = Math.min(end, CHUNK_UNITS)
-  }
-
-  isDropped(ref: number): boolean {
-    const number = ref >>> UNIT_BITS
-    return (
-      number < this.#droppedChunk || (number === this.#droppedChunk && (ref & UNIT_MASK) < this.#droppedUnit)
-    )
   }
 
   #units(ref: number): number {
@@ -345,33 +355,30 @@ export class RecordArena {
   }
 
   #allocate(units: number): number {
-    const last = this.#chunks[this.#last]
-    if (last !== undefined && last.used + units <= last.floats.length) {
+    const last = this.#chunks[this.#last] ?? noChunk
+    if (last.used + units <= last.floats.length) {
       last.used += units
       return (this.#last << UNIT_BITS) | (last.used - units)
     }
-    const doubled = last === undefined ? FIRST_CHUNK_UNITS : last.floats.length * 2
-    const chunk = recordChunk(Math.min(CHUNK_UNITS, Math.max(doubled, nextPowerOfTwo(units + 1))))
+    const pool = this.#pool
+    const grown = pool === null ? this.#sharedUnits : this.#sharedUnits * POOLED_GROWTH
+    const size = Math.min(CHUNK_UNITS, nextPowerOfTwo(Math.max(FIRST_CHUNK_UNITS, grown, units)))
+    const chunk = pool !== null && size === CHUNK_UNITS ? pool.take() : recordChunk(size)
+    chunk.used = units
+    this.#sharedUnits += size
     this.#last = this.#add(chunk)
-    const unit = this.#last === 0 ? 1 : 0
-    chunk.used = unit + units
-    return (this.#last << UNIT_BITS) | unit
+    return this.#last << UNIT_BITS
   }
 
   #ownChunk(units: number): number {
-    // Skip chunk 0, because a record at its start would get the reserved reference 0.
-    if (this.#chunks.length === 0) this.#chunks.push(noChunk)
     const chunk = recordChunk(units)
     chunk.used = units
     return this.#add(chunk) << UNIT_BITS
   }
 
   #add(chunk: RecordChunk): number {
-    const free = this.#free.pop()
-    // Do not reuse a chunk number that `drop` has passed, because records in that chunk would appear to be dropped.
-    const isReused = free !== undefined && free > this.#droppedChunk
-    const number = isReused ? free : this.#chunks.length
-    if (isReused) this.reusedChunks += 1
+    if (this.#free.length > 0) this.reusedChunks += 1
+    const number = this.#free.pop() ?? this.#chunks.length
     assert(number < CHUNKS_MAX, `entry table exceeds ${CHUNKS_MAX} chunks`)
     this.#chunks[number] = chunk
     return number

@@ -3,6 +3,7 @@
  * which is a small open-addressing table of (hash, reference) pairs indexed by the lower bits. A full segment is split in two, so a growth
  * step takes about 50 us, however large the table is.
  */
+import { assert } from '../assert.ts'
 import type { RecordArena } from './record-arena.ts'
 
 const FIRST_SLOTS = 16
@@ -81,6 +82,26 @@ export class RecordIndex {
     }
   }
 
+  /** Removes a reference, and moves later ones back so that a search still reaches them (Knuth, section 6.4, algorithm R). */
+  remove(hash: number, ref: number): void {
+    const home = this.#segmentOf(hash)
+    const { slots } = home
+    const last = slots.length - 2
+    let gap = (hash << 1) & last
+    for (; slots[gap + 1] !== ref; gap = (gap + 2) & last)
+      assert(slots[gap + 1] !== 0, 'a removed record is not in the index')
+    for (let index = (gap + 2) & last; slots[index + 1] !== 0; index = (index + 2) & last) {
+      const other = slots[index] ?? 0
+      if (((index - (other << 1)) & last) < ((index - gap) & last)) continue
+      slots[gap] = other
+      slots[gap + 1] = slots[index + 1] ?? 0
+      gap = index
+    }
+    slots[gap + 1] = 0
+    home.count -= 1
+    if (slots.length / 2 > FIRST_SLOTS && home.count * 32 < slots.length) resize(home, slots.length / 8)
+  }
+
   #segmentOf(hash: number): Segment {
     return this.#segments[this.#numberOf(hash)] ?? noSegment
   }
@@ -93,10 +114,7 @@ export class RecordIndex {
   #grow(full: Segment, hash: number): void {
     if (full.slots.length / 2 < SEGMENT_SLOTS || full.depth === DEPTH_MAX) {
       // Each slot takes two array elements, so passing the array's length doubles the number of slots.
-      const larger = segment(full.slots.length, full.depth)
-      move(full, () => larger)
-      full.slots = larger.slots
-      return
+      return resize(full, full.slots.length)
     }
     if (full.depth === this.#depth) {
       this.#segments = this.#segments.flatMap((one) => [one, one])
@@ -130,6 +148,12 @@ function put(into: Segment, hash: number, ref: number): void {
   slots[index] = hash
   slots[index + 1] = ref
   into.count += 1
+}
+
+function resize(resized: Segment, slots: number): void {
+  const other = segment(Math.max(FIRST_SLOTS, slots), resized.depth)
+  move(resized, () => other)
+  resized.slots = other.slots
 }
 
 function move({ slots }: Segment, to: (hash: number) => Segment): void {

@@ -1,119 +1,63 @@
-/**
- * Chooses eviction victims among the entries in memory, using SIEVE (Zhang et al., NSDI 2024). A hand cycles through the records from
- * oldest to newest. A record gets a second chance if it has been used since it was inserted or since the hand last passed. Any other record
- * is a victim. Surviving records keep their position, and new records are added ahead of the hand.
- *
- * The queue is simply the order of the records in their tables, hot tables before overlays, and the visited flag is a bit in each record.
- * SIEVE therefore needs no extra memory or object per key. A write after a checkpoint moves its key to the newest table.
- */
-import { isCollectionKey, slotOf, type Victim } from '@quorate/protocol'
+// The clock's hand over the entries in memory. It lowers the counter of a used entry, and chooses any other as a victim.
+import { isCollectionKey, slotAt } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
-import { collectionOf, ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
+import { RecordCursor } from '../entries/record-cursor.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import type { S3Fifo } from './s3-fifo.ts'
+import { bytesFreedBy, type VictimBatch } from './victim-batch.ts'
 
-/** The maximum number of records examined per call. This keeps a call to about 0.5 ms. */
-const STEPS_MAX = 2048
-/**
- * The search for eviction victims gives up after reaching the end of the records this many times. The first pass may start in the middle,
- * and the second may only clear visited flags, so a victim may first turn up in the third.
- */
-const ENDS_WITHOUT_VICTIM = 3
+/** The maximum number of records examined per call. This keeps a call to about 1 ms. */
+const STEPS_MAX = 4_096
 
 export class EvictionHand {
   readonly #known: InMemoryEntries
   readonly #slots: SlotTable
-  #table: EntryTable | null = null
-  #ref = 0
-  /** How many times the hand has reached the end since it last found a victim. */
-  #ends = 0
+  readonly #policy: S3Fifo
+  readonly #cursor: RecordCursor = new RecordCursor()
+  /** Holds the cursor's table, or is null at the start. It is weak, because the hand may rest for long in an overlay that has been merged. */
+  #current: WeakSet<EntryTable> | null = null
 
-  constructor(known: InMemoryEntries, slots: SlotTable) {
+  constructor(known: InMemoryEntries, slots: SlotTable, policy: S3Fifo) {
     this.#known = known
     this.#slots = slots
+    this.#policy = policy
   }
 
   /**
-   * Returns up to `count` victims that would free `bytes` in total. Returns fewer if the hand reaches its step limit or the last record.
-   * Returns null if the hand has passed every entry and found nothing evictable.
+   * Adds victims from `tables`, which are ordered from oldest to newest, until the batch is full or the steps are used up. Returns true if
+   * the hand has reached the end, in which case the next call starts over.
    */
-  choose(bytes: number, count: number): readonly Victim[] | null {
-    const victims: Victim[] = []
-    let found = 0
-    for (let step = 0; step < STEPS_MAX && found < bytes && victims.length < count; step++) {
-      const table = this.#advance()
-      if (table === null) {
-        this.#ends += 1
-        break
-      }
-      const { records } = table
-      const ref = this.#ref
-      if (records.isAbsent(ref) || records.isPinned(ref) || !this.#isNewest(table, ref)) continue
-      if (records.isVisited(ref)) {
-        records.setVisited(ref, false)
-        continue
-      }
-      const key = table.key(ref)
-      // Skip slots that have moved away or are still arriving, because an eviction in such a slot would be ignored when applied.
-      if (!this.#slots.isServed(slotOf(key))) continue
-      // Skip pages. They are evicted only through their head, which counts with the size of the whole collection.
-      if (isCollectionKey(key)) continue
-      const valueAt = records.valueAt(ref)
-      found +=
-        collectionOf(records.chunk(ref).bytes.subarray(valueAt, valueAt + records.valueLength(ref)))
-          ?.pageBytes ?? 0
-      victims.push({ key, version: records.version(ref) })
-      found += records.keyLength(ref) + records.valueLength(ref) + ENTRY_OVERHEAD_BYTES
+  advance(tables: readonly EntryTable[], batch: VictimBatch): boolean {
+    let at = tables.findIndex((table) => this.#current?.has(table) === true)
+    if (at < 0) {
+      this.#cursor.reset()
+      // If the hand's table has gone, its records are behind the hand now.
+      at = this.#current === null ? 0 : Math.max(0, tables.length - 1)
     }
-    if (victims.length === 0 && this.#ends < ENDS_WITHOUT_VICTIM) return victims
-    this.#ends = 0
-    return victims.length === 0 ? null : victims
-  }
-
-  /** Advances the hand to the next record and returns that record's table. At the end, returns null and resets the hand to the start. */
-  #advance(): EntryTable | null {
-    const tables = this.#tables()
-    // The hand's table may have been dropped as the oldest, or merged into an older table. In that case, continue with the oldest remaining
-    // table.
-    let at = this.#table === null ? 0 : tables.indexOf(this.#table)
-    let ref = at < 0 ? 0 : this.#ref
-    if (at < 0) at = 0
-    for (; at < tables.length; at++) {
-      const table = tables[at]
-      const next = table === undefined ? 0 : nextKept(table, ref)
-      if (table !== undefined && next !== 0) {
-        this.#table = table
-        this.#ref = next
-        return table
-      }
-      ref = 0
+    let table = tables[at]
+    for (let step = 0; table !== undefined && step < STEPS_MAX && !batch.isFull; step++) {
+      const ref = this.#cursor.next(table)
+      if (ref === 0) table = tables[(at += 1)]
+      else this.#examine(table, ref, batch)
     }
-    this.#table = null
-    this.#ref = 0
-    return null
+    this.#current = table === undefined ? null : new WeakSet([table])
+    return table === undefined
   }
 
-  /** All tables, oldest first. */
-  #tables(): readonly EntryTable[] {
-    const { hot, overlay } = this.#known
-    return overlay.frozen === null
-      ? [...hot.tables, overlay.active]
-      : [...hot.tables, overlay.frozen, overlay.active]
-  }
-
-  #isNewest(table: EntryTable, ref: number): boolean {
+  #examine(table: EntryTable, ref: number, batch: VictimBatch): void {
     const { records } = table
+    if (records.isSuperseded(ref) || records.isAbsent(ref) || records.isPinned(ref)) return
     const { bytes } = records.chunk(ref)
-    const found = this.#known.locate(bytes, records.keyAt(ref), records.keyLength(ref), records.keyHash(ref))
-    const isNewest = found.table === table && found.ref === ref
+    const [at, length, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
+    const isNewest = this.#known.locate(bytes, at, length, hash).table === table
     this.#known.clearLastResult()
-    return isNewest
+    // Pages are evicted only through their head. An eviction in a slot that has moved away or is still arriving would be ignored.
+    if (!isNewest || isCollectionKey(bytes, at, length) || !this.#slots.isServed(slotAt(bytes, at, length)))
+      return
+    const version = records.version(ref)
+    if (this.#policy.isQueued(version) || this.#policy.age(hash) > 0) return
+    const key = table.key(ref)
+    batch.add(key, version, bytesFreedBy(key, table.view(ref)))
   }
-}
-
-/** Returns the next record after `ref` that the table has not dropped; 0 if there is none. */
-function nextKept(table: EntryTable, ref: number): number {
-  let next = table.next(ref)
-  while (next !== 0 && table.records.isDropped(next)) next = table.next(next)
-  return next
 }

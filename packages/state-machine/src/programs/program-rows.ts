@@ -4,6 +4,7 @@ import { assert } from '../assert.ts'
 import { decodeEntryRow, entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import { keyName } from '../entries/key-name.ts'
+import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { RowKey } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { ShardCounts } from '../shard-counts.ts'
@@ -20,12 +21,14 @@ export class ProgramRows {
   fetchedBytes = 0
   readonly #state: Progress
   readonly #known: InMemoryEntries
+  readonly #policy: S3Fifo
   readonly #appliedIndex: number
   readonly #releases: number
   /** Fetched entries by key name. They are kept here because the cache of clean entries may drop them before the program runs again. */
   readonly #fetched = new Map<string, MaybeEntry>()
 
-  constructor(state: Progress, known: InMemoryEntries) {
+  constructor(state: Progress, known: InMemoryEntries, policy: S3Fifo) {
+    this.#policy = policy
     this.#state = state
     this.#known = known
     this.#appliedIndex = state.appliedIndex
@@ -40,15 +43,17 @@ export class ProgramRows {
     return this.#state.appliedIndex === this.#appliedIndex || this.#state.releases === this.#releases
   }
 
-  /** Returns the entry, even if it has expired, or undefined if its row must be fetched. A read protects the entry from the next eviction. */
+  /** Returns the entry, even if it has expired, or undefined if its row must be fetched. A hit protects the entry from eviction. */
   read(key: Uint8Array, name: string): ProgramEntry | null | undefined {
     assert(this.isCurrent, 'a program reads outdated rows')
     const known = this.#known
-    const { table, ref } = known.locate(key, 0, key.length, known.hash(key))
+    const hash = known.hash(key)
+    const { table, ref } = known.locate(key, 0, key.length, hash)
     known.clearLastResult()
     if (ref !== 0) table.records.setVisited(ref, true)
-    const entry = ref !== 0 ? table.known(ref) : known.hot.holdsAll ? null : this.#fetched.get(name)
+    const entry = ref !== 0 ? table.known(ref) : known.mayBeCold(hash) ? this.#fetched.get(name) : null
     if (entry === null || entry === undefined) return entry
+    this.#policy.used(hash)
     return {
       value: entryValue(entry),
       version: entry.version,
@@ -82,7 +87,7 @@ export class ProgramRows {
       const entry = row === undefined ? null : decodeEntryRow(key, row)
       this.fetchedBytes += row?.length ?? 0
       this.#fetched.set(keyName(key), entry)
-      this.#known.hot.insert(key, hash, entry)
+      this.#known.cacheRow(key, hash, entry)
     }
   }
 

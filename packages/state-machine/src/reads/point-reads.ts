@@ -9,7 +9,7 @@ import { rowKind } from '../rows/row-kind.ts'
 import type { ShardCounts } from '../shard-counts.ts'
 import { isServed } from '../slots/slot-owner.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import type { ReadState } from './read-state.ts'
+import type { ReadState, UseListener } from './read-state.ts'
 import { absent, type ReadResult, resultOfEntry, resultOfRecord } from './read-result.ts'
 import type { KeyLookup, ReadStep, ReadTicket } from './shard-read.ts'
 
@@ -24,8 +24,16 @@ export class PointReads {
   readonly #known: InMemoryEntries
   readonly #slots: SlotTable
   readonly #counts: ShardCounts
+  readonly #policy: UseListener
 
-  constructor(now: ReadState, known: InMemoryEntries, slots: SlotTable, counts: ShardCounts) {
+  constructor(
+    now: ReadState,
+    known: InMemoryEntries,
+    slots: SlotTable,
+    counts: ShardCounts,
+    policy: UseListener,
+  ) {
+    this.#policy = policy
     this.#now = now
     this.#known = known
     this.#slots = slots
@@ -38,7 +46,7 @@ export class PointReads {
     let bytes = 0
     for (const key of keys) {
       const hash = this.#known.hash(key)
-      const result = this.#findAndMarkVisited(key, hash)
+      const result = this.#findAndCountUse(key, hash)
       if (result?.type === 'entry') bytes += valueLength(result.value)
       // Stop as soon as the values exceed one frame, to avoid copying further values that cannot be sent.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
@@ -64,15 +72,13 @@ export class PointReads {
     }
   }
 
-  /**
-   * Looks up a key in memory and marks its entry as visited, which protects it from the next eviction pass. Returns undefined if the store
-   * must be read.
-   */
-  #findAndMarkVisited(key: Uint8Array, hash: number): ReadResult | undefined {
+  /** Looks up a key in memory. A hit protects the entry from eviction. Returns undefined if the store must be read. */
+  #findAndCountUse(key: Uint8Array, hash: number): ReadResult | undefined {
     const { table, ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
-    if (ref === 0) return this.#known.hot.holdsAll ? absent : undefined
+    if (ref === 0) return this.#known.mayBeCold(hash) ? undefined : absent
     table.records.setVisited(ref, true)
+    if (!table.records.isAbsent(ref)) this.#policy.used(hash)
     return resultOfRecord(table.records, ref)
   }
 
@@ -99,7 +105,8 @@ export class PointReads {
       if (this.#known.isDirty(key, hash)) continue
       const known = row === undefined ? null : decodeEntryRow(key, row)
       fetched.set(keyName(key), resultOfEntry(known))
-      this.#known.hot.insert(key, hash, known)
+      if (known !== null) this.#policy.used(hash)
+      this.#known.cacheRow(key, hash, known)
     }
     return this.#answerAll(
       lookups.map((lookup) => {

@@ -2,7 +2,8 @@
 // more to create than all other objects of a read combined.
 import { decodeValue, ownedCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
 import { entryValue, type MaybeEntry } from '../entries/entry.ts'
-import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'
+import type { RecordArena } from '../entries/record-arena.ts'
+import type { RecordChunk } from '../entries/record-chunk.ts'
 
 export type ReadResult = Extract<Result, { type: 'entry' | 'absent' }>
 

@@ -10,3 +10,8 @@ export interface ReadState {
    */
   readonly releases: number
 }
+
+/** Learns of each hit, by the key's hash, so that eviction can spare the entry. */
+export interface UseListener {
+  used(hash: number): void
+}

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
-import { type Entry, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
+import { type Entry, entryBytes, type MaybeEntry, makeEntry } from '../../src/entries/entry.ts'
 import { byteSource, EntryTable } from '../../src/entries/entry-table.ts'
 import { InMemoryEntries } from '../../src/entries/in-memory-entries.ts'
 import { keyHash } from '../../src/entries/key-hash.ts'
@@ -90,7 +90,7 @@ class Memory {
   readonly reads: { given: Uint8Array; copy: Uint8Array }[] = []
 
   constructor(hotBytesMax: number, collide: boolean) {
-    this.known = new InMemoryEntries(hotBytesMax, seed)
+    this.known = new InMemoryEntries(() => hotBytesMax, seed)
     if (collide) this.known.hash = () => 7
   }
 
@@ -98,6 +98,8 @@ class Memory {
     const name = Buffer.from(key).toString('hex')
     const hash = this.known.hash(key)
     const { active } = this.known.overlay
+    const before = this.truth.get(name)
+    if (before) this.known.beforeReplace(key, 0, key.length, hash, entryBytes(key, before))
     if (known === null) active.putEntry(key, hash, null)
     else put(active, key, hash, known)
     this.truth.set(name, known)
@@ -112,7 +114,7 @@ class Memory {
     expectKnown(found, this.truth.get(name) ?? null)
     const dirty = this.dirty.has(name) ? this.dirty : this.frozen
     expectKnown(this.known.findDirty(key, hash), dirty?.get(name))
-    if (memory === undefined) this.known.hot.insert(key, hash, found)
+    if (memory === undefined) this.known.cacheRow(key, hash, found)
     if (found !== null) this.reads.push({ given: found.value, copy: new Uint8Array(found.value) })
   }
 
@@ -157,6 +159,7 @@ describe('the entry table', () => {
             else if (one.do === 'delete') memory.put(one.key, null)
             else if (one.do === 'read') memory.read(one.key)
             else memory[one.do]()
+            while (memory.known.hot.needsTrim) memory.known.hot.trim()
             expect(memory.known.hot.bytes).toBeLessThanOrEqual(limit)
           }
           memory.iterate()

@@ -1,6 +1,6 @@
-// The policy of this package as a host uses it: a shard with a limit, reads that mark, writes, evictions, checkpoints.
+// The policy of this package as a host uses it: a shard with a limit, reads, writes, evictions, checkpoints.
 import type { Section } from '@quorate/protocol'
-import { ENTRY_OVERHEAD_BYTES } from '../../src/index.ts'
+import { ENTRY_OVERHEAD_BYTES, EVICTION_SLACK } from '../../src/index.ts'
 import type { Policy } from './policies.ts'
 import { commandsEntry, foundAll, GROUP, StateTestReplica } from './replica.ts'
 
@@ -8,12 +8,11 @@ const KEY_BYTES = 8
 const VALUE_BYTES = 9
 /** Writes between two checkpoints. */
 const CHECKPOINT_WRITES = 2_000
-/** As in a node, evictions begin at the limit and end a thirty-second below it. */
-const SLACK = 1 / 32
+const ENTRY_BYTES = KEY_BYTES + VALUE_BYTES + ENTRY_OVERHEAD_BYTES
 const never = Number.MAX_SAFE_INTEGER
 
 export function createQuoratePolicy(capacity: number): Policy {
-  const bytesMax = capacity * (KEY_BYTES + VALUE_BYTES + ENTRY_OVERHEAD_BYTES)
+  const bytesMax = capacity * ENTRY_BYTES
   const replica = new StateTestReplica(67_108_864)
   const run = (section: Section): void => {
     const { appliedIndex } = replica.state
@@ -21,6 +20,11 @@ export function createQuoratePolicy(capacity: number): Policy {
   }
   run({ kind: 'openSession', group: GROUP, notAfter: never })
   run(foundAll(4))
+  const isOverLimit = (): boolean => {
+    const { stats, eviction } = replica.state
+    eviction.setUsage({ ...stats, limit: bytesMax, isLeader: true })
+    return stats.bytes > bytesMax
+  }
   let sequence = 0
   return {
     access: (number) => {
@@ -30,10 +34,12 @@ export function createQuoratePolicy(capacity: number): Policy {
       sequence += 1
       run(setOf(key, sequence))
       if (sequence % CHECKPOINT_WRITES === 0) replica.checkpoint()
-      const { bytes } = replica.state.stats
-      if (bytes <= bytesMax) return false
-      const victims = replica.state.chooseVictims(bytes - bytesMax * (1 - SLACK), 256)
-      if (victims !== null && victims.length > 0) run({ kind: 'evict', group: GROUP, victims })
+      while (isOverLimit()) {
+        const bytes = replica.state.stats.bytes - bytesMax * (1 - EVICTION_SLACK)
+        const count = Math.min(256, Math.ceil(bytes / ENTRY_BYTES))
+        const victims = replica.findVictims({ bytes, count, isUrgent: false }) ?? []
+        if (victims.length > 0) run({ kind: 'evict', group: GROUP, victims })
+      }
       return false
     },
   }

@@ -1,5 +1,5 @@
 // A replica as its host drives it: a store that keeps only whole checkpoints, a log, and a state above them.
-import type { Answer, Section } from '@quorate/protocol'
+import type { Answer, Section, Victim } from '@quorate/protocol'
 import { encodeSection, slotOf, startsWith } from '@quorate/protocol'
 import {
   type AppliedEntry,
@@ -16,6 +16,7 @@ import {
   type RowKey,
   type RowScan,
   type ShardState,
+  type VictimRequest,
   type WalkedEntries,
 } from '../../src/index.ts'
 
@@ -37,7 +38,7 @@ export class StateTestReplica {
   state: ShardState
   isReported = false
   readonly log: AppliedEntry[] = []
-  readonly #hotBytesMax: number
+  hotBytesMax: number
   readonly #deadlineWindow: number
   #store = new Map<string, CheckpointRow>()
   #head: Pick<Frozen, 'appliedIndex' | 'appliedTerm' | 'machine'> | null = null
@@ -48,9 +49,9 @@ export class StateTestReplica {
 
   constructor(hotBytesMax: number, deadlineWindow = 3, group = GROUP) {
     this.group = group
-    this.#hotBytesMax = hotBytesMax
+    this.hotBytesMax = hotBytesMax
     this.#deadlineWindow = deadlineWindow
-    this.state = createShardState(group, { hotBytesMax, deadlineWindow })
+    this.state = createShardState(group, { hotBytesMax: () => this.hotBytesMax, deadlineWindow })
   }
 
   get checkpointOpen(): boolean {
@@ -168,12 +169,40 @@ export class StateTestReplica {
   }
 
   restored(): ShardState {
-    const options = { hotBytesMax: this.#hotBytesMax, deadlineWindow: this.#deadlineWindow }
+    const options = { hotBytesMax: () => this.hotBytesMax, deadlineWindow: this.#deadlineWindow }
     if (this.#head === null) return createShardState(this.group, options)
     const rows = [...this.#store.values()].filter(({ kind }) => kind < rowKind.entry)
     // Rows are in the order of keys, not in that of their making.
     rows.sort((left, right) => (rowName(left) < rowName(right) ? -1 : 1))
     return restoreShardState(this.group, { ...this.#head, rows }, options)
+  }
+
+  /** Loads one page, and returns false if there is nothing to load. */
+  loadPage(rowsMax = Infinity): boolean {
+    if (!this.state.cache.needsLoad) return false
+    const { walk, complete } = this.state.cache.beginLoad()
+    complete(this.walkAtMost(walk, rowsMax))
+    return true
+  }
+
+  walkAtMost(walk: EntryWalk | null, rowsMax: number): WalkedEntries {
+    return walk === null
+      ? { rows: [], isWhole: true }
+      : this.walk({ ...walk, limit: Math.min(walk.limit, rowsMax) })
+  }
+
+  /** Does all background work on the cache. */
+  settle(): void {
+    const { cache } = this.state
+    do while (cache.needsTrim) cache.trim()
+    while (this.loadPage())
+  }
+
+  /** Returns the result of one search. */
+  findVictims(request: VictimRequest): readonly Victim[] | null {
+    let step = this.state.eviction.begin(request)
+    while (step.type === 'fetch') step = step.complete(this.walk(step.walk))
+    return step.victims
   }
 
   /** Returns a page of a copy that waits for nothing. */

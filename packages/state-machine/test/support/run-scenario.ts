@@ -1,5 +1,5 @@
 // Runs a random history against the model, and compares every answer and every state on the way.
-import { type Answer, type Section, slotOf, type Victim } from '@quorate/protocol'
+import { type Answer, type Section, slotOf } from '@quorate/protocol'
 import { expect } from 'vitest'
 import type { AppliedEntry, CheckpointRow, ReadStep, RowScan } from '../../src/index.ts'
 import { ShardModel, nameOf } from './model.ts'
@@ -17,6 +17,7 @@ export class ShardScenarioRun {
   readonly #answers: string[] = []
   readonly #sections: Section[] = []
   #reads: DelayedRead[] = []
+  #loading: (() => void) | null = null
   #stamp = 1_000
   /** Runs found their slots in epochs up to 9. */
   #newestMove = 10
@@ -75,7 +76,14 @@ export class ShardScenarioRun {
         this.#compareEarliest()
         return
       case 'evict':
-        return this.#evict(this.#choose(step.from, step.count))
+        return this.#evict(step)
+      case 'load':
+        for (let half = 0; half < step.halves; half++) this.#load(step.rowsMax)
+        return this.#compareMemory()
+      case 'quota':
+        this.replica.hotBytesMax = step.bytes
+        this.replica.state.cache.trim()
+        return this.#compareMemory()
       case 'slots':
         return this.#moveSlots(step)
     }
@@ -120,21 +128,38 @@ export class ShardScenarioRun {
     }
   }
 
-  #choose(from: 'memory' | 'store', count: number): readonly Victim[] {
-    const { state } = this.replica
-    if (from === 'memory') return state.chooseVictims(Number.POSITIVE_INFINITY, count) ?? []
-    const scan = state.scanCold()
-    scan?.complete(this.replica.scan(scan))
-    return scan?.victims ?? []
-  }
-
-  /** Nothing happened between the choice and the eviction, so each victim goes. */
-  #evict(victims: readonly Victim[]): void {
-    for (const { key, version } of victims)
-      expect(this.model.entries[nameOf(key)]).toMatchObject({ version, pinned: false })
+  /** Nothing happens between the choice and the eviction, so each victim goes, unless its version is from the small queue and outdated. */
+  #evict({ count, limit }: Extract<Step, { do: 'evict' }>): void {
+    const { eviction, stats, cache } = this.replica.state
+    eviction.setUsage({ ...stats, limit, isLeader: count > 1 })
+    const { holdsAll } = cache
+    const victims = this.replica.findVictims({ bytes: Infinity, count, isUrgent: true }) ?? []
+    const current = victims.filter(({ key, version }) => this.model.entries[nameOf(key)]?.version === version)
+    if (holdsAll || limit === 0) expect(current).toEqual(victims)
     if (victims.length === 0) return
     this.#entry('commands', 0, [{ kind: 'evict', group: GROUP, victims }])
-    expect(this.replica.state.removals).toHaveLength(victims.length)
+    expect(this.replica.state.removals).toHaveLength(current.length)
+  }
+
+  /** Begins a page of loading, or completes the one that was begun. */
+  #load(rowsMax: number): void {
+    const { cache } = this.replica.state
+    const complete = this.#loading
+    this.#loading = null
+    if (complete !== null) return complete()
+    if (!cache.needsLoad) return
+    const page = cache.beginLoad()
+    const walked = this.replica.walkAtMost(page.walk, rowsMax)
+    this.#loading = () => page.complete(walked)
+  }
+
+  /** Checks every answer that the shard gives without asking the store, which it does for a key that is not among the cold keys. */
+  #compareMemory(): void {
+    const { clock } = this.model
+    for (const key of allKeys) {
+      const step = this.replica.state.beginRead([key], clock)
+      if (step.type !== 'fetch') this.#end(step, [key], clock)
+    }
   }
 
   #entry(
@@ -196,6 +221,7 @@ export class ShardScenarioRun {
       expect(plain(answers)).toBe(this.#answers[index - 1])
     this.#reads = []
     this.#lookedAhead = null
+    this.#loading = null
     this.#compare()
   }
 
@@ -230,6 +256,9 @@ export class ShardScenarioRun {
   /** Ends every waiting read, and reads every key once more. */
   finish(keys: readonly Uint8Array[]): void {
     while (this.#reads.length > 0) this.#complete(this.#reads[0])
+    this.#loading?.()
+    this.#loading = null
+    this.replica.settle()
     expect(plain(this.replica.read(keys, this.model.clock))).toBe(
       plain(this.model.read(keys, this.model.clock)),
     )

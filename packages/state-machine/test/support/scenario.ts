@@ -29,8 +29,12 @@ export type Step =
   /** Asks the store for the next deadlines; the answer comes later. */
   | { readonly do: 'lookAhead' }
   | { readonly do: 'lookedAhead' }
-  /** The host chooses victims, in memory or in the store, and evicts them. */
-  | { readonly do: 'evict'; readonly from: 'memory' | 'store'; readonly count: number }
+  /** The host sets the size limit, chooses victims and evicts them. */
+  | { readonly do: 'evict'; readonly limit: number; readonly count: number }
+  /** The loader begins and completes pages in turns. */
+  | { readonly do: 'load'; readonly halves: number; readonly rowsMax: number }
+  /** The shard's memory quota changes. */
+  | { readonly do: 'quota'; readonly bytes: number }
   /** A step of a move, in time, late or again. */
   | {
       readonly do: 'slots'
@@ -250,9 +254,21 @@ const hostStep: fc.Arbitrary<Step> = fc.oneof(
 
 const evictStep: fc.Arbitrary<Step> = fc.record({
   do: fc.constant('evict' as const),
-  from: fc.constantFrom('memory' as const, 'store' as const),
+  limit: fc.constantFrom(0, 300, 3_000),
   count: fc.integer({ min: 1, max: 3 }),
 })
+
+const memoryStep: fc.Arbitrary<Step> = fc.oneof(
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      do: fc.constant('load' as const),
+      halves: fc.constantFrom(1, 2, 2, 4, 20),
+      rowsMax: fc.constantFrom(1, 2, 100),
+    }),
+  },
+  fc.record({ do: fc.constant('quota' as const), bytes: fc.constantFrom(0, 70, 200, 400, 1_000_000) }),
+)
 
 const readStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({
@@ -310,6 +326,7 @@ export const allSteps: fc.Arbitrary<Step[]> = fc.array(
     { weight: 4, arbitrary: hostStep },
     { weight: 5, arbitrary: readStep },
     { weight: 2, arbitrary: evictStep },
+    { weight: 4, arbitrary: memoryStep },
   ),
   { maxLength: 60, size: 'max' },
 )

@@ -57,7 +57,7 @@ export async function hostReplica(
   const draw = host.draw()
   // The key seed reuses the Raft core's random number. The core does not leak that number, which only affects the timing of this replica's
   // elections.
-  const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
+  const options = { keySeed: keySeedOf(draw), ...host.memory.cacheOptions(group) }
   const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
     restoreState(storage.store, group, joining.clusterId ?? '', from, options)
   const state = await restore(head)

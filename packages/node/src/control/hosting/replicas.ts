@@ -1,7 +1,7 @@
 // This node's replicas, by group. Recovers them at startup, creates and removes them to match the shard map, and dispatches messages and
 // sync notifications to them.
 import { isReplicaRemoved } from '@quorate/cluster'
-import { asError } from '@quorate/runtime'
+import { asError, type ProcessMemory } from '@quorate/runtime'
 import {
   BadFrameError,
   type DirId,
@@ -22,11 +22,12 @@ import {
 } from '../../replication/heartbeat/message-validation.ts'
 import { type ReplicaStart, type HostedReplica, hostReplica, type HostReplicaDeps } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
-import { MemoryQuotas } from './memory-quotas.ts'
+import { CacheMaintainer } from './cache-maintainer.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
 import { Replica } from '../../replication/group/replica.ts'
 
 export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' | 'boot'> {
+  readonly processMemory: ProcessMemory | null
   /** Notified when this node starts or stops hosting a replica of the meta group. */
   readonly meta: { hosted(replica: Replica): void; left(): void }
 }
@@ -34,7 +35,7 @@ export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' 
 export class Replicas {
   readonly #deps: ReplicasDeps
   readonly #hosted = new Map<GroupId, HostedReplica>()
-  readonly #quotas: MemoryQuotas
+  readonly #caches: CacheMaintainer
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
   /**
@@ -54,7 +55,7 @@ export class Replicas {
 
   constructor(deps: ReplicasDeps) {
     this.#deps = deps
-    this.#quotas = new MemoryQuotas(deps.host, this.#hosted)
+    this.#caches = new CacheMaintainer(deps.host, this.#hosted, deps.processMemory)
   }
 
   get(group: GroupId): HostedReplica | undefined {
@@ -101,9 +102,14 @@ export class Replicas {
     return incarnation <= (this.#latestIncarnations.get(group) ?? 0)
   }
 
+  /** Called at every heartbeat. */
+  tick(): void {
+    this.#caches.tick()
+  }
+
   /** Closes all replicas at shutdown. */
   close(): void {
-    this.#quotas.close()
+    this.#caches.close()
     for (const { replica, shard, sender } of this.#hosted.values()) {
       replica.close()
       shard?.close()
@@ -264,7 +270,7 @@ export class Replicas {
     hosted?.replica.leave()
     hosted?.sender.stop()
     this.#hosted.delete(group)
-    this.#quotas.changed()
+    this.#caches.divide()
     this.#quarantined.delete(group)
     if (group === META_GROUP) this.#deps.meta.left()
     const { replicas } = this.#deps.storage
@@ -363,7 +369,7 @@ export class Replicas {
     const { replica } = hosted
     replica.waitsForDisk = () => this.#waiting.add(replica)
     this.#hosted.set(group, hosted)
-    this.#quotas.changed()
+    this.#caches.divide()
     if (group === META_GROUP) this.#deps.meta.hosted(replica)
     this.#deps.host.quiet.stepped(replica)
     replica.apply.advance(start.recovered.commitIndex)

@@ -86,7 +86,7 @@ export interface ReplicaHost {
   >
   readonly memory: Pick<
     MemoryBudget,
-    'admission' | 'isFull' | 'mayStage' | 'setDirtyBytes' | 'shardEntryBytes' | 'divideAmong'
+    'admission' | 'isFull' | 'mayStage' | 'setDirtyBytes' | 'cacheOptions' | 'quotas'
   >
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {

@@ -1,6 +1,8 @@
 // Bounds the memory used by a node's entries. Dirty entries are tracked until a checkpoint writes them, and their size determines whether
 // new writes are admitted. The budget for clean entries is divided among the shards.
+import { ChunkPool, type ShardStateOptions } from '@quorate/state-machine'
 import type { Storage } from '@quorate/storage'
+import { CacheQuotas } from './cache-quotas.ts'
 import type { MemorySizes } from './memory-sizes.ts'
 
 /**
@@ -18,11 +20,13 @@ export class MemoryBudget {
   readonly #byGroup = new Map<number, number>()
   /** Total dirty bytes of all groups. Maintained incrementally because every write checks it. */
   #bytes = 0
-  #shards = 1
+  readonly #chunkPool = new ChunkPool()
+  readonly quotas: CacheQuotas
 
   constructor(storage: Pick<Storage, 'lowOnSpace' | 'sizes'>, sizes: MemorySizes) {
     this.#storage = storage
     this.#sizes = sizes
+    this.quotas = new CacheQuotas(sizes)
   }
 
   get bytes(): number {
@@ -52,15 +56,9 @@ export class MemoryBudget {
     return Math.min(this.#storage.sizes.dirtyBytesMax, this.#sizes.changedBytesMax)
   }
 
-  /** Returns each local shard's memory quota for clean entries, in bytes. */
-  readonly shardEntryBytes = (): number =>
-    Math.min(this.#sizes.shardEntryBytesMax, Math.floor(this.#sizes.entryBytesMax / this.#shards))
-
-  /** Divides the memory for clean entries among `shards` shards. Returns true if the quota per shard has shrunk. */
-  divideAmong(shards: number): boolean {
-    const before = this.shardEntryBytes()
-    this.#shards = Math.max(1, shards)
-    return this.shardEntryBytes() < before
+  /** Returns the options with which the group's state caches its clean entries. */
+  cacheOptions(group: number): Pick<ShardStateOptions, 'hotBytesMax' | 'chunkPool'> {
+    return { hotBytesMax: () => this.quotas.of(group), chunkPool: this.#chunkPool }
   }
 
   /** Records the current size of the group's dirty entries. Pass 0 for a removed group. */

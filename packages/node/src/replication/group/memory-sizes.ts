@@ -6,8 +6,10 @@ const MIB = 1_048_576
 export interface MemorySizes {
   /** Maximum bytes of clean entries across all shards. */
   readonly entryBytesMax: number
-  /** Maximum bytes of clean entries in one shard. */
+  /** Maximum bytes of clean entries in one shard, unless the cache `grows`. */
   readonly shardEntryBytesMax: number
+  /** True if the cache may exceed `shardEntryBytesMax` for each shard while the machine has memory to spare. */
+  readonly grows: boolean
   /** Maximum bytes of dirty entries waiting for a checkpoint. */
   readonly changedBytesMax: number
 }
@@ -17,7 +19,7 @@ const BASE_BYTES = 320 * MIB
 /** Extra memory used if the allocator retains LevelDB's freed memory separately for each thread. */
 const THREADS_BYTES = 160 * MIB
 /** Bytes of memory used per byte of entries. The overhead comes from allocating and freeing in blocks. */
-const ENTRY_COST = 1.35
+export const ENTRY_COST = 1.35
 /**
  * Bytes of memory used per byte of dirty entries, which also have copies in the checkpoint batch, in LevelDB and in uncollected garbage.
  */
@@ -41,18 +43,25 @@ export function neededBytes(requestedBytes: number = ENTRY_BYTES_MIN): number {
 }
 
 /** Divides `availableBytes` between clean and dirty entries. If there is too little memory, each limit is set to its minimum. */
-export function memorySizes(availableBytes: number, requestedBytes?: number): MemorySizes {
+export function memorySizes(availableBytes: number, requested?: number | 'auto'): MemorySizes {
+  const requestedBytes = requested === 'auto' ? undefined : requested
   const { min, max } = DIRTY_BYTES
   const besideEntries = (availableBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_MIN)) / DIRTY_COST
   const changedBytesMax = Math.floor(
     Math.max(min, Math.min(max, availableBytes * DIRTY_FRACTION, besideEntries)),
   )
   if (requestedBytes !== undefined)
-    return { entryBytesMax: requestedBytes, shardEntryBytesMax: requestedBytes, changedBytesMax }
+    return {
+      entryBytesMax: requestedBytes,
+      shardEntryBytesMax: requestedBytes,
+      grows: false,
+      changedBytesMax,
+    }
   const left = (availableBytes - DIRTY_COST * changedBytesMax) / ENTRY_COST
   return {
     entryBytesMax: Math.floor(Math.max(ENTRY_BYTES_MIN, left)),
     shardEntryBytesMax: HOT_BYTES_MAX,
+    grows: requested === 'auto',
     changedBytesMax,
   }
 }

@@ -1,10 +1,10 @@
-// How the memory of a container is divided, and shared among shards.
+// How the memory of a container is divided.
 import type { ProcessMemory } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { MemoryBudget } from '../../../src/replication/group/memory-budget.ts'
-import { baseBytes, memorySizes, neededBytes } from '../../../src/replication/group/memory-sizes.ts'
+import { baseBytes, neededBytes } from '../../../src/replication/group/memory-sizes.ts'
 import { memoryShortage, resolveMemorySizes } from '../../../src/lifecycle/memory-limit.ts'
 
 const MIB = 2 ** 20
@@ -28,10 +28,8 @@ describe('the memory of a node', () => {
       undefined,
     ]) {
       const sizes = resolveMemorySizes(known)
-      const memory = new MemoryBudget(storage, sizes)
-      memory.divideAmong(8)
-      expect(memory.shardEntryBytes()).toBe(64 * MIB)
-      expect(sizes.changedBytesMax).toBe(256 * MIB)
+      expect(sizes).toMatchObject({ shardEntryBytesMax: 64 * MIB, grows: false, changedBytesMax: 256 * MIB })
+      expect(sizes.entryBytesMax).toBeGreaterThan(8 * 64 * MIB)
     }
   })
 
@@ -49,17 +47,6 @@ describe('the memory of a node', () => {
         },
       ),
     )
-  })
-
-  it('the memory for entries is divided evenly among the shards that the node hosts now', () => {
-    const memory = new MemoryBudget(storage, memorySizes(16 * GIB, GIB))
-    expect(memory.divideAmong(4)).toBe(true)
-    expect(memory.shardEntryBytes()).toBe(GIB / 4)
-    expect(memory.divideAmong(4)).toBe(false)
-    expect(memory.divideAmong(2)).toBe(false)
-    expect(memory.shardEntryBytes()).toBe(GIB / 2)
-    expect(memory.divideAmong(0)).toBe(false)
-    expect(memory.shardEntryBytes()).toBe(GIB)
   })
 
   it('a node admits no writes while changed entries fill their share of the memory', () => {

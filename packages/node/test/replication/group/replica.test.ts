@@ -70,8 +70,6 @@ function start(
       mayStage: true,
       isFull: false,
       admission: 'open',
-      shardEntryBytes: () => 0,
-      divideAmong: () => false,
     },
     map: { nodeOf: () => 'peer', map: null, shardBytesMax: 0, bytesMax: 0 },
     peers: { send: (_node, { type }) => sent.push(type) },

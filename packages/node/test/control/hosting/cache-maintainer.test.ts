@@ -1,0 +1,53 @@
+// The background work on a node's caches: loading after a restart or a snapshot, and following the quota.
+import { expect, it } from 'vitest'
+import { TestCluster } from '../../support/cluster.ts'
+import type { Machine } from '../../support/machine.ts'
+import { valueIn } from '../../support/test-client.ts'
+
+const KEYS = 100
+const VALUE_BYTES = 2_000
+const settings = { checkpointMsMin: 100, checkpointMsMax: 200 }
+
+async function filled(cluster: TestCluster): Promise<void> {
+  const client = await cluster.client((await cluster.served()).name)
+  await cluster.wait(client.open())
+  for (let at = 0; at < KEYS; at++) await cluster.wait(client.set(`key${at}`, 'x'.repeat(VALUE_BYTES)))
+}
+
+const cachedBytes = (machine: Machine): number => machine.status()?.memory.entryBytes ?? 0
+const holdsAll = (machine: Machine): boolean => cachedBytes(machine) > KEYS * VALUE_BYTES
+
+async function checkpointed(cluster: TestCluster): Promise<void> {
+  await cluster.until('all nodes have made a checkpoint', () => cluster.machines.every(holdsAll))
+}
+
+it('a restarted node loads its entries without being asked for them, as far as its memory goes', async () => {
+  const cluster = new TestCluster({ settings })
+  await cluster.formed()
+  await filled(cluster)
+  await checkpointed(cluster)
+  const [large, small] = cluster.followers()
+  if (large === undefined || small === undefined) throw new Error('no followers')
+  for (const machine of [large, small]) machine.crash({ powerLoss: false })
+  large.start()
+  small.start({ memory: 50_000 })
+  await cluster.until('both have loaded', () => holdsAll(large) && cachedBytes(small) > 40_000)
+  expect(cachedBytes(small)).toBeLessThanOrEqual(50_000)
+  const client = await cluster.client((await cluster.served()).name)
+  expect(valueIn(await cluster.wait(client.get('key7')))).toHaveLength(VALUE_BYTES)
+})
+
+it('a follower loads the entries of a snapshot that it has installed', async () => {
+  const cluster = new TestCluster({ settings: { ...settings, segmentBytes: 65_536, retainBytes: 65_536 } })
+  await cluster.formed()
+  const [follower] = cluster.followers()
+  if (follower === undefined) throw new Error('no follower')
+  follower.crash({ powerLoss: false })
+  for (let round = 0; round < 2; round++) await filled(cluster)
+  await cluster.until('the others have made a checkpoint', () =>
+    cluster.machines.every((one) => (one.status()?.memory.changedBytes ?? 0) === 0),
+  )
+  follower.start()
+  await cluster.until('the follower has loaded', () => holdsAll(follower))
+  expect(follower.shard(1)?.snapshotsInstalled).toBe(1)
+})

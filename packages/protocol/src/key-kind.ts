@@ -1,10 +1,8 @@
 // Classifies entries for the Redis commands that list, count or flush a database (docs/internals/redis-port.md, "Whole databases").
-import { createValuePacker, type ValuePacker } from './bytes/msgpack-value.ts'
 import { utf8 } from './bytes/text.ts'
 import { decodeCollectionHeader } from './collection.ts'
 import { DATABASE_PREFIXES } from './companion-keys.ts'
 import type { KeyKind } from './key-scan.ts'
-import { isDecodedLock } from './lock.ts'
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 import { hasTagStateMark, isTagStateKey } from './tags.ts'
 import type { Value } from './value.ts'
@@ -24,7 +22,7 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   return isLockRecord(key, bytes) ? 'lock' : (decodeCollectionHeader(bytes)?.type ?? 'string')
 }
 
-/** The maximum size of a lock record. Longer values cannot be locks, so they are not decoded. */
+/** The maximum size of a lock record. Longer values cannot be locks, so they are not parsed. */
 const LOCK_RECORD_BYTES_MAX = 4_096
 const ONCE = utf8(':once')
 /** The MessagePack of the name of a lock's first field. */
@@ -58,25 +56,46 @@ function hasAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
   return true
 }
 
-let packer: ValuePacker | null = null
-
 /**
  * Returns true for a held lock, and for the record that `quorate lock --once` writes to stop other hosts from repeating a job. They are not
  * cached data. If FLUSHDB, or SCAN with DEL, deleted a held lock, the next waiter would start while the holder is still working.
  */
 function isLockRecord(key: Uint8Array, bytes: Uint8Array): boolean {
-  let value: unknown
-  try {
-    // msgpackr adds a property to its input, so it gets a copy.
-    value = (packer ??= createValuePacker()).unpack(Buffer.from(bytes))
-  } catch {
-    return false
+  const shape = shapeOf(bytes)
+  if (shape === 'quorateLock:string ttl:number holder:string') return true
+  return shape === 'startedAt:number keptMs:number' && hasAt(key, key.length - ONCE.length, ONCE)
+}
+
+const FIXSTR = 0xa0
+const [FLOAT_32, STR_8, STR_16] = [0xca, 0xd9, 0xda]
+/** The sizes of MessagePack's numbers by their type, from `FLOAT_32` on. */
+const NUMBER_BYTES = [4, 8, 1, 2, 4, 8, 1, 2, 4, 8]
+
+/**
+ * Returns the names and types of the fields of a MessagePack map with up to three strings or numbers, or null for any other map. It uses no
+ * general decoder, because counts need the same result each time, and such a decoder fails on deep values depending on the free stack.
+ */
+function shapeOf(bytes: Uint8Array): string | null {
+  const byteAt = (at: number): number => bytes[at] ?? 0
+  const isShort = byteAt(0) !== MAP_16
+  const count = isShort ? byteAt(0) - FIXMAP : 256 * byteAt(1) + byteAt(2)
+  if (count > 3) return null
+  const fields: string[] = []
+  let at = isShort ? 1 : 3
+  while (fields.length < count) {
+    if ((byteAt(at) & 0xe0) !== FIXSTR) return null
+    const valueAt = at + 1 + byteAt(at) - FIXSTR
+    const name = String.fromCodePoint(...bytes.subarray(at + 1, valueAt))
+    const type = byteAt(valueAt)
+    const numberBytes = type < FIXMAP || type >= 0xe0 ? 0 : NUMBER_BYTES[type - FLOAT_32]
+    if (numberBytes !== undefined) at = valueAt + 1 + numberBytes
+    else if ((type & 0xe0) === FIXSTR) at = valueAt + 1 + type - FIXSTR
+    else if (type === STR_8) at = valueAt + 2 + byteAt(valueAt + 1)
+    else if (type === STR_16) at = valueAt + 3 + 256 * byteAt(valueAt + 1) + byteAt(valueAt + 2)
+    else return null
+    fields.push(`${name}:${numberBytes === undefined ? 'string' : 'number'}`)
   }
-  if (isDecodedLock(value)) return true
-  const { startedAt, keptMs } = (value ?? {}) as Readonly<Record<string, unknown>>
-  return (
-    typeof startedAt === 'number' && typeof keptMs === 'number' && hasAt(key, key.length - ONCE.length, ONCE)
-  )
+  return at === bytes.length ? fields.join(' ') : null
 }
 
 const DATABASE_MARK = utf8('\0db')

@@ -22,6 +22,8 @@ export type KeyKind = (typeof keyKinds)[number]
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly kind: KeyKind
+  /** True if the entry has a deadline. */
+  readonly isExpiring: boolean
 }
 
 /** The keys of the entries that a `Page` would contain. */
@@ -48,8 +50,8 @@ export interface CountPage {
   readonly next: ScanCursor | null
 }
 
-/** `keyLength u16 | kind u8`. */
-const KEY_BYTES = 3
+/** `keyLength u16 | kind u8 | isExpiring bool`. */
+const KEY_BYTES = 4
 /** `database u8 | keys f64 | expiring f64 | isExact bool`. */
 const DATABASE_BYTES = 18
 
@@ -58,10 +60,11 @@ export const keyPageBytesMax = ({ keys }: KeyPage): number =>
 
 export function writeKeyPage(writer: ByteWriter, { keys, examined, next }: KeyPage): void {
   writer.u16(keys.length, 'keys')
-  for (const { key, kind } of keys) {
+  for (const { key, kind, isExpiring } of keys) {
     writer.u16(key.length, 'key length')
     writer.raw(key)
     writer.u8(keyKinds.indexOf(kind), 'kind')
+    writer.flag(isExpiring)
   }
   writer.u32(examined, 'examined')
   writeCursor(writer, next)
@@ -78,6 +81,7 @@ export function readKeyPage(reader: ByteReader): KeyPage {
     keys.push({
       key: reader.pooledCopy(length),
       kind: keyKinds[reader.u8()] ?? reader.fail('unknown kind of key'),
+      isExpiring: reader.flag(),
     })
   }
   return { keys, examined: reader.u32(), next: readCursor(reader) }

@@ -24,10 +24,16 @@ writeCollectionHeader(head, { type: 'zset', id: new Uint8Array(8), length: 1, pa
 test.each([
   ['a held lock', 'job', encodeLockValue(lock), 'lock'],
   ['a lock that a client wrote back', 'job', pack({ quorateLock: lock.id, ttl: 5, holder: '' }), 'lock'],
-  ['the record of a periodic job', 'job:once', pack({ startedAt: 1, keptMs: 2 }), 'lock'],
+  [
+    'the record of a periodic job',
+    'job:once',
+    pack({ startedAt: 1_800_000_000_000, keptMs: 7_200_000 }),
+    'lock',
+  ],
   ['the same record under another name', 'job', pack({ startedAt: 1, keptMs: 2 }), 'string'],
   ['another object under such a name', 'job:once', pack({ startedAt: 1 }), 'string'],
   ['an object that only begins like a lock', 'job', pack({ quorateLock: 1 }), 'string'],
+  ['a lock with a nested field', 'job', pack({ quorateLock: [[]], ttl: 5, holder: '' }), 'string'],
   ['a truncated lock', 'job', encodeLockValue(lock).subarray(0, 20), 'string'],
   ['a placeholder', 'page', Uint8Array.of(...PLACEHOLDER_MARK, ...new Uint8Array(8)), 'placeholder'],
   ['the head of a sorted set', 'ranks', head, 'zset'],

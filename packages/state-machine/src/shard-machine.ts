@@ -7,6 +7,7 @@ import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
+import { DatabaseCounts } from './databases/database-counts.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
 import { S3Fifo } from './eviction/s3-fifo.ts'
@@ -58,6 +59,7 @@ export class ShardMachine implements ShardState {
   readonly group: number
   readonly #slots: SlotTable = new SlotTable()
   readonly #sessions: SessionTable = new SessionTable()
+  readonly #databases: DatabaseCounts = new DatabaseCounts()
   readonly #known: InMemoryEntries
   readonly #deadlines: DeadlineIndex
   readonly #policy: S3Fifo
@@ -99,11 +101,12 @@ export class ShardMachine implements ShardState {
     this.#policy = policy
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)
-    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy])
+    this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases])
     this.cache = new ShardCache(this.#known.hot, this.#loader, policy)
     this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
-    this.#pages = new PageReads(this, this.#known.overlay, this.#slots)
+    const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }
+    this.#pages = new PageReads(this, this.#known.overlay, this.#slots, counted)
   }
 
   get appliedIndex(): number {
@@ -271,6 +274,7 @@ export class ShardMachine implements ShardState {
       sessions: this.#sessions,
       known: this.#known,
       loader: this.#loader,
+      databases: this.#databases,
       policy: this.#policy,
       fetched: prepared.fetched,
       deadlines: this.#deadlines,

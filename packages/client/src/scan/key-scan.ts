@@ -8,7 +8,6 @@ import {
   type KeyRange,
   limits,
   type Page,
-  QuorateError,
   type ScanSection,
 } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
@@ -32,24 +31,23 @@ export async function* scanKeys(range: KeyRange, limit: number, deps: KeyScanDep
   }
 }
 
-/** Converts the page of a node that is too old for key scans. That node does not report its work, so this assumes the most. */
+/** Converts the page of a node that is too old for key scans. That node does not report its work, so this estimates it. */
 const keysOf = ({ entries, next }: Page): KeyPage => ({
-  keys: entries.map(({ key, value }) => ({ key, kind: keyKindOf(key, value) })),
+  keys: entries.map(({ key, value, expiresAt }) => ({
+    key,
+    kind: keyKindOf(key, value),
+    isExpiring: expiresAt !== 0,
+  })),
   examined: next === null ? entries.length : limits.scanEntries,
   next,
 })
 
 export async function countKeys(range: KeyRange, deps: KeyScanDeps): Promise<CountPage['databases']> {
   const sums = new Map<number, DatabaseCount>()
-  try {
-    for await (const result of pagesOf(range, { returns: 'counts', limit: 1 }, COUNTED_SHARDS, deps)) {
-      assert(result.type === 'counts', 'the link accepted another result for a count')
-      if (result.databases === null) return null
-      for (const count of result.databases) sums.set(count.database, added(count, sums.get(count.database)))
-    }
-  } catch (error) {
-    if (error instanceof QuorateError && ['MIXED_VERSIONS', 'NOT_ALLOWED'].includes(error.code)) return null
-    throw error
+  for await (const result of pagesOf(range, { returns: 'counts', limit: 1 }, COUNTED_SHARDS, deps)) {
+    assert(result.type === 'counts', 'the link accepted another result for a count')
+    if (result.databases === null) return null
+    for (const count of result.databases) sums.set(count.database, added(count, sums.get(count.database)))
   }
   return [...sums.values()].toSorted((left, right) => left.database - right.database)
 }

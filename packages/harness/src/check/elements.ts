@@ -11,6 +11,11 @@ export interface FullRead {
   readonly elements: readonly string[]
 }
 
+/** A count of all elements. */
+export interface SizeRead extends Omit<FullRead, 'elements'> {
+  readonly size: number
+}
+
 /** An element that was acknowledged or returned by a read at `sinceMs`. Every later read must contain it. */
 interface KnownElement {
   readonly key: string
@@ -54,6 +59,18 @@ export function checkElements(adds: readonly Operation[], reads: readonly FullRe
         ...violation(read, 'returned duplicates', repeated, added),
       ]
     })
+}
+
+/** A count must include the elements that were acknowledged before it began, and no more than those that may have been added by its end. */
+export function checkSizes(adds: readonly Operation[], reads: readonly SizeRead[]): Violation[] {
+  return reads.flatMap(({ process, callMs, returnMs, size }) => {
+    const least = adds.filter((add) => add.type === 'ok' && (add.returnMs ?? Infinity) < callMs).length
+    const most = adds.filter((add) => add.type !== 'fail' && add.callMs <= returnMs).length
+    if (least <= size && size <= most) return []
+    const times = `[${callMs.toFixed(2)}, ${returnMs.toFixed(2)}]`
+    const message = `a count by ${process} ${times} gave ${size} elements instead of ${least} to ${most}`
+    return [{ checker: 'elements', message, operations: [] }]
+  })
 }
 
 function violation(

@@ -1,6 +1,6 @@
-// Some clients add elements to a grow-only set, while others repeatedly read the whole set.
-import { QuorateError } from '@quorate/protocol'
-import { checkElements, type FullRead } from '../check/elements.ts'
+// Some clients add elements to a grow-only set, while others repeatedly read, list or count the whole set.
+import { limits, QuorateError, type RawClient } from '@quorate/protocol'
+import { checkElements, checkSizes, type FullRead, type SizeRead } from '../check/elements.ts'
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
@@ -14,13 +14,17 @@ const READERS = 2
 const READ_EVERY_MS = 500
 const UPCOMING = 6
 const FINAL_READ_ATTEMPTS = 4
+/** The sets are alone in Redis database 15, so its count of keys is their size. */
+const DATABASE_PREFIX = '\0db15\0'
+const ALL_SLOTS = [{ first: 0, last: limits.slots - 1 }]
 
 export const set: Workload = {
   name: 'set',
-  about: 'adds unique elements; a full scan must return all of them',
+  about: 'adds unique elements; scans and counts must find all of them',
   needs: ['quorate'],
   start: async (context) => {
     const sets = [new ElementSet(0)]
+    const sizes: SizeRead[] = []
     let reads = 0
     const add: Step = ({ name, run }) => {
       let newest = sets.at(-1)
@@ -31,6 +35,7 @@ export const set: Workload = {
     const adding = await context.repeat('set', add, { bursts: { keys: () => sets.at(-1)?.upcoming() ?? [] } })
     const read: Step = async (worker) => {
       if (await worker.random.pick(sets).read(worker)) reads += 1
+      sizes.push(...(await count(worker)))
     }
     const reading = await context.repeat('set-reader', read, { count: READERS, thinkMs: READ_EVERY_MS })
     return {
@@ -39,11 +44,37 @@ export const set: Workload = {
         adding.once(async (worker) => {
           const violations: Violation[] = []
           for (const one of sets) violations.push(...(await one.judge(worker, adding.history)))
-          return violations
+          sizes.push(...(await count(worker)))
+          const adds = adding.history.filter(({ f }) => f === 'set')
+          return [...violations, ...checkSizes(adds, sizes)]
         }),
       lacks: () => requireCoverage(reads > 0, 'set', 'no scan completed'),
+      tally: () => ({ 'sets counted': sizes.length }),
     }
   },
+}
+
+/** Returns null if the client has no key scans, because it is from an earlier release or stands in for a real one. */
+function rawClientOf({ client }: Worker): RawClient | null {
+  const cache = cacheOf(client)
+  return 'scanKeys' in cache ? (cache as unknown as RawClient) : null
+}
+
+/** Resolves with one count of all sets, or with none if the shards cannot count now. */
+async function count(worker: Worker): Promise<SizeRead[]> {
+  const { name: process, clock } = worker
+  const callMs = clock.nowMs()
+  try {
+    const counts = await rawClientOf(worker)?.countKeys({
+      prefix: Buffer.from(DATABASE_PREFIX),
+      slots: ALL_SLOTS,
+    })
+    if (counts === undefined || counts === null) return []
+    return [{ process, callMs, returnMs: clock.nowMs(), size: counts[0]?.keys ?? 0 }]
+  } catch (error) {
+    if (error instanceof QuorateError) return []
+    throw error
+  }
 }
 
 class ElementSet {
@@ -52,7 +83,7 @@ class ElementSet {
   readonly #reads: FullRead[] = []
 
   constructor(number: number) {
-    this.#prefix = `set-${number}.`
+    this.#prefix = `${DATABASE_PREFIX}set-${number}.`
   }
 
   /** Returns the key for a new element. */
@@ -67,11 +98,17 @@ class ElementSet {
   }
 
   /** Scans the whole set and records the result. Resolves with false if the scan failed. */
-  async read({ name: process, client, clock }: Worker): Promise<boolean> {
+  async read(worker: Worker): Promise<boolean> {
+    const { name: process, client, clock } = worker
+    // Every other read is a key scan.
+    const raw = this.#reads.length % 2 === 1 ? rawClientOf(worker) : null
     const callMs = clock.nowMs()
     const elements: string[] = []
     try {
-      for await (const { key } of cacheOf(client).scan(this.#prefix)) elements.push(key)
+      if (raw === null) for await (const { key } of cacheOf(client).scan(this.#prefix)) elements.push(key)
+      else
+        for await (const { keys } of raw.scanKeys({ prefix: Buffer.from(this.#prefix), slots: ALL_SLOTS }))
+          elements.push(...keys.map(({ key }) => Buffer.from(key).toString()))
     } catch (error) {
       if (error instanceof QuorateError) return false
       throw error

@@ -79,6 +79,18 @@ it("a Redis client uses a token as its password, for that token's keys, until th
   client.disconnect()
 })
 
+it('a token for a prefix lists its own keys, and gets no count of a whole database', async () => {
+  const token = await admin.admin.createToken('shop', { rights: ['read', 'write'], prefixes: ['shop:'] })
+  const client = redis({ password: token })
+  await client.select(3)
+  await client.set('shop:1', 'one')
+  expect(await client.keys('shop:*')).toEqual(['shop:1'])
+  for (const [name, ...args] of [['dbsize'], ['keys', '*'], ['flushdb']] as const)
+    expect(await failureOf(client.call(name, ...args))).toMatch(/^NOPERM/)
+  expect(await client.info('keyspace')).toMatch(/^# Keyspace\r\n(?!.*db3)/s)
+  client.disconnect()
+})
+
 it('a Redis client without a token gets NOAUTH, and with a wrong token gets WRONGPASS', async () => {
   const keeper = await admin.admin.createToken('keeper', { rights: ['read'] })
   for (const [password, refusal] of [

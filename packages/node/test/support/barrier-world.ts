@@ -8,6 +8,7 @@ import {
   type NearGrant,
   type NearNotice,
   validateSection,
+  type ScanSection,
 } from '@quorate/protocol'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { Proposals } from '../../src/replication/group/proposals.ts'
@@ -217,10 +218,10 @@ export class BarrierWorld {
   }
 
   /** Reads a page of all slots. */
-  scan(prefix: string): Outcome {
+  scan(prefix: string, kind: Pick<ScanSection, 'returns'> = {}): Outcome {
     const outcome = new Outcome()
     const slots = new Uint8Array(limits.slots / 8).fill(255)
-    const scan = { group: 1, slots, prefix: bytesOf(prefix), after: bytesOf(''), limit: 10 }
+    const scan = { group: 1, slots, prefix: bytesOf(prefix), after: bytesOf(''), limit: 10, ...kind }
     const { answers, refused } = outcome
     this.barrier.read({ keys: [], scan, answers, refused }, null).answers([this.#answer('')])
     return outcome

@@ -350,7 +350,9 @@ const result: fc.Arbitrary<Result> = fc.oneof(
   }),
   fc.record({
     type: fc.constant('keys' as const),
-    keys: fc.array(fc.record({ key, kind: fc.constantFrom(...keyKinds) }), { maxLength: 4 }),
+    keys: fc.array(fc.record({ key, kind: fc.constantFrom(...keyKinds), isExpiring: fc.boolean() }), {
+      maxLength: 4,
+    }),
     examined: fc.nat(),
     next: fc.option(fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })),
   }),

@@ -4,6 +4,7 @@ import process from 'node:process'
 import { CommandError, isPinnedDatabase } from '@quorate/commands'
 import { ownSlotFraction } from '../cluster/own-slots.ts'
 import type { Context } from '../context.ts'
+import { countAllDatabases } from '../keyspace/count-keys.ts'
 import type { ServerInfo } from '../server/server-info.ts'
 
 /** The Redis version that this server reports. Clients use it to decide which commands are available. */
@@ -48,10 +49,18 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
   // Always 1, because every port reports the slot map through CLUSTER.
   Cluster: () => ({ cluster_enabled: 1 }),
-  Keyspace: (context) => {
-    const keys = Math.round(context.server.numbers().keys * ownSlotFraction(context))
-    return keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` }
-  },
+}
+
+/** The last section, and the only one that asks the shards. If they cannot tell, it has this node's estimate for all databases together. */
+async function keyspaceLines(context: Context, isNamed: boolean): Promise<Lines> {
+  const counts = (await countAllDatabases(context, isNamed)) ?? [
+    { database: 0, keys: Math.round(context.server.numbers().keys * ownSlotFraction(context)), expiring: 0 },
+  ]
+  return Object.fromEntries(
+    counts
+      .filter(({ keys }) => keys > 0)
+      .map(({ database, keys, expiring }) => [`db${database}`, `keys=${keys},expires=${expiring},avg_ttl=0`]),
+  )
 }
 
 /** The maximum number of section names in one INFO. A million names would block the node for over a second. */
@@ -60,15 +69,18 @@ const NAMES_MAX = 1_000
 const ALL = new Set(['all', 'default', 'everything'])
 
 /** Returns the named sections (case-insensitive), or all sections if no name is given. */
-export function info(args: readonly Buffer[], context: Context): string {
+export async function info(args: readonly Buffer[], context: Context): Promise<string> {
   if (args.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
   const wanted = new Set(args.map((name) => name.toString('latin1').toLowerCase()))
   const isWanted = (name: string): boolean =>
     wanted.size === 0 || wanted.has(name.toLowerCase()) || [...wanted].some((one) => ALL.has(one))
-  return Object.entries(sections)
+  const found = Object.entries(sections)
     .filter(([name]) => isWanted(name))
-    .map(([name, linesOf]) => {
-      const lines = Object.entries(linesOf(context)).map(([key, value]) => `${key}:${value}\r\n`)
+    .map(([name, linesOf]): [string, Lines] => [name, linesOf(context)])
+  if (isWanted('Keyspace')) found.push(['Keyspace', await keyspaceLines(context, wanted.has('keyspace'))])
+  return found
+    .map(([name, fields]) => {
+      const lines = Object.entries(fields).map(([key, value]) => `${key}:${value}\r\n`)
       return `# ${name}\r\n${lines.join('')}`
     })
     .join('\r\n')

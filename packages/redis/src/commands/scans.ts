@@ -12,6 +12,7 @@ import {
 } from '@quorate/commands'
 import { databaseOfKey, limits } from '@quorate/protocol'
 import type { Command, Commands, Context, OpenScan } from '../context.ts'
+import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type KeyFilter, listNames, reportedSlots } from '../keyspace/list-names.ts'
@@ -167,11 +168,7 @@ export const scanCommands: Commands = {
     databaseWide: listedAmong,
     isReadOnly: true,
     arguments: [0, 0],
-    run: async (_, context) => {
-      let count = 0
-      for await (const { names } of listNames(context)) count += names.length
-      return count
-    },
+    run: (_, context) => countDatabase(context),
   },
   flushdb: flushCommand(false),
   flushall: flushCommand(true),

@@ -1,5 +1,5 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
-import type { PubSubClient, ShardMap } from '@quorate/protocol'
+import { type PubSubClient, QuorateError, type ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
 import { type Context, newClient } from '../../src/context.ts'
@@ -38,7 +38,9 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
   }
   const layouts = { topology: () => layout, plainTopology: () => layout }
   const subscriber = { count: () => 0, client: messages }
-  return { client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
+  // The shards cannot count, so INFO has the node's estimate.
+  const cache = { countKeys: () => Promise.reject(new QuorateError('MIXED_VERSIONS', 'not-done', 'too old')) }
+  return { cache, client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
 }
 
 async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {

@@ -7,6 +7,7 @@ import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { emptyStats } from '../../src/server/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { OpenScans } from '../../src/keyspace/cursors.ts'
 import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
@@ -37,7 +38,13 @@ export async function connectFake(
     {
       clientPool: new ClientPool(async () => cache),
       allowsAnonymous: () => true,
-      serverInfoFor: () => ({ isCluster: false }),
+      serverInfoFor: () => ({
+        isCluster: false,
+        numbers: () => ({ ...emptyStats, keys: 7 }),
+        connections: () => 1,
+        clients: () => [],
+      }),
+      topologyOf: () => ({ bytesMax: 0 }),
       keyMutex: new KeyMutex(),
       cursors: new OpenScans(),
       hasLevel: () => true,

@@ -157,7 +157,7 @@ export class ModelStore {
       .filter(([name]) => name.startsWith(nameOf(prefix)) && hasSlot(slots, slotOfName(name)))
       .map(([name, value]) => {
         const key = Buffer.from(name, 'latin1')
-        return { key, kind: keyKindOf(key, storedOf(value)) }
+        return { key, kind: keyKindOf(key, storedOf(value)), isExpiring: false }
       })
     yield { keys, examined: keys.length, next: null }
   }

@@ -7,7 +7,7 @@ import { connectFake } from './fake-port.ts'
 
 export async function startNodes(names: readonly string[], shards = 1) {
   const cluster = new TestCluster({ names, shards })
-  await cluster.formed()
+  await cluster.formed({ allowAdmin: true })
   const { time, hub } = cluster
   let ports = 0
   /** Each connection has a client of its own, as if it went to another node's port. */

@@ -1,6 +1,7 @@
 // The state that applying a log entry modifies, and the functions that all slow-path commands use to read and write cache entries.
 import { isCollectionHead, isCollectionKey } from '@quorate/protocol'
 import { assert } from '../assert.ts'
+import { type DatabaseCounts, type Weight, weightOf } from '../databases/database-counts.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
@@ -30,6 +31,7 @@ export interface ApplyContext {
   readonly sessions: SessionTable
   readonly known: InMemoryEntries
   readonly loader: ShardLoader
+  readonly databases: DatabaseCounts
   readonly policy: S3Fifo
   /** The entries fetched from the store for keys that are not in memory, by key name. */
   readonly fetched: ReadonlyMap<string, MaybeEntry>
@@ -111,9 +113,21 @@ export function putEntry(
   if ((before === null) !== (after === null))
     context.loader.countEntry(key, 0, key.length, after === null ? -1 : 1)
   informPolicy(key, hash, before, after, context.policy)
+  countKey(key, slot, weightOf(key, before), weightOf(key, after), context)
   const { active } = context.known.overlay
   const ref = active.putEntry(key, hash, after)
   if (before !== null && after !== null) active.records.setVisited(ref, true)
+}
+
+/** Adjusts the count of the key's database. If the loader has yet to reach the key, it will count the entry that it finds then. */
+export function countKey(
+  key: Uint8Array,
+  slot: number,
+  before: Weight,
+  after: Weight,
+  { loader, databases }: ApplyContext,
+): void {
+  if (before !== after && loader.hasPassed(key, 0, key.length)) databases.change(key, slot, before, after)
 }
 
 function informPolicy(

@@ -3,7 +3,8 @@
  * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
 import { type CommandCursor, commandCondition, isCollectionHead, isCollectionKey } from '@quorate/protocol'
-import { type ApplyContext, storedEntry } from './apply-context.ts'
+import { type ApplyContext, countKey, storedEntry } from './apply-context.ts'
+import { type Weight, weightAt, weightOf } from '../databases/database-counts.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
@@ -15,6 +16,7 @@ import { keyName } from '../entries/key-name.ts'
 const before = {
   exists: false,
   isHead: false,
+  weight: 0 as Weight,
   isPlaceholder: false,
   version: 0,
   deadline: 0,
@@ -83,6 +85,9 @@ export function applySet(
     (pins ? keyLength + valueLength + ENTRY_OVERHEAD_BYTES : 0) -
       (before.pinned ? keyLength + before.valueLength + ENTRY_OVERHEAD_BYTES : 0),
   )
+  const weight = weightAt(bytes, keyAt, keyLength, bytes, valueAt, valueLength, deadline)
+  if (weight !== before.weight)
+    countKey(bytes.subarray(keyAt, keyAt + keyLength), slot, before.weight, weight, context)
   if (before.deadline !== deadline) {
     const name = keyName(bytes.subarray(keyAt, keyAt + keyLength))
     context.deadlines.replace(name, before.deadline, deadline)
@@ -118,6 +123,11 @@ function loadFromRecord({ records }: EntryTable, ref: number): void {
   const valueAt = records.readHeader(ref, before)
   const { bytes } = records.chunk(ref)
   before.isHead = isCollectionHead(bytes, valueAt + 1, before.valueLength - 1)
+  const keyAt = records.keyAt(ref)
+  const keyLength = records.keyLength(ref)
+  before.weight = before.exists
+    ? weightAt(bytes, keyAt, keyLength, bytes, valueAt, before.valueLength, before.deadline)
+    : 0
   before.isPlaceholder =
     before.valueLength === TAGGED_PLACEHOLDER_BYTES &&
     contentOf(bytes.subarray(valueAt, valueAt + before.valueLength)) === 'placeholder'
@@ -129,8 +139,10 @@ function loadFromStore(
   slot: number,
   context: ApplyContext,
 ): void {
-  const entry = storedEntry(bytes.subarray(keyAt, keyAt + keyLength), hash, slot, context)
+  const key = bytes.subarray(keyAt, keyAt + keyLength)
+  const entry = storedEntry(key, hash, slot, context)
   before.exists = entry !== null
+  before.weight = weightOf(key, entry)
   before.version = entry?.version ?? 0
   before.deadline = entry?.deadline ?? 0
   before.pinned = entry?.pinned ?? false

@@ -84,6 +84,16 @@ export class DeadlineIndex {
     return this.#horizon === null ? null : 'unknown'
   }
 
+  /** Returns the names of the served keys whose deadline is at most `t`. Returns null if there are more than `limit`, or some may be on disk. */
+  dueBy(t: number, limit: number): string[] | null {
+    const names: string[] = []
+    for (let text = this.#window.at(0); text !== undefined; text = this.#window.at(names.length)) {
+      if (deadlineOf(text) > t) return names
+      if (names.push(nameOf(text)) > limit) return null
+    }
+    return this.#horizon === null || deadlineOf(this.#horizon) > t ? names : null
+  }
+
   /** The memory used by changes that await a checkpoint, so that the host can enforce its limit. */
   get bytes(): number {
     return this.#active.bytes + (this.#frozen?.bytes ?? 0)

@@ -116,7 +116,7 @@ export class PageReader {
     for (const { slot, key, entry } of this.#walk(section, end, walked, 'view')) {
       if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
       if (isExpired(entry.deadline, t)) return null
-      keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)) })
+      keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)), isExpiring: entry.deadline !== 0 })
       if (keys.length === section.limit) return pageUpTo({ slot, after: key })
     }
     return pageUpTo(cursorAfterPage(section, end, walked))

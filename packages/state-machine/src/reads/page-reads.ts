@@ -4,6 +4,7 @@ import type { Position, Result, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { countDatabases, type CountSources } from './count-reads.ts'
 import type { ReadState } from './read-state.ts'
 import { cursorAt, firstSlot, PageReader } from './page-reader.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './shard-copy.ts'
@@ -13,8 +14,10 @@ export class PageReads {
   readonly #now: ReadState
   readonly #slots: SlotTable
   readonly #pages: PageReader
+  readonly #counted: CountSources
 
-  constructor(now: ReadState, overlay: Overlay, slots: SlotTable) {
+  constructor(now: ReadState, overlay: Overlay, slots: SlotTable, counted: CountSources) {
+    this.#counted = counted
     this.#now = now
     this.#slots = slots
     this.#pages = new PageReader(overlay, slots)
@@ -56,7 +59,8 @@ export class PageReads {
 
   #count(section: ScanSection, t: number): ScanStep {
     const end = this.#slots.firstUnserved(section.slots)
-    return this.#answer(section, t, { type: 'counts', databases: null, next: cursorAt(end) })
+    const databases = countDatabases(section, end, t, this.#counted)
+    return this.#answer(section, t, { type: 'counts', databases, next: cursorAt(end) })
   }
 
   #answer(section: ScanSection, t: number, result: Result): ScanStep {

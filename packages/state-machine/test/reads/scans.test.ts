@@ -88,7 +88,11 @@ class ScanRun extends ShardScenarioRun {
     const expected = this.#expected(section, answer.position.t, next)
     this.pages += 1
     expect(plain(entries)).toBe(
-      plain(result.type === 'page' ? expected : expected.map(({ key }) => ({ key, kind: 'string' }))),
+      plain(
+        result.type === 'page'
+          ? expected
+          : expected.map(({ key, expiresAt }) => ({ key, kind: 'string', isExpiring: expiresAt !== 0 })),
+      ),
     )
     expect(entries.length).toBeLessThanOrEqual(section.limit)
     // An entry that another shard serves by now may have changed there.
@@ -110,7 +114,7 @@ class ScanRun extends ShardScenarioRun {
     section: ScanSection,
     t: number,
     next: { slot: number; after: Uint8Array } | null,
-  ): { key: Uint8Array }[] {
+  ): { key: Uint8Array; expiresAt: number }[] {
     const slots = slotsOf(section)
     return Object.entries(this.model.entries)
       .map(([name, entry]) => ({ key: new Uint8Array(Buffer.from(name, 'hex')), ...entry }))

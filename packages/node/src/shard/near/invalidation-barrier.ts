@@ -271,8 +271,9 @@ export class InvalidationBarrier {
     if (program !== undefined) return this.#awaitedFor(program.usedKeys)
     if (scan === undefined) return this.#awaitedFor(keys)
     const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
-    // A page observes many slots atomically. Block them all, so that a later write is not answered before the page.
-    this.#keys.blockSlot(ALL_SLOTS, invalidations)
+    // A page observes many slots atomically. Block them all, so that a later write is not answered before the page. A count promises
+    // no single moment, and every new Redis connection asks for one, so it must not hold up other clients.
+    if (scan.returns !== 'counts') this.#keys.blockSlot(ALL_SLOTS, invalidations)
     return invalidations
   }
 

@@ -129,6 +129,15 @@ describe('answers', () => {
     expect(waiting.map(({ is }) => is)).toEqual(['answered', 'answered'])
   })
 
+  test('a count of keys waits for the invalidations, but holds up no later write', () => {
+    const { world, near } = remembering('user:a')
+    world.write(['user:a'])
+    const count = world.scan('', { returns: 'counts' })
+    expect([count.is, world.write(['user:b']).is]).toEqual(['waiting', 'answered'])
+    near.confirm()
+    expect(count.is).toBe('answered')
+  })
+
   test('when leadership is lost, waiting writes get an unknown outcome and waiting reads are refused', async () => {
     const { world, near } = remembering('k')
     const waiting = [world.write(['k']), world.read('k'), vacate(world, 'k').outcome]

@@ -1,0 +1,85 @@
+// Counts the keys of databases, for DBSIZE and INFO (docs/internals/redis-port.md, "Whole databases").
+import { QuorateError } from '@quorate/client'
+import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
+import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'
+import { ALL_SLOTS, type SlotRange } from '../cluster/topology.ts'
+import type { Context } from '../context.ts'
+import { listNames, reportedSlots } from './list-names.ts'
+
+/** A database of up to this many keys is listed if its count may include expired keys. */
+const EXACT_KEYS_MAX = 10_000
+/** If a MULTI has changed more slots than this after a DBSIZE, the whole database is listed. */
+const LISTED_SLOTS_MAX = 256
+
+/** Resolves with the number of keys in the client's database. */
+export async function countDatabase(context: Context): Promise<number> {
+  const { cache, overlay, client } = context
+  // Inside MULTI, the shards' counts already include the later commands on these slots.
+  const changed = new Set([...(overlay?.keys() ?? [])].map((name) => slotOf(Buffer.from(name, 'latin1'))))
+  if (changed.size > LISTED_SLOTS_MAX) return countListed(context, ALL_SLOTS)
+  const listed = [...changed].toSorted((left, right) => left - right)
+  const slots = reportedSlots(context).flatMap((range) => without(range, listed))
+  const counts = await cache
+    .countKeys({ prefix: prefixOf(client.database), slots })
+    .catch((error: unknown) => {
+      // If the token lacks the right, listing fails too, and the node logs that refusal.
+      if (error instanceof QuorateError && ['MIXED_VERSIONS', 'NOT_ALLOWED'].includes(error.code)) return null
+      throw error
+    })
+  const { keys = 0, isExact = true } = counts?.find(({ database }) => database === client.database) ?? {}
+  if (counts === null || (!isExact && keys <= EXACT_KEYS_MAX)) return countListed(context, ALL_SLOTS)
+  return (
+    keys +
+    (await countListed(
+      context,
+      listed.map((slot) => ({ first: slot, last: slot })),
+    ))
+  )
+}
+
+async function countListed(context: Context, ranges: readonly SlotRange[]): Promise<number> {
+  let count = 0
+  for await (const { names } of listNames(context, {}, ranges)) count += names.length
+  return count
+}
+
+/** Returns the parts of the range between the slots, which must be in ascending order. */
+function without({ first, last }: SlotRange, slots: readonly number[]): SlotRange[] {
+  const inside = slots.filter((slot) => first <= slot && slot <= last)
+  return [first - 1, ...inside]
+    .map((before, at) => ({ first: before + 1, last: (inside[at] ?? last + 1) - 1 }))
+    .filter((part) => part.first <= part.last)
+}
+
+export type KeyspaceCount = Omit<DatabaseCount, 'isExact'>
+
+/** How long a plain INFO waits for the counts. Libraries send it when they connect, and must be able to while a shard is away. */
+const INFO_TIMEOUT_MS = 500
+
+/**
+ * Resolves with the counts of all databases that have keys, or with null if they are not available. Only with `isPatient` does it wait for
+ * a new leader, and list the keys of shards that are still counting theirs.
+ */
+export async function countAllDatabases(
+  context: Context,
+  isPatient: boolean,
+): Promise<readonly KeyspaceCount[] | null> {
+  const range = { prefix: EMPTY_BUFFER, slots: reportedSlots(context) }
+  try {
+    const known = await context.cache.countKeys(range, isPatient ? undefined : INFO_TIMEOUT_MS)
+    if (known !== null || !isPatient) return known
+    const counts: { database: number; keys: number; expiring: number }[] = []
+    for await (const { keys } of context.cache.scanKeys(range))
+      for (const { key, kind, isExpiring } of keys) {
+        const database = databaseOfKey(key)
+        if (database < 0 || !isDataKind(kind)) continue
+        const count = (counts[database] ??= { database, keys: 0, expiring: 0 })
+        count.keys += 1
+        count.expiring += Number(isExpiring)
+      }
+    return Object.values(counts)
+  } catch (error) {
+    if (error instanceof QuorateError) return null
+    throw error
+  }
+}

@@ -97,7 +97,7 @@ export class ShardMachine implements ShardState {
     this.group = group
     const { hotBytesMax = HOT_BYTES_MAX, keySeed = noSeed, chunkPool } = options
     const quota = typeof hotBytesMax === 'number' ? (): number => hotBytesMax : hotBytesMax
-    const policy = new S3Fifo(quota)
+    const policy = new S3Fifo(quota, this.#slots)
     this.#policy = policy
     this.#known = new InMemoryEntries(() => Math.max(quota() / 2, quota() - policy.bytes), keySeed, chunkPool)
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)

@@ -112,7 +112,8 @@ export function putEntry(
   if (before !== null) context.known.beforeReplace(key, 0, key.length, hash, entryBytes(key, before))
   if ((before === null) !== (after === null))
     context.loader.countEntry(key, 0, key.length, after === null ? -1 : 1)
-  informPolicy(key, hash, before, after, context.policy)
+  // The rows of an arriving slot are not new, and their versions are those of another shard.
+  if (context.slots.isServed(slot)) informPolicy(key, hash, before, after, context.policy)
   countKey(key, slot, weightOf(key, before), weightOf(key, after), context)
   const { active } = context.known.overlay
   const ref = active.putEntry(key, hash, after)
@@ -137,8 +138,9 @@ function informPolicy(
   after: MaybeEntry,
   policy: S3Fifo,
 ): void {
-  if (after === null) policy.forget(hash)
-  else if (before !== null && contentOf(before.value) === 'value') policy.used(hash)
-  else if (!after.pinned)
-    policy.inserted(key, 0, key.length, hash, after.version, entryBytes(key, after), before !== null)
+  if (after === null) return policy.forget(hash)
+  if (before !== null && contentOf(before.value) === 'value') return policy.used(hash)
+  if (contentOf(after.value) === 'placeholder') return policy.reserved(hash)
+  if (before !== null) policy.forget(hash)
+  if (!after.pinned) policy.inserted(key, 0, key.length, hash, after.version, entryBytes(key, after))
 }

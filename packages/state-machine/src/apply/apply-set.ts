@@ -8,6 +8,7 @@ import { type Weight, weightAt, weightOf } from '../databases/database-counts.ts
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
+import type { S3Fifo } from '../eviction/s3-fifo.ts'
 import { deadlineAfter } from './execute.ts'
 import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
@@ -74,8 +75,7 @@ export function applySet(
   if (exists) active.records.setVisited(after, true)
   else context.loader.countEntry(bytes, keyAt, keyLength, 1)
   if (exists && !before.isPlaceholder) context.policy.used(hash)
-  else if (!pins)
-    context.policy.inserted(bytes, keyAt, keyLength, hash, version, active.records.entryBytes(after), exists)
+  else informOfNewEntry(cursor, hash, version, context.policy)
   context.slots.replace(
     slot,
     exists ? 0 : 1,
@@ -99,6 +99,17 @@ export function applySet(
   context.lastVersion = version
   return true
 }
+
+function informOfNewEntry(cursor: CommandCursor, hash: number, version: number, policy: S3Fifo): void {
+  const { bytes, keyAt, keyLength, valueAt, valueLength, pins } = cursor
+  if (isPlaceholderAt(bytes, valueAt, valueLength)) return policy.reserved(hash)
+  if (before.exists) policy.forget(hash)
+  if (!pins)
+    policy.inserted(bytes, keyAt, keyLength, hash, version, keyLength + valueLength + ENTRY_OVERHEAD_BYTES)
+}
+
+const isPlaceholderAt = (bytes: Uint8Array, at: number, length: number): boolean =>
+  length === TAGGED_PLACEHOLDER_BYTES && contentOf(bytes.subarray(at, at + length)) === 'placeholder'
 
 function reportSet(cursor: CommandCursor, slot: number, deadline: number, context: ApplyContext): void {
   const { bytes, keyAt, keyLength, valueAt, valueLength } = cursor
@@ -128,9 +139,7 @@ function loadFromRecord({ records }: EntryTable, ref: number): void {
   before.weight = before.exists
     ? weightAt(bytes, keyAt, keyLength, bytes, valueAt, before.valueLength, before.deadline)
     : 0
-  before.isPlaceholder =
-    before.valueLength === TAGGED_PLACEHOLDER_BYTES &&
-    contentOf(bytes.subarray(valueAt, valueAt + before.valueLength)) === 'placeholder'
+  before.isPlaceholder = isPlaceholderAt(bytes, valueAt, before.valueLength)
 }
 
 function loadFromStore(

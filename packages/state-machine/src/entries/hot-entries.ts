@@ -44,6 +44,8 @@ export class HotEntries {
   /** The record of the oldest released overlay that was merged last, or 0. */
   #merged = 0
   #pinned = false
+  /** The work of the calls to `trim` that were suspended. */
+  #owedWork = 0
 
   /** `bytesMax` is called on every use, because the limit may change. */
   constructor(bytesMax: () => number, overlay: Overlay, pool: ChunkPool) {
@@ -99,7 +101,9 @@ export class HotEntries {
   /** `addedBytes` is about how much the overlay has grown meanwhile. */
   unpin(addedBytes = 0): void {
     this.#pinned = false
-    this.trim(TRIM_WORK + workFor(addedBytes))
+    const owedWork = this.#owedWork
+    this.#owedWork = 0
+    this.trim(TRIM_WORK + owedWork + workFor(addedBytes))
   }
 
   /** Caches a row of the store. The key must have no record in memory. The caller updates the index of cold keys, and then calls `trim`. */
@@ -127,7 +131,10 @@ export class HotEntries {
 
   /** Merges, drops and compacts. Each copies about `work` bytes at most, so this must be called often. */
   trim(work: number = TRIM_WORK): void {
-    if (this.#pinned) return
+    if (this.#pinned) {
+      this.#owedWork += work
+      return
+    }
     if (this.#tables.length > 1) this.#merge(work)
     for (let left = 2 * work; left > 0 && this.#mustDrop(); left -= RECORD_WORK / 2) this.#advanceHand()
     if (this.#isIndexTooLarge()) this.cold.reset()

@@ -5,6 +5,7 @@
  */
 import { entryBytes as sizeOf, type EntryFields } from '../entries/entry.ts'
 import type { LoadListener } from '../loading/shard-loader.ts'
+import type { SlotTable } from '../slots/slot-table.ts'
 import { NewestEntries } from './newest-entries.ts'
 import { type QueuedKey, SmallQueue } from './small-queue.ts'
 import { UseCounters, USES_MAX } from './use-counters.ts'
@@ -35,6 +36,7 @@ const noGhosts = new Int32Array(0)
 
 export class S3Fifo implements LoadListener {
   readonly #memoryBytes: () => number
+  readonly #slots: Pick<SlotTable, 'isServed'>
   #usage: ShardUsage = { keys: 0, bytes: 0, limit: 0, isLeader: false }
   /** Null while the shard has no limit. */
   #counters: UseCounters | null = null
@@ -46,7 +48,8 @@ export class S3Fifo implements LoadListener {
   #warmUpBytes = 0
 
   /** `memoryBytes` returns the shard's memory quota. */
-  constructor(memoryBytes: () => number) {
+  constructor(memoryBytes: () => number, slots: Pick<SlotTable, 'isServed'>) {
+    this.#slots = slots
     this.#memoryBytes = memoryBytes
   }
 
@@ -88,7 +91,15 @@ export class S3Fifo implements LoadListener {
     if (uses < USES_MAX) counters.set(hash, uses + 1)
   }
 
-  /** Called for a new entry with the key bytes[at..at + length), also if it `fills` the placeholder of `getOrSet`. */
+  /**
+   * Called when `getOrSet` stores a placeholder. Evicting it would waste the load, so it counts as much used until it is filled. It is not
+   * queued, because its value will be.
+   */
+  reserved(hash: number): void {
+    this.#counters?.set(hash, USES_MAX)
+  }
+
+  /** Called for a new entry with the key bytes[at..at + length), also if it fills a placeholder. */
   inserted(
     bytes: Uint8Array,
     at: number,
@@ -96,19 +107,15 @@ export class S3Fifo implements LoadListener {
     hash: number,
     version: number,
     entryBytes: number,
-    fills: boolean,
   ): void {
-    const counters = this.#counters
-    if (counters === null) return
-    // Clients poll a placeholder while they wait for its value, which says nothing about later use.
-    if (fills) counters.set(hash, 0)
+    if (this.#counters === null) return
     if (this.#warmUpBytes > 0) this.#warmUpBytes -= entryBytes
     const ghosts = this.#ghosts
     if (ghosts.length > 0 && ghosts[(hash >>> 0) % ghosts.length] === hash) this.used(hash)
     else this.#queue.push(bytes, at, length, hash, version, entryBytes)
   }
 
-  /** Called when an entry is removed, for whatever reason. */
+  /** Called when an entry is removed, for whatever reason, and before a placeholder is filled. */
   forget(hash: number): void {
     this.#counters?.set(hash, 0)
   }
@@ -152,8 +159,8 @@ export class S3Fifo implements LoadListener {
     return this.#queue.shift()
   }
 
-  loaded(key: Uint8Array, hash: number, _slot: number, entry: EntryFields): void {
-    if (this.#counters === null || entry.pinned) return
+  loaded(key: Uint8Array, hash: number, slot: number, entry: EntryFields): void {
+    if (this.#counters === null || entry.pinned || !this.#slots.isServed(slot)) return
     this.#newest ??= new NewestEntries()
     this.#newest.add(key, hash, entry.version, sizeOf(key, entry))
   }
@@ -186,7 +193,9 @@ export class S3Fifo implements LoadListener {
       Math.min(expectedKeys * COUNTER_BYTES_PER_ENTRY, this.#bytesMax),
     )
     const present = this.#counters?.bytes ?? 0
-    if (wanted < 2 * present && 8 * wanted > present) return
+    // A shard that shrinks to a lowered limit needs its counts, so they are kept while it is full and its memory allows.
+    const isTooLarge = 8 * wanted <= present && (2 * bytes < limit || present > 4 * this.#bytesMax)
+    if (wanted < 2 * present && !isTooLarge) return
     this.#counters = new UseCounters(2 ** Math.ceil(Math.log2(wanted)))
     this.beginWarmUp()
   }

@@ -44,7 +44,7 @@ export class SmallQueue {
     return block?.versions[block.first] ?? Infinity
   }
 
-  /** Queues the key bytes[at..at + length). Ignores a version that is not the newest, as when a slot arrives from another shard. */
+  /** Queues the key bytes[at..at + length). Ignores a repeated version, which entries from different shards can have. */
   push(
     bytes: Uint8Array,
     at: number,

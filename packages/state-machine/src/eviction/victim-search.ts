@@ -83,17 +83,19 @@ export class VictimSearch {
     for (let step = 0; step < QUEUE_STEPS_MAX && !batch.isFull && isDue(); step++) {
       const queued = this.#policy.shiftQueue()
       if (queued === undefined) return
-      // A key that is not chosen has thereby moved to the main queue.
-      if (!this.#policy.promote(queued.hash)) this.#addIfUnchanged(queued, batch)
+      this.#judge(queued, batch)
     }
   }
 
-  #addIfUnchanged({ key, hash, version, entryBytes }: QueuedKey, batch: VictimBatch): void {
+  /** Adds a key from the small queue to the batch if it is unused. A key that is not chosen has thereby moved to the main queue. */
+  #judge({ key, hash, version, entryBytes }: QueuedKey, batch: VictimBatch): void {
     if (isCollectionKey(key) || !this.#slots.isServed(slotOf(key))) return
     const { table, ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.clearLastResult()
     // A cold entry is not read here, because apply compares its version anyway (rule 23).
-    if (ref === 0 ? !this.#known.mayBeCold(hash) : table.records.version(ref) !== version) return
+    const isChanged = ref === 0 ? !this.#known.mayBeCold(hash) : table.records.version(ref) !== version
+    // The counter of a changed key is left alone, because the key may have been queued again.
+    if (isChanged || this.#policy.promote(hash)) return
     batch.add(key, version, ref === 0 ? entryBytes : bytesFreedBy(key, table.view(ref)))
     this.#policy.addGhost(hash)
   }

@@ -12,6 +12,7 @@ import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import { WalkPosition } from '../entries/walk-position.ts'
 import type { ReadState } from '../reads/read-state.ts'
 import { RecordsBySlot } from '../reads/records-by-slot.ts'
+import { recordsInOrder } from '../reads/records-in-order.ts'
 import type { EntryWalk, WalkedEntries } from '../reads/shard-scan.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -143,18 +144,21 @@ export class ShardLoader {
       if (table === null || table.count === 0) continue
       const bySlot = this.#bySlot.get(table) ?? new RecordsBySlot(table)
       this.#bySlot.set(table, bySlot)
-      for (const slot of slots) for (const ref of bySlot.of(slot)) this.#reportRecord(table, ref, slot, next)
+      for (const slot of slots) {
+        const after = slot === this.#position.slot ? this.#position.after : noKey
+        const range = { prefix: noKey, after, last: slot === next.slot ? next.after : null }
+        for (const ref of recordsInOrder(table.records, bySlot.of(slot), range))
+          this.#reportRecord(table, ref, slot)
+      }
     }
   }
 
-  #reportRecord(table: EntryTable, ref: number, slot: number, next: WalkPosition): void {
+  #reportRecord(table: EntryTable, ref: number, slot: number): void {
     const { records } = table
     const { active } = this.#known.overlay
-    const { bytes } = records.chunk(ref)
-    const [at, length, hash] = [records.keyAt(ref), records.keyLength(ref), records.keyHash(ref)]
-    if (this.#position.hasPassed(bytes, at, length) || !next.hasPassed(bytes, at, length)) return
-    if (records.isAbsent(ref) || (table !== active && active.find(bytes, at, length, hash) !== 0)) return
-    this.#report(bytes.subarray(at, at + length), hash, slot, table.view(ref))
+    const [key, hash] = [table.key(ref), records.keyHash(ref)]
+    if (records.isAbsent(ref) || (table !== active && active.find(key, 0, key.length, hash) !== 0)) return
+    this.#report(key, hash, slot, table.view(ref))
   }
 
   #report(key: Uint8Array, hash: number, slot: number, entry: EntryFields): void {

@@ -73,6 +73,15 @@ export class ProgramRows {
     return entry === null ? null : entryValue(entry)
   }
 
+  /**
+   * Returns true if the key has no record in memory, and may have a row. Only such a key may be fetched, because the row of a changed key
+   * can be outdated before `isCurrent` notices.
+   */
+  needsFetch(key: Uint8Array): boolean {
+    const hash = this.#known.hash(key)
+    return this.#known.mayBeCold(hash) && !this.#known.has(key, 0, key.length, hash)
+  }
+
   rowKeys(keys: readonly Uint8Array[]): RowKey[] {
     return keys.map((key) => ({ kind: rowKind.entry, slot: slotOf(key), key }))
   }

@@ -204,6 +204,16 @@ test('nothing is dropped while the hot entries are pinned for a log entry, even 
   expect(memory.hot.bytes).toBeLessThanOrEqual(1_000)
 })
 
+test('rows that are cached while the hot entries are pinned are paid for when they are unpinned', () => {
+  const memory = new Memory(200_000)
+  memory.fill('key', 6_000, 200)
+  memory.settle()
+  memory.hot.pin()
+  for (let at = 0; at < 5_000; at++) memory.read(`key${at}`)
+  memory.hot.unpin()
+  expect(memory.hot.bytes).toBeLessThanOrEqual(200_000)
+})
+
 test.each([
   [200, 100_000],
   [30, 1_000_000],

@@ -1,7 +1,8 @@
 // Which entries a shard evicts (docs/internals/eviction.md).
-import { pageKey, PLACEHOLDER_MARK } from '@quorate/protocol'
+import { pageKey, PLACEHOLDER_MARK, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { bytesOf, EvictionTestShard } from '../support/eviction-shard.ts'
+import { bytesOf, EvictionTestShard, textOf } from '../support/eviction-shard.ts'
+import { commandsEntry, GROUP } from '../support/replica.ts'
 
 /** Keys have six bytes, so an entry counts this much. */
 const ENTRY = 6 + 9 + 64
@@ -19,6 +20,10 @@ function fullShard(memory: number): EvictionTestShard {
 }
 
 const hot = range('hot', 20)
+const placeholder = {
+  type: 'bytes',
+  bytes: Uint8Array.of(...PLACEHOLDER_MARK, ...new Uint8Array(8)),
+} as const
 
 /** Writes the keys, reading each `reads` times, and returns what was evicted for them. */
 function churn(shard: EvictionTestShard, names: readonly string[], reads = 0): string[] {
@@ -28,6 +33,12 @@ function churn(shard: EvictionTestShard, names: readonly string[], reads = 0): s
     if (at % 16 === 15) shard.replica.checkpoint()
     return shard.shrink()
   })
+}
+
+function withEmptyQueue(shard: EvictionTestShard): EvictionTestShard {
+  shard.limitTo(0)
+  shard.limitTo(10_000 * ENTRY)
+  return shard
 }
 
 const hotAmong = (names: readonly string[]): string[] => names.filter((name) => hot.includes(name))
@@ -51,13 +62,12 @@ describe.each([
     expect(range('old', 180).filter((name) => shard.has(name)).length).toBeLessThan(20)
   })
 
-  test('a key that has just been written is not evicted while the clock has other victims', () => {
-    const shard = fullShard(memory)
-    for (const name of range('new', 200)) {
-      const [unread, read] = [`u${name.slice(1)}`, name]
-      const evicted = [...churn(shard, [unread]), ...churn(shard, [read], 1)]
-      expect(evicted).not.toContain(unread)
-    }
+  test('the clock spares the unused keys in the small queue, even if all other entries have been used', () => {
+    const shard = withEmptyQueue(fullShard(memory))
+    for (const name of range('new', 10)) shard.set(name)
+    for (const name of [...hot, ...range('old', 180)]) shard.has(name)
+    shard.replica.checkpoint()
+    expect(shard.choose(10).filter((name) => name.startsWith('new'))).toEqual([])
   })
 
   test('a key that returns soon after its eviction skips the small queue', () => {
@@ -96,11 +106,10 @@ describe.each([
   })
 })
 
-test('a new leader evicts the newest keys while it has counted no reads, even if half of them are in use', () => {
+test('a new leader evicts from the small queue, even below its share, while it has counted no reads', () => {
   const shard = fullShard(1_000_000)
   shard.replica.state.eviction.beginWarmUp()
-  const evicted = [...churn(shard, range('new', 6)), ...churn(shard, range('new', 12, 6), 1)]
-  expect(evicted).toEqual(range('old', 18, 160))
+  expect(shard.choose(15)).toEqual(range('old', 15, 160))
 })
 
 test('the leader of a cache in which nothing is read evicts the oldest entries', () => {
@@ -119,13 +128,65 @@ test('after a restart, the entries with the highest versions are evicted first',
   expect(evicted.filter((name) => !range('old', 30, 150).includes(name))).toEqual([])
 })
 
+test.each(['set', 'getOrSet', 'a second set after a deletion'])(
+  'a key that is written by %s and read once stays',
+  (how) => {
+    const shard = fullShard(1_000_000)
+    if (how === 'getOrSet') shard.set('target', { value: placeholder })
+    if (how.includes('deletion')) {
+      shard.set('target')
+      shard.run({ op: 'del', key: bytesOf('target') })
+    }
+    shard.set('target')
+    shard.has('target')
+    expect(churn(shard, range('new', 60))).not.toContain('target')
+  },
+)
+
+test('keys that are read often survive a limit that is lowered to a twentieth', () => {
+  const shard = new EvictionTestShard(10_000_000)
+  shard.limitTo(2_400 * ENTRY)
+  for (const [at, name] of range('old', 2_400).entries())
+    shard.set(at % 120 === 0 ? (hot[at / 120] ?? '') : name)
+  for (const name of [...hot, ...hot, ...hot]) shard.has(name)
+  shard.limitTo(120 * ENTRY)
+  expect(hotAmong(shard.shrink())).toEqual([])
+})
+
+test('the rows of an arriving slot do not keep new keys out of the small queue, whatever their versions', () => {
+  const shard = fullShard(1_000_000)
+  const key = bytesOf('moving')
+  const move = {
+    kind: 'move',
+    group: GROUP,
+    slots: [slotOf(key)],
+    digests: [],
+    lastVersion: 0,
+    clock: 0,
+  } as const
+  const entry = {
+    key,
+    version: 1e9,
+    value: { type: 'integer', integer: 1 },
+    expiresAt: 0,
+    pinned: false,
+  } as const
+  for (const section of [
+    { ...move, step: 'freeze', move: 8 },
+    { kind: 'purge', group: GROUP, move: 8, slots: move.slots, keys: [] },
+    { ...move, step: 'expect', move: 9 },
+    { kind: 'stage', group: GROUP, move: 9, absent: [], entries: [entry] },
+  ] as const)
+    shard.replica.append(commandsEntry(1_000, section))
+  expect(shard.replica.state.stats.unservedBytes).toBeGreaterThan(0)
+  expect(hotAmong(churn(shard, range('new', 100)))).toEqual([])
+})
+
 test('filling a placeholder does not count as a use, and neither do the reads that wait for it', () => {
   const shard = fullShard(1_000_000)
   for (const op of ['set', 'transact'] as const) {
     const name = `f${op.slice(0, 2)}`
-    shard.set(name, {
-      value: { type: 'bytes', bytes: Uint8Array.of(...PLACEHOLDER_MARK, ...new Uint8Array(8)) },
-    })
+    shard.set(name, { value: placeholder })
     shard.has(name)
     const set = {
       op: 'set',
@@ -156,14 +217,10 @@ test('one search of the store finds a whole batch of victims, even with one key 
 })
 
 test('an urgent search of the store takes the least used entries if all have been used', () => {
-  const shard = fullShard(0)
-  // This empties the small queue.
-  shard.limitTo(0)
-  shard.limitTo(10_000 * ENTRY)
+  const shard = withEmptyQueue(fullShard(0))
   for (const name of [...hot, ...hot, ...hot, ...range('old', 180), ...range('old', 180)]) shard.has(name)
   shard.limitTo(ENTRY)
-  const request = { bytes: Infinity, count: 10 }
-  expect(shard.replica.findVictims({ ...request, isUrgent: false })).toEqual([])
-  const names = shard.choose(10, { isUrgent: true })
+  const victims = shard.replica.findVictims({ bytes: Infinity, count: 10, isUrgent: true }) ?? []
+  const names = victims.map(({ key }) => textOf(key))
   expect([names.length, hotAmong(names)]).toEqual([10, []])
 })

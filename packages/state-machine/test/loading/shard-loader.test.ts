@@ -93,6 +93,14 @@ test('rule 39: writes, reads, checkpoints and a changing quota between the pages
   )
 })
 
+test('rule 39: writing a key ahead of the loader leaves the hash of a colliding cold key in the index', () => {
+  const shard = restarted(60, ['{c}1', '{c}3'])
+  shard.replica.loadPage(1)
+  shard.set('{c}3')
+  shard.replica.settle()
+  expect(shard.has('{c}1')).toBe(true)
+})
+
 test('a restored shard that fits into memory needs the store only until it has loaded', () => {
   const shard = restarted(10_000)
   expect([needsStore(shard, 'a'), needsStore(shard, 'absent')]).toEqual([true, true])
@@ -139,4 +147,11 @@ test('rule 27: a page is ignored if a checkpoint finishes while it is read', () 
   complete(walked)
   replica.settle()
   expect(shard.has('a')).toBe(false)
+})
+
+test('rule 27: a program fetches only keys that have no record in memory, because the row of a changed key is outdated', () => {
+  const shard = restarted(10_000)
+  shard.run({ op: 'del', key: bytesOf('a') })
+  const rows = shard.replica.state.programRows()
+  expect(['a', 'b'].map((name) => rows.needsFetch(bytesOf(name)))).toEqual([false, true])
 })

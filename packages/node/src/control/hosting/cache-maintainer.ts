@@ -2,7 +2,7 @@
 // (docs/internals/memory.md). Each step takes about a millisecond, and only one shard loads at a time.
 import type { GroupId } from '@quorate/protocol'
 import { asError, type ProcessMemory, type Timer } from '@quorate/runtime'
-import type { ShardState } from '@quorate/state-machine'
+import { BadStateError, type ShardState } from '@quorate/state-machine'
 import type { MachineMemory } from '../../replication/group/cache-quotas.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Shard } from '../../shard/shard.ts'
@@ -43,9 +43,11 @@ export class CacheMaintainer {
   /** Called regularly, and when the set of hosted shards has changed. */
   divide(): void {
     this.#dividedAt = this.#host.now()
-    this.#shards = [...this.#hosted.values()].flatMap(({ shard }) => shard ?? [])
+    this.#shards = [...this.#hosted.values()].flatMap(({ shard, replica }) =>
+      shard !== null && replica.condition === 'live' ? shard : [],
+    )
     const states = new Set(this.#shards.map(({ state }) => state))
-    // A state is discarded when its replica is removed, or installs a snapshot.
+    // A state is discarded when its replica installs a snapshot, or is removed, stopped or quarantined.
     for (const state of this.#states) if (!states.has(state)) state.cache.clear()
     this.#states = [...states]
     const demands = this.#states.map(({ group, stats, cache }) => ({
@@ -81,7 +83,10 @@ export class CacheMaintainer {
     if (shard === undefined) return
     this.#loadPage(shard)
       .catch((error: unknown) => {
-        if (!this.#isClosed) shard.replica.failed(asError(error))
+        if (this.#isClosed) return
+        // As for the scrubber, an invalid or missing row is damage, which another copy must replace.
+        if (error instanceof BadStateError) shard.replica.quarantine(error.message)
+        else shard.replica.failed(asError(error))
       })
       .finally(() => this.#host.timers.endOfTurn(() => this.#load()))
   }

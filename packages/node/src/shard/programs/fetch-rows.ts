@@ -59,7 +59,7 @@ function smallCollectionsAt(keys: readonly Uint8Array[], rows: ProgramRows): Uin
     const collection = value === null ? null : rowsOfSmallCollection(slotOf(key), value)
     if (collection === null || bytes + collection.bytes > READ_AHEAD_BYTES_MAX) continue
     bytes += collection.bytes
-    wanted.push(...collection.keys)
+    wanted.push(...collection.keys.filter((other) => rows.needsFetch(other)))
   }
   return wanted
 }

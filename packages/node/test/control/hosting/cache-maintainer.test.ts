@@ -51,3 +51,29 @@ it('a follower loads the entries of a snapshot that it has installed', async () 
   await cluster.until('the follower has loaded', () => holdsAll(follower))
   expect(follower.shard(1)?.snapshotsInstalled).toBe(1)
 })
+
+it('a replica whose store has lost a row is quarantined when it loads, and its memory is freed', async () => {
+  const cluster = new TestCluster({ settings })
+  await cluster.formed()
+  await filled(cluster)
+  await checkpointed(cluster)
+  const [follower] = cluster.followers()
+  if (follower === undefined) throw new Error('no follower')
+  follower.crash({ powerLoss: false })
+  follower.start({
+    openStateStore: async (...given) => {
+      const store = await follower.states.open(...given)
+      const walk = store.walk.bind(store)
+      store.walk = async (...request) => {
+        const { rows, isWhole } = await walk(...request)
+        return { rows: rows.slice(1), isWhole }
+      }
+      return store
+    },
+  })
+  await cluster.until('it is quarantined', () => follower.saw('replica_condemned').length > 0)
+  expect(follower.saw('replica_condemned')).toMatchObject([
+    { reason: expect.stringContaining('has 99 entries') },
+  ])
+  await cluster.until('its cache is empty', () => cachedBytes(follower) === 0)
+})

@@ -34,7 +34,8 @@ async function replaying(seed: number, away: (others: readonly Machine[]) => voi
     expect(written(await cluster.wait(client.set(`key ${at}`, `${at}`)))).toBe(true)
   returning.crash({ powerLoss: false })
   returning.states.setLatency({ minMs: ROW_MS, maxMs: ROW_MS })
-  returning.start()
+  // Without memory it cannot learn that the keys are new.
+  returning.start({ memory: 1 })
   await cluster.until('it has heard what is committed', () => {
     const known = returning.shard(1)?.commitIndex ?? 0
     return known > 0 && known === leader.shard(1)?.commitIndex

@@ -1,5 +1,5 @@
 // One bad replica on a good node is stopped or quarantined. These tests say what it still may do.
-import { decodePeerFrame } from '@quorate/protocol'
+import { decodePeerFrame, limits } from '@quorate/protocol'
 import { rowKind } from '@quorate/state-machine'
 import { DamagedRowError } from '@quorate/storage'
 import { describe, expect, it } from 'vitest'
@@ -22,7 +22,7 @@ interface Scene {
   readonly client: TestClient
 }
 
-/** Writes `a`, which is then in every store. The victim has just restarted, so that apply has to read it there. */
+/** Writes `a`, which is then in every store. The victim has just restarted without memory to load it, so that apply has to read it there. */
 async function scene(hurt: (victim: Machine) => void): Promise<Scene> {
   const cluster = new TestCluster()
   const leader = await cluster.formed()
@@ -36,8 +36,10 @@ async function scene(hurt: (victim: Machine) => void): Promise<Scene> {
     return shard !== null && shard.checkpointIndex === shard.lastIndex
   })
   victim.crash({ powerLoss: false })
-  victim.start()
+  victim.start({ memory: 1 })
   await cluster.until('the victim is back', () => victim.shard(1)?.leader === leader.name)
+  // The loader begins at the next heartbeat. It must not be the one that finds the damage.
+  await cluster.run(2 * limits.heartbeatMs)
   hurt(victim)
   return { cluster, leader, victim, other, client }
 }

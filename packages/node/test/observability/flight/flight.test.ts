@@ -59,6 +59,7 @@ describe('diverged replicas', () => {
     })
     victim.crash({ powerLoss: false })
     victim.start({
+      memory: 1,
       openStateStore: async (directory, dirId) => withoutRows(await victim.states.open(directory, dirId)),
     })
     await cluster.until('it is back', () => victim.shard(1)?.leader != null)

@@ -7,6 +7,7 @@ import type { GarbageCandidate } from './apply/collection-change.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
+import { countDatabases } from './databases/count-databases.ts'
 import { DatabaseCounts } from './databases/database-counts.ts'
 import { DEADLINE_WINDOW, DeadlineIndex } from './deadlines/deadline-index.ts'
 import { frozenEntryRows } from './entries/entry-rows.ts'
@@ -106,7 +107,9 @@ export class ShardMachine implements ShardState {
     this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }
-    this.#pages = new PageReads(this, this.#known.overlay, this.#slots, counted)
+    this.#pages = new PageReads(this, this.#known.overlay, this.#slots, (section, end, t) =>
+      countDatabases(section, end, t, counted),
+    )
   }
 
   get appliedIndex(): number {

@@ -1,23 +1,25 @@
 // Runs scans and copies page by page, using rows fetched from the store (rule 27). shard-scan.ts and shard-copy.ts describe how the host
 // drives them.
-import type { Position, Result, ScanSection } from '@quorate/protocol'
+import type { CountPage, Position, Result, ScanSection } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import type { Overlay } from '../entries/overlay.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import { countDatabases, type CountSources } from './count-reads.ts'
 import type { ReadState } from './read-state.ts'
 import { cursorAt, firstSlot, PageReader } from './page-reader.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './shard-scan.ts'
 
+/** Counts the keys in the section's slots below `end`, at time `t`. */
+type CountDatabases = (section: ScanSection, end: number, t: number) => CountPage['databases']
+
 export class PageReads {
   readonly #now: ReadState
   readonly #slots: SlotTable
   readonly #pages: PageReader
-  readonly #counted: CountSources
+  readonly #countDatabases: CountDatabases
 
-  constructor(now: ReadState, overlay: Overlay, slots: SlotTable, counted: CountSources) {
-    this.#counted = counted
+  constructor(now: ReadState, overlay: Overlay, slots: SlotTable, countDatabases: CountDatabases) {
+    this.#countDatabases = countDatabases
     this.#now = now
     this.#slots = slots
     this.#pages = new PageReader(overlay, slots)
@@ -59,7 +61,7 @@ export class PageReads {
 
   #count(section: ScanSection, t: number): ScanStep {
     const end = this.#slots.firstUnserved(section.slots)
-    const databases = countDatabases(section, end, t, this.#counted)
+    const databases = this.#countDatabases(section, end, t)
     return this.#answer(section, t, { type: 'counts', databases, next: cursorAt(end) })
   }
 

@@ -6,7 +6,7 @@ import {
   type ScanSection,
   startsWith,
 } from '@quorate/protocol'
-import type { DatabaseCounts } from '../databases/database-counts.ts'
+import type { DatabaseCounts } from './database-counts.ts'
 import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import { keyFromName } from '../entries/key-name.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
@@ -16,7 +16,7 @@ const DUE_KEYS_MAX = 1_000
 
 const noPrefix = new Uint8Array(0)
 
-export interface CountSources {
+interface CountSources {
   readonly databases: DatabaseCounts
   readonly deadlines: DeadlineIndex
   readonly loader: Pick<ShardLoader, 'hasLoaded'>

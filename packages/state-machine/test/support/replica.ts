@@ -194,8 +194,11 @@ export class StateTestReplica {
   /** Does all background work on the cache. */
   settle(): void {
     const { cache } = this.state
-    do while (cache.needsTrim) cache.trim()
-    while (this.loadPage())
+    for (let pages = 0; pages < 100; pages++) {
+      while (cache.needsTrim) cache.trim()
+      if (!this.loadPage()) return
+    }
+    throw new Error('the loader does not finish')
   }
 
   /** Returns the result of one search. */

@@ -12,6 +12,6 @@ export interface ProcessMemory {
   usedBytes(): number
   /** The machine's memory that programs can still take without swapping. If this is missing, a node's cache does not grow by itself. */
   availableBytes?(): number
-  /** Schedules a garbage collection, provided that it is expected to take at most 20 ms. */
-  collect(): void
+  /** Schedules a garbage collection. Unless it `isNeeded`, that happens only if it is expected to take at most 20 ms. */
+  collect(isNeeded?: boolean): void
 }

@@ -40,8 +40,8 @@ const COLLECTED_HEAP_BYTES = 33_554_432
  * Triggers a garbage collection by allocating and dropping a large buffer, because V8 offers a direct call only with a flag. The buffer is
  * never touched, so it uses no physical memory.
  */
-function collect(): void {
-  if (process.memoryUsage().heapUsed > COLLECTED_HEAP_BYTES) return
+function collect(isNeeded = false): void {
+  if (!isNeeded && process.memoryUsage().heapUsed > COLLECTED_HEAP_BYTES) return
   try {
     // Use `Buffer.alloc`, because bundlers remove a `new ArrayBuffer` whose result is unused.
     Buffer.alloc(COLLECTED_AFTER_BYTES)

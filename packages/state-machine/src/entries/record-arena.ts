@@ -33,7 +33,7 @@ const CHUNKS_MAX = 32_768
 /** The size of the first chunk: 4 KiB. Chunks grow with the arena, so a table with few entries stays small. */
 const FIRST_CHUNK_UNITS = 512
 /** A new chunk of a long-lived arena has about this fraction of the arena's size, because unused room in it counts against no limit. */
-const POOLED_GROWTH = 1 / 16
+const POOLED_GROWTH = 1 / 8
 /** 128 KiB. A larger record gets its own chunk, which is freed when the record is superseded. */
 const OWN_CHUNK_UNITS = 16_384
 /** A record whose value capacity is below this size never has its own chunk, however long its key is. */

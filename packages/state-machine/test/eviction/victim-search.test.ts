@@ -92,7 +92,7 @@ describe.each([
 
   test('rule 37: the page of a collection is never chosen, neither from the small queue nor by the clock', () => {
     const shard = new EvictionTestShard(memory)
-    shard.limitTo(ENTRY)
+    shard.limitTo(100 * ENTRY)
     shard.set('page', { key: pageKey(7, new Uint8Array(8), 1) })
     expect(shard.choose(9)).toEqual([])
     shard.replica.checkpoint()

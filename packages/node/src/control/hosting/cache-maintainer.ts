@@ -12,6 +12,9 @@ import type { HostedReplica } from './host-replica.ts'
 const PAUSE_MS = 1
 /** The interval at which the quotas follow the sizes of the shards and the machine's available memory. */
 const DIVIDE_MS = 500
+/** A garbage collection is forced when the caches have shrunk by 16 MiB and by this fraction, which churn alone does not reach. */
+const FREED_BYTES_MIN = 16_777_216
+const FREED_FRACTION = 1 / 8
 
 type Host = Pick<ReplicaHost, 'memory' | 'timers' | 'store' | 'now'>
 
@@ -23,6 +26,8 @@ export class CacheMaintainer {
   /** The states of `#shards` at the last division. */
   #states: readonly ShardState[] = []
   #dividedAt = 0
+  /** The largest size of all caches since the last forced garbage collection. */
+  #peakBytes = 0
   #timer: Timer | null = null
   #isLoading = false
   #isClosed = false
@@ -56,6 +61,7 @@ export class CacheMaintainer {
       cachedBytes: cache.bytes,
     }))
     this.#host.memory.quotas.divide(demands, this.#readMachine)
+    this.#collectIfShrunk(demands.reduce((sum, { cachedBytes }) => sum + cachedBytes, 0))
   }
 
   close(): void {
@@ -67,6 +73,14 @@ export class CacheMaintainer {
     const memory = this.#processMemory
     if (memory?.availableBytes === undefined) return null
     return { machineBytes: memory.machineBytes, availableBytes: memory.availableBytes() }
+  }
+
+  /** The system gets memory back only after a garbage collection, and V8 starts none while the node allocates little. */
+  #collectIfShrunk(cachedBytes: number): void {
+    this.#peakBytes = Math.max(this.#peakBytes, cachedBytes)
+    if (this.#peakBytes - cachedBytes < Math.max(FREED_BYTES_MIN, this.#peakBytes * FREED_FRACTION)) return
+    this.#peakBytes = cachedBytes
+    this.#processMemory?.collect(true)
   }
 
   #trim(): void {

@@ -1,5 +1,6 @@
 // The background work on a node's caches: loading after a restart or a snapshot, and following the quota.
 import { expect, it } from 'vitest'
+import { CacheMaintainer } from '../../../src/control/hosting/cache-maintainer.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 import { valueIn } from '../../support/test-client.ts'
@@ -76,4 +77,18 @@ it('a replica whose store has lost a row is quarantined when it loads, and its m
     { reason: expect.stringContaining('has 99 entries') },
   ])
   await cluster.until('its cache is empty', () => cachedBytes(follower) === 0)
+})
+
+it('a node forces a garbage collection when its caches have shrunk by an eighth, and not for smaller changes', () => {
+  const state = { group: 1, stats: { bytes: 0, unservedBytes: 0 }, cache: { bytes: 0 } }
+  const hosted = new Map([[1, { shard: { state }, replica: { condition: 'live' } }]])
+  const host = { now: () => 0, memory: { quotas: { divide: () => {} } } }
+  const collectedAt: number[] = []
+  const memory = { collect: () => collectedAt.push(state.cache.bytes / 2 ** 20) }
+  const maintainer = new CacheMaintainer(host as never, hosted as never, memory as never)
+  for (const mebibytes of [800, 750, 800, 720, 690, 650, 10, 0]) {
+    state.cache.bytes = mebibytes * 2 ** 20
+    maintainer.divide()
+  }
+  expect(collectedAt).toEqual([690, 10])
 })

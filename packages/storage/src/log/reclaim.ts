@@ -24,16 +24,19 @@ export function oldestNeeded(replicas: Iterable<ReplicaLog>, newest: number): nu
 /**
  * Returns the newest segment that must be deleted to shrink the log to `retainBytes`, or 0 if the log is small enough.
  *
- * The current segment is measured by the bytes written. Older segments are measured by their file size, because every restart leaves behind
- * a segment that is nearly empty but still occupies disk space.
+ * Old segments are measured by their file size, because every restart leaves behind a segment that is nearly empty but still occupies disk
+ * space. The newest two are measured by the bytes written. An idle log closes its segment early in order to delete old ones. If that
+ * segment counted as full, the next one would be due at once, and the log would soon retain nothing for followers.
  */
 export function excessUpTo(segments: readonly Segment[], retainBytes: number): number {
-  const older = segments.slice(0, -1)
-  let bytes = (segments.at(-1)?.end ?? 0) + diskBytesOf(older)
+  const sizes = segments.map((segment, at) =>
+    at < segments.length - 2 ? diskBytesOf([segment]) : segment.end,
+  )
+  let bytes = sizes.reduce((sum, size) => sum + size, 0)
   let excess = 0
-  for (const segment of older) {
+  for (const [at, segment] of segments.slice(0, -1).entries()) {
     if (bytes <= retainBytes) break
-    bytes -= diskBytesOf([segment])
+    bytes -= sizes[at] ?? 0
     excess = segment.number
   }
   return excess

@@ -159,6 +159,30 @@ test('an idle log deletes the segments that a compaction has freed, without wait
   }
 })
 
+test('a log with pauses between its writes keeps most of a segment for followers, and stays within three', async () => {
+  const segmentBytes = 512 * 1024
+  const rig = new Rig({ segmentBytes, retainBytes: 2 * segmentBytes })
+  const storage = await rig.open()
+  await rig.put(storage, created(2))
+  /** The bytes that had been written before each entry. */
+  const writtenBefore = [0]
+  const retainedBytes: number[] = []
+  for (let index = 1; index <= 400; index += 1) {
+    writtenBefore.push(storage.log.stats.bytesWritten)
+    await rig.put(storage, entries(2, index, index, 1, 6_000))
+    for (const wanted of storage.log.compactionWanted()) {
+      rig.content.checkpointNumber += 1
+      rig.content.heads = [head(2, index)]
+      await rig.put(storage, compacted(2, wanted.index, 1, rig.content.checkpointNumber))
+      retainedBytes.push(storage.log.stats.bytesWritten - (writtenBefore[wanted.index] ?? 0))
+    }
+    await rig.idle()
+    expect(storage.log.stats.segments).toBeLessThanOrEqual(3)
+  }
+  expect(retainedBytes.length).toBeGreaterThan(5)
+  expect(Math.min(...retainedBytes)).toBeGreaterThan(0.9 * segmentBytes)
+})
+
 test('a log beyond its retention size asks for compaction, first of the group with the oldest entries', async () => {
   const rig = new Rig({ retainBytes: 128 * 1024 })
   const storage = await rig.open()

@@ -8,14 +8,13 @@ export interface Point {
   readonly shards: number
 }
 
-/** `ENTRY_BYTES` is the overhead of an entry beyond its key and value. `CACHED_BYTES_PER_SHARD` is a default that `--memory` overrides. */
+/** The overhead of an entry beyond its key and value. */
 export const ENTRY_BYTES = 64
-const CACHED_BYTES_PER_SHARD = 64 * 2 ** 20
 
 const dataBytes = ({ keys, valueBytes }: Point): number => keys * (KEY_BYTES + valueBytes + ENTRY_BYTES)
 
 /** The variables in the formulas. The empty string is the constant term. */
-export type Term = '' | 'S' | 'K' | 'V' | 'D' | 'C'
+export type Term = '' | 'S' | 'K' | 'V' | 'D'
 
 export const terms: Readonly<
   Record<Term, { readonly means: string; readonly of: (point: Point) => number }>
@@ -25,10 +24,6 @@ export const terms: Readonly<
   K: { means: 'millions of keys', of: ({ keys }) => keys / 1e6 },
   V: { means: 'value size in KB', of: ({ valueBytes }) => valueBytes / 1e3 },
   D: { means: 'MB of data: keys, values and 64 bytes per entry', of: (point) => dataBytes(point) / 1e6 },
-  C: {
-    means: 'MB of data in memory: min(D, 67 S)',
-    of: (point) => Math.min(dataBytes(point), point.shards * CACHED_BYTES_PER_SHARD) / 1e6,
-  },
 }
 
 export type SizingMetric =
@@ -45,8 +40,8 @@ export type SizingMetric =
 export const sizingMetrics: Readonly<
   Record<SizingMetric, { readonly title: string; readonly terms: readonly Term[] }>
 > = {
-  memoryMB: { title: 'idle memory, MB', terms: ['', 'S', 'K', 'C'] },
-  memoryPeakMB: { title: 'peak memory, MB', terms: ['', 'S', 'K', 'C'] },
+  memoryMB: { title: 'idle memory, MB', terms: ['', 'S', 'K', 'D'] },
+  memoryPeakMB: { title: 'peak memory, MB', terms: ['', 'S', 'K', 'D'] },
   diskMB: { title: 'idle disk usage, MB', terms: ['', 'D'] },
   diskPeakMB: { title: 'peak disk usage, MB', terms: ['', 'D'] },
   writeBytes: { title: 'network per write, bytes', terms: ['', 'S', 'V'] },

@@ -249,17 +249,8 @@ function stored({ key, value }: WalkedEntries['rows'][number]): Candidate {
   return { key, entry: (take) => (take === 'copy' ? decodeEntryRow(key, value) : viewEntryRow(value)) }
 }
 
-function viewOf({ records }: EntryTable, ref: number): PagedEntry | null {
-  if (records.isAbsent(ref)) return null
-  const at = records.valueAt(ref)
-  const value = records.chunk(ref).bytes.subarray(at, at + records.valueLength(ref))
-  return {
-    value,
-    version: records.version(ref),
-    deadline: records.deadline(ref),
-    pinned: records.isPinned(ref),
-  }
-}
+const viewOf = (table: EntryTable, ref: number): PagedEntry | null =>
+  table.records.isAbsent(ref) ? null : table.view(ref)
 
 /** Merges two lists in key order. If a key is in both lists, `newer` wins. */
 function* merged(older: Iterator<Candidate>, newer: Iterable<Candidate>): Generator<Candidate> {

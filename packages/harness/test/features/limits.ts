@@ -101,7 +101,7 @@ export const limits: readonly Limit[] = [
     rows: /^(plain|expiring|tagged) entry|^getOrSet|^express-session$|^Keyv|^unstorage|^Next|Cache-aside|^Redis (script|database (?!16|31))/,
     outcome: 'lost',
     page: 'guide/client.md',
-    sentence: 'A full cluster evicts entries that were not used recently',
+    sentence: 'A full cluster evicts the entries that are used least often',
   },
 ]
 

@@ -17,7 +17,7 @@ test('the eviction policy hits about as often as S3-FIFO, and more often than LR
   if (requested !== undefined) process.stdout.write(table)
   for (const { trace, hits } of rows) {
     // In a loop, all depends on which keys happen to stay. LRU never hits there.
-    const least = trace.includes('loop') ? hits['S3-FIFO'] / 2 : hits['S3-FIFO'] - 2
+    const least = trace.includes('loop') ? hits['S3-FIFO'] / 2 : hits['S3-FIFO'] - 1.5
     expect(hits.Quorate, `${trace}\n${table}`).toBeGreaterThan(least)
   }
   // After a shift, older counts stand for a while, and recency does better.

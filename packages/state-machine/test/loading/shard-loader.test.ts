@@ -1,7 +1,7 @@
 // Loading a restored shard while it serves. All keys here share two hashes, so a mistake in the index of cold keys hits another key.
 import { slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
-import { expect, test, vi } from 'vitest'
+import { assert, expect, test, vi } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
 import { BadStateError } from '../../src/rows/bad-state-error.ts'
 import { bytesOf, EvictionTestShard } from '../support/eviction-shard.ts'
@@ -62,7 +62,7 @@ test('rule 39: writes, reads, checkpoints and a changing quota between the pages
               by: 1,
             })
           else if (what === 'del') shard.run({ op: 'del', key: bytesOf(name) })
-          else if (what === 'read') shard.has(name)
+          else if (what === 'read') assert.equal(shard.has(name), present.has(name))
           else if (what === 'quota') replica.hotBytesMax = bytes
           else if (what === 'checkpoint' && replica.checkpointOpen) replica.release()
           else if (what === 'checkpoint') replica.freeze()

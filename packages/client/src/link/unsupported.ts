@@ -8,7 +8,7 @@ import { PageCall } from '../scan/page-call.ts'
 const noScans: Failure = { code: 'UNKNOWN_COMMAND', message: 'the node is too old for scans' }
 /** A program fails at once, so that the Redis port can take its fallback. */
 const noPrograms: Failure = { code: 'MIXED_VERSIONS', message: 'the node is too old to run Redis commands' }
-/** So does a count, after which the port lists the keys. */
+/** A count fails at once too, so that the Redis port can list the keys instead. */
 const noCounts: Failure = { code: 'MIXED_VERSIONS', message: 'the node is too old to count keys' }
 
 /** Returns null if a node with these feature bits can decode the request. */

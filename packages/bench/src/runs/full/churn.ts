@@ -90,7 +90,7 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<string[]> {
   }
 }
 
-/** A real cgroup needs rights that a benchmark may lack, so the nodes are only told of the limit, and their peak is compared with it. */
+/** A real cgroup needs rights that a benchmark may lack, so the run only reports the limit to the nodes, and compares their peak with it. */
 function containerOptions(limitBytes: number, directory: string): StartOptions {
   const preload = path.join(directory, 'container.cjs')
   writeFileSync(preload, `process.constrainedMemory = () => ${limitBytes}\n`)

@@ -18,7 +18,7 @@ import { BadStateError } from '../rows/bad-state-error.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
-/** The limits of a page, which takes 1 to 2 ms. */
+/** The limits of a page, which is loaded within one turn of the event loop. */
 const PAGE_ROWS = 1_024
 const PAGE_BYTES = 1_048_576
 const PAGE_SLOTS = 256

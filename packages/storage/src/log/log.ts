@@ -30,6 +30,8 @@ export interface WriteAheadLog {
    * should compact. The host may respond by appending `compacted` records, up to its latest checkpoint.
    */
   compactionWanted(): readonly { readonly group: number; readonly index: number }[]
+  /** Retains `bytes` instead of `retainBytes` while that is more. A call replaces the previous one, so 0 ends the extension. */
+  extendRetention(bytes: number): void
   readonly stats: LogStats
   /** A histogram of write latencies since startup, including the sync. */
   readonly durations: Durations

@@ -47,6 +47,8 @@ export class SegmentedLog implements WriteAheadLog {
   readonly #queue: WriteQueue = new WriteQueue()
   #current: Segment
   #capacity: number
+  /** At least the `retainBytes` of the options. */
+  #retainBytes: number
   #writtenTicket = 0
   #batches = 0
   #syncs = 0
@@ -88,6 +90,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.#deps = deps
     this.#current = deps.current
     this.#capacity = deps.capacity
+    this.#retainBytes = options.retainBytes
     this.syncedPosition = positionOf(deps.current.number, deps.current.end)
     this.#neededFrom = oldestNeeded(deps.table.values(), deps.current.number)
     this.#preambleFrom = this.#neededFrom
@@ -113,11 +116,15 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   compactionWanted(): readonly { readonly group: number; readonly index: number }[] {
-    const upTo = excessUpTo(this.#deps.files.all, this.#options.retainBytes)
+    const upTo = excessUpTo(this.#deps.files.all, this.#retainBytes)
     if (upTo === 0) return []
     if (this.#compactionCandidates?.upTo !== upTo)
       this.#compactionCandidates = { upTo, of: pinningGroups(this.#deps.table.values(), upTo) }
     return this.#compactionCandidates.of
+  }
+
+  extendRetention(bytes: number): void {
+    this.#retainBytes = Math.max(bytes, this.#options.retainBytes)
   }
 
   get stats(): LogStats {
@@ -275,8 +282,8 @@ export class SegmentedLog implements WriteAheadLog {
    */
   #relocateOldRecords(): void {
     const { files, table, reader } = this.#deps
-    const { retainBytes, segmentBytes } = this.#options
-    const upTo = excessUpTo(files.all, retainBytes + REWRITE_AFTER_SEGMENTS * segmentBytes)
+    const { segmentBytes } = this.#options
+    const upTo = excessUpTo(files.all, this.#retainBytes + REWRITE_AFTER_SEGMENTS * segmentBytes)
     if (upTo === 0) return
     for (const { replica, run } of selectRunsToRelocate(
       table.values(),
@@ -321,8 +328,7 @@ export class SegmentedLog implements WriteAheadLog {
     const { files, preallocator, table } = this.#deps
     const [oldest] = files.all
     if (oldest === undefined || oldest.number < this.#neededFrom) return false
-    if (excessUpTo(files.all, this.#options.retainBytes) === 0 || this.compactionWanted().length > 0)
-      return false
+    if (excessUpTo(files.all, this.#retainBytes) === 0 || this.compactionWanted().length > 0) return false
     if (oldestNeeded(table.values(), this.#current.number) <= oldest.number) return false
     if (!preallocator.isReady) preallocator.demand()
     return preallocator.isReady

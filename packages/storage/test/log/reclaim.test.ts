@@ -183,6 +183,18 @@ test('a log with pauses between its writes keeps most of a segment for followers
   expect(Math.min(...retainedBytes)).toBeGreaterThan(0.9 * segmentBytes)
 })
 
+test('a log with an extended retention neither asks for compaction nor copies records, until the extension ends', async () => {
+  const rig = new Rig({ retainBytes: 128 * 1024 })
+  const storage = await rig.open()
+  storage.log.extendRetention(2 * 1024 * 1024)
+  await rig.put(storage, created(1), entries(1, 1, 2, 1), created(2))
+  await churn(rig, storage, 1, 60)
+  expect(storage.log.compactionWanted()).toEqual([])
+  expect(rig.world.paths()).toContain(`${DIRECTORY}/log/log-00000001.seg`)
+  storage.log.extendRetention(0)
+  expect(storage.log.compactionWanted()).toMatchObject([{ group: 1, index: 2 }])
+})
+
 test('a log beyond its retention size asks for compaction, first of the group with the oldest entries', async () => {
   const rig = new Rig({ retainBytes: 128 * 1024 })
   const storage = await rig.open()

@@ -1,5 +1,5 @@
 // Does the background work on the entries that a node's shards keep in memory: divides the memory, trims the caches and loads them
-// (docs/internals/memory.md). Each step takes about a millisecond, and only one shard loads at a time.
+// (docs/internals/memory.md). Each step is bounded, and only one shard loads at a time.
 import type { GroupId } from '@quorate/protocol'
 import { asError, type ProcessMemory, type Timer } from '@quorate/runtime'
 import { BadStateError, type ShardState } from '@quorate/state-machine'

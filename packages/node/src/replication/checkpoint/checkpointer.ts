@@ -1,18 +1,14 @@
 // Writes applied changes to the state store, each replica atomically, and then compacts the log up to that checkpoint
 // (docs/internals/storage.md).
 import { encodeConfiguration } from '@quorate/protocol'
-import {
-  type ReplicaCheckpoint,
-  type ReplicaHead,
-  type Storage,
-  WRITE_BUFFER_BYTES_MIN,
-} from '@quorate/storage'
+import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
 import { asError, type Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { MemoryBudget } from '../group/memory-budget.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import type { Journal } from '../../base/journal.ts'
 import type { Replica } from '../group/replica.ts'
+import { extendedRetentionBytes, type NodeSizes, writeBufferBytes } from './disk-sizes.ts'
 import type { SpaceReclaimer } from './space-reclaimer.ts'
 
 interface CheckpointedReplica {
@@ -53,10 +49,6 @@ interface FrozenReplica {
  * copying a batch of 64 MiB or more would block the event loop for over 100 ms.
  */
 const BATCHES_PER_CHECKPOINT = 8
-/** The write buffer is this fraction of the stored bytes. LevelDB compacts four buffers at once, and rewrites most of the store for them. */
-const WRITE_BUFFER_FRACTION = 1 / 4
-/** The tables of up to this many write buffers wait for a compaction, which then needs as much space again. */
-const WRITE_BUFFERS_ON_DISK = 12
 
 /** Delay before the next checkpoint when a caller is waiting for it. */
 const RESCHEDULE_MS = 2
@@ -140,7 +132,9 @@ export class Checkpointer {
    * Called after each checkpoint, and also periodically, because the log may have started a new file.
    */
   compact(): void {
-    for (const wanted of this.#deps.storage.log.compactionWanted()) {
+    const { log } = this.#deps.storage
+    log.extendRetention(this.#hasLaggingFollower() ? extendedRetentionBytes(this.#sizes()) : 0)
+    for (const wanted of log.compactionWanted()) {
       const { group } = wanted
       const durable = this.#durable.get(group)
       const hosted = this.#deps.replicas.get(group)
@@ -231,6 +225,7 @@ export class Checkpointer {
     this.#wanted = []
     const { storage, journal, replicas, settings, memorySizes } = this.#deps
     const { store, log } = storage
+    const elapsedMs = Math.max(1, this.#deps.now() - this.#lastAt)
     this.#lastAt = this.#deps.now()
     this.#lastBytes = log.stats.bytesWritten
     const chosen: FrozenReplica[] = []
@@ -244,11 +239,11 @@ export class Checkpointer {
       // because a leader with a slower disk than its followers may never reach a moment when everything applied is also synced.
       await journal.whenSynced()
       const batches = inBatches(chosen, settings.checkpointLogBytes / BATCHES_PER_CHECKPOINT)
+      const changedBytes = chosen.reduce((sum, { bytes }) => sum + bytes, 0)
+      const bufferBytes = writeBufferBytes(this.#sizes(), changedBytes / elapsedMs)
       for (const batch of batches) {
         // A flush after each batch would make several small tables, and LevelDB starts a compaction after every four.
-        store.resizeWriteBuffer(
-          batch === batches.at(-1) ? this.#writeBufferBytes() : memorySizes.changedBytesMax,
-        )
+        store.resizeWriteBuffer(batch === batches.at(-1) ? bufferBytes : memorySizes.changedBytesMax)
         await this.#write(batch)
       }
     }
@@ -272,14 +267,22 @@ export class Checkpointer {
     }
   }
 
-  /** Returns the size of the store's write buffer, which grows with the data while memory and disk have room. */
-  #writeBufferBytes(): number {
+  /** Returns true if a compaction up to the checkpoint could remove entries that a follower of a group led by this node lacks. */
+  #hasLaggingFollower(): boolean {
+    for (const { replica } of this.#deps.replicas.all()) {
+      if (replica.condition !== 'live' || !replica.isLeader) continue
+      const { raft, group, incarnation } = replica
+      const { voters, outgoing, learners } = raft.configuration
+      const lags = (peer: number): boolean =>
+        peer !== incarnation && (raft.matchIndexOf(peer) ?? Infinity) < this.durableIndex(group)
+      if (voters.some(lags) || outgoing.some(lags) || learners.some(lags)) return true
+    }
+    return false
+  }
+
+  #sizes(): NodeSizes {
     const { storage, replicas, memorySizes } = this.#deps
-    // The memory for dirty entries includes their copies in LevelDB.
-    let bytes = Math.min(replicas.storedBytes * WRITE_BUFFER_FRACTION, memorySizes.changedBytesMax)
-    while (bytes >= WRITE_BUFFER_BYTES_MIN && !storage.hasHeadroomAfter(bytes * WRITE_BUFFERS_ON_DISK))
-      bytes /= 2
-    return bytes
+    return { storage, storedBytes: replicas.storedBytes, changedBytesMax: memorySizes.changedBytesMax }
   }
 }
 

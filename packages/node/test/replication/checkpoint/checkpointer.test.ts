@@ -13,7 +13,8 @@ interface Fake {
   readonly time: VirtualTime
   readonly checkpointer: Checkpointer
   readonly written: number[][]
-  readonly replica: { appliedIndex: number }
+  /** The replica leads a follower whose log ends at `matchIndex`, or follows if that is null. */
+  readonly replica: { appliedIndex: number; matchIndex: number | null }
   /** Tells which entries the log has synced. */
   readonly log: Journal
   /** What the log asks to delete, and what it is told. */
@@ -21,8 +22,8 @@ interface Fake {
   readonly compacted: unknown[]
   /** No replica needs the log up to this index. */
   readonly sender: { compactionIndexMax: number }
-  /** The sizes that the checkpointer reads, and the size that it gave the write buffer. */
-  readonly sizes: { dirty: number; stored: number; changedMax: number; free: number; writeBuffer: number }
+  /** The sizes that the checkpointer reads, and those that it gave the write buffer and the log. */
+  readonly sizes: Record<'dirty' | 'stored' | 'changedMax' | 'free' | 'writeBuffer' | 'retained', number>
 }
 
 const MIB = 1_048_576
@@ -37,13 +38,16 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
   const replica = {
     appliedIndex: 5,
     firstIndex: 1,
+    matchIndex: null as number | null,
+    configuration: { ...configuration, voters: [1, 2] },
+    matchIndexOf: (): number | null => replica.matchIndex,
     termAt: (index: number) => (index < 4 ? 1 : 2),
     configurationAt: (index: number) => ({ index: index < 3 ? 0 : 3, configuration }),
   }
   const wanted: Fake['wanted'] = []
   const compacted: unknown[] = []
   const sender = { compactionIndexMax: Infinity }
-  const sizes = { dirty: 0, stored: 0, changedMax: Infinity, free: Infinity, writeBuffer: 0 }
+  const sizes = { dirty: 0, stored: 0, changedMax: Infinity, free: Infinity, writeBuffer: 0, retained: 0 }
   const state = (bytes: number) => ({
     overlayBytes: bytes,
     get appliedIndex() {
@@ -75,6 +79,9 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
       incarnation: 1,
       condition: 'live',
       installing: false,
+      get isLeader() {
+        return replica.matchIndex !== null
+      },
       generation: 1,
       state: state(bytes),
       released: () => {},
@@ -90,12 +97,19 @@ function fake(overlayBytes: readonly number[] = [0]): Fake {
       appliedConfigurationIndex: 0,
     },
   }))
-  const log = { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted }
+  const log = {
+    stats: { bytesWritten: 0 },
+    syncedPosition: 0,
+    compactionWanted: () => wanted,
+    extendRetention: (bytes: number) => {
+      sizes.retained = bytes
+    },
+  }
   const deps: unknown = {
     storage: {
       store,
       log,
-      sizes: { checkpointLogBytesMax: Infinity },
+      sizes: { checkpointLogBytesMax: Infinity, retainBytesMax: Infinity, lowBytes: 1_024 * MIB },
       hasHeadroomAfter: (bytes: number) => 2 * bytes <= sizes.free,
     },
     timers,
@@ -201,14 +215,54 @@ describe('the size of checkpoints', () => {
     { limit: 'the memory for dirty entries', changedMax: 24, free: 100_000, expected: 24 },
     { limit: 'the free disk space', changedMax: 256, free: 2_000, expected: 50 },
   ])('the write buffer is limited by $limit', async ({ changedMax, free, expected }) => {
-    const { time, checkpointer, sizes } = fake()
+    const { time, checkpointer, sizes } = fake([MIB])
     Object.assign(sizes, { stored: 800 * MIB, changedMax: changedMax * MIB, free: free * MIB })
     await time.until(checkpointer.now(1))
     expect(sizes.writeBuffer).toBe(expected * MIB)
   })
+
+  it('the write buffer holds the changes of one minute at most', async () => {
+    const { time, checkpointer, sizes } = fake([3 * MIB, 2 * MIB])
+    Object.assign(sizes, { stored: 800 * MIB })
+    await time.run(5_000)
+    await time.until(checkpointer.now(1))
+    expect(sizes.writeBuffer / MIB).toBeCloseTo(60)
+  })
 })
 
 describe('log compaction', () => {
+  it('more log is retained only while a follower lacks entries that a checkpoint covers', async () => {
+    const { time, checkpointer, replica, sizes } = fake()
+    sizes.stored = 800 * MIB
+    await time.until(checkpointer.now(1))
+    const retained = [null, 5, 4, 0, 5].map((matchIndex) => {
+      replica.matchIndex = matchIndex
+      checkpointer.compact()
+      return sizes.retained / MIB
+    })
+    expect(retained).toEqual([0, 0, 400, 400, 0])
+  })
+
+  it.each([
+    { limit: '1 GiB', changedMax: 256, free: 100_000, expected: 1_024 },
+    { limit: 'the memory for its index', changedMax: 24, free: 100_000, expected: 192 },
+    { limit: 'the reserve of the disk', changedMax: 256, free: 4_000, expected: 0 },
+  ])(
+    'the log that is retained for a follower is limited by $limit',
+    async ({ changedMax, free, expected }) => {
+      const { time, checkpointer, replica, sizes } = fake()
+      Object.assign(sizes, {
+        stored: 8_000 * MIB,
+        changedMax: changedMax * MIB,
+        free: free * MIB,
+        retained: -1,
+      })
+      replica.matchIndex = 0
+      await time.until(checkpointer.now(1))
+      expect(sizes.retained).toBe(expected * MIB)
+    },
+  )
+
   it('the log is compacted only as far as it asks for, and never beyond a durable checkpoint', async () => {
     const { time, checkpointer, replica, log, wanted, compacted, sender } = fake()
     wanted.push({ group: 1, index: 4 })

@@ -1,4 +1,5 @@
 // Starts and queries the benchmark cluster: three nodes with default settings, each with a measurement probe loaded.
+import { connect } from '@quorate/client'
 import { type Machine, QuorateCluster } from '@quorate/harness'
 import type { ProbeAnswers } from './probe.ts'
 import type { BenchCredentials } from './credentials.ts'
@@ -7,6 +8,8 @@ const NODES = 3
 /** Long enough to bootstrap a thousand shards on a busy machine. */
 export const READY_TIMEOUT_MS = 180_000
 const STATUS_TIMEOUT_MS = 5_000
+const TRANSFER_TIMEOUT_MS = 30_000
+const TRANSFER_ATTEMPTS_MAX = 20
 /** The timeout is generous because collecting a CPU profile can be slow. */
 const PROBE_TIMEOUT_MS = 30_000
 
@@ -19,12 +22,15 @@ interface ClusterPlan {
   readonly credentials?: BenchCredentials | undefined
   /** Whether each node listens for Redis clients, on the extra port named `redis`. */
   readonly redis?: boolean
+  /** Whether the probes count calls and allocations, which makes the nodes several times slower. */
+  readonly countsCalls?: boolean
 }
 
 /** Resolves when every shard is available. */
 export async function startCluster({
   credentials,
   redis = false,
+  countsCalls = false,
   ...plan
 }: ClusterPlan): Promise<QuorateCluster> {
   const observer = { ...credentials?.admin, timeout: STATUS_TIMEOUT_MS }
@@ -36,6 +42,7 @@ export async function startCluster({
   })
   for (const machine of cluster.machines) {
     const probe = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
+    if (countsCalls) probe.search += '&count'
     cluster.install(machine, {
       nodeArguments: ['--import', probe.href],
       flags: {
@@ -77,4 +84,28 @@ export async function shardsLed(cluster: QuorateCluster): Promise<number[][]> {
     const replicas = statuses.find(({ id }) => id === name)?.shards ?? []
     return replicas.filter(({ group, role }) => group > 0 && role === 'leader').map(({ group }) => group)
   })
+}
+
+/** Makes the first node the leader of every shard without waiting for the cluster to balance itself, and resolves with that node. */
+export async function gatherLeaders(cluster: QuorateCluster): Promise<Machine> {
+  const leader = cluster.machine('n1')
+  const shards = Array.from({ length: cluster.shards }, (_, index) => index + 1)
+  const ledByOthers = async (): Promise<number[]> => {
+    const [led = []] = await shardsLed(cluster)
+    return shards.filter((shard) => !led.includes(shard))
+  }
+  if ((await ledByOthers()).length === 0) return leader
+  const cache = await connect(cluster.endpoints, { timeout: TRANSFER_TIMEOUT_MS })
+  try {
+    await cache.admin.apply({ leaders: 'together' })
+    for (let attempt = 1; attempt <= TRANSFER_ATTEMPTS_MAX; attempt++) {
+      const others = await ledByOthers()
+      if (others.length === 0) return leader
+      // A transfer can time out on a busy machine. The next attempt repeats it.
+      await Promise.allSettled(others.map((shard) => cache.admin.transferLeader(shard, leader.name)))
+    }
+    throw new Error(`${leader.name} did not become the leader of every shard`)
+  } finally {
+    await cache.close()
+  }
 }

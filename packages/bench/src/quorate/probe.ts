@@ -6,7 +6,9 @@ import type { Profiler } from 'node:inspector'
 import type { Socket } from 'node:net'
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import process from 'node:process'
+import { beginCount, enableCounting, endCount, type FunctionCount } from '../profile/counter.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
+import { installSlowClock } from '../profile/slow-clock.ts'
 
 /**
  * Totals since the process started, except that `gcMaxMs` covers the time since the last sample and `residentBytes` is the current value.
@@ -27,9 +29,18 @@ export interface ProbeAnswers {
   readonly sample: ProbeSample
   readonly beginProfile: null
   readonly endProfile: Profiler.Profile
+  /** The remaining routes need the parameter `count` in the probe's URL. */
+  readonly slowClock: null
+  readonly beginCount: null
+  readonly endCount: readonly FunctionCount[]
 }
 
-const { hostname, port } = new URL(`http://${new URL(import.meta.url).searchParams.get('listen')}`)
+const { searchParams } = new URL(import.meta.url)
+const countsCalls = searchParams.has('count')
+const slowClock = countsCalls ? installSlowClock() : null
+if (countsCalls) await enableCounting()
+
+const { hostname, port } = new URL(`http://${searchParams.get('listen')}`)
 const accepted = new Set<Socket>()
 let closedBytes = 0
 let gcMs = 0
@@ -66,6 +77,9 @@ function sample(): ProbeSample {
 }
 
 async function answerTo(url: string | undefined): Promise<unknown> {
+  if (url === '/slowClock') return slowClock?.()
+  if (url === '/beginCount') return beginCount()
+  if (url === '/endCount') return endCount()
   if (url === '/beginProfile') return beginProfile()
   return url === '/endProfile' ? endProfile() : sample()
 }

@@ -1,6 +1,7 @@
 // The table of named runs: `npm run bench -- run NAME`.
 import type { NamedRun } from '@quorate/harness'
 import { collectionBenchmark } from './collections.ts'
+import { operationCounts } from './counts/counts.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
 import { allKeys } from './full/all-keys.ts'
@@ -19,6 +20,7 @@ import { tagBenchmark } from './tags/tags.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
+  operationCounts,
   firstGet,
   fullCache,
   hitRate,

@@ -14,6 +14,10 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
     killAtExit(this.#child)
   }
 
+  get pid(): number | null {
+    return this.#child.pid ?? null
+  }
+
   /** Sends a command, and resolves with its result once the child has executed it. */
   async request(command: Command): Promise<Answer> {
     this.#child.send(command)

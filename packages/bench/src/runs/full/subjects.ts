@@ -17,8 +17,12 @@ interface SubjectValues {
   readonly only: string | undefined
 }
 
+export const besideFlag: ReturnType<typeof optional<string>> = optional(
+  text('another build: a built checkout, a commit or `release`'),
+)
+
 export const subjectFlags: Readonly<Record<keyof SubjectValues, ReturnType<typeof optional<string>>>> = {
-  beside: optional(text('another build: a built checkout, a commit or `release`')),
+  beside: besideFlag,
   only: optional(text('comma-separated systems to measure, of this, other and valkey (default: all)')),
 }
 

@@ -147,6 +147,8 @@ async function build(input, plugins, output) {
       target: 'es2023',
       // Without these variables ws looks for packages that are not there. Node has what they would add.
       define: { 'process.env.WS_NO_BUFFER_UTIL': '"1"', 'process.env.WS_NO_UTF_8_VALIDATE': '"1"' },
+      // The global `Buffer` is a getter, which V8 calls at each use. That makes `Buffer.allocUnsafe` take 130 ns instead of 80.
+      ...(!plugins.includes(types) && { inject: { Buffer: ['node:buffer', 'Buffer'] } }),
     },
   })
   const { output: chunks } = await bundle.write({

@@ -94,3 +94,17 @@ test('the real random source returns numbers in [0, 1) and as many bytes as requ
   expect(random.bytes(16)).toHaveLength(16)
   expect(random.bytes(16)).not.toEqual(random.bytes(16))
 })
+
+test('a timer keeps the process alive only while it is told to, and fires in either case', async () => {
+  const referenced = (): number =>
+    process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
+  const before = referenced()
+  await new Promise<void>((resolve) => {
+    const timer = timers.after(1, resolve)
+    const counts = [false, true, false].map((keepsAlive) => {
+      timer.keepAlive?.(keepsAlive)
+      return referenced() - before
+    })
+    expect(counts).toEqual([0, 1, 0])
+  })
+})

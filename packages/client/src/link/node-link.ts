@@ -170,11 +170,11 @@ export class NodeLink implements Destination {
 
   /**
    * Queues the call, to be sent at the end of the event loop turn or after the handshake. Returns the request that will carry it. See
-   * `Request` for `settles`.
+   * `Request` for `settles`. `now` is the monotonic time in ms.
    */
-  enqueue(call: Call, group: GroupId, settles: boolean): Request {
+  enqueue(call: Call, group: GroupId, settles: boolean, now: number): Request {
     const request = this.#batcher.add(call, group, settles)
-    this.#armFlush()
+    this.#armFlush(now)
     return request
   }
 
@@ -345,13 +345,13 @@ export class NodeLink implements Destination {
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this)
-    this.#armFlush()
+    this.#armFlush(this.#runtime.clock.monotonicMs())
   }
 
-  #armFlush(): void {
+  #armFlush(now: number): void {
     if (this.#flushArmed || this.#state !== 'ready' || this.#batcher.isEmpty) return
     this.#flushArmed = true
-    this.#armedAt = this.#runtime.clock.monotonicMs()
+    this.#armedAt = now
     this.#runtime.timers.endOfTurn(this.#endOfTurn)
   }
 
@@ -376,7 +376,7 @@ export class NodeLink implements Destination {
     this.#flushArmed = false
     if (this.#state !== 'ready') return
     if (this.#connection.isEnding === true) this.close('CANNOT_CONNECT', 'the node has closed the connection')
-    else this.#flush()
+    else this.#flush(now)
   }
 
   /**
@@ -387,35 +387,32 @@ export class NodeLink implements Destination {
     return this.#armedAt - this.#readAt >= STALL_THRESHOLD_MS || now - this.#readAt >= UNREAD_MS_MAX
   }
 
-  #flush(): void {
+  #flush(now: number): void {
     const mapEpoch = this.#topology.epoch
-    const wanted = this.#batcher.take()
-    for (const requests of packFrames(this.#supported(wanted))) {
-      const sentAt = this.#runtime.clock.monotonicMs()
-      this.#waitingSince ??= sentAt
-      for (const request of requests) {
-        this.#lastRequestId += 1
-        if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
-        if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
-        if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
-        request.isMarked = request.settles && this.supportsMoves
-        request.markSent(this.#lastRequestId, sentAt, mapEpoch)
-        this.#pending.set(request.id, request)
-      }
+    const requests = this.#batcher.take().filter(this.#keepIfSupported)
+    for (const request of requests) {
+      this.#lastRequestId += 1
+      if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
+      if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
+      if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
+      request.isMarked = request.settles && this.supportsMoves
+      request.markSent(this.#lastRequestId, now, mapEpoch)
+      this.#pending.set(request.id, request)
+      this.#waitingSince ??= now
+    }
+    for (const frame of packFrames(requests)) {
       const nearReads = this.#near?.takeUnreportedReads(this.#features)
-      this.#connection.send(frameOf(requests, mapEpoch, this.#topology, this.#features, nearReads))
+      this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#features, nearReads))
     }
   }
 
-  /** Ends the requests that this node is too old for, and returns the others. */
-  #supported(wanted: readonly Request[]): Request[] {
-    return wanted.filter((request) => {
-      const unsupported = unsupportedBy(this.#features, request)
-      if (unsupported === null) return true
-      for (const call of this.end(request))
-        this.#calls.unsent(call, request, unsupported.code, unsupported.message)
-      return false
-    })
+  /** Ends the request and returns false if this node is too old for it. */
+  readonly #keepIfSupported = (request: Request): boolean => {
+    const unsupported = unsupportedBy(this.#features, request)
+    if (unsupported === null) return true
+    for (const call of this.end(request))
+      this.#calls.unsent(call, request, unsupported.code, unsupported.message)
+    return false
   }
 
   /**
@@ -423,10 +420,11 @@ export class NodeLink implements Destination {
    * call's answer (E5).
    */
   #reply(reply: ClientReply): void {
-    this.#closingSessions.get(reply.requestId)?.()
-    this.#closingSessions.delete(reply.requestId)
     const request = this.#pending.get(reply.requestId)
-    if (request === undefined) return
+    if (request === undefined) {
+      this.#closingSessions.get(reply.requestId)?.()
+      return void this.#closingSessions.delete(reply.requestId)
+    }
     const { sentAt } = request
     if (reply.type !== 'answers') {
       const leaderTime = reply.type === 'refused' ? reply.leaderTime : undefined

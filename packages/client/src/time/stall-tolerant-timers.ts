@@ -1,6 +1,7 @@
 // Timers that let the process read its sockets after a stall, before an overdue timeout blames a node for not responding.
 import { limits } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
+import { sharedEndOfTurn } from './end-of-turn.ts'
 
 /**
  * A timer that fires this many ms late indicates a stall: the event loop was blocked, or the process was paused. Nodes use the same
@@ -18,7 +19,7 @@ export function stallTolerantTimers({
   timers,
 }: Pick<ClientRuntime, 'clock' | 'timers'>): ClientRuntime['timers'] {
   return {
-    endOfTurn: (callback) => timers.endOfTurn(callback),
+    endOfTurn: sharedEndOfTurn(timers),
     after: (delayMs, callback) => {
       const dueAt = clock.monotonicMs() + delayMs
       let isCancelled = false
@@ -33,6 +34,7 @@ export function stallTolerantTimers({
           isCancelled = true
           timer.cancel()
         },
+        ...(timer.keepAlive !== undefined && { keepAlive: timer.keepAlive.bind(timer) }),
       }
     },
   }

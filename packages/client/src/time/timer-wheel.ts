@@ -32,10 +32,9 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
    * The step whose alarms are firing. It is removed from `#steps` first, because a callback may schedule alarms for the same step again.
    */
   #firing: AlarmStep<Owner> | null = null
+  /** Invariant: it keeps the process alive only while an alarm is set. */
   #timer: Timer | null = null
   #armedStep = Number.POSITIVE_INFINITY
-  /** Whether `#stopIfEmpty` is scheduled for the end of this event loop turn. */
-  #isIdleCheckScheduled = false
 
   constructor(clock: Clock, timers: Timers, fire: (alarm: Owner) => void) {
     this.#clock = clock
@@ -50,6 +49,7 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
     this.cancel(alarm)
     let step = this.#steps.get(at)
     if (step === undefined) {
+      if (this.#steps.size === 0) this.#timer?.keepAlive?.(true)
       step = { step: at, first: null, last: null }
       this.#steps.set(at, step)
     }
@@ -63,19 +63,10 @@ export class TimerWheel<Owner extends Alarm<Owner>> {
     remove(step, alarm)
     if (step.first !== null || step === this.#firing) return
     this.#steps.delete(step.step)
-    if (this.#steps.size === 0 && !this.#isIdleCheckScheduled) {
-      this.#isIdleCheckScheduled = true
-      this.#timers.endOfTurn(this.#stopIfEmpty)
-    }
-  }
-
-  /**
-   * Cancels the timer if no alarms remain, so that it does not keep the process alive. This is deferred to the end of the event loop turn,
-   * because a caller that runs operations back to back sets the next alarm by then, and re-arming a timer costs more than setting an alarm.
-   */
-  readonly #stopIfEmpty = (): void => {
-    this.#isIdleCheckScheduled = false
-    if (this.#steps.size === 0) this.stop()
+    if (this.#steps.size > 0) return
+    // The timer stays armed for the next operation. Otherwise a program with one operation at a time would set and clear a timer for each.
+    if (this.#timer?.keepAlive === undefined) this.stop()
+    else this.#timer.keepAlive(false)
   }
 
   /** Returns every alarm that is set, including alarms that are about to fire in this turn. */

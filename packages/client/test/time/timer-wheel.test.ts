@@ -69,8 +69,8 @@ test('the timer wheel behaves like a list of alarms, even if callbacks set, move
         await time.run(waitMs)
         perform(actions)
         await time.run(0)
-        // A timer that is armed without an alarm would keep the process alive.
-        expect(model.size === 0 ? time.armed() : 0).toBe(0)
+        // The process must stay alive exactly as long as an alarm is set.
+        expect(time.armed() > 0).toBe(model.size > 0)
       }
       await time.run(1_000)
       expect(isSet()).toBe('')
@@ -109,7 +109,7 @@ test('an alarm that a callback sets for the current step still fires if the step
   expect(rung).toEqual([1, 1])
 })
 
-test('the wheel reuses its timer if an alarm is set in the turn in which the last alarm was cancelled', async () => {
+test('operations with pauses between them share one timer, which lets an idle process exit', async () => {
   const time = new VirtualTime()
   let armed = 0
   const after: typeof time.timers.after = (delayMs, callback) => {
@@ -121,10 +121,24 @@ test('the wheel reuses its timer if an alarm is set in the turn in which the las
     const alarm = new TestAlarm(operation)
     wheel.set(alarm, time.nowMs + 1_000)
     await time.run(1)
+    expect(time.armed()).toBe(1)
     wheel.cancel(alarm)
+    await time.run(10)
+    expect(time.armed()).toBe(0)
   }
   expect(armed).toBe(1)
-  await time.run(0)
+})
+
+test('the wheel cancels its idle timer if the runtime has no other way to let the process exit', () => {
+  const time = new VirtualTime()
+  const after: typeof time.timers.after = (delayMs, callback) => {
+    const timer = time.timers.after(delayMs, callback)
+    return { cancel: () => timer.cancel() }
+  }
+  const wheel = new TimerWheel<TestAlarm>(time.clock, { ...time.timers, after }, () => {})
+  const alarm = new TestAlarm(1)
+  wheel.set(alarm, time.nowMs + 1_000)
+  wheel.cancel(alarm)
   expect(time.armed()).toBe(0)
 })
 

@@ -179,6 +179,7 @@ export class ClientHost {
         isCancelled = true
         timer.cancel()
       },
+      keepAlive: (keepsAlive) => timer.keepAlive?.(keepsAlive),
     }
   }
 

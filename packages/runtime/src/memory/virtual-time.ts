@@ -45,6 +45,7 @@ export class ScheduledEvent implements Timer {
   /** The connection that the event arrived on. Events from the same connection stay in order. */
   source: object | null = null
   cancelled = false
+  keepsAlive = true
 
   constructor(
     timeMs: number,
@@ -64,6 +65,10 @@ export class ScheduledEvent implements Timer {
 
   cancel(): void {
     this.cancelled = true
+  }
+
+  keepAlive(keepsAlive: boolean): void {
+    this.keepsAlive = keepsAlive
   }
 }
 
@@ -108,9 +113,11 @@ export class VirtualTime {
     return this.#nowMs
   }
 
-  /** Returns the number of pending events for `owner`, or for all owners if omitted. */
+  /** Returns the number of pending events that would keep `owner` alive, or any owner if omitted. */
   armed(owner?: EventOwner): number {
-    return this.#heap.count((event) => !event.cancelled && (owner === undefined || event.owner === owner))
+    return this.#heap.count(
+      (event) => !event.cancelled && event.keepsAlive && (owner === undefined || event.owner === owner),
+    )
   }
 
   /** `kind` names the event in the trace, unless it is `UNTRACED`. */

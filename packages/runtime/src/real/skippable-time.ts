@@ -11,7 +11,7 @@ const SETTLE_TURNS_MAX = 100
 interface ArmedTimer {
   /** Monotonic ms, including the skipped time. */
   readonly dueAt: number
-  readonly isForeground: boolean
+  isForeground: boolean
   readonly callback: () => void
   handle?: ReturnType<typeof setTimeout>
 }
@@ -67,7 +67,14 @@ export class SkippableTime {
     // The memory network and disk use a delay of 0, which `setTimeout` would turn into 1 ms for each frame and sync.
     if (delayMs <= 0) this.#endOfTurn(() => this.#fireIfDue(timer))
     else this.#arm(timer, delayMs)
-    return { cancel: () => this.#disarm(timer) }
+    return {
+      cancel: () => this.#disarm(timer),
+      keepAlive: (keepsAlive) => {
+        timer.isForeground = isForeground && keepsAlive
+        if (timer.isForeground) timer.handle?.ref()
+        else timer.handle?.unref()
+      },
+    }
   }
 
   #endOfTurn(callback: () => void): void {

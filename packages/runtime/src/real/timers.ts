@@ -18,7 +18,9 @@ function after(delayMs: number, callback: () => void): Timer {
   // saves an idle process a second wakeup per timer.
   const arm = (): void => {
     const left = dueAt - now()
+    const keepsAlive = handle?.hasRef() ?? true
     handle = setTimeout(fire, left > 0 ? Math.min(Math.ceil(left) + 1, DELAY_MS_MAX) : 0)
+    if (!keepsAlive) handle.unref()
   }
   // Re-arm if the timer fired early. `Timers` guarantees the full delay, and leases and timeouts rely on that guarantee.
   const fire = (): void => {
@@ -32,5 +34,6 @@ function after(delayMs: number, callback: () => void): Timer {
       clearTimeout(handle)
       handle = undefined
     },
+    keepAlive: (keepsAlive) => void (keepsAlive ? handle?.ref() : handle?.unref()),
   }
 }

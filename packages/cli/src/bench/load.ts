@@ -10,6 +10,8 @@ export interface LoadOptions {
   readonly operations: number
   /** The number of operations in flight per connection. */
   readonly concurrency: number
+  /** The operations per second of all connections together. Without it, an operation starts as soon as another one ends. */
+  readonly rate?: number
   /** The fraction of operations that are reads, from 0 to 1. */
   readonly readRatio: number
   readonly valueBytes: number
@@ -42,6 +44,8 @@ export class BenchLoadGenerator {
   readonly #failures = new Map<string, number>()
   #started = 0
   #done = 0
+  /** With a rate: when the last operation that a worker has taken is due. */
+  #dueAt = 0
 
   constructor(options: LoadOptions) {
     this.#options = options
@@ -69,10 +73,12 @@ export class BenchLoadGenerator {
   async run(caches: readonly Cache[], call: CallOptions): Promise<LoadResult> {
     const start = performance.now()
     const end = start + this.#options.seconds * 1000
-    const workers = caches.flatMap((cache) =>
-      Array.from({ length: this.#options.concurrency }, () => this.#work(cache, call, end)),
+    this.#dueAt = start
+    // The workers of the connections alternate, so that consecutive operations use different connections.
+    const workers = Array.from({ length: this.#options.concurrency }, () =>
+      caches.map((cache) => this.#work(cache, call, end)),
     )
-    await Promise.all(workers)
+    await Promise.all(workers.flat())
     const seconds = (performance.now() - start) / 1000
     return {
       seconds,
@@ -85,13 +91,27 @@ export class BenchLoadGenerator {
   }
 
   async #work(cache: Cache, call: CallOptions, end: number): Promise<void> {
-    while (this.#started < this.#options.operations && !call.signal.aborted) {
-      const start = performance.now()
-      if (start >= end) return
+    const { operations, rate } = this.#options
+    while (this.#started < operations && !call.signal.aborted && performance.now() < end) {
       this.#started += 1
+      const start = rate === undefined ? performance.now() : await this.#waitUntilDue(rate, call, end)
+      if (start === null) return
       const failed = await this.#operate(cache, call, start)
       if (failed) await sleep(pauseMs, undefined, { signal: call.signal }).catch(() => undefined)
     }
+  }
+
+  /**
+   * Takes the next operation of a Poisson process, like the requests of independent users. Returns the time from which its latency counts,
+   * or null if the load ends first. An operation that found no free worker counts from when it was due, or a stall would hide in the wait.
+   */
+  async #waitUntilDue(rate: number, { signal }: CallOptions, end: number): Promise<number | null> {
+    this.#dueAt -= (Math.log(1 - Math.random()) * 1000) / rate
+    const dueAt = this.#dueAt
+    const waitMs = Math.min(dueAt, end) - performance.now()
+    if (waitMs > 0) await sleep(waitMs, undefined, { signal }).catch(() => undefined)
+    if (dueAt >= end || signal.aborted) return null
+    return waitMs > 0 ? performance.now() : dueAt
   }
 
   async #operate(cache: Cache, call: CallOptions, start: number): Promise<boolean> {

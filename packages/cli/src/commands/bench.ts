@@ -28,6 +28,7 @@ interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {
 
 const secondsMax = 3600
 const operationsMax = 1_000_000_000
+const rateMax = 1_000_000
 const keysMax = 1_000_000
 
 export const addBench: AddCommand = (program, context, finish) => {
@@ -39,6 +40,12 @@ export const addBench: AddCommand = (program, context, finish) => {
     )
     .addOption(integerOption('--connections <count>', 'number of clients', 4, 256))
     .addOption(integerOption('--concurrency <count>', 'operations in flight per client', 16, 1024))
+    .addOption(
+      new Option(
+        '--rate <count>',
+        'operations per second of all clients together (default: as many as possible)',
+      ).argParser(integerBetween(1, rateMax)),
+    )
     .addOption(
       new Option('--mix <reads:writes>', 'ratio of reads to writes')
         .default(0.9, '90:10')
@@ -56,6 +63,8 @@ export const addBench: AddCommand = (program, context, finish) => {
       'after',
       examples(
         ['quorate bench', 'run for ten seconds with 90% reads'],
+        ['quorate bench --connections 20 --rate 2000', 'measure the latency of 20 clients at a fixed rate'],
+        ['quorate bench --connections 50 --concurrency 1', 'measure 50 clients with one request each'],
         [
           'quorate bench --mix 0:100 --connections 1 --concurrency 1',
           'measure the latency of a single write',

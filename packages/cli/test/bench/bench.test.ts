@@ -64,6 +64,44 @@ test('bench stops after the time given with --seconds', async () => {
   expect(figures.operations).toBeGreaterThan(0)
 })
 
+/** With this random number, each gap between operations is the mean gap. */
+const meanGap = 1 - Math.exp(-1)
+
+test('with --rate, bench spreads the operations over time', async () => {
+  const random = vi.spyOn(Math, 'random').mockReturnValue(meanGap)
+  const { code, figures } = await bench('--rate', '200', '--operations', '20', '--concurrency', '2').finally(
+    () => random.mockRestore(),
+  )
+  expect([code, figures.operations]).toEqual([0, 20])
+  // The last operation is due after 100 ms. A timer may fire slightly early.
+  expect(figures.seconds).toBeGreaterThan(0.09)
+})
+
+test('with --rate, the wait for a busy client counts as latency', async () => {
+  vi.spyOn(terminal.cache, 'getEntry').mockImplementationOnce(
+    () => new Promise((resolve) => setTimeout(() => resolve(undefined), 100)),
+  )
+  const load = ['--rate', '10000', '--operations', '10', '--mix', '1:0']
+  const { figures } = await bench(...load, '--connections', '1', '--concurrency', '1')
+  expect(figures.reads.count).toBe(10)
+  expect(figures.reads.p50).toBeGreaterThan(50)
+})
+
+test('with --rate, Ctrl-C ends the wait for the next operation', async () => {
+  // The first operation is due at once, and the second after more than half a minute.
+  const random = vi
+    .spyOn(Math, 'random')
+    .mockReturnValueOnce(0)
+    .mockReturnValue(1 - 1e-15)
+  const reads = vi.spyOn(terminal.cache, 'getEntry')
+  const running = bench('--rate', '1', '--seconds', '600', '--mix', '1:0', '--concurrency', '1')
+  await vi.waitUntil(() => reads.mock.calls.length > 0, { timeout: 30_000 })
+  terminal.interruption.abort()
+  const { code, figures } = await running.finally(() => random.mockRestore())
+  expect([code, figures.operations]).toEqual([130, 1])
+  expect(figures.seconds).toBeLessThan(30)
+})
+
 test('bench counts failures by error code, continues after them, and exits 1', async () => {
   let requestCount = 0
   vi.spyOn(terminal.cache, 'getEntry').mockImplementation(async () => {
@@ -112,6 +150,7 @@ test('bench refuses invalid option values with exit code 2, before it connects',
     ['--connections', '0'],
     ['--value-bytes', '-1'],
     ['--keys', '1.5'],
+    ['--rate', '0'],
   ])
     expect((await terminal.type('bench', ...args)).code, args.join(' ')).toBe(2)
   expect(terminal.connections).toEqual([])

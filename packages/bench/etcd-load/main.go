@@ -33,6 +33,7 @@ const (
 type task struct {
 	kind        string
 	outstanding int
+	rate        int
 	keys        int
 	value       string
 	warm        time.Duration
@@ -56,6 +57,8 @@ func main() {
 	endpoints := flag.String("endpoints", "", "host:port,...")
 	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys) or fill (every key once)")
 	outstanding := flag.Int("outstanding", 1, "operations in flight")
+	clientCount := flag.Int("clients", 1, "clients with one connection each; a single client has eight")
+	rate := flag.Int("rate", 0, "operations a second that start whether or not earlier ones have ended; 0 keeps a fixed number in flight")
 	keys := flag.Int("keys", 10000, "distinct keys")
 	valueBytes := flag.Int("value", 128, "value size in bytes")
 	warm := flag.Duration("warm", time.Second, "warm-up time")
@@ -69,7 +72,10 @@ func main() {
 	value := make([]byte, *valueBytes)
 	rand.New(rand.NewSource(*seed)).Read(value)
 	addresses := strings.Split(*endpoints, ",")
-	clients := connect(addresses, connections)
+	if *clientCount == 1 {
+		*clientCount = connections
+	}
+	clients := connect(addresses, *clientCount)
 	if *kind == "fill" {
 		fill(clients, *keys, string(value))
 		return
@@ -80,7 +86,7 @@ func main() {
 	} else {
 		lightReads <- 0
 	}
-	answer := load(clients, task{*kind, *outstanding, *keys, string(value), *warm, *measured, *seed})
+	answer := load(clients, task{*kind, *outstanding, *rate, *keys, string(value), *warm, *measured, *seed})
 	answer.LightReads = <-lightReads
 	answer.Leader = leaderOf(clients[0], addresses)
 	if err := json.NewEncoder(os.Stdout).Encode(answer); err != nil {
@@ -118,7 +124,7 @@ func fill(clients []*clientv3.Client, keys int, value string) {
 		go func(worker int) {
 			defer workers.Done()
 			for key := worker; key < keys; key += fillOutstanding {
-				if _, err := clients[worker%connections].Put(context.Background(), keyName(key), value); err != nil {
+				if _, err := clients[worker%len(clients)].Put(context.Background(), keyName(key), value); err != nil {
 					fail(err)
 				}
 			}
@@ -167,23 +173,40 @@ func load(clients []*clientv3.Client, work task) result {
 		go func(worker int) {
 			defer workers.Done()
 			random := rand.New(rand.NewSource(work.seed*1000003 + int64(worker)))
-			client := clients[worker%connections]
-			for {
+			client := clients[worker%len(clients)]
+			// At a fixed rate, several operations of one worker can end at once.
+			var tally sync.Mutex
+			run := func(isWrite bool, key string) {
 				started := time.Now()
-				if started.After(end) {
-					return
-				}
-				isWrite := work.kind == "write" || (work.kind == "mix" && random.Intn(mixPeriod) == 0)
-				err := operate(client, isWrite, keyName(chooseKey(random)), work.value)
+				err := operate(client, isWrite, key, work.value)
 				ended := time.Now()
 				if ended.Before(begin) || ended.After(end) {
-					continue
+					return
 				}
+				tally.Lock()
+				defer tally.Unlock()
 				if err != nil {
 					failures[worker]++
 				} else {
 					latencies[worker] = append(latencies[worker], ended.Sub(started))
 				}
+			}
+			for due := time.Now(); time.Now().Before(end); {
+				isWrite := work.kind == "write" || (work.kind == "mix" && random.Intn(mixPeriod) == 0)
+				key := keyName(chooseKey(random))
+				if work.rate == 0 {
+					run(isWrite, key)
+					continue
+				}
+				// The gaps are those of a Poisson process, as in packages/bench/src/load/arrivals.ts.
+				meanGap := float64(time.Second) * float64(work.outstanding) / float64(work.rate)
+				due = due.Add(time.Duration(random.ExpFloat64() * meanGap))
+				time.Sleep(time.Until(due))
+				workers.Add(1)
+				go func() {
+					defer workers.Done()
+					run(isWrite, key)
+				}()
 			}
 		}(worker)
 	}

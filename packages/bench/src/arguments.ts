@@ -188,7 +188,7 @@ function loadSpecNamed(name: string): LoadSpec {
   const work = parseLine(name)
   if (work === null)
     throw new Error(
-      `--lines expects names such as write-256, write-16x64, read-1, lease-1, mix-256 or redis-get-50, got ${name}`,
+      `--lines expects names such as write-256, write-16x64, read-1, lease-1, mix-256, mix-20@2000 or redis-get-50, got ${name}`,
     )
   return work
 }

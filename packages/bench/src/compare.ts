@@ -4,7 +4,7 @@ import path from 'node:path'
 import { missingPackages, ensurePackages, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { measureFailover } from './failover.ts'
-import { clientsOf, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
+import { clientsOf, isFleet, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
 import { redisBenchmarkPackages } from './load/redis-benchmark.ts'
 import type { SystemName, LoadSpec } from './measurement.ts'
 import { aloneTable, baselineTable, nameOf, serverTable, throughputTable } from './report/report.ts'
@@ -35,17 +35,17 @@ const starters: Record<SystemName, Starter> = {
     runs: (work) => !usesRedisProtocol(work),
   },
   baseline: { start: (directory, options) => QuorateSystem.start(directory, options, 'baseline') },
-  ceiling: { start: startCeiling, runs: isPlain },
+  ceiling: { start: startCeiling, runs: (work) => isPlain(work) || isFleet(work) },
   etcd: {
     start: startEtcd,
     packages: etcdPackages,
-    runs: (work) => clientsOf(work) === 1 && !usesRedisProtocol(work),
+    runs: (work) => isFleet(work) || (clientsOf(work) === 1 && !usesRedisProtocol(work)),
   },
   redis: { start: (directory, options) => startRedis(directory, options, 'redis'), packages: redisPackages },
   'redis-benchmark': {
     start: (directory, options) => startRedis(directory, options, 'redis-benchmark'),
     packages: redisPackages,
-    runs: isPlain,
+    runs: (work) => isPlain(work) && work.rate === undefined,
   },
   valkey: { start: (directory, options) => startRedis(directory, options, 'valkey') },
 }

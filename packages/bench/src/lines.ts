@@ -1,6 +1,9 @@
 // Parses and formats the names of lines. A line is a benchmark workload, such as `write-256` (docs/contributing/performance.md, "Lines").
 import { type LoadKind, loadKinds, type LoadSpec } from './measurement.ts'
 
+/** The lines of the run `fleet`. */
+export const FLEET_LINES = 'mix-20@2000,mix-20@8000,read-1,write-1,mix-50x1,write-50x1'
+
 /** Maps each load kind to the `redis-benchmark` test that generates it. */
 export const redisBenchmarkTests: Readonly<Partial<Record<LoadKind, string>>> = {
   'redis-set': 'set',
@@ -19,14 +22,24 @@ export const clientsOf = ({ clients = 1 }: LoadSpec): number => clients
 export const isPlain = (work: LoadSpec): boolean =>
   clientsOf(work) === 1 && work.kind !== 'mix' && !usesRedisProtocol(work)
 
+/** Returns true for a workload in which each client has one operation in flight, or a share of a fixed rate. */
+export const isFleet = (work: LoadSpec): boolean =>
+  work.outstanding === clientsOf(work) && work.kind !== 'lease' && !usesRedisProtocol(work)
+
 /**
- * Parses names such as `write-256` (256 operations in flight) and `write-16x64` (16 clients with 64 each). For `redis-benchmark` workloads,
- * a single number is the connection count, like its `-c` flag. Returns null for an invalid name.
+ * Parses names such as `write-256` (256 operations in flight), `write-16x64` (16 clients with 64 each) and `mix-20@2000` (20 clients that
+ * start 2,000 operations a second together). For `redis-benchmark` workloads, a single number is the connection count, like its `-c` flag.
+ * Returns null for an invalid name.
  */
 export function parseLine(name: string): LoadSpec | null {
-  const [, given, first, second] = /^([a-z-]+)-([1-9]\d{0,8})(?:x([1-9]\d{0,5}))?$/.exec(name) ?? []
+  const [, given, first, second, rate] =
+    /^([a-z-]+)-([1-9]\d{0,8})(?:x([1-9]\d{0,5})|@([1-9]\d{0,6}))?$/.exec(name) ?? []
   const kind = loadKinds.find((one) => one === given)
   if (kind === undefined) return null
+  if (rate !== undefined) {
+    const work = { kind, outstanding: Number(first), clients: Number(first), rate: Number(rate) }
+    return isFleet(work) ? work : null
+  }
   if (second === undefined && !(kind in redisBenchmarkTests)) return { kind, outstanding: Number(first) }
   return { kind, outstanding: Number(first) * Number(second ?? 1), clients: Number(first) }
 }
@@ -34,6 +47,7 @@ export function parseLine(name: string): LoadSpec | null {
 /** Returns the workload's name in the format that `--lines` accepts. */
 export function lineName(work: LoadSpec): string {
   const clients = clientsOf(work)
+  if (work.rate !== undefined) return `${work.kind}-${clients}@${work.rate}`
   const each = work.outstanding / clients
   const isShort = usesRedisBenchmark(work) ? each === 1 : clients === 1
   return `${work.kind}-${isShort ? work.outstanding : `${clients}x${each}`}`

@@ -9,10 +9,9 @@ import { makeWorkDirectory, printLine, progress, removeWorkDirectory, runMain } 
 import { type BenchOptions, parseBenchOptions } from './arguments.ts'
 import { compare } from './compare.ts'
 import { diskBackedDirectory } from './host.ts'
-import { median } from './measurement.ts'
 import { summariseProfiles } from './profile/summarise.ts'
 import { cachedBuildOf } from './quorate/build.ts'
-import { targetTable } from './report/report.ts'
+import { backgroundLoadLine, targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
 import { checkGoal, targets } from './report/targets.ts'
 import { runCommand } from './runs/command.ts'
@@ -47,9 +46,8 @@ async function main(options: BenchOptions): Promise<number> {
   )
   const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)
-  const foreign = median(results.loads.flatMap(({ foreignCpu }) => foreignCpu ?? []))
-  if (!Number.isNaN(foreign))
-    printLine(`\nbackground CPU load before each measurement: ${Math.round(foreign * 100)} % (median)`)
+  const backgroundLoad = backgroundLoadLine(results)
+  if (backgroundLoad !== '') printLine(`\n${backgroundLoad}`)
   if (options.profile !== undefined) printLine(`\n${summariseProfiles(options.profile, PROFILE_LINES)}`)
   if (options.against === undefined) printLine(`\n${targetTable(results)}`)
   return options.check && targets.some((target) => checkGoal(target, target.first, results) === 'not met')

@@ -1,13 +1,15 @@
 // `main-ceiling` is one server of the ceiling, a reference system that shows how fast this machine can replicate without consensus. It is
 // not a usable store. The leader sends batches of client operations to two followers. Each server does one synced write per batch, and the
-// leader responds once a majority has done so. The state is a `Map`. There are no terms, elections, recovery or read confirmations. The
-// arguments are the server's own address and, for the leader, the followers' addresses.
+// leader responds once a majority has done so. The state is a `Map`. There are no terms, elections or recovery. If a read asks
+// for it, the leader answers only after a round trip to one follower. The arguments are the server's own address and, for the leader, the
+// followers' addresses.
 import { once } from 'node:events'
 import process from 'node:process'
 import { WebSocket, WebSocketServer } from 'ws'
 import { openSyncedFile } from './ceiling/synced-file.ts'
 import {
   type CeilingOperation,
+  CONFIRMATION,
   pack,
   socketOptions,
   unpackBatch,
@@ -26,10 +28,11 @@ interface PendingOperation {
 
 const [ownAddress, ...followerAddresses] = process.argv.slice(2)
 const append = openSyncedFile('log')
-const state = new Map<string, Uint8Array | undefined>()
+const state = new Map<string, CeilingOperation[2]>()
 
 function follow(socket: WebSocket, data: Uint8Array): void {
   const [number, batch] = unpackBatch(data)
+  if (number === CONFIRMATION) return socket.send(pack(CONFIRMATION))
   append(batch, () => {
     socket.send(pack(number))
     for (const [, key, value] of unpackOperations(batch)) state.set(key, value)
@@ -64,15 +67,36 @@ async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, d
     for (const follower of followers) follower.send(frame)
     append(batch, () => copied(number))
   }
-  for (const follower of followers) follower.on('message', (data: Uint8Array) => copied(unpackNumber(data)))
+  // A read may only join a confirmation that is sent after the read arrived.
+  let unconfirmed: PendingOperation[] = []
+  let confirming: PendingOperation[] = []
+  const confirm = (): void => {
+    if (unconfirmed.length === 0 || confirming.length > 0) return
+    confirming = unconfirmed
+    unconfirmed = []
+    followers[0]?.send(pack([CONFIRMATION]))
+  }
+  const confirmed = (): void => {
+    for (const { socket, operation } of confirming) socket.send(pack([operation[0], state.get(operation[1])]))
+    confirming = []
+    confirm()
+  }
+  for (const follower of followers)
+    follower.on('message', (data: Uint8Array) => {
+      const number = unpackNumber(data)
+      if (number === CONFIRMATION) confirmed()
+      else copied(number)
+    })
   return (socket, data) => {
     const reads: PendingOperation[] = []
     for (const operation of unpackOperations(data)) {
-      if (operation.length === 3) waiting.push({ socket, operation })
+      if (operation[2] === true) unconfirmed.push({ socket, operation })
+      else if (operation.length === 3) waiting.push({ socket, operation })
       else if (state.has(operation[1])) reads.push({ socket, operation })
       else throw new Error(`key not found: ${operation[1]}`)
     }
     answer(reads)
+    confirm()
     flush()
   }
 }

@@ -16,7 +16,7 @@ export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**
  * The kinds of workload:
- * - `read` is linearizable, except on the `ceiling` system, which has no consensus.
+ * - `read` is linearizable. The `ceiling` system confirms a read only in the lines of a fleet (`isFleet`).
  * - `lease` is a leader lease read on Quorate, and a plain read elsewhere.
  * - `mix` has nine reads per write, on skewed keys.
  * - `redis-pipeline` writes through ioredis with automatic pipelining.
@@ -36,12 +36,14 @@ export const loadKinds = [
 ] as const
 export type LoadKind = (typeof loadKinds)[number]
 
-/** A closed-loop workload: `outstanding` operations are always in flight, and a new one starts as soon as one completes. */
+/** A workload. Without `rate`, `outstanding` operations are always in flight, and a new one starts as soon as one completes. */
 export interface LoadSpec {
   readonly kind: LoadKind
   readonly outstanding: number
   /** How many clients, each with its own connections, share the outstanding operations evenly. Default: 1. */
   readonly clients?: number
+  /** Operations a second of all clients together, which start whether or not earlier ones have ended. `outstanding` then equals `clients`. */
+  readonly rate?: number
 }
 
 export interface LoadTask extends LoadSpec {

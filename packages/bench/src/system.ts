@@ -3,7 +3,7 @@
 import type { Machine } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { cpuMsOrNaN, backgroundCpuLoad } from './host.ts'
-import { clientsOf, usesRedisProtocol } from './lines.ts'
+import { clientsOf, isFleet, usesRedisProtocol } from './lines.ts'
 import type { LoadResult, LoadTask, Measurement, ServerStats, SystemName, LoadSpec } from './measurement.ts'
 
 export interface System {
@@ -37,7 +37,7 @@ const WARMUP_LOADS: readonly LoadSpec[] = [
 
 /**
  * Warms up the system for at least `settleMs`, because real servers are long-running and start-up costs should not affect the results. A
- * system whose workloads all use the Redis protocol is warmed up with those workloads instead of the default ones.
+ * system whose workloads all use the Redis protocol or are those of a fleet is warmed up with its workloads instead of the default ones.
  */
 export async function warmUp(
   system: System,
@@ -45,10 +45,10 @@ export async function warmUp(
   options: BenchOptions,
 ): Promise<void> {
   const untilMs = performance.now() + options.settleMs
+  const usesOwnLoads =
+    loadSpecs.length > 0 && loadSpecs.every((work) => usesRedisProtocol(work) || isFleet(work))
   for (;;)
-    for (const work of loadSpecs.length > 0 && loadSpecs.every(usesRedisProtocol)
-      ? loadSpecs
-      : WARMUP_LOADS) {
+    for (const work of usesOwnLoads ? loadSpecs : WARMUP_LOADS) {
       if (performance.now() >= untilMs) return
       await system.load(taskOf(work, 0, options))
     }

@@ -69,7 +69,7 @@ const positive: unknown = expect.toSatisfy((value: unknown) => typeof value === 
 
 describe('the benchmark', () => {
   it('the benchmark measures Quorate and the ceiling, kills a leader, and reports which targets are met', async () => {
-    const systems = ['--systems', 'quorate,ceiling', '--lines', 'write-16,read-16']
+    const systems = ['--systems', 'quorate,ceiling', '--lines', 'write-16,read-16,mix-4@400']
     const { code, output, lines } = await runBench('compare', ...systems, '--shards', '2', '--kills', '1')
     expect(output).not.toContain('FAILED')
     expect(code).toBe(0)
@@ -104,6 +104,11 @@ describe('the benchmark', () => {
       logBytesPerUserByte: positive,
       eventLoopUtilization: [positive, positive, positive],
     })
+    const atRate = { clients: 4, rate: 400, perSecond: positive, p50Ms: positive, failed: 0 }
+    expect(lines.filter(({ kind }) => kind === 'mix')).toMatchObject([
+      { system: 'quorate', ...atRate },
+      { system: 'ceiling', ...atRate },
+    ])
     const gaps = lines.find(({ kind }) => kind === 'gap')?.['gapsMs']
     expect(gaps).toEqual(expect.arrayContaining([positive]))
     expect(output).toMatch(/shard downtime .* (?:not )?met/)

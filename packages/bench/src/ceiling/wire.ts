@@ -4,8 +4,11 @@ import type { ClientOptions, ServerOptions } from 'ws'
 
 const packr = new Packr({ useRecords: false })
 
-/** An operation's id, its key and, for a write, its value. */
-export type CeilingOperation = readonly [number, string, Uint8Array?]
+/** An operation's id, its key and, for a write, its value. A read that a follower must confirm has `true` instead of a value. */
+export type CeilingOperation = readonly [number, string, (Uint8Array | true)?]
+
+/** A follower acknowledges the batch with this number at once, without writing it. That confirms the reads that the leader holds. */
+export const CONFIRMATION = 0
 
 export const socketOptions: ClientOptions & ServerOptions = {
   perMessageDeflate: false,
@@ -23,6 +26,11 @@ export function unpackOperations(data: Uint8Array): CeilingOperation[] {
 /** Decodes a response, which lists the ids of the completed operations. */
 export function unpackIds(data: Uint8Array): number[] {
   return unpack(data) as number[]
+}
+
+/** Decodes a response to a client that sends confirmed reads. The id of such a read is followed by its value. */
+export function unpackIdsAndValues(data: Uint8Array): (number | Uint8Array)[] {
+  return unpack(data) as (number | Uint8Array)[]
 }
 
 /**

@@ -1,9 +1,9 @@
 // Generates load for the ceiling, the reference system without consensus. To keep client overhead minimal, each response triggers one batch
-// that replaces the completed operations.
+// that replaces the completed operations. A client of a fleet has nothing to batch, so it has a promise for each operation.
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
-import { type CeilingOperation, pack, socketOptions, unpackIds } from '../ceiling/wire.ts'
-import { type Target, type TargetLoad, valueOf } from './target.ts'
+import { type CeilingOperation, pack, socketOptions, unpackIds, unpackIdsAndValues } from '../ceiling/wire.ts'
+import { runLoad, type Target, type TargetLoad, valueOf } from './target.ts'
 
 const CONNECTIONS_MAX = 8
 
@@ -14,9 +14,39 @@ export async function connectCeiling(address: string): Promise<Target> {
   )
   await Promise.all(sockets.map((socket) => once(socket, 'open')))
   return async (work) => {
+    const [first] = sockets
+    if (first !== undefined && work.isFleet === true) return runConfirmed(first, work)
     const used = sockets.slice(0, work.outstanding)
     await Promise.all(used.map((socket) => runBatches(socket, work, work.outstanding / used.length)))
   }
+}
+
+async function runConfirmed(socket: WebSocket, work: TargetLoad): Promise<void> {
+  const value = valueOf(work.valueBytes)
+  const waiting = new Map<number, () => void>()
+  let next = 0
+  const send = (key: string, operand: Uint8Array | true): Promise<void> =>
+    new Promise((resolve) => {
+      const id = next++
+      waiting.set(id, resolve)
+      socket.send(pack([[id, key, operand] satisfies CeilingOperation]))
+    })
+  socket.on('message', (data: Uint8Array) => {
+    for (const id of unpackIdsAndValues(data)) {
+      if (typeof id !== 'number') continue
+      waiting.get(id)?.()
+      waiting.delete(id)
+    }
+  })
+  await new Promise((resolve, reject) => {
+    socket.on('close', () => reject(new Error('the ceiling server closed a connection')))
+    runLoad(
+      work,
+      (key) => send(key, true),
+      (key) => send(key, value),
+    ).then(resolve, reject)
+  })
+  socket.removeAllListeners('message').removeAllListeners('close')
 }
 
 function runBatches(socket: WebSocket, work: TargetLoad, outstanding: number): Promise<void> {

@@ -84,7 +84,7 @@ function firstNames(count: number): string[] {
 }
 
 /** The generator of Marsaglia, "Xorshift RNGs" (2003), with the shifts 13, 17 and 5. */
-function xorshift32(seed: number): () => number {
+export function xorshift32(seed: number): () => number {
   // The state must not be zero, or the generator would return zero forever.
   let state = seed >>> 0 || 0x9e3779b9
   return () => {

@@ -4,9 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { clientsOf } from '../lines.ts'
+import { clientsOf, isFleet } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
+import { randomGaps } from './arrivals.ts'
 import { connectCeiling } from './ceiling-target.ts'
 import { eachOnce, everyKeyOnce, randomKeys, skewedKeys } from './keys.ts'
 import { LightClient } from './light-client.ts'
@@ -102,6 +103,8 @@ export class LoadGenerator {
     const work: TargetLoad = {
       ...task,
       outstanding: task.outstanding / targets.length,
+      isFleet: isFleet(task),
+      ...(task.rate === undefined ? {} : { nextGapMs: randomGaps(task.rate / targets.length, ~task.seed) }),
       nextKey: () => (this.#isLoading ? randomKey() : null),
       completed: (ms) => {
         this.#succeeded += 1

@@ -1,6 +1,7 @@
 // Keeps operations in flight against Quorate or Redis, with one promise per operation as in a real application. `performance` is imported
 // because the global is a getter, which makes each clock read a third more expensive.
 import { performance } from 'node:perf_hooks'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { Redis } from 'ioredis'
@@ -10,12 +11,18 @@ import type { NextKey } from './keys.ts'
 
 /** A `mix` load issues one write per this many operations. */
 const MIX_PERIOD = 10
+/** At a fixed rate, an operation that is due while its client has this many in flight fails. Slow servers would otherwise exhaust the memory. */
+const IN_FLIGHT_MAX = 4_096
 
 type Operation = (key: string) => Promise<unknown>
 
 export interface TargetLoad extends LoadSpec {
   readonly valueBytes: number
   readonly nextKey: NextKey
+  /** Whether the client is one of a fleet, for which the ceiling confirms reads. Default: false. */
+  readonly isFleet?: boolean
+  /** For a load with a fixed rate: draws the time until this client's next operation. */
+  readonly nextGapMs?: () => number
   /** Called for each successful operation. */
   readonly completed: (latencyMs: number) => void
   readonly failed: (error: unknown, key: string) => void
@@ -39,10 +46,7 @@ export async function connectQuorate({ endpoints, module, access }: QuorateDesti
     const value = valueOf(work.valueBytes)
     const read: Operation =
       work.kind === 'lease' ? (key) => cache.get(key, { consistency: 'lease' }) : (key) => cache.get(key)
-    return runWorkers(
-      work,
-      operationOf(work, read, (key) => cache.set(key, value)),
-    )
+    return runLoad(work, read, (key) => cache.set(key, value))
   }
 }
 
@@ -55,13 +59,10 @@ export async function connectRedis(address: string, enableAutoPipelining: boolea
   await redis.connect()
   return (work) => {
     const value = Buffer.from(valueOf(work.valueBytes))
-    return runWorkers(
+    return runLoad(
       work,
-      operationOf(
-        work,
-        (key) => redis.getBuffer(key),
-        (key) => redis.set(key, value),
-      ),
+      (key) => redis.getBuffer(key),
+      (key) => redis.set(key, value),
     )
   }
 }
@@ -69,6 +70,12 @@ export async function connectRedis(address: string, enableAutoPipelining: boolea
 /** Returns a value with varying bytes, in case any layer compresses the data. */
 export function valueOf(bytes: number): Uint8Array {
   return Uint8Array.from({ length: bytes }, (_, index) => (index * 167 + 13) & 0xff)
+}
+
+/** Runs the load of one client that has a promise for each operation. */
+export function runLoad(work: TargetLoad, read: Operation, write: Operation): Promise<void> {
+  const operate = operationOf(work, read, write)
+  return work.nextGapMs === undefined ? runWorkers(work, operate) : runAtRate(work, work.nextGapMs, operate)
 }
 
 function operationOf({ kind }: LoadSpec, read: Operation, write: Operation): Operation {
@@ -90,4 +97,31 @@ async function runWorkers(work: TargetLoad, operate: Operation): Promise<void> {
     }
   }
   await Promise.all(Array.from({ length: work.outstanding }, worker))
+}
+
+/**
+ * Starts each operation when it is due, without waiting for earlier ones, so that a stall of the servers shows in the latency of every
+ * operation that it delays. Latency counts from the actual start, because a timer is late by up to a millisecond.
+ */
+async function runAtRate(work: TargetLoad, nextGapMs: () => number, operate: Operation): Promise<void> {
+  const inFlight = new Set<Promise<unknown>>()
+  for (let dueAtMs = performance.now() + nextGapMs(); ; dueAtMs += nextGapMs()) {
+    const waitMs = dueAtMs - performance.now()
+    if (waitMs > 0) await sleep(Math.ceil(waitMs))
+    const key = work.nextKey()
+    if (key === null) break
+    if (inFlight.size >= IN_FLIGHT_MAX) {
+      work.failed(new Error(`${IN_FLIGHT_MAX} operations are in flight`), key)
+      continue
+    }
+    const startedAtMs = performance.now()
+    const ended: Promise<unknown> = operate(key)
+      .then(
+        () => work.completed(performance.now() - startedAtMs),
+        (error: unknown) => work.failed(error, key),
+      )
+      .then(() => inFlight.delete(ended))
+    inFlight.add(ended)
+  }
+  await Promise.all(inFlight)
 }

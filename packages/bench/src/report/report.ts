@@ -1,6 +1,6 @@
 // The tables that a benchmark prints when it is done.
 import { formatTable, percentile } from '@quorate/harness'
-import { clientsOf, redisBenchmarkTests } from '../lines.ts'
+import { clientsOf, isFleet, redisBenchmarkTests } from '../lines.ts'
 import {
   type LoadKind,
   type Measurement,
@@ -24,7 +24,8 @@ export function throughputTable(
       if (runs.length === 0) return []
       const quorate = results.of('quorate', work)
       const ratio = system === 'quorate' ? null : pairedRatio(quorate, runs, ({ perSecond }) => perSecond)
-      const name = system === 'ceiling' && work.kind !== 'write' ? 'ceiling, unconfirmed' : system
+      const name =
+        system === 'ceiling' && work.kind !== 'write' && !isFleet(work) ? 'ceiling, unconfirmed' : system
       const cpu = median(runs.map(({ serverCpuUs }) => serverCpuUs ?? Number.NaN))
       const figures = [...speed(runs), formatNumber(ratio), formatNumber(cpu)]
       return [[nameOf(work), name, ...figures, leaders(runs), failures(runs)]]
@@ -56,6 +57,35 @@ export function baselineTable(results: Results, loadSpecs: readonly LoadSpec[]):
     }),
   )
   return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)
+}
+
+/** Divides Quorate's figures by those of each other system, run by run, and shows the medians. */
+export function ratioTable(
+  results: Results,
+  loadSpecs: readonly LoadSpec[],
+  systems: readonly SystemName[],
+): string {
+  const figures: readonly ((measurement: Measurement) => number)[] = [
+    rate,
+    ({ p50Ms }) => p50Ms,
+    ({ p99Ms }) => p99Ms,
+    ({ serverCpuUs }) => serverCpuUs ?? Number.NaN,
+  ]
+  const rows = loadSpecs.flatMap((work) =>
+    systems.flatMap((system) => {
+      const [ours, theirs] = [results.of('quorate', work), results.of(system, work)]
+      if (system === 'quorate' || theirs.length === 0) return []
+      return [[nameOf(work), system, ...figures.map((read) => formatNumber(pairedRatio(ours, theirs, read)))]]
+    }),
+  )
+  return formatTable(['line', 'quorate divided by', '/s', 'p50', 'p99', 'CPU/op'], rows)
+}
+
+/** Returns an empty text if the system does not report its load. */
+export function backgroundLoadLine({ loads }: Results): string {
+  const foreign = median(loads.flatMap(({ foreignCpu }) => foreignCpu ?? []))
+  if (Number.isNaN(foreign)) return ''
+  return `background CPU load before each measurement: ${Math.round(foreign * 100)} % (median)`
 }
 
 /** Compares throughput with and without the background reader (`lightClient`), run by run. */
@@ -159,6 +189,8 @@ const titles: Readonly<Record<LoadKind, string>> = {
 export function nameOf(work: LoadSpec): string {
   const { kind, outstanding } = work
   const clients = clientsOf(work)
+  if (work.rate !== undefined)
+    return `${titles[kind]}, ${formatNumber(work.rate)} a second, ${clients} clients`
   if (kind in redisBenchmarkTests)
     return `${titles[kind]}, -c ${clients}${outstanding > clients ? ` -P ${outstanding / clients}` : ''}`
   return `${titles[kind]}, ${formatNumber(outstanding)} outstanding${clients > 1 ? `, ${clients} clients` : ''}`

@@ -3,18 +3,21 @@ import path from 'node:path'
 import {
   checkRun,
   count,
+  HarnessUsageError,
   JobLoad,
   mainLeaderOf,
   type NamedRun,
   outputOf,
   percentile,
   printLine,
+  type QuorateCluster,
   startServers,
   startWithRedisPorts,
   text,
   waitFor,
 } from '@quorate/harness'
 import { redisPackages, syncedRedis } from '../systems/redis.ts'
+import { besideFlag, selectSubjects } from './full/subjects.ts'
 import { advisory, atLeast, formatStats, reportOnly, type Stat } from './stat.ts'
 
 const LIMITER = `local hits = redis.call('INCR', KEYS[1])
@@ -106,43 +109,80 @@ export const programBenchmark: NamedRun = checkRun({
   about: 'measure scripts, collections and BullMQ as a fraction of one Redis that syncs each write',
   flags: {
     only: text('comma-separated loads', Object.keys(loads).join()),
+    beside: besideFlag,
     requests: count('commands in each round; BullMQ runs a fifth as many jobs', 20_000),
     rounds: count('rounds after the warm-up; the median is reported', 3),
   },
   packages: redisPackages,
-  check: async ({ only, requests, rounds }, directory) => {
-    const cluster = await startWithRedisPorts({ nodes: 3, shards: 8, directory })
+  check: async ({ only, beside, requests, rounds }, directory) => {
+    const unknown = only.split(',').find((name) => !(name in loads))
+    if (unknown !== undefined)
+      throw new HarnessUsageError(`--only: "${unknown}" is none of ${Object.keys(loads).join(', ')}`)
+    const { builds } = selectSubjects({ beside, only: undefined }, false)
+    const clusters: QuorateCluster[] = []
     const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
     const stats: Stat[] = []
-    const leader = async (): Promise<Server> => ({
-      port: portIn((await mainLeaderOf(cluster)).address('redis').listen),
-      database: 16,
-    })
     try {
-      await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>
-        all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),
-      )
-      for (const [name, { target, run }] of Object.entries(loads)) {
-        if (!only.split(',').includes(name)) continue
-        const pairs: { ours: number; theirs: number }[] = []
-        // The first two rounds only warm up the compiler.
-        for (let round = -2; round < rounds; round += 1) {
-          const ours = await run(await leader(), requests)
-          const theirs = await run({ port: portIn(redis.endpoints[0]), database: 1 }, requests)
-          if (round >= 0) pairs.push({ ours, theirs })
-        }
-        stats.push(
-          reportOnly(`${name}: Quorate`, median(pairs.map(({ ours }) => ours)), '/s'),
-          reportOnly(`${name}: Redis`, median(pairs.map(({ theirs }) => theirs)), '/s'),
-          advisory(
-            atLeast(`${name}: fraction`, median(pairs.map(({ ours, theirs }) => ours / theirs)), target, ''),
-          ),
-        )
+      for (const [index, { launcher }] of builds.entries()) {
+        const place = path.join(directory, `build-${index}`)
+        clusters.push(await startWithRedisPorts({ nodes: 3, shards: 8, directory: place, launcher }))
       }
+      for (const cluster of clusters)
+        await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>
+          all.some(({ shards }) => shards.every(({ group, role }) => group === 0 || role === 'leader')),
+        )
+      const servers = [
+        async (): Promise<Server> => ({ port: portIn(redis.endpoints[0]), database: 1 }),
+        ...clusters.map((cluster) => () => leaderOf(cluster)),
+      ]
+      for (const [name, load] of Object.entries(loads))
+        if (only.split(',').includes(name))
+          stats.push(...statsOf(name, load, await ratesInTurns(load, servers, requests, rounds)))
     } finally {
-      await Promise.all([cluster.stop(), redis.kill()])
+      await Promise.all([...clusters.map((cluster) => cluster.stop()), redis.kill()])
     }
     printLine(formatStats('50 in flight', stats))
     return []
   },
 })
+
+async function leaderOf(cluster: QuorateCluster): Promise<Server> {
+  return { port: portIn((await mainLeaderOf(cluster)).address('redis').listen), database: 16 }
+}
+
+/** Resolves with the rates of each server. Every second round reverses the order of the servers. */
+async function ratesInTurns(
+  { run }: Load,
+  servers: readonly (() => Promise<Server>)[],
+  requests: number,
+  rounds: number,
+): Promise<number[][]> {
+  const turns = servers.map((find) => ({ find, rates: [] as number[] }))
+  // The first two rounds only warm up the compiler.
+  for (let round = -2; round < rounds; round += 1)
+    for (const { find, rates } of round % 2 === 0 ? turns : turns.toReversed()) {
+      const rate = await run(await find(), requests)
+      if (round >= 0) rates.push(rate)
+    }
+  return turns.map(({ rates }) => rates)
+}
+
+function statsOf(
+  name: string,
+  { target }: Load,
+  [redis = [], ours = [], other]: readonly number[][],
+): Stat[] {
+  const ratioTo = (theirs: readonly number[]): number =>
+    median(ours.map((rate, round) => rate / (theirs[round] ?? Number.NaN)))
+  const stats = [
+    reportOnly(`${name}: Quorate`, median(ours), '/s'),
+    reportOnly(`${name}: Redis`, median(redis), '/s'),
+    advisory(atLeast(`${name}: fraction`, ratioTo(redis), target, '')),
+  ]
+  if (other === undefined) return stats
+  return [
+    ...stats,
+    reportOnly(`${name}: other build`, median(other), '/s'),
+    reportOnly(`${name}: this build divided by the other`, ratioTo(other), ''),
+  ]
+}

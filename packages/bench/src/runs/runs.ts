@@ -4,6 +4,7 @@ import { collectionBenchmark } from './collections.ts'
 import { operationCounts } from './counts/counts.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
+import { fleet } from './fleet.ts'
 import { allKeys } from './full/all-keys.ts'
 import { churn } from './full/churn.ts'
 import { fullCache } from './full/full-cache.ts'
@@ -22,6 +23,7 @@ import { watchBenchmark } from './watch/watch.ts'
 export const namedRuns: readonly NamedRun[] = [
   operationCounts,
   firstGet,
+  fleet,
   fullCache,
   hitRate,
   keyCost,

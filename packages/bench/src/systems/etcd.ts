@@ -34,9 +34,17 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
     name: 'etcd',
     version: /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version',
     machines: servers.machines,
-    load: async ({ kind, outstanding, seed, warmMs, measuredMs, lightClient }) => {
+    load: async ({ kind, outstanding, clients = 1, rate = 0, seed, warmMs, measuredMs, lightClient }) => {
       const times = { warm: `${warmMs}ms`, measured: `${measuredMs}ms` }
-      const flags = { ...common, kind: kind === 'lease' ? 'read' : kind, outstanding, seed, ...times }
+      const flags = {
+        ...common,
+        kind: kind === 'lease' ? 'read' : kind,
+        outstanding,
+        clients,
+        rate,
+        seed,
+        ...times,
+      }
       const output = await outputOf(program, [...flagsOf(flags), `--light=${lightClient}`])
       const { leader, lightReads, ...result } = JSON.parse(output) as LoadResult & {
         leader: number

@@ -40,7 +40,7 @@ export function selectSubjects({ beside, only }: SubjectValues, supportsValkey: 
   return { builds, includesValkey: wanted.includes('valkey') && hasValkey() }
 }
 
-function otherBuild(given: string): Build {
+export function otherBuild(given: string): Build {
   const found = findBaseline(given, '--beside')
   return 'build' in found ? found.build : cachedBuildOf(found.commit)
 }

@@ -12,15 +12,13 @@ import {
   loggedProgramBytes,
   type ProgramEntry,
 } from '@quorate/protocol'
-import { keyName } from '@quorate/state-machine'
-import type { ProgramView } from './program-view.ts'
+import type { KeyChange } from './program-growth.ts'
 import { spliced } from './splice.ts'
 
 export interface LoggedRun {
   readonly logged: LoggedProgram
   /** The effects of `logged` in the same order, with whole values instead of splices. */
-  readonly effects: readonly Effect[]
-  readonly view: Pick<ProgramView, 'entries'> | null
+  readonly changes: readonly KeyChange[]
 }
 
 /** Consecutive rewrites of one key. */
@@ -35,9 +33,9 @@ export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
   const whole = runs.map(({ logged }) => logged)
   const chains = chainsOf(runs)
   if (chains.size === 0) return whole
-  const programs = runs.map(({ logged, effects }): LoggedProgram => {
+  const programs = runs.map(({ logged, changes }): LoggedProgram => {
     const kept: LoggedEffect[] = []
-    for (const [at, effect] of effects.entries()) {
+    for (const [at, { effect }] of changes.entries()) {
       const chain = chains.get(effect)
       if (chain === undefined) kept.push(logged.effects[at] ?? effect)
       else if (chain.last === effect) kept.push(spliced(effect, chain.before))
@@ -53,12 +51,10 @@ export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
 function chainsOf(runs: readonly LoggedRun[]): Map<Effect, Chain> {
   const chains = new Map<Effect, Chain>()
   const open = new Map<string, Chain>()
-  for (const { effects, view } of runs) {
+  for (const { changes } of runs) {
     // A watcher must see all keys of a transaction together.
-    const isSingleKey = effects.filter(({ key }) => !isCollectionKey(key)).length === 1
-    for (const effect of effects) {
-      const name = keyName(effect.key)
-      const before = view?.entries.get(name) ?? null
+    const isSingleKey = changes.filter(({ effect }) => !isCollectionKey(effect.key)).length === 1
+    for (const { effect, name, before } of changes) {
       const chain = open.get(name)
       if (before === null || !isRewrite(effect, before, isSingleKey)) open.delete(name)
       else if (chain === undefined) open.set(name, { before, last: effect })

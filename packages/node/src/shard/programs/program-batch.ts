@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import type { ProgramHost, ProgramOutcome, ProgramRunner } from '@quorate/commands'
 import {
-  type Effect,
   EFFECTS_HEADER_BYTES,
   limits,
   type LoggedProgram,
@@ -27,7 +26,7 @@ import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
 import type { ProgramAdmission, ProgramGrowth } from '../evictor.ts'
 import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } from './miss-policy.ts'
 import { SLICE_WORK } from './program-executor.ts'
-import { growthOf, pendingEntry } from './program-growth.ts'
+import { changesOf, growthOf, type KeyChange } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
 import { spliced } from './splice.ts'
 
@@ -57,7 +56,7 @@ export interface ProgramRun {
   /** A refused program leaves no trace in the log. */
   readonly logged: LoggedProgram | Rejection
   /** The logged effects, with whole values instead of splices. */
-  readonly effects: readonly Effect[]
+  readonly changes: readonly KeyChange[]
   /** Null if the program did not run. */
   readonly view: ProgramView | null
   /** Frees the space that was reserved for the effects. It must be called once. */
@@ -180,8 +179,9 @@ export class ProgramBatch {
       if (policy !== 'guess') view.waitFor(policy === 'wait' ? 'all' : 'pages', () => mayWait(this.#effort))
       const outcome = isOwn ? program.run(view) : yield* this.#runBody(program.request.body, view)
       this.work += outcome.work
-      const growth = policy === 'wait' ? yield* awaitGrowth(view, outcome) : growthOf(view, outcome)
-      const run = this.#decide(program, view, outcome, growth)
+      const changes =
+        policy === 'wait' ? yield* awaitChanges(view, outcome) : changesOf(view, outcome.effects)
+      const run = this.#decide(program, view, outcome, changes)
       if (run === null) return
       this.#add(run)
     }
@@ -218,12 +218,12 @@ export class ProgramBatch {
   #decide(
     program: BatchedProgram,
     view: ProgramView,
-    { reply, effects }: ProgramOutcome,
-    growth: ProgramGrowth,
+    { reply, effects, removesFirst }: ProgramOutcome,
+    changes: readonly KeyChange[],
   ): ProgramRun | null {
     const { attempt } = program
     const result = { type: 'program', status: 'replied', reply } as const
-    const shortened = effects.map((effect) => spliced(effect, view.stored(effect.key, keyName(effect.key))))
+    const shortened = changes.map(({ effect, before }) => spliced(effect, before))
     const logged = { attempt, slot: view.slot, result, effects: shortened }
     const bytes = loggedProgramBytes(logged)
     if (view.exceeded !== null) return withoutEffects(program, tooLarge(view.exceeded), view)
@@ -232,45 +232,46 @@ export class ProgramBatch {
     if (EFFECTS_HEADER_BYTES + bytes > limits.sectionBytes)
       return withoutEffects(program, tooLarge('written_bytes', EFFECTS_HEADER_BYTES + bytes), view)
     if (this.#bytes + bytes > limits.sectionBytes) return null
-    if (attempt === null) return { logged, effects, view, release: nothingReserved }
+    if (attempt === null) return { logged, changes, view, release: nothingReserved }
     // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
     if (!this.#sessions.mayStore(attempt, reply.length)) return withoutEffects(program, null, view)
-    const admission = effects.some(({ op }) => op === 'put') ? this.#deps.admit(growth) : nothingReserved
-    if (typeof admission === 'function') return { logged, effects, view, release: admission }
+    const admission = effects.some(({ op }) => op === 'put')
+      ? this.#deps.admit(growthOf(view.slot, changes, removesFirst))
+      : nothingReserved
+    if (typeof admission === 'function') return { logged, changes, view, release: admission }
     if (admission === 'pinnedFull' || admission === 'databaseFull')
       return withoutEffects(program, withoutReply(admission), view)
-    return { logged: admission, effects: [], view, release: nothingReserved }
+    return { logged: admission, changes: [], view, release: nothingReserved }
   }
 
   #add(run: ProgramRun): void {
     this.runs.push(run)
-    const { logged, effects, view } = run
+    const { logged, changes } = run
     if (typeof logged === 'string') return
     this.#sessions.add(logged)
     this.#bytes += loggedProgramBytes(logged)
-    for (const effect of effects) {
+    for (const { effect, name, after } of changes) {
       if (effect.op === 'put') this.#rewrittenBytes += valueLength(effect.value)
       // A sweep in the same log entry relies on this.
       assert(
         effect.op === 'delete' || !isExpired(effect.expiresAt, this.#source.now),
         'an effect has already expired',
       )
-      const name = keyName(effect.key)
-      this.#pending.set(name, pendingEntry(effect, view?.entries.get(name) ?? null))
+      this.#pending.set(name, after)
     }
   }
 }
 
 /** Waits for the keys that the run has written without reading them. A wrong guess of their sizes would repeat the whole run. */
-function* awaitGrowth(
+function* awaitChanges(
   view: ProgramView,
   outcome: ProgramOutcome,
-): Generator<readonly Uint8Array[], ProgramGrowth, void> {
+): Generator<readonly Uint8Array[], KeyChange[], void> {
   const waits = view.waits ?? assert.fail('the view does not wait')
   for (;;) {
     waits.beginCommand()
-    const growth = growthOf(view, outcome)
-    if (!waits.retractIfMissing()) return growth
+    const changes = changesOf(view, outcome.effects)
+    if (!waits.retractIfMissing()) return changes
     yield view.awaited.splice(0)
   }
 }
@@ -282,7 +283,7 @@ const withoutEffects = (
   view: ProgramView | null,
 ): ProgramRun => ({
   logged: attempt === null ? 'not_ready' : { attempt, slot, result, effects: [] },
-  effects: [],
+  changes: [],
   view,
   release: nothingReserved,
 })

@@ -1,5 +1,4 @@
 // Computes how a program's effects change the size of its shard, so that the leader can admit or refuse the program.
-import type { ProgramOutcome } from '@quorate/commands'
 import {
   decodeCollectionHeader,
   type Effect,
@@ -11,8 +10,28 @@ import { ENTRY_OVERHEAD_BYTES, keyName } from '@quorate/state-machine'
 import type { ProgramGrowth } from '../evictor.ts'
 import type { ProgramView } from './program-view.ts'
 
-/** Returns the entry as later programs of the batch see it. Its version is negative, so that their WATCH detects the change. */
-export function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
+/** An effect, with the entries that it replaces and leaves. */
+export interface KeyChange {
+  readonly effect: Effect
+  /** The name of the effect's key. */
+  readonly name: string
+  /** It may have expired. */
+  readonly before: ProgramEntry | null
+  /** The entry as later programs of the batch see it. Its version is negative, so that their WATCH detects the change. */
+  readonly after: ProgramEntry | null
+}
+
+/** Also looks up keys that were written but not read, so that the view lists all keys and counts those that are new. */
+export function changesOf(view: ProgramView, effects: readonly Effect[]): KeyChange[] {
+  return effects.map((effect) => {
+    const name = keyName(effect.key)
+    const before = view.stored(effect.key, name)
+    if (before === null) view.countEntry()
+    return { effect, name, before, after: pendingEntry(effect, before) }
+  })
+}
+
+function pendingEntry(effect: Effect, before: ProgramEntry | null): ProgramEntry | null {
   const source = effect.op === 'put' ? effect : before
   if (effect.op === 'delete' || source === null) return null
   return { value: source.value, version: -1, expiresAt: effect.expiresAt, pinned: source.pinned }
@@ -21,42 +40,29 @@ export function pendingEntry(effect: Effect, before: ProgramEntry | null): Progr
 export const entryBytes = (key: Uint8Array, entry: ProgramEntry | null): number =>
   entry === null ? 0 : key.length + valueLength(entry.value) + ENTRY_OVERHEAD_BYTES
 
-/** Also looks up keys that were written but not read, so that the view lists all keys and counts those that are new. */
-export function growthOf(view: ProgramView, { effects, removesFirst }: ProgramOutcome): ProgramGrowth {
+export function growthOf(slot: number, changes: readonly KeyChange[], removesFirst: boolean): ProgramGrowth {
   let [bytes, pinnedBytes] = [0, 0]
-  for (const effect of effects) {
-    const before = view.stored(effect.key, keyName(effect.key))
-    if (before === null) view.countEntry()
-    const after = pendingEntry(effect, before)
+  for (const { effect, before, after } of changes) {
     const [removed, added] = [entryBytes(effect.key, before), entryBytes(effect.key, after)]
     bytes += added - removed
     pinnedBytes += (after?.pinned === true ? added : 0) - (before?.pinned === true ? removed : 0)
   }
   return {
-    slot: view.slot,
+    slot,
     bytes,
     pinnedBytes,
     removesFirst,
-    shrinks: (counted) =>
-      (counted === 'all' ? bytes : pinnedBytes) + finalGrowthOf(view, effects, counted) <= 0,
+    shrinks: (counted) => (counted === 'all' ? bytes : pinnedBytes) + finalGrowthOf(changes, counted) <= 0,
   }
 }
 
 /** Returns the change in size once the collector has freed the garbage. Each head stands for its pages, so pages are left out. */
-function finalGrowthOf(
-  { entries }: ProgramView,
-  effects: readonly Effect[],
-  counted: 'all' | 'pinned',
-): number {
+function finalGrowthOf(changes: readonly KeyChange[], counted: 'all' | 'pinned'): number {
   const bytesOf = (key: Uint8Array, entry: ProgramEntry | null): number =>
     counted === 'all' || entry?.pinned === true ? bytesWithPages(key, entry) : 0
   let growth = 0
-  for (const effect of effects) {
-    const { key } = effect
-    if (isCollectionKey(key)) continue
-    const before = entries.get(keyName(key)) ?? null
-    growth += bytesOf(key, pendingEntry(effect, before)) - bytesOf(key, before)
-  }
+  for (const { effect, before, after } of changes)
+    if (!isCollectionKey(effect.key)) growth += bytesOf(effect.key, after) - bytesOf(effect.key, before)
   return growth
 }
 

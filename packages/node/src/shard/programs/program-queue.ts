@@ -170,11 +170,11 @@ export class ProgramQueue {
     const accepted: LoggedRun[] = []
     const requesters: Requester[] = []
     for (const [at, { requester }] of this.#take(runs.length).entries()) {
-      const { logged, effects, view } = runs[at] ?? assert.fail('a program has no run')
+      const { logged, changes, view } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
       else {
-        accepted.push({ logged, effects, view })
+        accepted.push({ logged, changes })
         requesters.push(barrier.program(view?.keys ?? null, requester))
       }
     }

@@ -49,11 +49,13 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
 
 function runBatch(disk: MemoryHost, commands: string[][], isInMemory: (name: string) => boolean) {
   const { batch, fetches } = finishBatch(disk, [commands], isInMemory)
-  const [{ logged, effects, view }] = batch.runs
+  const [{ logged, changes, view }] = batch.runs
   const { status, reply } = logged.result
   const replies =
     status === 'replied' ? shown(decodeProgramReply(reply).replies) : Buffer.from(reply).toString()
-  const written = effects.map(({ key, value }) => `${keyName(key)}=${value?.bytes && keyName(value.bytes)}`)
+  const written = changes.map(
+    ({ effect: { key, value } }) => `${keyName(key)}=${value?.bytes && keyName(value.bytes)}`,
+  )
   return { outcome: { replies, written, keys: view?.keys.map(keyName) }, fetches, work: batch.work }
 }
 

@@ -51,11 +51,14 @@ export class ProgramRows {
     const { table, ref } = known.locate(key, 0, key.length, hash)
     known.clearLastResult()
     if (ref !== 0) table.records.setVisited(ref, true)
-    const entry = ref !== 0 ? table.known(ref) : known.mayBeCold(hash) ? this.#fetched.get(name) : null
+    if (ref !== 0 && table.records.isAbsent(ref)) return null
+    const entry = ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(name) : null
     if (entry === null || entry === undefined) return entry
     this.#policy.used(hash)
+    const value = entryValue(entry)
     return {
-      value: entryValue(entry),
+      // The table may move its records while a script is suspended, so the program gets a copy.
+      value: ref !== 0 && value.type === 'bytes' ? { type: 'bytes', bytes: Buffer.from(value.bytes) } : value,
       version: entry.version,
       expiresAt: entry.deadline,
       pinned: entry.pinned,

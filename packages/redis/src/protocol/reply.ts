@@ -58,8 +58,10 @@ const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 export function encodeReply(reply: PortReply, version: RespVersion): Buffer {
   if (reply === OK) return ENCODED_OK
   if (reply instanceof EncodedReply) return reply.bytes
-  if (typeof reply === 'number') return encodeShort(integerLine(reply))
-  return Buffer.isBuffer(reply) ? encodeBulk(reply, 0) : encodePieces(reply, version)
+  if (Buffer.isBuffer(reply)) return encodeBulk(reply, 0)
+  const pieces: (string | Buffer)[] = []
+  write(reply, version, pieces)
+  return join(pieces)
 }
 
 /**
@@ -81,20 +83,20 @@ export function encodeBulk(source: Uint8Array, start: number): Buffer {
   return bytes
 }
 
-/** Encodes a short ASCII string. At this size, a loop is faster than calling `Buffer.write`. */
-function encodeShort(text: string): Buffer {
-  const bytes = Buffer.allocUnsafe(text.length)
-  for (let at = 0; at < text.length; at += 1) bytes[at] = text.codePointAt(at) ?? 0
-  return bytes
-}
-
-/** Writes all pieces directly into one buffer. Allocating a buffer per piece would take seconds for a million values. */
-function encodePieces(reply: PortReply, version: RespVersion): Buffer {
-  const pieces: (string | Buffer)[] = []
-  write(reply, version, pieces)
-  const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0))
+/**
+ * Writes all pieces into one buffer. Allocating a buffer per piece would take seconds for a million values. The strings are short and
+ * ASCII, so a loop is faster than calling `Buffer.write`.
+ */
+function join(pieces: readonly (string | Buffer)[]): Buffer {
+  let length = 0
+  for (const piece of pieces) length += piece.length
+  const bytes = Buffer.allocUnsafe(length)
   let at = 0
-  for (const piece of pieces) at += typeof piece === 'string' ? bytes.write(piece, at) : piece.copy(bytes, at)
+  for (const piece of pieces) {
+    if (typeof piece !== 'string') bytes.set(piece, at)
+    else for (let index = 0; index < piece.length; index += 1) bytes[at + index] = piece.charCodeAt(index)
+    at += piece.length
+  }
   return bytes
 }
 

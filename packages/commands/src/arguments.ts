@@ -2,6 +2,7 @@
 import { CommandError } from './errors.ts'
 import { UnsupportedReply } from './reply.ts'
 import { parseInteger } from './values.ts'
+import { upperCaseOf } from './words.ts'
 
 /** A default for destructured arguments that are known to be present, because the argument count has been checked. */
 export const EMPTY_BUFFER: Buffer = Buffer.alloc(0)
@@ -20,7 +21,7 @@ export const unsupported = (reason: string): never => {
 }
 
 /** Upper-cases an option or subcommand name, since these are case-insensitive. */
-export const keywordOf = (given: Buffer | undefined): string => (given ?? '').toString('latin1').toUpperCase()
+export const keywordOf = (given: Buffer | undefined): string => upperCaseOf(given ?? EMPTY_BUFFER)
 
 export const integerOf = (text: Buffer | undefined): number =>
   text === undefined ? syntaxError() : (parseInteger(text) ?? notInteger())

@@ -1,10 +1,11 @@
 // The definition of a command, and the context in which it runs.
 import type { WorkBudget } from '@quorate/lua'
-import { keywordOf } from './arguments.ts'
+import { EMPTY_BUFFER, keywordOf } from './arguments.ts'
 import { storedKey } from './databases.ts'
 import type { Draft } from './draft.ts'
 import type { ProgramHost } from './host.ts'
 import type { Reply } from './reply.ts'
+import { parseInteger } from './values.ts'
 
 export interface CommandContext {
   readonly draft: Draft
@@ -68,9 +69,9 @@ export function fullNameOf(name: string, spec: CommandSpec, args: readonly Buffe
 }
 
 /** Returns the first argument in lower case if it is one of `subcommands`, and otherwise an empty string. */
-function subcommandOf({ subcommands }: CommandSpec, [first]: readonly Buffer[]): string {
+function subcommandOf({ subcommands }: CommandSpec, args: readonly Buffer[]): string {
   if (subcommands === undefined) return ''
-  const name = keywordOf(first).toLowerCase()
+  const name = keywordOf(args[0]).toLowerCase()
   return Object.hasOwn(subcommands, name) ? name : ''
 }
 
@@ -92,10 +93,9 @@ export function countedKeys(
   { hasTarget = false }: { hasTarget?: boolean } = {},
 ): KeySelector {
   const select = (args: readonly Buffer[]): readonly Buffer[] => {
-    const keys = args.slice(
-      countAt + 1,
-      countAt + 1 + Math.max(0, Number(args[countAt]?.toString('latin1')) || 0),
-    )
+    const given = args[countAt] ?? EMPTY_BUFFER
+    const count = parseInteger(given) ?? (Number(given.toString('latin1')) || 0)
+    const keys = args.slice(countAt + 1, countAt + 1 + Math.max(0, count))
     return hasTarget ? [...args.slice(0, 1), ...keys] : keys
   }
   return Object.assign(select, { after: countAt, hasTarget })

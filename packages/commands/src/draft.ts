@@ -37,11 +37,16 @@ interface Row {
   stored: DraftEntry | null | undefined
   /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
   written: DraftEntry | null | undefined
+  /** The innermost open savepoint that can restore the row. */
+  savedIn: Savepoint | null
 }
 
+/** The state of a row before its first change under a savepoint. */
+type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'>>
+
 interface Savepoint {
-  /** The previous value of `written` for each row that has changed since the savepoint. */
-  before: Map<Row, Row['written']> | null
+  /** Each row at most once, so a loop that rewrites a large value holds just two copies. */
+  readonly rows: SavedRow[]
   readonly messages: number
   readonly messageBytes: number
   readonly removesFirst: boolean | null
@@ -178,7 +183,7 @@ export class Draft {
   /** Opens a savepoint, which `release` or `rollBack` must close. Savepoints nest. */
   save(): void {
     this.#savepoints.push({
-      before: null,
+      rows: [],
       messages: this.messages.length,
       messageBytes: this.#messageBytes,
       removesFirst: this.#removesFirst,
@@ -186,13 +191,19 @@ export class Draft {
   }
 
   release(): void {
-    const { before } = this.#savepoints.pop() ?? assert.fail('no savepoint is open')
-    if (before !== null) for (const [row, written] of before) this.#remember(row, written)
+    const { rows } = this.#savepoints.pop() ?? assert.fail('no savepoint is open')
+    for (const { row, written, savedIn } of rows) {
+      row.savedIn = savedIn
+      this.#remember(row, written)
+    }
   }
 
   rollBack(): void {
     const savepoint = this.#savepoints.pop() ?? assert.fail('no savepoint is open')
-    for (const [row, written] of savepoint.before ?? []) this.#assign(row, written)
+    for (const { row, written, savedIn } of savepoint.rows) {
+      row.savedIn = savedIn
+      this.#assign(row, written)
+    }
     this.messages.length = savepoint.messages
     this.#messageBytes = savepoint.messageBytes
     this.#removesFirst = savepoint.removesFirst
@@ -257,7 +268,7 @@ export class Draft {
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)
-      row = { key, name, stored: undefined, written: undefined }
+      row = { key, name, stored: undefined, written: undefined, savedIn: null }
       this.#rows.set(name, row)
       this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
@@ -294,19 +305,19 @@ export class Draft {
     this.#assign(row, entry)
   }
 
-  /** Records a row's state for rollback. Only the oldest state is kept, so a loop that rewrites a large value holds just two copies. */
+  /** Records a row's state for rollback. The savepoint keeps only the oldest state. */
   #remember(row: Row, written: Row['written']): void {
     const savepoint = this.#savepoints.at(-1)
-    if (savepoint === undefined) return
-    savepoint.before ??= new Map()
-    if (!savepoint.before.has(row)) savepoint.before.set(row, written)
+    if (savepoint === undefined || row.savedIn === savepoint) return
+    savepoint.rows.push({ row, written, savedIn: row.savedIn })
+    row.savedIn = savepoint
   }
 
   #assign(row: Row, written: Row['written']): void {
     this.#writtenBytes += sizeOf(written) - sizeOf(row.written)
-    row.written = written
     if (written === undefined) this.#changed.delete(row)
-    else this.#changed.add(row)
+    else if (row.written === undefined) this.#changed.add(row)
+    row.written = written
   }
 }
 

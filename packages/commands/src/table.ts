@@ -1,4 +1,5 @@
 // Lists the commands, and calls one.
+import { EMPTY_BUFFER } from './arguments.ts'
 import { collectionCommands } from './collections/table.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
 import { keylessCommands } from './keyless.ts'
@@ -12,6 +13,7 @@ import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
 import { counterCommands } from './strings/counters.ts'
 import { stringCommands } from './strings/strings.ts'
+import { lowerCaseOf } from './words.ts'
 
 /** The Redis port serves every command of this table. */
 export const keyCommands: KeyCommands = {
@@ -44,8 +46,10 @@ export const FAILURE_WORK = 10
 /** Checking this many keys takes a few milliseconds. */
 const KEYS_PER_SLICE = 2_048
 
-export const commandNameOf = (argv: readonly Buffer[]): string =>
-  argv[0]?.toString('latin1', 0, NAME_BYTES_MAX).toLowerCase() ?? ''
+export function commandNameOf(argv: readonly Buffer[]): string {
+  const word = argv[0] ?? EMPTY_BUFFER
+  return lowerCaseOf(word.length > NAME_BYTES_MAX ? word.subarray(0, NAME_BYTES_MAX) : word)
+}
 
 /**
  * The caller has checked the number of arguments.

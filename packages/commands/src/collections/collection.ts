@@ -2,10 +2,10 @@
 import type { CollectionType } from '@quorate/protocol'
 import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'
-import { decodeHead, emptyHead, encodeHead, type Head, totalBytes } from './head.ts'
+import { emptyHead, type Head, HeadValue, NO_PAGES, totalBytes } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkCollectionSize, checkPageSize } from './limits.ts'
-import { NO_PAGES, StoredPages } from './stored-pages.ts'
+import { StoredPages } from './stored-pages.ts'
 import { EMPTY_LEAF, heightOf, itemBytes, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
 
@@ -49,8 +49,8 @@ export class Collection {
 
   /** Opens a collection of any type. Returns null if the key is missing. */
   static at(host: CollectionHost, key: Buffer): Collection | null {
-    const bytes = host.readHead(key)
-    return bytes === null ? null : new Collection(host, key, decodeHead(bytes), true)
+    const head = host.readHead(key)
+    return head === null ? null : new Collection(host, key, head, true)
   }
 
   /** Answers WRONGTYPE unless the key is missing or has one of the types. */
@@ -150,9 +150,9 @@ export class Collection {
     const head: Head = { type, length, pages: this.#pages.save(), seed, root, trailer }
     if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
     if (totalBytes(head) > this.openedBytes) checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key))
-    const bytes = encodeHead(head)
-    checkPageSize(bytes)
-    host.writeHead(this.#key, bytes, this.exists)
+    const value = new HeadValue(head)
+    checkPageSize(value.bytes)
+    host.writeHead(this.#key, value, this.exists)
   }
 
   transferPagesTo(key: Buffer): void {

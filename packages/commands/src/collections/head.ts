@@ -1,12 +1,25 @@
 // The entry at a collection's own key: `header | seed u32 | nextPage u48 | rootLength u32 | root | trailer`.
 import {
   COLLECTION_HEADER_BYTES,
+  COLLECTION_ID_BYTES,
   type CollectionType,
   decodeCollectionHeader,
+  isCollectionHead,
+  type Value,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import { NO_PAGES, type PageSummary } from './stored-pages.ts'
+import { bufferOf } from '../values.ts'
 import { EMPTY_LEAF, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
+
+/** What a head records about its pages. */
+export interface PageSummary {
+  /** Meaningless while `bytes` is 0. */
+  readonly id: Uint8Array
+  readonly bytes: number
+  readonly nextNumber: number
+}
+
+export const NO_PAGES: PageSummary = { id: new Uint8Array(COLLECTION_ID_BYTES), bytes: 0, nextNumber: 0 }
 
 export interface Head {
   readonly type: CollectionType
@@ -33,6 +46,24 @@ export const emptyHead = (type: CollectionType): Head => ({
   trailer: NO_BYTES,
 })
 
+/** A head that a program has written. The next commands of the program, and of its batch, need not decode it again. */
+export class HeadValue {
+  readonly type = 'bytes'
+  readonly bytes: Buffer
+  readonly #head: Head
+
+  constructor(head: Head) {
+    this.bytes = encodeHead(head)
+    this.#head = head
+  }
+
+  /** Returns null unless the value is the head of a collection. */
+  static headOf(value: Value): Head | null {
+    if (#head in value) return value.#head
+    return value.type === 'bytes' && isCollectionHead(value.bytes) ? decodeHead(bufferOf(value.bytes)) : null
+  }
+}
+
 export function decodeHead(bytes: Buffer): Head {
   const header = decodeCollectionHeader(bytes)
   if (header === null || bytes.length < ROOT_AT) throw UNREADABLE_PAGE
@@ -48,7 +79,7 @@ export function decodeHead(bytes: Buffer): Head {
   }
 }
 
-export function encodeHead({ type, length, pages, seed, root, trailer }: Head): Buffer {
+function encodeHead({ type, length, pages, seed, root, trailer }: Head): Buffer {
   const bytes = Buffer.allocUnsafe(ROOT_AT + root.length + trailer.length)
   writeCollectionHeader(bytes, { type, id: pages.id, length, pageBytes: pages.bytes })
   bytes.writeUInt32LE(seed, SEED_AT)

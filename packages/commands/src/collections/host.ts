@@ -3,6 +3,7 @@ import { isCollectionHead, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { bufferOf } from '../values.ts'
+import { type Head, HeadValue } from './head.ts'
 import { checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
 
@@ -11,10 +12,8 @@ const READ_BYTES_PER_WORK = 1024
 /** After this many uses of keys and pages, a script is probably in a loop over members. */
 const LOOP_ACCESSES = 200
 
-function bytesOf(value: Value | undefined): Buffer | null {
-  if (value?.type !== 'bytes') return null
-  return value.bytes instanceof Buffer ? value.bytes : bufferOf(value.bytes)
-}
+const bytesOf = (value: Value | undefined): Buffer | null =>
+  value?.type === 'bytes' ? bufferOf(value.bytes) : null
 
 /** A *name* is a key as the command gives it. A *key* includes the prefix of the database. */
 export class CollectionHost {
@@ -70,21 +69,21 @@ export class CollectionHost {
   }
 
   /** Answers WRONGTYPE for a string. */
-  readHead(key: Buffer): Buffer | null {
+  readHead(key: Buffer): Head | null {
     this.charge(HEAD_WORK)
     const entry = this.#context.draft.get(key)
     if (entry === null) return null
-    const bytes = bytesOf(entry.value)
-    if (bytes === null || !isCollectionHead(bytes)) throw new CommandError(wrongType)
-    return bytes
+    const head = HeadValue.headOf(entry.value)
+    if (head === null) throw new CommandError(wrongType)
+    return head
   }
 
   /** Null deletes the key. */
-  writeHead(key: Buffer, bytes: Buffer | null, keepsDeadline: boolean): void {
+  writeHead(key: Buffer, value: HeadValue | null, keepsDeadline: boolean): void {
     const { draft } = this.#context
     const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
-    if (bytes === null) draft.delete(key)
-    else draft.put(key, { value: { type: 'bytes', bytes }, expiresAt, pinned: false })
+    if (value === null) draft.delete(key)
+    else draft.put(key, { value, expiresAt, pinned: draft.isInPinnedDatabase(key) })
   }
 
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */

@@ -6,20 +6,11 @@ import {
   ownerKey,
   pageKey,
 } from '@quorate/protocol'
+import { NO_PAGES, type PageSummary } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkPageSize } from './limits.ts'
 import type { PageStore } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
-
-/** What a head records about its pages. */
-export interface PageSummary {
-  /** Meaningless while `bytes` is 0. */
-  readonly id: Uint8Array
-  readonly bytes: number
-  readonly nextNumber: number
-}
-
-export const NO_PAGES: PageSummary = { id: new Uint8Array(COLLECTION_ID_BYTES), bytes: 0, nextNumber: 0 }
 
 /** A shard counts this much for an entry beside its key and value. */
 const ENTRY_OVERHEAD_BYTES = 1 + 64

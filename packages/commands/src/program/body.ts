@@ -1,7 +1,7 @@
 // The body of a program, and its encoding.
-import { ByteReader, ByteWriter } from '@quorate/protocol'
+import { ByteWriter } from '@quorate/protocol'
 import { DATABASES } from '../databases.ts'
-import { FORMAT, readBytes, readFormat, readList, writeBytes, writeList } from './fields.ts'
+import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface ProgramCommand {
   readonly database: number
@@ -72,8 +72,7 @@ export function programBytes({ commands, watched = [], scripts = [] }: ProgramBo
  * @throws BadFrameError
  */
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
-  const reader = new ByteReader(bytes)
-  readFormat(reader)
+  const reader = new ProgramReader(bytes)
   const flags = reader.flags(IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY)
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
@@ -93,7 +92,7 @@ function writeCommand(writer: ByteWriter, { database, argv }: ProgramCommand): v
   writeList(writer, argv, writeBytes)
 }
 
-function readCommand(reader: ByteReader): ProgramCommand {
+function readCommand(reader: ProgramReader): ProgramCommand {
   const database = reader.u8()
   if (database >= DATABASES) reader.fail('unknown database')
   return { database, argv: readList(reader, readBytes) }

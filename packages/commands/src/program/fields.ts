@@ -1,6 +1,5 @@
 // The fields from which the encodings of programs and their replies are built. Bytes and lists begin with their length as a u32.
-import type { ByteReader, ByteWriter } from '@quorate/protocol'
-import { bufferOf } from '../values.ts'
+import { ByteReader, type ByteWriter } from '@quorate/protocol'
 
 /**
  * The encoding's version. Changing it requires a new feature level, because the port and the leader may run different releases, and
@@ -8,8 +7,27 @@ import { bufferOf } from '../values.ts'
  */
 export const FORMAT = 1
 
-export function readFormat(reader: ByteReader): void {
-  if (reader.u8() !== FORMAT) reader.fail('unknown format')
+/** V8 keeps an array up to this length on its heap. A view would move it off the heap, which takes ten times as long as a copy. */
+const ON_HEAP_BYTES_MAX = 64
+
+/** Reads the fields that follow the format. */
+export class ProgramReader extends ByteReader {
+  readonly #memory: ArrayBufferLike
+  readonly #start: number
+
+  constructor(given: Uint8Array) {
+    const bytes = given.length > ON_HEAP_BYTES_MAX ? given : Buffer.from(given)
+    super(bytes)
+    this.#memory = bytes.buffer
+    this.#start = bytes.byteOffset
+    if (this.u8() !== FORMAT) this.fail('unknown format')
+  }
+
+  /** Returns a view. */
+  buffer(): Buffer {
+    const length = this.u32()
+    return Buffer.from(this.#memory, this.#start + this.skip(length), length)
+  }
 }
 
 export function writeBytes(writer: ByteWriter, bytes: Uint8Array): void {
@@ -17,7 +35,7 @@ export function writeBytes(writer: ByteWriter, bytes: Uint8Array): void {
   writer.raw(bytes)
 }
 
-export const readBytes = (reader: ByteReader): Buffer => bufferOf(reader.view(reader.u32()))
+export const readBytes = (reader: ProgramReader): Buffer => reader.buffer()
 
 export function writeList<Item>(
   writer: ByteWriter,
@@ -28,7 +46,7 @@ export function writeList<Item>(
   for (const item of items) write(writer, item)
 }
 
-export function readList<Item>(reader: ByteReader, read: (reader: ByteReader) => Item): Item[] {
+export function readList<Item>(reader: ProgramReader, read: (reader: ProgramReader) => Item): Item[] {
   const items: Item[] = []
   for (let left = reader.u32(); left > 0; left -= 1) items.push(read(reader))
   return items

@@ -1,5 +1,5 @@
 // The reply to a program, and its encoding.
-import { ByteReader, ByteWriter, type ChannelMessage } from '@quorate/protocol'
+import { ByteWriter, type ChannelMessage } from '@quorate/protocol'
 import { wrongType } from '../errors.ts'
 import { decodeLimitError, encodeLimitError } from '../limit-errors.ts'
 import {
@@ -19,7 +19,7 @@ import {
   UnsupportedReply,
   VerbatimReply,
 } from '../reply.ts'
-import { FORMAT, readBytes, readFormat, readList, writeBytes, writeList } from './fields.ts'
+import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface PublishedMessage {
   /** The position in the program of the command that published the message. */
@@ -88,8 +88,7 @@ export function encodeProgramReply(reply: ProgramReply): Uint8Array {
  * @throws BadFrameError
  */
 export function decodeProgramReply(bytes: Uint8Array): ProgramReply {
-  const reader = new ByteReader(bytes)
-  readFormat(reader)
+  const reader = new ProgramReader(bytes)
   const type = types[reader.u8()] ?? reader.fail('unknown type of reply')
   if (type === 'ran')
     return { type, replies: readList(reader, readReply), messages: readList(reader, readMessage) }
@@ -105,7 +104,7 @@ function writeMessage(writer: ByteWriter, { commandIndex, message }: PublishedMe
   writeBytes(writer, message.payload)
 }
 
-const readMessage = (reader: ByteReader): PublishedMessage => ({
+const readMessage = (reader: ProgramReader): PublishedMessage => ({
   commandIndex: reader.u32(),
   message: {
     kind: reader.flag() ? 'sharded' : 'channel',
@@ -121,7 +120,7 @@ function tagged(writer: ByteWriter, tag: number): ByteWriter {
 }
 
 const writeText = (writer: ByteWriter, text: string): void => writeBytes(writer, Buffer.from(text, 'latin1'))
-const readText = (reader: ByteReader): string => readBytes(reader).toString('latin1')
+const readText = (reader: ProgramReader): string => readBytes(reader).toString('latin1')
 
 function writeReply(writer: ByteWriter, reply: Reply): void {
   if (reply === null) tagged(writer, tags.null)
@@ -156,7 +155,7 @@ function writeObject(writer: ByteWriter, reply: Extract<Reply, object>): void {
   else writeList(tagged(writer, tags.array), reply, writeReply)
 }
 
-const readers: Readonly<Record<number, (reader: ByteReader) => Reply>> = {
+const readers: Readonly<Record<number, (reader: ProgramReader) => Reply>> = {
   [tags.null]: () => null,
   [tags.nullArray]: () => NULL_ARRAY,
   [tags.ok]: () => OK,
@@ -177,4 +176,5 @@ const readers: Readonly<Record<number, (reader: ByteReader) => Reply>> = {
   [tags.verbatim]: (reader) => new VerbatimReply(readBytes(reader)),
 }
 
-const readReply = (reader: ByteReader): Reply => (readers[reader.u8()] ?? reader.fail('unknown tag'))(reader)
+const readReply = (reader: ProgramReader): Reply =>
+  (readers[reader.u8()] ?? reader.fail('unknown tag'))(reader)

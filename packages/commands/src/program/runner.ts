@@ -21,8 +21,9 @@ export class ProgramRunner {
     let execution: ProgramExecution | undefined
     try {
       execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader')
-      const outcome = yield* execution.run()
-      return { ...outcome, reply: encodeProgramReply(outcome.reply), work: outcome.work + bodyWork }
+      const { reply, effects, removesFirst, work, blocks } = yield* execution.run()
+      const outcome = { reply: encodeProgramReply(reply), effects, removesFirst, work: work + bodyWork }
+      return blocks === undefined ? outcome : { ...outcome, blocks }
     } catch (cause) {
       const error = new ErrorReply(
         `ERR the leader could not run the command: ${String(cause)}; nothing was done`,

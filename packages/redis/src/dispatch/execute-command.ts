@@ -1,12 +1,14 @@
 // Looks up a command by name and executes it. Errors use the same messages as Redis where possible.
 import {
   acceptsCount,
+  EMPTY_BUFFER,
   ErrorReply,
   evalCommands,
   fullNameOf,
   keyCommands,
   keysIn,
   leftOutCommands,
+  lowerCaseOf,
   StatusReply,
   STRING_BYTES_MAX,
   UnsupportedReply,
@@ -72,45 +74,11 @@ export const commands: Commands = {
 /** The unknown-command error truncates the name and the arguments to this length. */
 const SHOWN_BYTES = 128
 
-/** Commands indexed by both their lower-case and upper-case names, so that the usual lookup needs no case conversion. */
-const spellings = new Map(
-  Object.entries(commands).flatMap(([name, definition]) =>
-    [name, name.toUpperCase()].map((spelling) => [spelling, { name, definition }] as const),
-  ),
-)
-
-/**
- * The most common names, such as GET and INCR, fit in one small integer. Looking them up by that integer avoids allocating a string per
- * command.
- */
-const SHORT_NAME_BYTES = 4
-const shortSpellings = new Map(
-  [...spellings]
-    .filter(([spelling]) => spelling.length <= SHORT_NAME_BYTES)
-    .map(([spelling, command]) => [packName(Buffer.from(spelling)), command]),
-)
-
-function packName(word: Buffer): number {
-  let packed = 0
-  for (let at = 0; at < word.length; at += 1) packed |= (word[at] ?? 0) << (8 * at)
-  return packed
-}
-
-function lookupCommand(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> {
-  if (word !== undefined && word.length <= SHORT_NAME_BYTES) {
-    const short = shortSpellings.get(packName(word))
-    // A zero byte at the end does not change the integer, so the length is compared too.
-    if (short?.name.length === word.length) return short
-  }
-  const spelling = word?.toString('latin1') ?? ''
-  const known = spellings.get(spelling)
-  if (known !== undefined) return known
-  const name = spelling.toLowerCase()
-  return spellings.get(name) ?? { name, definition: undefined }
-}
+const definitions = new Map(Object.entries(commands))
 
 export function requestOf(argv: readonly Buffer[]): Request {
-  const { name, definition } = lookupCommand(argv[0])
+  const name = lowerCaseOf(argv[0] ?? EMPTY_BUFFER)
+  const definition = definitions.get(name)
   const args = argv.slice(1)
   let bytes = 0
   for (const word of argv) bytes += word.length

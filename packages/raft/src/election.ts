@@ -5,7 +5,15 @@ import type { VoteReply, VoteRequest } from './message.ts'
 import { appendAsLeader, trackMembers } from './leader-append.ts'
 import { NOOP_ENTRY_BYTES } from './limits.ts'
 import { voteOutcome } from './quorum.ts'
-import { adoptTerm, becomeFollower, resetElectionTimer, send, sendAfterPersist, vote } from './replica.ts'
+import {
+  adoptTerm,
+  awaitElection,
+  becomeFollower,
+  resetElectionTimer,
+  send,
+  sendAfterPersist,
+  vote,
+} from './replica.ts'
 import type { Replica } from './replica.ts'
 import type { CandidateState, LeaderState, PreCandidateState } from './role.ts'
 
@@ -79,7 +87,7 @@ function beginElection(replica: Replica, transfer: boolean): void {
   adoptTerm(replica, replica.currentTerm + 1)
   vote(replica, replica.self)
   replica.role = { name: 'candidate', votes: new Map() }
-  resetElectionTimer(replica)
+  awaitElection(replica)
   const request = voteRequest(replica, replica.currentTerm, false, transfer)
   for (const voter of votersOf(replica.log.configuration)) {
     if (voter !== replica.self) sendAfterPersist(replica, voter, request)

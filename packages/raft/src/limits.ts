@@ -33,6 +33,9 @@ export const defaultLimits: RaftLimits = {
   uncommittedBytes: 4_194_304,
 }
 
+/** After elections that produced no leader, the election timeout grows to at most this multiple. */
+export const ELECTION_BACKOFF_MAX = 8
+
 /** An append that is unanswered for two heartbeat intervals is probably lost, and retrying with an empty append is cheap. */
 export const PROBE_RETRY_MS = 100
 

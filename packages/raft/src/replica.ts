@@ -7,7 +7,7 @@ import type { LogIndex } from './log-index.ts'
 import type { Message } from './message.ts'
 import { votersOf } from './membership.ts'
 import { added, type Outbox } from './outbox.ts'
-import type { RaftLimits } from './limits.ts'
+import { ELECTION_BACKOFF_MAX, type RaftLimits } from './limits.ts'
 import type { LeaderState, RoleState } from './role.ts'
 
 /**
@@ -65,6 +65,19 @@ export function resetElectionTimer(replica: Replica): void {
   const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
   replica.electionDeadline =
     replica.now + electionTimeoutMsMin + replica.draw * (electionTimeoutMsMax - electionTimeoutMsMin)
+}
+
+/**
+ * Draws the timeout of an election in which this replica has voted. An election needs two syncs and a round trip. If they take longer than
+ * the timeout, each election would abort the one before, so the timeout doubles with every further term that has added nothing to the log.
+ * The first retry is not delayed, because one split vote is normal. With PreVote, a partition begins no terms and causes no backoff.
+ */
+export function awaitElection(replica: Replica): void {
+  const { electionTimeoutMsMin, electionTimeoutMsMax } = replica.limits
+  const elections = replica.currentTerm - replica.log.lastTerm
+  const backoff = Math.min(ELECTION_BACKOFF_MAX, 2 ** Math.max(0, elections - 2))
+  const timeoutMs = electionTimeoutMsMin + replica.draw * (electionTimeoutMsMax - electionTimeoutMsMin)
+  replica.electionDeadline = replica.now + backoff * timeoutMs
 }
 
 /**

@@ -1,7 +1,7 @@
 // Implements the voter's side of elections (dissertation 3.4, 3.6.1), including the refusal of votes while a leader is alive (4.2.3).
 import type { ReplicaId } from './configuration.ts'
 import type { VoteRequest } from './message.ts'
-import { becomeFollower, leaderOf, resetElectionTimer, send, sendAfterPersist, vote } from './replica.ts'
+import { awaitElection, becomeFollower, leaderOf, send, sendAfterPersist, vote } from './replica.ts'
 import type { Replica } from './replica.ts'
 
 /**
@@ -36,7 +36,7 @@ function handleVote(replica: Replica, from: ReplicaId, message: VoteRequest): vo
     return
   }
   vote(replica, from)
-  resetElectionTimer(replica)
+  awaitElection(replica)
   sendAfterPersist(replica, from, {
     type: 'voteReply',
     term: message.term,

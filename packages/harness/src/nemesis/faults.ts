@@ -16,6 +16,7 @@ import { pause } from './pause.ts'
 import { plan } from './plan.ts'
 import { relocate } from './relocate.ts'
 import { slots, slotsAndBack } from './slots.ts'
+import { starve } from './starve.ts'
 
 /** Seeds draw their faults in this order, so adding a fault without `isOnRequest` changes the run that each seed produces. */
 export const faults: readonly Fault[] = [
@@ -29,6 +30,7 @@ export const faults: readonly Fault[] = [
   relocate,
   away,
   pause,
+  starve,
   partitions.partitionOne,
   partitions.partitionHalves,
   partitions.partitionBridge,

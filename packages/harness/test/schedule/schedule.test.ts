@@ -48,6 +48,7 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
   'slots-and-back': fc.record({ from: count, to: count, for: count }),
   drain: fc.record(ofNode),
   pause: fc.record(ofNode),
+  starve: fc.record({ for: count, 'up-to': count }),
   'partition-one': fc.record({ node: name, ...manner }),
   'partition-halves': fc.record({ nodes: names, ...manner }),
   'partition-bridge': fc.record({ node: name, nodes: names, ...manner }),

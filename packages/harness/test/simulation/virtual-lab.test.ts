@@ -17,7 +17,8 @@ const SCHEDULE = `
   2 loss nodes=n1,n2,n3,n4 for=1000 share=0.2
   4 slots-and-back from=1 to=2 for=2000
   6 drain node=n1 for=3000
-  9 disks-full nodes=n1,n2 for=1500 restart=no`
+  9 disks-full nodes=n1,n2 for=1500 restart=no
+  11 starve for=3000 up-to=800`
 
 it('each fault takes effect in the simulated lab, and the cluster serves requests afterwards', async () => {
   const world = new World(1, new Trace(), (host) => host.startsWith('n'))

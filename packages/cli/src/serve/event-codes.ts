@@ -124,6 +124,15 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'warn',
     means: 'a disk write or sync is stalled (`handOver`, `stepDown`), or has recovered (`well`)',
   },
+  starvation_began: {
+    level: 'warn',
+    means:
+      'most nodes keep stalling, for up to `stallMs`; this node waits longer before it replaces a leader',
+  },
+  starvation_ended: {
+    level: 'info',
+    means: 'most nodes respond promptly again, and the usual timeouts apply',
+  },
   leader_stuck: {
     level: 'warn',
     means: "this leader's proposals are not being committed; another node should take over",

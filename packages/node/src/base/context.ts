@@ -24,6 +24,8 @@ export interface NodeContext {
   readonly peerNetwork: Network
   /** Undefined if the process cannot measure its CPU load. */
   readonly effort: CpuLoad | undefined
+  /** `graceMs` extends the timeouts that detect failures. It is 0 unless nodes stall (docs/internals/time.md, "Starved nodes"). */
+  readonly starvation: { readonly graceMs: number }
   readonly event: (event: NodeEvent) => void
   /** Halts the node immediately. Used when the node can no longer uphold its guarantees. */
   readonly halt: (error: Error) => void

@@ -18,6 +18,7 @@ import { SnapshotThrottle } from '../replication/checkpoint/snapshot-throttle.ts
 import type { NodeContext } from '../base/context.ts'
 import type { NodeEvent } from '../event.ts'
 import { EligibilityMonitor } from '../control/eligibility/eligibility-monitor.ts'
+import { StarvationDetector } from '../control/eligibility/starvation-detector.ts'
 import { ExceededLimits } from '../base/exceeded-limits.ts'
 import { FlightRecorder } from '../observability/flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
@@ -110,6 +111,7 @@ export class NodeDeps implements NodeContext {
 
   // Peers and heartbeats.
   readonly peerHealth: PeerHealth
+  readonly starvation: StarvationDetector
   readonly nodes: NodeViews
   readonly clocks: ClockMonitor
   readonly idleness: IdleDetector
@@ -183,6 +185,7 @@ export class NodeDeps implements NodeContext {
     this.joining = new ClusterJoiner(this, start)
 
     this.peerHealth = new PeerHealth(this.self, this.clock)
+    this.starvation = new StarvationDetector(this)
     this.nodes = new NodeViews(this)
     this.clocks = new ClockMonitor(this.clock)
     this.idleness = new IdleDetector()
@@ -266,6 +269,7 @@ export class NodeDeps implements NodeContext {
    */
   tick(now: number): void {
     this.clocks.ticked()
+    this.starvation.tick(now)
     if (this.eligibility.checkDisk()) this.quiet.mapChanged()
     this.quiet.tick()
     this.meta.tick()

@@ -115,6 +115,7 @@ class TestNode {
       ? new Quiescence<TestReplica>({
           now: () => world.now,
           clocks: new ClockMonitor({ monotonicMs: () => world.now, wallMs: () => world.now }),
+          starvation: { graceMs: 0 },
           idleness: new IdleDetector(),
           self: dirOf(id),
           boot: 1,

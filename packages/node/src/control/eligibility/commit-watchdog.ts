@@ -1,10 +1,12 @@
 // Finds leaders whose entries do not commit although a quorum answers their heartbeats. This can happen when the network fails in only one
 // direction.
+import { limits } from '@quorate/protocol'
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'
 
 /** A leader that is stuck for this long steps down. This is one election timeout after its attempt to transfer leadership. */
 const STEP_DOWN_MS = 2_400
+const TRANSFER_AFTER_TIMEOUTS = fixed.progressTransferMs / limits.electionTimeoutMsMax
 
 export type ProgressVerdict = 'wait' | 'transfer' | 'stepDown'
 
@@ -30,12 +32,13 @@ interface CommitStall {
 export class CommitWatchdog {
   readonly #stuck = new Map<number, CommitStall>()
 
-  /** `isReceivingSnapshot` returns whether a voter is storing a snapshot from this leader. */
+  /** `isReceivingSnapshot` returns whether a voter is storing a snapshot from this leader. `graceMs` extends each election timeout. */
   check(
     group: number,
     raft: Raft,
     now: number,
     isReceivingSnapshot: (voter: number) => boolean,
+    graceMs: number,
   ): ProgressVerdict {
     const { role, commitIndex, lastIndex, currentTerm: term } = raft
     if (role !== 'leader' || commitIndex === lastIndex || !hasOtherVoters(raft)) {
@@ -53,7 +56,7 @@ export class CommitWatchdog {
       })
       return 'wait'
     }
-    const stuckMs = now - known.since
+    const stuckMs = now - known.since - TRANSFER_AFTER_TIMEOUTS * graceMs
     if (2 * stuckMs >= fixed.progressTransferMs) known.matchIndexesAtHalfTime ??= matchIndexesOf(raft)
     const verdict = classifyCommitStall(stuckMs, known.transferred)
     if (verdict === 'wait') return verdict

@@ -16,7 +16,7 @@ import type { SnapshotSender } from '../../replication/checkpoint/snapshot-sende
 /** How often a leader with a full or stalled disk tries to transfer leadership. */
 const TRANSFER_RETRY_MS = 1_000
 
-export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event'> {
+export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event' | 'starvation'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
   readonly map: Pick<ReplicaLocations, 'nodeOf'>
   readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'anyDiskIsFull'>
@@ -87,11 +87,12 @@ export class EligibilityMonitor {
    * Returns true if the verdict changed. The caller must then, in the same tick, check every replica that leads or was waiting to campaign.
    */
   checkDisk(): boolean {
-    const { now, storage, event } = this.#deps
+    const { now, storage, event, starvation } = this.#deps
     this.#latency.tick(now())
     // Only log writes and syncs are considered, not checkpoints.
     const since = storage.log.stats.busySince
-    const verdict = classifyDiskStall(since === null ? 0 : now() - since)
+    // A starved process learns late that a write has ended.
+    const verdict = classifyDiskStall(since === null ? 0 : now() - since - starvation.graceMs)
     if (verdict === this.#disk) return false
     this.#disk = verdict
     event({ code: 'disk_watch', verdict })
@@ -124,7 +125,10 @@ export class EligibilityMonitor {
     if (!replica.isLeader && (this.#disk !== 'well' || replica.isBehind)) return 'skip'
     if (this.#disk === 'stepDown') return this.#stepDown(replica, 'disk')
     const isReceivingSnapshot = (voter: number): boolean => sender?.isMakingProgress(voter) ?? false
-    switch (this.#progress.check(replica.group, replica.raft, this.#deps.now(), isReceivingSnapshot)) {
+    const { now, starvation } = this.#deps
+    switch (
+      this.#progress.check(replica.group, replica.raft, now(), isReceivingSnapshot, starvation.graceMs)
+    ) {
       case 'wait':
         return 'tick'
       case 'stepDown':

@@ -14,7 +14,7 @@ import type { NodeViews } from './node-views.ts'
 import { CpuLoadMeter } from './cpu-load.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
-export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
+export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort' | 'starvation'> {
   readonly random: Pick<Random, 'next'>
   readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
   readonly map: Pick<MapHolder, 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
@@ -129,6 +129,8 @@ export class LeaderBalancer {
     if (!due) return
     this.#scheduleCheck(now)
     if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
+    // A transfer is an election, which starved nodes may take seconds to finish, and their load reports say little.
+    if (this.#deps.starvation.graceMs > 0 && !isDrained) return
     const transfer = planTransfer({
       self,
       own: { leads: led.length, time, host: this.#machineOf(self) },

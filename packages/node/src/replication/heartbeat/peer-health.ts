@@ -12,6 +12,10 @@ interface PeerReport {
   eligibility: LeaderEligibility
   /** True if the member is idle, so that its next heartbeat may take up to `idleHeartbeatMs`. */
   isIdle: boolean
+  /** The member's wall clock in its newest heartbeat or answer, or Infinity if there was none. */
+  wallMs: number
+  /** The longest delay of a heartbeat since `takeStallMs`. It is on the member's own clock, so a stall of this node cannot hide it. */
+  stallMs: number
 }
 
 /** Tracks only the nodes passed to `setMembers`, and ignores reports from all others. */
@@ -27,6 +31,11 @@ export class PeerHealth {
     this.#clock = clock
   }
 
+  /** The other members of the cluster. */
+  get members(): ReadonlyMap<DirId, unknown> {
+    return this.#members
+  }
+
   /** Sets the other members of the cluster. */
   setMembers(members: ReadonlySet<DirId>): void {
     // The cache can be dropped, because groups fetch their quorum clock again after every map change.
@@ -34,7 +43,14 @@ export class PeerHealth {
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
     for (const dirId of members)
       if (!this.#members.has(dirId))
-        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, eligibility: 'fit', isIdle: false })
+        this.#members.set(dirId, {
+          lastContactAt: -Infinity,
+          clock: null,
+          eligibility: 'fit',
+          isIdle: false,
+          wallMs: Infinity,
+          stallMs: 0,
+        })
   }
 
   /**
@@ -48,6 +64,9 @@ export class PeerHealth {
     if (member === undefined) return
     const lastContactAt = this.#clock.monotonicMs()
     member.lastContactAt = lastContactAt
+    const intervalMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
+    member.stallMs = Math.max(member.stallMs, wallMs - member.wallMs - intervalMs)
+    member.wallMs = wallMs
     if (lastContactAt - readAfter <= limits.electionTimeoutMsMax)
       member.clock = { wallMs, receivedAt: lastContactAt }
   }
@@ -66,6 +85,15 @@ export class PeerHealth {
   lastContactAt(peer: DirId): number | null {
     const lastContactAt = this.#members.get(peer)?.lastContactAt ?? -Infinity
     return lastContactAt === -Infinity ? null : lastContactAt
+  }
+
+  /** Returns the longest time in ms by which the peer has sent a heartbeat late, among those that arrived since the last call. */
+  takeStallMs(peer: DirId): number {
+    const member = this.#members.get(peer)
+    if (member === undefined) return 0
+    const { stallMs } = member
+    member.stallMs = 0
+    return stallMs
   }
 
   /** Returns a clock based on the `agreedTime` of these nodes. Callers that pass the same nodes get the same instance. */

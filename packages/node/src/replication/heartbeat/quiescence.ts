@@ -14,7 +14,7 @@ type HeartbeatReplica = QuiescibleReplica & Tickable
 
 export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
   NodeContext,
-  'self' | 'boot' | 'now'
+  'self' | 'boot' | 'now' | 'starvation'
 > {
   readonly clocks: ClockMonitor
   readonly idleness: IdleDetector
@@ -68,6 +68,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, map, self })
     this.#ticks = new ReplicaTicks({
       now,
+      starvation: deps.starvation,
       hosts: (replica) => replicaOf(replica.group) === replica,
       isQuiesced: ({ raft, group }) =>
         raft.role === 'leader' ? this.#led.isQuiesced(group) : this.receiver.isQuiesced(group),

@@ -1,13 +1,18 @@
 // Ticks only the replicas that are waiting for something. A quiesced replica gets no ticks and costs nothing (decision 12).
 import type { GroupId } from '@quorate/protocol'
+import type { Raft } from '@quorate/raft'
+import type { NodeContext } from '../../base/context.ts'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
 
 /** The part of a replica that ticks use. */
-export interface Tickable extends Pick<QuiescibleReplica, 'group' | 'raft' | 'condition' | 'installing'> {
+export interface Tickable extends Pick<
+  QuiescibleReplica,
+  'group' | 'raft' | 'condition' | 'installing' | 'catchUp'
+> {
   step(input: { readonly type: 'tick' }): void
 }
 
-export interface ReplicaTicksDeps<Replica extends Tickable> {
+export interface ReplicaTicksDeps<Replica extends Tickable> extends Pick<NodeContext, 'starvation'> {
   /** Monotonic time in ms. */
   readonly now: () => number
   /** True if this node still hosts the replica. */
@@ -52,9 +57,31 @@ export class ReplicaTicks<Replica extends Tickable> {
     const { raft, group } = replica
     const tickAt = raft.nextTickAt((peer) => this.#deps.confirmedAt(group, peer))
     const at = Math.min(tickAt, this.#deps.isQuiesced(replica) ? Infinity : raft.silentAt)
-    if (at <= now) return replica.step({ type: 'tick' })
+    if (at <= now) return this.#isInGrace(replica, now) ? undefined : replica.step({ type: 'tick' })
     // A leader with uncommitted entries keeps ticking, so that commit-watchdog.ts can monitor their progress.
     const settled = raft.role !== 'leader' || raft.commitIndex === raft.lastIndex
     if (at === Infinity && settled) this.#ticking.delete(replica)
   }
+
+  /**
+   * Returns true if the replica's timeout has passed, but not the grace of a starved cluster. The core then gets no tick, which is always
+   * safe: it gives up later, and its leases and promises stay as they are.
+   */
+  #isInGrace(replica: Replica, now: number): boolean {
+    const { graceMs } = this.#deps.starvation
+    if (graceMs === 0) return false
+    replica.catchUp()
+    const timeoutAt = givesUpAt(replica.raft)
+    return timeoutAt <= now && now < timeoutAt + graceMs
+  }
+}
+
+/**
+ * Returns when the replica gives up on its quorum, its leader or a running election. Returns Infinity if it has lost its leader and no
+ * election has begun, as after the leader's process has died: the replica then has nobody to wait for.
+ */
+function givesUpAt(raft: Raft): number {
+  if (raft.leader !== null) return raft.silentAt
+  const isElecting = raft.termAt(raft.lastIndex) !== raft.currentTerm
+  return isElecting ? raft.nextTickAt() : Infinity
 }

@@ -111,13 +111,14 @@ export class OutboundChannel {
    * The peer acknowledges regular traffic by itself, so only a connection without traffic is probed. That happens on every call while an
    * acknowledgement is outstanding, and occasionally otherwise.
    */
-  probe(now: number): boolean {
+  probe(now: number, graceMs: number): boolean {
     const waiting = this.#sent - this.#received
     this.#silentTicks = waiting === 0 || this.#advanced ? 0 : this.#silentTicks + 1
     this.#advanced = false
     // Allow extra time for large frames, because the peer can acknowledge a frame only after receiving all of it.
     const timeoutMs =
       limits.electionTimeoutMsMax +
+      graceMs +
       (this.#idleHeartbeats.length > 0 ? limits.idleHeartbeatMs : 0) +
       Math.min(waiting, limits.frameBytes) / SLOWEST_PEER_BYTES_PER_MS
     if (this.#silentTicks * PROBE_MS >= timeoutMs) return false

@@ -126,11 +126,14 @@ export class PeerLink {
     if (this.ready) this.#control.push(frame)
   }
 
-  /** Called on every tick of the node, because a timer per link would wake an idle process more often. `now` is monotonic time in ms. */
-  tick(now: number): void {
+  /**
+   * Called on every tick of the node, because a timer per link would wake an idle process more often. `now` is monotonic time in ms.
+   * `graceMs` extends the timeouts, because a peer whose link closes takes the leaders on this node for lost.
+   */
+  tick(now: number, graceMs: number = 0): void {
     this.#ticks += 1
     if (this.#channelSet === null || this.#ticks % fixed.probeTicks !== 0) return
-    const silent = this.#checkTimeout(this.#channelSet, now)
+    const silent = this.#checkTimeout(this.#channelSet, now, graceMs)
     if (silent !== null) this.#broken(this.#channelSet, silent)
   }
 
@@ -248,12 +251,12 @@ export class PeerLink {
   }
 
   /** Returns the reason if the handshake or any of the three connections has timed out, otherwise null. */
-  #checkTimeout(channelSet: ChannelSet, now: number): string | null {
+  #checkTimeout(channelSet: ChannelSet, now: number, graceMs: number): string | null {
     channelSet.probes += 1
     if (!channelSet.ready)
-      return channelSet.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS ? 'handshake timed out' : null
+      return channelSet.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS + graceMs ? 'handshake timed out' : null
     for (const channel of channels)
-      if (!channelSet.connections[channel].probe(now)) return `${channel}: timed out`
+      if (!channelSet.connections[channel].probe(now, graceMs)) return `${channel}: timed out`
     return null
   }
 

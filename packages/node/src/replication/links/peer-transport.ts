@@ -36,7 +36,10 @@ export interface PeerTransportListener {
 }
 
 export interface PeerTransportDeps
-  extends AcceptorDeps, MissingPeersDeps, Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn'> {
+  extends
+    AcceptorDeps,
+    MissingPeersDeps,
+    Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn' | 'starvation'> {
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<
@@ -146,7 +149,7 @@ export class PeerTransport {
 
   /** Called at every tick of the node. */
   tick(): void {
-    for (const { link } of this.#peers.values()) link.tick(this.#deps.now())
+    for (const { link } of this.#peers.values()) link.tick(this.#deps.now(), this.#deps.starvation.graceMs)
     this.#missing.tick()
     if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.sendHeartbeats()
   }

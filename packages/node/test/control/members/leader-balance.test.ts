@@ -22,6 +22,7 @@ it('a node that is behind with applying does not announce its leader count, so i
     now: () => now,
     random: { next: () => 0.5 },
     effort: undefined,
+    starvation: { graceMs: 0 },
     map: { node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
     plan: { record: noPlan, isDrained: () => false },
     nodes: { isEligible: () => true },

@@ -87,6 +87,7 @@ class World {
         incarnationAt: (_group, of) => Number(of.slice(1)),
       },
       plan: { record: { ...noPlan, plan: { ...noPlan.plan, leaders: rule } }, isDrained: () => false },
+      starvation: { graceMs: 0 },
       nodes: { isEligible: () => true },
       replicas: { get: (group) => hosted[group - 1], all: () => hosted },
       idleness: this.#idleness,

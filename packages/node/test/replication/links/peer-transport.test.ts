@@ -60,6 +60,7 @@ class Side {
         throw error
       }),
       plan: this,
+      starvation: { graceMs: 0 },
       rounds: this.rounds,
       quiet: this.#quiet(receiver),
       peerHealth: this.heard,

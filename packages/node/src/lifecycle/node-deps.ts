@@ -106,7 +106,7 @@ export class NodeDeps implements NodeContext {
   readonly memory: MemoryBudget
   readonly plan: PlanHolder
   readonly map: MapHolder
-  readonly slotMoves: SlotMovesHolder
+  readonly slotMoves: SlotMovesHolder = new SlotMovesHolder()
   readonly joining: ClusterJoiner
 
   // Peers and heartbeats.
@@ -181,7 +181,6 @@ export class NodeDeps implements NodeContext {
     this.memory = new MemoryBudget(storage, this.memorySizes)
     this.plan = new PlanHolder(this)
     this.map = new MapHolder(this)
-    this.slotMoves = new SlotMovesHolder()
     this.joining = new ClusterJoiner(this, start)
 
     this.peerHealth = new PeerHealth(this.self, this.clock)

@@ -108,8 +108,10 @@ describe('a starved cluster', () => {
     const { cluster } = await starvedCluster()
     const leader = await cluster.served()
     cluster.isolate(leader.name)
-    await cluster.until('the leader steps down', () => leader.shard(1)?.role !== 'leader', 8_000)
-    await cluster.until('another node leads', () => cluster.leader() !== null, 30_000)
+    // The longest grace, CheckQuorum and one more stall have passed by then.
+    await cluster.run(8_000)
+    expect(leader.shard(1)?.role).not.toBe('leader')
+    expect(await cluster.served()).not.toBe(leader)
   })
 })
 

@@ -31,6 +31,8 @@ const LONG_BYTES_MAX = 20
 
 /** Returns null unless the text is a signed 64-bit integer in its shortest form. */
 export function parseLong(argument: Buffer): bigint | null {
+  const safe = parseInteger(argument)
+  if (safe !== null) return BigInt(safe)
   const text = argument.length > LONG_BYTES_MAX ? '' : argument.toString('latin1')
   if (!INTEGER.test(text)) return null
   const integer = BigInt(text)

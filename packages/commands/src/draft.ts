@@ -28,6 +28,19 @@ export interface DraftEntry {
   readonly isNewLock?: boolean
 }
 
+/** Gives all written entries one shape. V8 converted each entry of another shape when the draft first read it, which took a microsecond. */
+export const draftEntry = (
+  value: Value,
+  expiresAt: number,
+  pinned: boolean,
+  isNewLock = false,
+): DraftEntry => ({
+  value,
+  expiresAt,
+  pinned,
+  isNewLock,
+})
+
 type Access = 'read' | 'write'
 
 interface Row {
@@ -122,9 +135,9 @@ export class Draft {
   }
 
   /** In a pinned database, the entry is always pinned. */
-  put(key: Buffer, entry: DraftEntry): void {
+  put(key: Buffer, { value, expiresAt, pinned, isNewLock }: DraftEntry): void {
     const row = this.#userRow(key, 'write')
-    this.#write(row, !entry.pinned && this.isInPinnedDatabase(key) ? { ...entry, pinned: true } : entry)
+    this.#write(row, draftEntry(value, expiresAt, pinned || this.isInPinnedDatabase(key), isNewLock))
   }
 
   /** Sets the time to live in ms, or removes it with null. A time of 0 or less deletes the key. Returns false if the key is missing. */
@@ -132,8 +145,12 @@ export class Draft {
     if (ttl !== null && ttl <= 0) return this.delete(key)
     const row = this.#userRow(key, 'write')
     const entry = visible(this.#current(row))
-    if (entry !== null) this.#write(row, { ...entry, expiresAt: ttl === null ? 0 : this.#host.now + ttl })
-    return entry !== null
+    if (entry === null) return false
+    this.#write(
+      row,
+      draftEntry(entry.value, ttl === null ? 0 : this.#host.now + ttl, entry.pinned, entry.isNewLock),
+    )
+    return true
   }
 
   /** Returns false if the key was missing. A placeholder is deleted too, so that `getOrSet` discards the value that it is loading. */

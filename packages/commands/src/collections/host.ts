@@ -1,6 +1,7 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
 import { isCollectionHead, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
+import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from './head.ts'
@@ -83,7 +84,7 @@ export class CollectionHost {
     const { draft } = this.#context
     const expiresAt = keepsDeadline ? (draft.get(key)?.expiresAt ?? 0) : 0
     if (value === null) draft.delete(key)
-    else draft.put(key, { value, expiresAt, pinned: draft.isInPinnedDatabase(key) })
+    else draft.put(key, draftEntry(value, expiresAt, false))
   }
 
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
@@ -104,10 +105,7 @@ export class CollectionHost {
   writeInternal(headKey: Buffer, key: Uint8Array, bytes: Uint8Array | null): void {
     const { draft } = this.#context
     const pinned = draft.isInPinnedDatabase(headKey)
-    draft.setInternal(
-      bufferOf(key),
-      bytes === null ? null : { value: { type: 'bytes', bytes }, expiresAt: 0, pinned },
-    )
+    draft.setInternal(bufferOf(key), bytes === null ? null : draftEntry({ type: 'bytes', bytes }, 0, pinned))
   }
 
   /** Returns the head that a write to the key would replace, or null. This needs no right to read. */

@@ -16,6 +16,7 @@ const ID_BYTES = 16
 const COUNTERS_BYTES = 2 * ID_BYTES + 8
 
 const scratch = Buffer.alloc(COUNTERS_BYTES)
+const idScratch = scratch.subarray(0, ID_BYTES)
 const scratchView = new DataView(scratch.buffer, scratch.byteOffset)
 
 export const formatId = (id: StreamId): string => `${id >> 64n}-${id & SEQUENCE_MAX}`
@@ -31,7 +32,7 @@ function writeId(at: number, id: StreamId): void {
 
 function keyOf(id: StreamId): Buffer {
   writeId(0, id)
-  return Buffer.from(scratch.subarray(0, ID_BYTES))
+  return Buffer.from(idScratch)
 }
 
 function idOf({ key }: ItemCursor): StreamId {

@@ -1,6 +1,7 @@
 // Reads and writes the strings of a draft. Keys include the prefix of their database.
 import { isCollectionHead, type Value, valueLength } from '@quorate/protocol'
 import type { CommandContext } from '../command.ts'
+import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
 
@@ -30,7 +31,7 @@ export function writeString(
   expiresAt = 0,
   isLock = false,
 ): void {
-  draft.put(key, { value: storedValueOf(text), expiresAt, pinned: isLock, isNewLock: isLock })
+  draft.put(key, draftEntry(storedValueOf(text), expiresAt, isLock, isLock))
 }
 
 /** Keeps the deadline and the pin of an existing entry. */

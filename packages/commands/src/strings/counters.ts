@@ -2,7 +2,7 @@
 import type { Value } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
-import type { DraftEntry } from '../draft.ts'
+import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, overflow } from '../errors.ts'
 import type { Reply } from '../reply.ts'
 import { storedValueOf } from '../values.ts'
@@ -16,11 +16,8 @@ const DIGITS_PER_WORK = 16
  * Builds the entry for an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it
  * is not treated as a lock.
  */
-const counted = (before: DraftEntry | null, value: Value): DraftEntry => ({
-  value,
-  expiresAt: before?.expiresAt ?? 0,
-  pinned: before !== null && before.pinned && before.isNewLock !== true,
-})
+const counted = (before: DraftEntry | null, value: Value): DraftEntry =>
+  draftEntry(value, before?.expiresAt ?? 0, before !== null && before.pinned && before.isNewLock !== true)
 
 const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => number): KeyCommand => ({
   keyAt: 0,

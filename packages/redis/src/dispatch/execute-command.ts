@@ -41,6 +41,8 @@ const executor: CommandExecutor = async (request, context) => {
   return runCommand(request, context)
 }
 
+const additions = new Set('hset hmset hsetnx hincrby sadd zadd zincrby lpush rpush xadd'.split(' '))
+
 /** The commands of the package `commands`. Each runs as a program, unless the port has another path for it. */
 const programCommands: Commands = Object.fromEntries(
   [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, Command] => [
@@ -53,6 +55,7 @@ const programCommands: Commands = Object.fromEntries(
       ...splitPaths[name],
       ...blockingPaths[name],
       ...queueRoles[name],
+      ...(additions.has(name) && { onlyAdds: true }),
     },
   ]),
 )

@@ -4,12 +4,10 @@ import { ErrorReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { prepareCommand, type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { mayConcernOneCommand, runCommands } from '../programs/run-program.ts'
+import { sendAtEndOfTurn, SHARED_BYTES_MAX, SHARED_COMMANDS_MAX } from './additions.ts'
 import { type DirectOwner, failJobs } from './direct.ts'
 import { redirection, validateRequest } from './execute-command.ts'
 import { Job } from './pipeline.ts'
-
-const COMMANDS_MAX = 128
-const BYTES_MAX = 262_144
 
 /** Returns false if the job must use its command's `run` handler instead, which reports why it cannot run. */
 export function startShared(first: Job, context: Context, owner: DirectOwner): boolean {
@@ -23,13 +21,17 @@ export function startShared(first: Job, context: Context, owner: DirectOwner): b
   const jobs = [first]
   const commands: [PreparedCommand, ...PreparedCommand[]] = [command]
   let { bytes } = first.request
-  for (let job = first.nextOfKey; job !== null && jobs.length < COMMANDS_MAX; job = job.nextOfKey) {
+  for (let job = first.nextOfKey; job !== null && jobs.length < SHARED_COMMANDS_MAX; job = job.nextOfKey) {
     bytes += job.request.bytes
-    const next = bytes > BYTES_MAX || job.waitsForOtherSlots ? null : commandOf(job, context)
+    const next = bytes > SHARED_BYTES_MAX || job.waitsForOtherSlots ? null : commandOf(job, context)
     if (next === null) break
     job.isStarted = true
     jobs.push(job)
     commands.push(next)
+  }
+  if (jobs.length === 1 && first.request.definition?.onlyAdds === true) {
+    sendAtEndOfTurn({ job: first, command, context, owner })
+    return true
   }
   const program = programOf(commands, () => owner.earlierAnswered(first))
   runCommands(context, program).then(

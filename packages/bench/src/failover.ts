@@ -27,22 +27,30 @@ export async function measureFailover(
   results: Results,
 ): Promise<void> {
   for (let run = 1; run <= kills; run++) {
-    const probe = await AvailabilityProbe.start(cluster.endpoints, shards)
-    await sleep(WARMUP_MS)
-    const led = await shardsLed(cluster)
-    const groups = led.reduce((most, one) => (one.length > most.length ? one : most))
-    const busiest = cluster.machines[led.indexOf(groups)]
-    if (busiest === undefined || groups.length === 0) throw new Error('no node leads a shard')
-    probe.resetGaps()
-    await busiest.kill()
-    await sleep(OBSERVATION_MS_MIN)
-    await probe.waitForRecovery(groups)
-    const gapsMs = groups.map((group) => Math.round(probe.longestMs(group)))
-    await probe.stop()
-    await cluster.start(RECOVERY_TIMEOUT_MS)
-    results.addScalar({ system: 'quorate', kind: 'gap', run, shards, keys, killed: busiest.name, gapsMs })
+    const { killed, gapsMs } = await killBusiestLeader(cluster)
+    results.addScalar({ system: 'quorate', kind: 'gap', run, shards, keys, killed, gapsMs })
     progress(`kill ${run}: gaps ${JSON.stringify(gapsMs)} ms`)
   }
+}
+
+/** Kills the node that leads the most shards, and restarts it once they have recovered. Returns the outage of each of these shards. */
+export async function killBusiestLeader(
+  cluster: QuorateCluster,
+): Promise<{ killed: string; gapsMs: number[] }> {
+  const probe = await AvailabilityProbe.start(cluster.endpoints, cluster.shards)
+  await sleep(WARMUP_MS)
+  const led = await shardsLed(cluster)
+  const groups = led.reduce((most, one) => (one.length > most.length ? one : most))
+  const busiest = cluster.machines[led.indexOf(groups)]
+  if (busiest === undefined || groups.length === 0) throw new Error('no node leads a shard')
+  probe.resetGaps()
+  await busiest.kill()
+  await sleep(OBSERVATION_MS_MIN)
+  await probe.waitForRecovery(groups)
+  const gapsMs = groups.map((group) => Math.round(probe.longestMs(group)))
+  await probe.stop()
+  await cluster.start(RECOVERY_TIMEOUT_MS)
+  return { killed: busiest.name, gapsMs }
 }
 
 /** Writes continuously to every shard to detect outages. */

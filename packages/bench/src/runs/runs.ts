@@ -17,6 +17,7 @@ import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
 import { programBenchmark } from './programs.ts'
+import { starvation } from './starvation.ts'
 import { tagBenchmark } from './tags/tags.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
@@ -38,6 +39,7 @@ export const namedRuns: readonly NamedRun[] = [
   pageCost,
   programBenchmark,
   fairnessBenchmark,
+  starvation,
   tagBenchmark,
   watchBenchmark,
 ]

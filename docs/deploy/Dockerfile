@@ -1,5 +1,5 @@
 # The image of a node, from the package that `npm pack` makes: see docs/operations/start.md. Its settings are QUORATE_ variables.
-FROM node:22-slim
+FROM node:24-slim
 COPY quorate-*.tgz /tmp/package/
 RUN npm install --global /tmp/package/quorate-*.tgz && rm -r /tmp/package && install -d -o node -g node /data
 USER node

@@ -163,8 +163,15 @@ class Node implements QuorateNode {
     if (deps === null || !this.#isActive()) return
     this.#isLeaving = true
     deps.eligibility.markStopping()
-    await transferAllLeadership(deps.replicas.all(), this.#runtime)
+    await this.#transferToWarmNodes(deps)
     await this.#waitForReplacements(deps, timeoutMs)
+  }
+
+  #transferToWarmNodes({ replicas, map, balancer }: NodeDeps): Promise<void> {
+    return transferAllLeadership(replicas.all(), this.#runtime, ({ group }, voter) => {
+      const node = map.nodeOf(group, voter)
+      return node !== null && balancer.isWarm(node)
+    })
   }
 
   /** Waits until the replicas that replace this node's replicas are ready (docs/internals/shards.md, "Rolling replacement"). */
@@ -195,7 +202,7 @@ class Node implements QuorateNode {
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
       this.#deps.eligibility.markStopping()
-      await transferAllLeadership(this.#deps.replicas.all(), this.#runtime)
+      await this.#transferToWarmNodes(this.#deps)
     }
     if (this.#phase !== 'running') return this.#closing
     this.#clients?.maps.flush()

@@ -84,7 +84,7 @@ export class PeerDispatcher implements PeerTransportListener {
         if (this.#isMember(peer)) deps.placement.failureReportReceived(peer, frame)
         return
       case 'load':
-        if (this.#isMember(peer)) deps.balancer.loadReceived(peer, frame)
+        if (this.#isMember(peer)) deps.balancer.loadReceived(peer, caller.hello.boot, frame)
         return
       case 'demand':
         // Ignored. 0.3.0 nodes send this frame for their own scheduler.

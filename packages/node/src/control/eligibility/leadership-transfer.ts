@@ -12,11 +12,12 @@ const POLL_MS = 10
 
 /**
  * Transfers all groups that this node leads. Waits up to `TRANSFER_TIMEOUT_MS` for the new leaders, because their elections may need this
- * node's vote.
+ * node's vote. Voters that `isPreferred` accepts are tried first.
  */
 export async function transferAllLeadership(
   hosted: Iterable<{ readonly replica: NodeReplica }>,
   { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
+  isPreferred: (replica: NodeReplica, voter: number) => boolean,
 ): Promise<void> {
   const deadline = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
   const leaving = new Map<NodeReplica, Set<number>>()
@@ -26,7 +27,11 @@ export async function transferAllLeadership(
     const isDue = clock.monotonicMs() >= nextAttemptAt
     if (isDue) nextAttemptAt = clock.monotonicMs() + NEXT_TARGET_MS
     for (const [replica, tried] of leaving)
-      if (replica.isLeader ? isDue && !tryNextTarget(replica, tried) : replica.raft.leader !== null)
+      if (
+        replica.isLeader
+          ? isDue && !tryNextTarget(replica, tried, (voter) => isPreferred(replica, voter))
+          : replica.raft.leader !== null
+      )
         leaving.delete(replica)
     if (leaving.size === 0) return
     await new Promise<void>((resolve) => {
@@ -39,8 +44,15 @@ export async function transferAllLeadership(
  * Starts a transfer to the best voter not tried yet, or to the best overall once all have been tried. Returns false if there is no other
  * voter.
  */
-function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
-  const next = successorOf(replica, (voter) => !tried.has(voter)) ?? successorOf(replica, () => true)
+function tryNextTarget(
+  replica: NodeReplica,
+  tried: Set<number>,
+  isPreferred: (voter: number) => boolean,
+): boolean {
+  const next =
+    successorOf(replica, (voter) => !tried.has(voter) && isPreferred(voter)) ??
+    successorOf(replica, (voter) => !tried.has(voter)) ??
+    successorOf(replica, () => true)
   if (next === null) return false
   tried.add(next)
   replica.transferTo(next)

@@ -3,12 +3,12 @@ import { type DirId, limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
 
-/** A tick or a heartbeat that is this late shows a stall. It is half of the shortest election timeout, so that stalls count before they harm. */
+/** A tick or a heartbeat that is this late shows a stall. Stalls thus count before they are long enough to cause an election. */
 const STALL_MS_MIN = limits.electionTimeoutMsMin / 2
 /** A node is starved if it has stalled this often within `WINDOW_MS`. One pause, restart or partition says nothing about the next. */
 const STALLS_MIN = 3
 const WINDOW_MS = 15_000
-/** The grace is this multiple of the longest stall, because an answer can wait for a stall of both nodes, and the next stall may be longer. */
+/** The grace is this multiple of the longest stall, because an answer can wait for both nodes, and the next stall may be longer. */
 const GRACE_FACTOR = 3
 /** The longest grace. A peer that is silent for longer counts as down. */
 const GRACE_MS_MAX = 5_000

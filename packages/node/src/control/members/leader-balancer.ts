@@ -32,6 +32,13 @@ const LOAD_EXPIRY_CHECKS = 2
  * started nodes that are still catching up, and flapping nodes, to which a transfer would only add downtime.
  */
 const WARMUP_CHECKS = 20
+/**
+ * Under load, V8 needs about this long to compile a new process's hot code, and the node is several times slower meanwhile
+ * (docs/internals/shards.md, "Placement of leaders").
+ */
+const COLD_MS = 30_000
+/** Below this utilization, a node serves too little to notice a cold leader, and the new process would not warm up by waiting. */
+const LOADED_PERCENT = 10
 /** A transfer that has not completed after this long has failed, because the Raft core aborts it after one election timeout. */
 const TRANSFER_TIMEOUT_MS = 2 * limits.electionTimeoutMsMax
 /** The pause after a failed transfer, because each attempt blocks writes. */
@@ -77,6 +84,8 @@ export class LeaderBalancer {
   /** The mean interval between checks, in ms. 0 disables balancing. */
   readonly #everyMs: number
   readonly #loads = new Map<DirId, LoadReport>()
+  /** When each node's current process first reported. Unlike a series of reports, this outlasts a gap. */
+  readonly #starts = new Map<DirId, { readonly boot: number; readonly seenAt: number }>()
   readonly #time: CpuLoadMeter
   readonly #createdAt: number
   #nextCheckAt = 0
@@ -104,12 +113,22 @@ export class LeaderBalancer {
     this.#changed = true
   }
 
-  loadReceived(from: DirId, { leads, time }: Pick<LoadReport, 'leads' | 'time'>): void {
+  loadReceived(from: DirId, boot: number, { leads, time }: Pick<LoadReport, 'leads' | 'time'>): void {
     const receivedAt = this.#deps.now()
+    if (this.#starts.get(from)?.boot !== boot) this.#starts.set(from, { boot, seenAt: receivedAt })
     const before = this.#loads.get(from)
     const isContinuous =
       before !== undefined && receivedAt - before.receivedAt <= LOAD_EXPIRY_CHECKS * this.#everyMs
     this.#loads.set(from, { leads, time, receivedAt, since: isContinuous ? before.since : receivedAt })
+  }
+
+  /** Returns true if the node could lead now, and its process has run for long enough to be fast. */
+  isWarm(node: DirId): boolean {
+    return !this.#isCold(node) && this.#loads.has(node) && this.#deps.nodes.isEligible(node)
+  }
+
+  #isCold(node: DirId): boolean {
+    return this.#deps.now() - (this.#starts.get(node)?.seenAt ?? Infinity) < COLD_MS
   }
 
   tick(): void {
@@ -131,10 +150,11 @@ export class LeaderBalancer {
     if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
     // A transfer is an election, which starved nodes may take seconds to finish, and their load reports say little.
     if (this.#deps.starvation.graceMs > 0 && !isDrained) return
+    const isLoadedAndWarm = (time?.busyPercent ?? 0) >= LOADED_PERCENT && now - this.#createdAt >= COLD_MS
     const transfer = planTransfer({
       self,
       own: { leads: led.length, time, host: this.#machineOf(self) },
-      others: this.#known(now),
+      others: this.#known(now, isLoadedAndWarm && !isDrained),
       rule: plan.record.plan.leaders,
       isDrained,
       maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
@@ -164,11 +184,12 @@ export class LeaderBalancer {
     return this.#last
   }
 
-  #known(now: number): Map<DirId, NodeLoad> {
+  /** Returns the nodes that may receive leaderships. */
+  #known(now: number, mustBeWarm: boolean): Map<DirId, NodeLoad> {
     const known = new Map<DirId, NodeLoad>()
     for (const [node, { leads, time, receivedAt, since }] of this.#loads)
       if (receivedAt < now - LOAD_EXPIRY_CHECKS * this.#everyMs) this.#forget(node)
-      else if (since <= now - WARMUP_CHECKS * this.#everyMs)
+      else if (since <= now - WARMUP_CHECKS * this.#everyMs && !(mustBeWarm && this.#isCold(node)))
         known.set(node, { leads, time, host: this.#machineOf(node) })
     return known
   }

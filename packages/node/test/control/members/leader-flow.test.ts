@@ -95,7 +95,7 @@ class World {
         broadcastLater: (frame) => {
           if (frame.type !== 'load') return
           for (const [other, balancer] of this.#balancers.entries())
-            if (other !== node) balancer.loadReceived(name(node), frame)
+            if (other !== node) balancer.loadReceived(name(node), 1, frame)
         },
       },
     }

@@ -1,4 +1,4 @@
-// Tunes the thread pool size and heap growth of a process that handles heavy network traffic.
+// Tunes the thread pool size, heap growth and compiler of a process that handles heavy network traffic.
 import { createRealProcessMemory } from '@quorate/runtime'
 import { readdir, stat } from 'node:fs/promises'
 import process from 'node:process'
@@ -39,4 +39,15 @@ export function letHeapGrow(): void {
   // Keep the default in a small container, where uncollected garbage would take up too much of the memory.
   if ((createRealProcessMemory().containerBytes ?? Infinity) < SMALL_CONTAINER_BYTES) return
   if (!process.execArgv.some((flag) => flag.startsWith(heapFlag))) setFlagsFromString(`${heapFlag}=600`)
+}
+
+const budgetFlag = '--interrupt-budget'
+
+/**
+ * Lets V8 optimize a function after a quarter of the usual work. A request passes through hundreds of functions that each do little, so
+ * they would otherwise stay unoptimized for long. Only Node 20 has this flag; later versions would print an error.
+ */
+export function optimizeSooner(): void {
+  const isGiven = process.execArgv.some((flag) => flag.startsWith(`${budgetFlag}=`))
+  if (process.versions.node.startsWith('20.') && !isGiven) setFlagsFromString(`${budgetFlag}=16000`)
 }

@@ -17,6 +17,7 @@ import {
 } from './level-versions.ts'
 import { frozenIterator, type LevelSnapshot } from './level-views.ts'
 import { ROW_OVERHEAD_BYTES, WriteBuffer } from './level-write-buffer.ts'
+import { LookupBatcher } from './lookup-batcher.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
 import { splitRange } from './split-range.ts'
@@ -114,6 +115,10 @@ class LevelEngine implements RowEngine {
   readonly #batches: LevelBatches
   readonly #tableBytes: number
   readonly #reads: ReadSemaphore = new ReadSemaphore(READS_IN_FLIGHT_MAX)
+  readonly #lookups: LookupBatcher = new LookupBatcher(this.#reads, (keys) => {
+    this.#newest ??= this.#database.snapshot()
+    return mapCorruptionError(this.#database.getMany(keys, { snapshot: this.#newest }))
+  })
   /**
    * A snapshot of the latest state, shared by all reads until the next write. Null until a read needs it.
    *
@@ -160,10 +165,7 @@ class LevelEngine implements RowEngine {
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
-    return this.#reads.run(() => {
-      this.#newest ??= this.#database.snapshot()
-      return mapCorruptionError(this.#database.getMany(keys, { snapshot: this.#newest }))
-    })
+    return this.#lookups.getMany(keys)
   }
 
   /** Discards the cached snapshot, so that later reads see the write that just finished. */

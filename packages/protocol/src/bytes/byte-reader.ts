@@ -10,11 +10,12 @@ const SMALL_BYTES_MAX = 1_024
 const COPIED_BYTES_MAX = 8_192
 const noBuffer = new ArrayBuffer(0)
 const noBytes = new Uint8Array(noBuffer)
+/** Converts eight bytes to a number. A `DataView` of each frame would cost more than reading a small frame. */
+const float = new DataView(new ArrayBuffer(8))
 
 /** A cursor over borrowed bytes. Methods copy nothing unless documented otherwise. */
 export class ByteReader {
   readonly #bytes: Uint8Array
-  readonly #view: DataView
   #offset: number
   /** The block that `pooledCopy` copied last, and its offset in the frame. */
   #copied: Uint8Array = noBytes
@@ -28,7 +29,6 @@ export class ByteReader {
       bytes.constructor === Uint8Array
         ? bytes
         : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#offset = offset
     if (!isNatural(offset) || offset > bytes.byteLength) this.fail('offset out of bounds')
   }
@@ -46,15 +46,16 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#view.getUint8(this.#take(1))
+    return this.#bytes[this.#take(1)] ?? 0
   }
 
   u16(): number {
-    return this.#view.getUint16(this.#take(2), true)
+    const at = this.#take(2)
+    return (this.#bytes[at] ?? 0) | ((this.#bytes[at + 1] ?? 0) << 8)
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4), true)
+    return this.#i32At(this.#take(4)) >>> 0
   }
 
   natural(): number {
@@ -156,7 +157,20 @@ export class ByteReader {
   }
 
   #f64(): number {
-    return this.#view.getFloat64(this.#take(8), true)
+    const at = this.#take(8)
+    float.setInt32(0, this.#i32At(at), true)
+    float.setInt32(4, this.#i32At(at + 4), true)
+    return float.getFloat64(0, true)
+  }
+
+  #i32At(at: number): number {
+    const bytes = this.#bytes
+    return (
+      (bytes[at] ?? 0) |
+      ((bytes[at + 1] ?? 0) << 8) |
+      ((bytes[at + 2] ?? 0) << 16) |
+      ((bytes[at + 3] ?? 0) << 24)
+    )
   }
 
   #take(length: number): number {

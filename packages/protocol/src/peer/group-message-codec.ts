@@ -30,10 +30,9 @@ const entryTypes = ['noop', 'commands', 'configuration'] as const
 
 /** Returns an upper bound on the bytes that a message adds to a `messages` frame. */
 export function groupMessageBytesMax({ payloads }: GroupMessage): number {
-  return payloads.reduce(
-    (length, { payload }) => length + ENTRY_BYTES + payload.length,
-    ENVELOPE_BYTES + BODY_BYTES_MAX,
-  )
+  let bytes = ENVELOPE_BYTES + BODY_BYTES_MAX
+  for (const { payload } of payloads) bytes += ENTRY_BYTES + payload.length
+  return bytes
 }
 
 export function writeGroupMessage(
@@ -41,7 +40,7 @@ export function writeGroupMessage(
   { group, from, to, message, payloads }: GroupMessage,
 ): void {
   const entries = message.type === 'appendRequest' ? message.entries.length : 0
-  assert.equal(payloads.length, entries, 'expected one payload per entry')
+  if (payloads.length !== entries) assert.fail('expected one payload per entry')
   writer.u8(typeOf(message), 'message type')
   writer.u32(group, 'group')
   writer.positive(from, 'from')
@@ -150,23 +149,19 @@ function writeAppendRequest(
   writer.natural(message.previousTerm, 'previousTerm')
   writer.natural(message.commitIndex, 'commitIndex')
   writer.u32(payloads.length, 'entries')
-  for (const [at, payload] of payloads.entries()) {
+  let at = 0
+  for (const payload of payloads) {
     const meta = message.entries[at]
-    assert.equal(
-      meta?.index,
-      message.previousIndex + 1 + at,
-      'entries of an append must directly follow previousIndex',
-    )
+    at += 1
+    if (meta?.index !== message.previousIndex + at)
+      assert.fail('entries of an append must directly follow previousIndex')
     writeEntry(writer, meta, payload)
   }
 }
 
 function writeEntry(writer: ByteWriter, meta: EntryMeta, { type, stamp, payload }: EntryPayload): void {
-  assert.equal(
-    meta.configuration !== undefined,
-    type === 'configuration',
-    'entry metadata and payload disagree on the entry type',
-  )
+  if ((meta.configuration !== undefined) !== (type === 'configuration'))
+    assert.fail('entry metadata and payload disagree on the entry type')
   if (meta.configuration !== undefined) {
     const encoded = encodeConfiguration(meta.configuration)
     assert.ok(
@@ -174,7 +169,7 @@ function writeEntry(writer: ByteWriter, meta: EntryMeta, { type, stamp, payload 
       'payload of a configuration entry does not match its configuration',
     )
   }
-  assert.ok(type !== 'noop' || payload.length === 0, 'a no-op entry must not have a payload')
+  if (type === 'noop' && payload.length > 0) assert.fail('a no-op entry must not have a payload')
   writer.natural(meta.term, 'entry term')
   writer.u8(entryTypes.indexOf(type), 'entry type')
   writer.u32(meta.bytes, 'entry bytes')

@@ -7,17 +7,6 @@ import type { Wire } from './wire.ts'
 /** The close status for a type of data that this endpoint does not accept (RFC 6455, 7.4.1). */
 const UNSUPPORTED_DATA = 1003
 
-export interface SocketBinding {
-  readonly connection: Connection
-  /**
-   * Sets the handlers. This is a separate step because the accepting side needs the connection to create them. Nothing is delivered before
-   * this call.
-   */
-  readonly attach: (handlers: ConnectionHandlers) => void
-  /** Terminates the connection immediately with the given reason. */
-  readonly abort: (reason: string) => void
-}
-
 /**
  * Sends frames, buffering them until the connection is open. Also opens and closes the in-process direct channel, if the connection has
  * one.
@@ -89,74 +78,101 @@ export interface SocketDeps {
   readonly settings: WebSocketSettings
 }
 
-export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketDeps): SocketBinding {
-  let handlers: ConnectionHandlers | null = null
-  const sender = new WebSocketSender(socket, wire, (frame) => handlers?.frame(frame))
-  let closing = false
-  let ended = false
-  let failure = ''
+/** This is a class, because V8 keeps an object literal with getters in slow dictionary mode, and every frame passes through here. */
+export class WebSocketConnection implements Connection {
+  readonly remote: string
+  readonly listensAt: string | undefined
+  readonly token: string | undefined
+  readonly #socket: WebSocket
+  readonly #deps: SocketDeps
+  readonly #sender: WebSocketSender
+  #handlers: ConnectionHandlers | null = null
+  #isClosing = false
+  #isEnded = false
+  #failure = ''
 
-  // Every close is reported through this function, so that `closed` is called exactly once, however often `ws` reports the close.
-  const end = (reason: string): void => {
-    if (ended) return
-    ended = true
-    sender.ended()
-    handlers?.closed(reason)
-  }
-  socket.on('open', () => {
-    if (closing) return
-    sender.opened()
-    handlers?.opened?.()
-  })
-  socket.on('message', (data, isBinary) => {
-    if (closing || ended) return
-    if (!isBinary) {
-      failure = 'received an unexpected text frame'
-      closing = true
-      return socket.close(UNSUPPORTED_DATA)
-    }
+  constructor(socket: WebSocket, deps: SocketDeps) {
+    const { other, wire } = deps
+    this.remote = other.remote
+    this.listensAt = other.listensAt
+    this.token = other.token
+    this.#socket = socket
+    this.#deps = deps
+    this.#sender = new WebSocketSender(socket, wire, (frame) => this.#handlers?.frame(frame))
+    socket.on('open', () => this.#opened())
     // `nodebuffer`, the default binary type, gives one Buffer per message, also for a fragmented one.
-    handlers?.frame(data as Buffer)
-  })
-  socket.on('error', (error) => void (failure ||= connectCodeOf(error, other.remote) ?? reasonOf(error)))
-  socket.on('close', (code) => end(failure || `closed with WebSocket status ${code}`))
-
-  const connection: Connection = {
-    remote: other.remote,
-    listensAt: other.listensAt,
-    token: other.token,
-    get nodeNames() {
-      return other.nodeNames
-    },
-    get isReached() {
-      return other.isReached ?? false
-    },
-    get bufferedBytes() {
-      return ended ? 0 : sender.bufferedBytes
-    },
-    get isEnding() {
-      return socket.readyState > WebSocket.OPEN || wire.direct?.isEnding === true
-    },
-    send: (frame) => {
-      assertLength(frame, settings)
-      if (!closing && !ended) sender.send(frame)
-    },
-    close: () => {
-      if (closing || ended) return
-      closing = true
-      sender.close()
-      // Report the close without waiting for the peer, which may be dead. Frames already sent still drain afterwards. The handler must not
-      // run inside `close`, so defer it with a promise (a test's fake timers may intercept `queueMicrotask`).
-      void Promise.resolve().then(() => end('closed by this side'))
-    },
+    socket.on('message', (data, isBinary) => this.#received(data as Buffer, isBinary))
+    socket.on(
+      'error',
+      (error) => void (this.#failure ||= connectCodeOf(error, other.remote) ?? reasonOf(error)),
+    )
+    socket.on('close', (code) => this.#end(this.#failure || `closed with WebSocket status ${code}`))
   }
-  return {
-    connection,
-    attach: (given) => void (handlers = given),
-    abort: (reason) => {
-      failure ||= reason
-      socket.terminate()
-    },
+
+  get nodeNames(): readonly string[] | undefined {
+    return this.#deps.other.nodeNames
+  }
+
+  get isReached(): boolean {
+    return this.#deps.other.isReached ?? false
+  }
+
+  get bufferedBytes(): number {
+    return this.#isEnded ? 0 : this.#sender.bufferedBytes
+  }
+
+  get isEnding(): boolean {
+    return this.#socket.readyState > WebSocket.OPEN || this.#deps.wire.direct?.isEnding === true
+  }
+
+  /**
+   * Sets the handlers. This is a separate step because the accepting side needs the connection to create them. Nothing is delivered before
+   * this call.
+   */
+  attach(handlers: ConnectionHandlers): void {
+    this.#handlers = handlers
+  }
+
+  send(frame: Uint8Array): void {
+    assertLength(frame, this.#deps.settings)
+    if (!this.#isClosing && !this.#isEnded) this.#sender.send(frame)
+  }
+
+  close(): void {
+    if (this.#isClosing || this.#isEnded) return
+    this.#isClosing = true
+    this.#sender.close()
+    // Report the close without waiting for the peer, which may be dead. Frames already sent still drain afterwards. The handler must not
+    // run inside `close`, so defer it with a promise (a test's fake timers may intercept `queueMicrotask`).
+    void Promise.resolve().then(() => this.#end('closed by this side'))
+  }
+
+  /** Terminates the connection immediately with the given reason. */
+  abort(reason: string): void {
+    this.#failure ||= reason
+    this.#socket.terminate()
+  }
+
+  #opened(): void {
+    if (this.#isClosing) return
+    this.#sender.opened()
+    this.#handlers?.opened?.()
+  }
+
+  #received(data: Buffer, isBinary: boolean): void {
+    if (this.#isClosing || this.#isEnded) return
+    if (isBinary) return this.#handlers?.frame(data)
+    this.#failure = 'received an unexpected text frame'
+    this.#isClosing = true
+    this.#socket.close(UNSUPPORTED_DATA)
+  }
+
+  /** Every close is reported through this method, so that `closed` is called exactly once, however often `ws` reports the close. */
+  #end(reason: string): void {
+    if (this.#isEnded) return
+    this.#isEnded = true
+    this.#sender.ended()
+    this.#handlers?.closed(reason)
   }
 }
 

@@ -7,7 +7,7 @@ import { formatAddress, isLoopback, parseAddress } from '../address.ts'
 import { offerDirectChannel } from '../direct/pairing.ts'
 import { sanitizeText } from '../origin-guard.ts'
 import { nodeNamesIn } from '../tls/node-names.ts'
-import { bindSocket, SPEAKS_PLAIN } from './connection.ts'
+import { SPEAKS_PLAIN, WebSocketConnection } from './connection.ts'
 import { commonOptions, type NetworkTls, type WebSocketSettings } from './options.ts'
 import { Wire } from './wire.ts'
 
@@ -90,8 +90,9 @@ function dial(
       request.end()
     },
   })
-  const { connection, attach, abort } = bindSocket(socket, { other, wire, settings })
-  attach({
+  const connection = new WebSocketConnection(socket, { other, wire, settings })
+  const abort = (reason: string): void => connection.abort(reason)
+  connection.attach({
     opened: () => handlers.opened?.(),
     frame: (bytes) => handlers.frame(bytes),
     // Add a hint to a connection reset, because in TLS 1.3 a server that rejects the client's certificate can only drop the connection.

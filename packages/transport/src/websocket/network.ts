@@ -13,7 +13,7 @@ import { WebSocketServer } from 'ws'
 import { formatAddress, parseAddress } from '../address.ts'
 import { acceptDirectChannel } from '../direct/pairing.ts'
 import { OriginGuard } from '../origin-guard.ts'
-import { bindSocket, type RemoteInfo } from './connection.ts'
+import { type RemoteInfo, WebSocketConnection } from './connection.ts'
 import { Dialler, nodeNamesOf } from './dial.ts'
 import { type HttpHandlers, createHttpListener, createHttpsListener } from './http-listener.ts'
 import {
@@ -83,8 +83,8 @@ async function listen(
         const other = { ...callerOf(request, settings), listensAt }
         const wire = new Wire(socket)
         if (settings.direct) acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
-        const { connection, attach } = bindSocket(opened, { other, wire, settings })
-        attach(accept(connection))
+        const connection = new WebSocketConnection(opened, { other, wire, settings })
+        connection.attach(accept(connection))
       })
     },
   } satisfies HttpHandlers

@@ -42,9 +42,12 @@ export class Wire {
     const bytes = Buffer.allocUnsafe(start + length)
     bytes[0] = BINARY
     bytes[1] = (this.#isDialling ? MASKED : 0) | Math.min(length, LONGER)
-    if (length >= LONGER) bytes.writeUInt16BE(length, 2)
+    if (length >= LONGER) {
+      bytes[2] = length >> 8
+      bytes[3] = length & 0xff
+    }
     // The dialling side uses an all-zero mask (see network.ts).
-    bytes.fill(0, lengthEnd, start)
+    for (let at = lengthEnd; at < start; at += 1) bytes[at] = 0
     bytes.set(frame, start)
     socket.write(bytes)
     return true

@@ -76,7 +76,7 @@ test("an error that Node has no name for gets the system's name for its errno", 
     code: 'Unknown system error -122',
     errno: -os.constants.errno.EDQUOT,
   })
-  vi.spyOn(fs, 'writevSync').mockImplementation(() => {
+  vi.spyOn(fs, 'writeSync').mockImplementation(() => {
     throw error
   })
   const file = createRealDisk().create(path.join(directory, 'a'))

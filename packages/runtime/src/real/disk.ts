@@ -10,7 +10,7 @@ import { systemErrorCode } from './system-error.ts'
 /**
  * The real disk. Every failure is a `DiskError` with the system error code.
  *
- * `write` calls `writev` on this thread, while `datasync` and `writeZeros` run in libuv's thread pool. In measurements, this was faster
+ * `write` runs on this thread, while `datasync` and `writeZeros` run in libuv's thread pool. In measurements, this was faster
  * than writing and syncing in the pool, doing both on this thread, or using O_DSYNC.
  */
 export function createRealDisk(): Disk {
@@ -89,22 +89,24 @@ function realFile(file: string, flags: string): DiskFile {
     if (closing && working === 0) guarded('close', file, () => fs.closeSync(descriptor))
   }
   // `close` waits for pending thread pool operations. Otherwise the descriptor could be reused for another file before they run.
-  const inPool = async (work: () => Promise<void>): Promise<void> => {
+  const leavePool = (): void => {
+    working -= 1
+    closeIfIdle()
+  }
+  const inPool = (work: Promise<void>): Promise<void> => {
     working += 1
-    try {
-      await work()
-    } finally {
-      working -= 1
-      closeIfIdle()
-    }
+    return work.then(leavePool, (error: unknown) => {
+      leavePool()
+      throw error
+    })
   }
   return {
     size: () => guarded('stat', file, () => fs.fstatSync(descriptor).size),
     write: (buffers, position) => guarded('write', file, () => writeAll(descriptor, buffers, position)),
     read: (position, length, memory) =>
       guarded('read', file, () => readAll(descriptor, position, length, memory)),
-    writeZeros: (position, length) => inPool(() => writeZeros(descriptor, file, position, length)),
-    datasync: () => inPool(() => completed('fdatasync', file, (done) => fs.fdatasync(descriptor, done))),
+    writeZeros: (position, length) => inPool(writeZeros(descriptor, file, position, length)),
+    datasync: () => inPool(completed('fdatasync', file, (done) => fs.fdatasync(descriptor, done))),
     close: () => {
       if (closing) return
       closing = true
@@ -114,18 +116,14 @@ function realFile(file: string, flags: string): DiskFile {
 }
 
 function writeAll(descriptor: number, buffers: readonly Uint8Array[], position: number): void {
-  let rest = buffers.filter((buffer) => buffer.length > 0)
   let at = position
-  while (rest.length > 0) {
-    let written = fs.writevSync(descriptor, rest, at)
-    if (written === 0) throw new DiskError('EIO', 'write failed: 0 bytes written')
-    at += written
-    let whole = 0
-    while (whole < rest.length && written >= (rest[whole]?.length ?? 0)) written -= rest[whole++]?.length ?? 0
-    rest = rest.slice(whole)
-    const first = rest[0]
-    if (first !== undefined && written > 0) rest[0] = first.subarray(written)
-  }
+  for (const buffer of buffers)
+    for (let from = 0; from < buffer.length;) {
+      const written = fs.writeSync(descriptor, buffer, from, buffer.length - from, at)
+      if (written === 0) throw new DiskError('EIO', 'write failed: 0 bytes written')
+      from += written
+      at += written
+    }
 }
 
 async function writeZeros(descriptor: number, file: string, position: number, length: number): Promise<void> {

@@ -64,7 +64,9 @@ export class SegmentedLog implements WriteAheadLog {
   #compactionCandidates: { readonly upTo: number; readonly of: readonly PinningGroup[] } | null = null
   /** True while a batch is waiting for the next segment to be prepared. */
   #waiting = false
+  /** A busy log keeps one timer, and moves only `#markerDueAt`, because replacing the timer after each sync is costly. */
   #markerTimer: Timer | null = null
+  #markerDueAt = 0
   /** True if a marker on disk records that all written records were synced. Recovery reads this marker. */
   #marked = true
   #segmentOpened = false
@@ -187,7 +189,6 @@ export class SegmentedLog implements WriteAheadLog {
 
   #write(write: () => void): void {
     this.#busySince ??= this.#options.clock.monotonicMs()
-    this.#markerTimer?.cancel()
     this.#flushPending = false
     try {
       write()
@@ -367,12 +368,19 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   #armMarker(): void {
-    this.#markerTimer?.cancel()
     if (this.#marked) return
-    this.#markerTimer = this.#options.timers.after(IDLE_MARKER_MS, () => {
-      if (!this.#syncing && !this.#waiting && !this.#failed && !this.#closing)
-        this.#write(() => this.#writeMarker())
-    })
+    const { clock, timers } = this.#options
+    this.#markerDueAt = clock.monotonicMs() + IDLE_MARKER_MS
+    this.#markerTimer ??= timers.after(IDLE_MARKER_MS, this.#writeMarkerIfIdle)
+  }
+
+  readonly #writeMarkerIfIdle = (): void => {
+    this.#markerTimer = null
+    if (this.#marked || this.#syncing || this.#waiting || this.#failed || this.#closing) return
+    const { clock, timers } = this.#options
+    const leftMs = this.#markerDueAt - clock.monotonicMs()
+    if (leftMs > 0) this.#markerTimer = timers.after(leftMs, this.#writeMarkerIfIdle)
+    else this.#write(() => this.#writeMarker())
   }
 
   /**

@@ -35,8 +35,10 @@ export class SessionTable {
   /** The name most recently moved to the end of `#byLastUse`. Initially empty. */
   #mostRecent = ''
   #answerBytes = 0
-  /** Caches the name of the most recently used session, because the next section nearly always uses the same session. */
-  #last: { readonly id: SessionId; readonly name: string } = { id: { group: 0, version: 0 }, name: '' }
+  /** The names of the sessions, by version, because building and hashing a name costs more than the rest of `use`. Only a cache. */
+  readonly #names: Map<number, { readonly group: number; readonly name: string }> = new Map()
+  /** Invariant: no session expires before this time of the log clock. */
+  #expiresFrom = 0
 
   get size(): number {
     return this.#sessions.records.size
@@ -64,6 +66,7 @@ export class SessionTable {
   open(id: SessionId, clock: number): void {
     const name = sessionName(id)
     this.#sessions.add(name, { id, ackedUpTo: 0, lastUse: clock, answers: new AnswerWindow() })
+    this.#names.set(id.version, { group: id.group, name })
     this.#used(name, clock)
   }
 
@@ -92,11 +95,8 @@ export class SessionTable {
   }
 
   #nameOf(id: SessionId): string {
-    const last = this.#last
-    if (last.id.version === id.version && last.id.group === id.group) return last.name
-    const name = sessionName(id)
-    this.#last = { id, name }
-    return name
+    const known = this.#names.get(id.version)
+    return known?.group === id.group ? known.name : sessionName(id)
   }
 
   #acknowledge(session: Session, ackedUpTo: number): void {
@@ -128,8 +128,10 @@ export class SessionTable {
 
   /** Expires every session that has been idle for ten minutes by the log clock. The cost depends only on the number of expired sessions. */
   expire(clock: number): void {
+    if (clock < this.#expiresFrom) return
     for (const [name, lastUse] of this.#byLastUse) {
-      if (lastUse + limits.sessionIdleMs > clock) return
+      this.#expiresFrom = lastUse + limits.sessionIdleMs
+      if (this.#expiresFrom > clock) return
       this.#remove(name)
     }
   }
@@ -140,6 +142,7 @@ export class SessionTable {
     this.#answerBytes -= session.answers.bytes
     this.#sessions.remove(name)
     this.#byLastUse.delete(name)
+    this.#names.delete(session.id.version)
   }
 
   /** Restores the sessions of a checkpoint. All rows are needed in one call, because they must be sorted by last use. */
@@ -156,6 +159,7 @@ export class SessionTable {
       const name = sessionName(session.id)
       if (this.#byLastUse.has(name)) throw new BadStateError(`duplicate session row ${name}`)
       this.#sessions.restore(name, session)
+      this.#names.set(session.id.version, { group: session.id.group, name })
       this.#byLastUse.set(name, session.lastUse)
       this.#answerBytes += session.answers.bytes
     }

@@ -346,7 +346,7 @@ class Node implements QuorateNode {
       openStateStore,
       segmentBytes: this.#settings.segmentBytes,
       retainBytes: this.#settings.retainBytes,
-      onSynced: (ticket) => this.#guard(() => this.#synced(ticket)),
+      onSynced: this.#guard((ticket: number) => this.#synced(ticket)),
       onFailure: this.#halt,
     })
     this.#closers.push(() => storage.close())

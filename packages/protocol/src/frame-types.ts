@@ -145,4 +145,8 @@ export const peerFrameTypes = {
   demand: 0x5b,
   /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map; sent to peers of level 8 */
   addressHint: 0x5c,
+  /** `round pos, setNumber nat`: sent to peers with bit 19 */
+  readRound: 0x5d,
+  /** `round pos, setNumber nat, confirms bool`, on the connection of the `readRound` */
+  readRoundAnswer: 0x5e,
 } as const

@@ -196,7 +196,15 @@ export {
   type LockRequestBody,
 } from './lock.ts'
 export { decodeLimitValue, encodeLimitValue, LIMIT_BUCKETS_MAX, type LimitBucket } from './rate-limit.ts'
-export { directoryFormatOf, LEVEL, LEVEL_MIN, levelFromFeatures, levels, peerFeatures } from './levels.ts'
+export {
+  directoryFormatOf,
+  LEVEL,
+  LEVEL_MIN,
+  levelFromFeatures,
+  levels,
+  PEER_READ_ROUNDS,
+  peerFeatures,
+} from './levels.ts'
 
 // Functions that copy decoded bytes, for callers that need to retain them.
 export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'

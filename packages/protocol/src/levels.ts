@@ -76,8 +76,12 @@ const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048
 /** Releases after 0.2.0 advertise their level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 
+/** The node answers `readRound` frames. This is no level, because a cluster that forms at a new level could not return to older nodes. */
+export const PEER_READ_ROUNDS: number = 2 ** 19
+
 /** Returns the `features` value that a node of this level advertises to its peers. */
-export const peerFeatures = (level: number = LEVEL): number => RELEASED_BITS + level * LEVEL_UNIT
+export const peerFeatures = (level: number = LEVEL): number =>
+  RELEASED_BITS + PEER_READ_ROUNDS + level * LEVEL_UNIT
 
 /** Returns the level that a peer supports, or 0 if the peer is older than 0.2.0. */
 export function levelFromFeatures(features: number): number {

@@ -21,8 +21,8 @@ export interface NodeUtilization {
 
 /**
  * Peer links are one-way: each node opens three connections to every other node, and sends only on the connections that it opened. The
- * accepting side responds once per connection with `welcome` or `unwelcome`, and afterwards sends only `progress` for that connection.
- * Every frame on a link is attributed to the (dirId, boot, link) in the link's hellos.
+ * accepting side responds once per connection with `welcome` or `unwelcome`, and afterwards only with `progress` and
+ * `readRoundAnswer`. Every frame on a link is attributed to the (dirId, boot, link) in the link's hellos.
  */
 export type PeerFrame =
   | PeerHello
@@ -48,6 +48,8 @@ export type PeerFrame =
   | { readonly type: 'messages'; readonly messages: readonly GroupMessage[] }
   | PairHeartbeat
   | HeartbeatAnswer
+  | ReadRound
+  | ReadRoundAnswer
   /** The sender's shard map, sent if the receiver's epoch is older. */
   | { readonly type: 'map'; readonly map: ShardMap }
   /** A new node's request to join the cluster, sent to a member. The member responds with `map` once the node has been added. */
@@ -253,6 +255,24 @@ export interface HeartbeatAnswer {
   readonly eligibility: LeaderEligibility
   /** The groups in the heartbeat's `ledSet` whose leadership this answer does not confirm. */
   readonly exceptions: readonly GroupId[]
+}
+
+/**
+ * Asks whether the receiver still follows every group in the sender's led set. Unlike a heartbeat, it changes nothing at the receiver, so it
+ * neither postpones an election nor grants a lease.
+ */
+export interface ReadRound {
+  readonly type: 'readRound'
+  readonly round: number
+  readonly setNumber: number
+}
+
+export interface ReadRoundAnswer {
+  readonly type: 'readRoundAnswer'
+  readonly round: number
+  readonly setNumber: number
+  /** False if the receiver does not know the set, or if a heartbeat's answer would list an exception. */
+  readonly confirms: boolean
 }
 
 /** Several chunks may be in flight. The sender chooses how many, up to the number that the receiver buffers (see `limits`). */

@@ -41,6 +41,7 @@ export class Journal {
   /** Called by the storage when the log is synced up to the ticket. */
   synced(ticket: number): void {
     this.#synced = ticket
+    if (this.#waiters.length === 0) return
     const done = this.#waiters.filter((wait) => wait.ticket <= ticket)
     this.#waiters = this.#waiters.filter((wait) => wait.ticket > ticket)
     for (const { resolve } of done) resolve()

@@ -17,7 +17,8 @@ type Phase = (typeof phases)[number]
  */
 export class Turn {
   readonly #timers: Timers
-  readonly #work: Map<Phase, Set<() => void>> = new Map(phases.map((phase) => [phase, new Set()]))
+  /** The work of each phase, in the order of `phases`. Null if there is none, which is the case for most phases of most turns. */
+  readonly #work: (Set<() => void> | null)[] = phases.map(() => null)
   /** Stays true while the phases run. Otherwise, work for a later phase would schedule an empty turn. */
   #scheduled = false
   #stopped = false
@@ -32,15 +33,17 @@ export class Turn {
 
   /** Runs `work` once at the end of this turn, even if it is scheduled several times. */
   at(phase: Phase, work: () => void): void {
-    this.#work.get(phase)?.add(work)
-    if (this.#scheduled || this.#stopped) return
+    if (this.#stopped) return
+    const position = phases.indexOf(phase)
+    this.#work[position] = (this.#work[position] ?? new Set<() => void>()).add(work)
+    if (this.#scheduled) return
     this.#scheduled = true
     this.#timers.endOfTurn(this.#run)
   }
 
   stop(): void {
     this.#stopped = true
-    for (const set of this.#work.values()) set.clear()
+    this.#work.fill(null)
   }
 
   readonly #run = (): void => {
@@ -54,17 +57,15 @@ export class Turn {
   }
 
   #phases(): void {
-    for (const phase of phases) {
-      const set = this.#work.get(phase)
-      if (set === undefined || set.size === 0) continue
-      const batch = [...set]
-      set.clear()
+    for (let position = 0; position < phases.length; position += 1) {
+      const batch = this.#work[position] ?? null
+      if (batch === null) continue
+      this.#work[position] = null
       for (const work of batch) work()
-      if (this.#stopped) return
     }
-    let left = false
-    for (const set of this.#work.values()) left ||= set.size > 0
-    this.#scheduled = left
-    if (left) this.#timers.endOfTurn(this.#run)
+    this.#scheduled = this.#work.some(isPresent)
+    if (this.#scheduled) this.#timers.endOfTurn(this.#run)
   }
 }
+
+const isPresent = (batch: object | null): boolean => batch !== null

@@ -2,13 +2,13 @@
 // program keeps running.
 import { asError, type ConnectionHandlers, type Network, type Timers } from '@quorate/runtime'
 
-export type Guard = (work: () => void) => void
+/** Returns a function that calls `work`, and lets no exception escape. */
+export type Guard = <Argument = void>(work: (argument: Argument) => void) => (argument: Argument) => void
 
-/** Returns a function that runs `work` and passes any exception to `failed`. */
 export function guardWith(failed: (error: Error) => void): Guard {
-  return (work) => {
+  return (work) => (argument) => {
     try {
-      work()
+      work(argument)
     } catch (error) {
       failed(asError(error))
     }
@@ -17,16 +17,16 @@ export function guardWith(failed: (error: Error) => void): Guard {
 
 export function guardedTimers(timers: Timers, guard: Guard): Timers {
   return {
-    after: (delayMs, callback) => timers.after(delayMs, () => guard(callback)),
-    endOfTurn: (callback) => timers.endOfTurn(() => guard(callback)),
+    after: (delayMs, callback) => timers.after(delayMs, guard(callback)),
+    endOfTurn: (callback) => timers.endOfTurn(guard(callback)),
   }
 }
 
 export function guardedNetwork(network: Network, guard: Guard): Network {
   const guarded = (handlers: ConnectionHandlers): ConnectionHandlers => ({
-    opened: () => guard(() => handlers.opened?.()),
-    frame: (bytes) => guard(() => handlers.frame(bytes)),
-    closed: (reason) => guard(() => handlers.closed(reason)),
+    opened: guard(() => handlers.opened?.()),
+    frame: guard((bytes) => handlers.frame(bytes)),
+    closed: guard((reason) => handlers.closed(reason)),
   })
   return {
     dial: (address, handlers) => network.dial(address, guarded(handlers)),

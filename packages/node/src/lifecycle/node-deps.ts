@@ -188,7 +188,7 @@ export class NodeDeps implements NodeContext {
     this.nodes = new NodeViews(this)
     this.clocks = new ClockMonitor(this.clock)
     this.idleness = new IdleDetector()
-    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.sendHeartbeatsIfDue))
+    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beginReadRoundIfDue))
     this.handshake = new PeerHandshake(this)
     this.eligibility = new EligibilityMonitor(this)
     this.quiet = new Quiescence<NodeReplica>(this)
@@ -292,6 +292,9 @@ export class NodeDeps implements NodeContext {
   /** Called on each tick for each replica with pending work. Returns `skip` if its Raft core must not receive this tick. */
   checkReplica(replica: NodeReplica): 'tick' | 'skip' {
     const hosted = this.replicas.get(replica.group)
+    // A follower may have left entries to apply, and it cannot campaign before it has applied its configuration.
+    hosted?.replica.apply.flush()
+    if (replica.condition !== 'live') return 'skip'
     if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
     return this.eligibility.checkReplica(replica, hosted?.sender)
   }

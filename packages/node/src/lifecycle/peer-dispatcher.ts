@@ -109,6 +109,8 @@ export class PeerDispatcher implements PeerTransportListener {
       case 'unwelcome':
       case 'heartbeat':
       case 'heartbeatAnswer':
+      case 'readRound':
+      case 'readRoundAnswer':
       case 'probe':
       case 'progress':
         return deps.event({ code: 'peer_unexpected_frame', peer, type: frame.type })

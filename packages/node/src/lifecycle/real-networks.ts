@@ -24,7 +24,7 @@ export interface RealNetworks {
 export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): RealNetworks {
   // This is called from inside the listening socket, where a throwing log function would end the process.
   const guard = guardWith(() => undefined)
-  const emit = (event: NodeEvent): void => guard(() => log?.(event))
+  const emit = guard((event: NodeEvent) => log?.(event))
   const common = {
     allowOrigins,
     pageRefused: (page: RefusedPage) => emit({ code: 'origin_refused', ...page }),

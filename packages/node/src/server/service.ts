@@ -75,6 +75,7 @@ export interface RaisedVersions {
 
 /** A shard as clients use it. Every request is answered exactly once (rule 19). */
 export interface ServedShard {
+  readonly isLeader: boolean
   /** The leader's current log clock (L), at which commands and reads are evaluated. Null if this node does not lead the shard. */
   readonly leaderTime: number | null
   /** The local replica's applied log clock, which may lag far behind `leaderTime`. */

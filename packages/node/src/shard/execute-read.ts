@@ -17,6 +17,14 @@ export interface ReadCallbacks {
 
 type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
 
+interface RunningRead {
+  readonly host: ReplicaHost
+  readonly replica: Replica<ShardState>
+  /** The replica's state when the read began. */
+  readonly state: ShardState
+  readonly callbacks: ReadCallbacks
+}
+
 /** Evaluates the keys, or the page of a scan, at log time `t`. Calls exactly one function of `callbacks`, now or later. */
 export function executeRead(
   host: ReplicaHost,
@@ -24,39 +32,53 @@ export function executeRead(
   { keys, scan, t }: Pick<ReadRequest, 'keys' | 'scan'> & { readonly t: number },
   callbacks: ReadCallbacks,
 ): void {
-  const state = replica.state
-  const failed = (error: unknown): void => {
-    callbacks.refused('REPLICA_STOPPED')
-    replica.failed(asError(error))
-  }
-  /** Fetches the rows. Returns a function that passes them to the state and returns the next step. */
-  const fetch = async (step: Fetch): Promise<() => ReadStep | ScanStep> => {
-    const { group, generation } = replica
-    if ('walk' in step) {
-      const walked = await host.store.walk(group, generation, step.walk)
-      return () => state.completeScan(step.ticket, walked)
-    }
-    const rows = await host.store.getMany(group, generation, step.rows)
-    return () => state.completeRead(step.ticket, rows)
-  }
-  const advance = (step: ReadStep | ScanStep): void => {
-    if (step.type === 'answers') return callbacks.answers(step.answers)
-    if (step.type === 'tick') return callbacks.tick(step.t)
-    if (step.type === 'tooLarge') return callbacks.refused('read_too_large')
-    fetch(step)
-      .then((complete) => {
-        // Apply anything committed during the fetch, so that the answer is as fresh as possible.
-        replica.apply.flush()
-        if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
-        // If a snapshot replaced the state during the fetch, the rows are outdated.
-        if (replica.state !== state) return callbacks.refused('NOT_LEADER')
-        advance(complete())
-      })
-      .catch(failed)
-  }
+  const { state } = replica
+  const read = { host, replica, state, callbacks }
   try {
-    advance(scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
+    advance(read, scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
   } catch (error) {
-    failed(error)
+    fail(read, error)
   }
+}
+
+function advance(read: RunningRead, step: ReadStep | ScanStep): void {
+  const { callbacks } = read
+  if (step.type === 'answers') callbacks.answers(step.answers)
+  else if (step.type === 'tick') callbacks.tick(step.t)
+  else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
+  else void fetchAndAdvance(read, step)
+}
+
+async function fetchAndAdvance(read: RunningRead, step: Fetch): Promise<void> {
+  const { replica, state, callbacks } = read
+  try {
+    const complete = await fetchRows(read, step)
+    // Apply anything committed during the fetch, so that the answer is as fresh as possible.
+    replica.apply.flush()
+    if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
+    // If a snapshot replaced the state during the fetch, the rows are outdated.
+    if (replica.state !== state) return callbacks.refused('NOT_LEADER')
+    advance(read, complete())
+  } catch (error) {
+    fail(read, error)
+  }
+}
+
+/** Returns a function that passes the rows to the state and returns the next step. */
+async function fetchRows(
+  { host, replica, state }: RunningRead,
+  step: Fetch,
+): Promise<() => ReadStep | ScanStep> {
+  const { group, generation } = replica
+  if ('walk' in step) {
+    const walked = await host.store.walk(group, generation, step.walk)
+    return () => state.completeScan(step.ticket, walked)
+  }
+  const rows = await host.store.getMany(group, generation, step.rows)
+  return () => state.completeRead(step.ticket, rows)
+}
+
+function fail({ replica, callbacks }: RunningRead, error: unknown): void {
+  callbacks.refused('REPLICA_STOPPED')
+  replica.failed(asError(error))
 }

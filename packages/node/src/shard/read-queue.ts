@@ -4,6 +4,7 @@ import type { ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
 
 interface RoundReads {
+  readonly tag: number
   readonly round: number
   readonly reads: readonly ReadRequest[]
   /** The read index, or null until the round is confirmed. */
@@ -16,7 +17,8 @@ interface RoundReads {
  */
 export class ReadQueue {
   #arrived: ReadRequest[] = []
-  readonly #waiting = new Map<number, RoundReads>()
+  /** Oldest first. The Raft core confirms reads in this order, with read indexes that never decrease. */
+  readonly #waiting: RoundReads[] = []
   #tag = 0
   #count = 0
 
@@ -36,7 +38,7 @@ export class ReadQueue {
   begin(round: number): { readonly tag: number; readonly count: number } | null {
     if (this.#arrived.length === 0) return null
     this.#tag += 1
-    this.#waiting.set(this.#tag, { round, reads: this.#arrived, index: null })
+    this.#waiting.push({ tag: this.#tag, round, reads: this.#arrived, index: null })
     const count = this.#arrived.length
     this.#arrived = []
     return { tag: this.#tag, count }
@@ -44,7 +46,7 @@ export class ReadQueue {
 
   /** Records that the tag's round confirmed leadership. Returns the round and the number of reads that stop waiting for it. */
   confirmed(tag: number, index: number): { readonly round: number; readonly count: number } | null {
-    const waiting = this.#waiting.get(tag)
+    const waiting = this.#waiting[this.#positionOf(tag)]
     if (waiting === undefined || waiting.index !== null) return null
     waiting.index = index
     return { round: waiting.round, count: waiting.reads.length }
@@ -53,10 +55,10 @@ export class ReadQueue {
   /** Removes and returns the reads whose read index has been applied. */
   ready(appliedIndex: number): ReadRequest[] {
     const ready: ReadRequest[] = []
-    for (const [tag, waiting] of this.#waiting) {
-      if (waiting.index === null || waiting.index > appliedIndex) continue
-      this.#waiting.delete(tag)
-      ready.push(...waiting.reads)
+    for (let waiting = this.#waiting[0]; waiting !== undefined; waiting = this.#waiting[0]) {
+      if (waiting.index === null || waiting.index > appliedIndex) break
+      this.#waiting.shift()
+      for (const read of waiting.reads) ready.push(read)
     }
     this.#count -= ready.length
     return ready
@@ -67,9 +69,10 @@ export class ReadQueue {
    * round was already confirmed.
    */
   dropped(tag: number, code: Rejection): { readonly round: number; readonly count: number } | null {
-    const waiting = this.#waiting.get(tag)
+    const position = this.#positionOf(tag)
+    const waiting = this.#waiting[position]
     if (waiting === undefined) return null
-    this.#waiting.delete(tag)
+    this.#waiting.splice(position, 1)
     this.#count -= waiting.reads.length
     for (const read of waiting.reads) read.refused(code)
     return waiting.index === null ? { round: waiting.round, count: waiting.reads.length } : null
@@ -87,11 +90,18 @@ export class ReadQueue {
   refuseAll(code: Rejection): { readonly round: number; readonly count: number }[] {
     this.refuseArrived(code)
     const released: { readonly round: number; readonly count: number }[] = []
-    for (const tag of this.#waiting.keys()) {
+    for (const tag of this.#waiting.map((waiting) => waiting.tag)) {
       const round = this.dropped(tag, code)
       if (round !== null) released.push(round)
     }
     return released
+  }
+
+  /** Returns the length of the queue if it does not have the tag. */
+  #positionOf(tag: number): number {
+    let position = 0
+    while (position < this.#waiting.length && this.#waiting[position]?.tag !== tag) position += 1
+    return position
   }
 }
 

@@ -121,6 +121,10 @@ export class Shard implements ReplicaBehaviour {
     return this.replica.state
   }
 
+  get isLeader(): boolean {
+    return this.replica.isLeader
+  }
+
   /** The leader's current reading of the log clock (L), or null if this replica is not the leader. */
   get leaderTime(): number | null {
     return this.replica.isLeader ? this.replica.leaderTime() : null
@@ -200,7 +204,7 @@ export class Shard implements ReplicaBehaviour {
     return this.#programs.holdsProposals
   }
 
-  /** Answers a linearizable read exactly once, after leadership is confirmed by a heartbeat round that started after this call. */
+  /** Answers a linearizable read exactly once, after leadership is confirmed by a read round that started after this call. */
   read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
     const admitted = this.#admit(read, nearRequester)
     if (admitted !== null) this.#waitForRound(admitted)
@@ -220,6 +224,7 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
     readStale(this.#host, replica, { read, maxAge: how.maxAge }, () => {
       if (!replica.isLeader) return read.refused('TOO_OLD')
+      this.#host.quiet.requestHeartbeats()
       this.read({ ...read, answers: (answers) => read.answers(answers, 0) })
     })
   }
@@ -234,7 +239,10 @@ export class Shard implements ReplicaBehaviour {
     const hasLease = replica.isLeader && holdsLease(this.#host, replica)
     const read = this.#admit(given, nearRequester)
     if (read === null) return
-    if (!hasLease) return this.#waitForRound(read)
+    if (!hasLease) {
+      this.#host.quiet.requestHeartbeats()
+      return this.#waitForRound(read)
+    }
     const { commitIndex } = replica.raft
     // Fix the read's time now, because the lease proves nothing about a later time, when another node may lead. The lease only has to be
     // valid on arrival.
@@ -385,12 +393,13 @@ export class Shard implements ReplicaBehaviour {
     const round = this.#host.rounds.next
     const started = this.#reads.begin(round)
     if (started === null) return
-    this.#host.rounds.wait(round, started.count)
+    this.#host.rounds.wait(started.count)
     this.replica.step({ type: 'read', round, tag: started.tag })
   }
 
   #evaluate(): void {
     if (this.replica.condition !== 'live') return
+    if (this.#reads.count + this.#ticks.count + this.#leases.count === 0) return
     const ticked = this.#ticks.ready(this.state.clock)
     // Any remaining reads arrived after the tick entry was stamped, so they need another tick.
     if (this.#ticks.count > 0) this.#proposeTick()

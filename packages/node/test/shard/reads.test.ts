@@ -67,10 +67,10 @@ describe('read rounds', () => {
 
   it('a new read round is due only when no round with waiting reads is in flight', () => {
     const rounds = new ReadRounds(() => {})
-    rounds.wait(rounds.next, 2)
+    rounds.wait(2)
     expect(rounds.due).toBe(true)
     const first = rounds.begin()
-    rounds.wait(rounds.next, 1)
+    rounds.wait(1)
     expect(rounds.due).toBe(false)
     rounds.ended(first, 1)
     expect(rounds.due).toBe(false)

@@ -37,6 +37,7 @@ class World {
   readonly evaluated: { readonly t: number; readonly appliedIndex: number }[] = []
   /** How many rounds were asked for. */
   rounds = 0
+  wantsHeartbeats = false
   readonly shard: Shard = shardOf(this)
 
   evaluate(t: number): ReadStep {
@@ -85,6 +86,7 @@ function shardOf(world: World): Shard {
     now: () => world.now,
     quiet: {
       leaseVoidedAt: () => world.voidedAt,
+      requestHeartbeats: () => (world.wantsHeartbeats = true),
       staleAge: () => world.age,
       hasCaughtUp: () => world.hasCaughtUp,
     },
@@ -153,7 +155,7 @@ describe('a lease read', () => {
     change(world)
     expect(lease(world).heard).toEqual([])
     expect(world.evaluated).toEqual([])
-    expect(world.rounds).toBe(1)
+    expect([world.rounds, world.wantsHeartbeats]).toEqual([1, true])
   })
 
   it("a lease read first processes a quiesced leader's pending confirmations, and is refused if they depose it", () => {
@@ -297,7 +299,7 @@ describe('a stale read', () => {
   it('a stale read that the leader would have to refuse becomes a linearizable read', () => {
     const world = new World()
     expect(stale(world, 1).heard).toEqual([])
-    expect(world.rounds).toBe(1)
+    expect([world.rounds, world.wantsHeartbeats]).toEqual([1, true])
     world.hasCaughtUp = false
     expect(stale(world, null).heard).toEqual([])
     expect(world.rounds).toBe(2)

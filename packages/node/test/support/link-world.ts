@@ -147,6 +147,7 @@ export class LinkWorld {
     }
     return new PeerAcceptor(deps, {
       received: (_caller, frame) => this.received.push(frame),
+      confirms: () => false,
       arrived: (caller) => this.arrived.push(caller),
       left: (caller) => this.left.push(caller),
     })

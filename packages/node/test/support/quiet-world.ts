@@ -147,6 +147,7 @@ export interface Fault {
     | 'pause'
     | 'propose'
     | 'read'
+    | 'readRound'
     | 'transfer'
     | 'reconnect'
     | 'change'
@@ -168,7 +169,11 @@ export class QuietWorld {
   steps = 0
   /** Ages that were reported to stale reads, each checked against what was committed. */
   readonly ages: number[] = []
+  /** The reads that the answer to a `readRound` confirmed. */
+  readRoundReads = 0
   now = 0
+  /** The highest index that was committed anywhere when a read arrived, by tag. */
+  readonly #readIndexMin = new Map<number, number>()
   #loss: number
   #tags = 0
   readonly #events: Event[] = []
@@ -241,6 +246,9 @@ export class QuietWorld {
     const { commitIndex } = effects
     if (commitIndex !== null && commitIndex > (commits.at(-1)?.index ?? 0))
       commits.push({ at: this.now, index: commitIndex })
+    for (const { tag, index } of effects.reads)
+      if (index < (this.#readIndexMin.get(tag) ?? 0))
+        throw new Error(`${this.now}: ${replica.incarnation} reads at ${index}, after a later commit`)
     const { persist, appended: _, send, sendAfterPersist, ...rest } = effects
     const seen = [persist?.hardState, send, sendAfterPersist, rest]
     const silent = JSON.stringify(seen) === JSON.stringify([persist?.hardState, [], [], nothing])
@@ -289,8 +297,10 @@ export class QuietWorld {
       case 'propose':
         return replica.step({ type: 'propose', bytes: 1 })
       case 'read':
-        replica.step({ type: 'read', round: node.round + 1, tag: (this.#tags += 1) })
-        return this.#beat(id)
+      case 'readRound':
+        this.#readIndexMin.set((this.#tags += 1), this.#commits.get(group)?.at(-1)?.index ?? 0)
+        replica.step({ type: 'read', round: node.round + 1, tag: this.#tags })
+        return kind === 'read' ? this.#beat(id) : this.#readRound(node, replica)
       case 'transfer':
         return replica.step({ type: 'transferLeadership', to: replicaAt(group, other) })
       case 'reconnect':
@@ -351,6 +361,35 @@ export class QuietWorld {
         this.#heard(id, to, heartbeat),
       )
     }
+  }
+
+  /** Asks both peers whenever the led set allows it, even if it is outdated, because that must be safe too. */
+  #readRound(node: TestNode, { raft }: TestReplica): void {
+    const round = (node.round += 1)
+    for (const peer of this.nodes) {
+      const setNumber = node.quiet?.heartbeats.confirmedSetOf(dirOf(peer.id)) ?? null
+      if (setNumber === null) continue
+      this.#deliver(node.id, peer.id, `round ${node.id} ${peer.id} ${round}`, () => {
+        const confirms = peer.quiet?.receiver.confirms(dirOf(node.id), 1, setNumber) === true
+        this.#deliver(peer.id, node.id, `round answer ${peer.id} ${node.id} ${round}`, () => {
+          const [waiting, sentAt] = [raft.readsWaiting, this.#leaseStart(node, raft)]
+          node.quiet?.readRoundAnswered(dirOf(peer.id), {
+            type: 'readRoundAnswer',
+            round,
+            setNumber,
+            confirms,
+          })
+          this.readRoundReads += waiting - raft.readsWaiting
+          if (this.#leaseStart(node, raft) !== sentAt)
+            throw new Error(`${this.now}: a read round renewed a lease`)
+        })
+      })
+    }
+  }
+
+  #leaseStart(node: TestNode, raft: Raft): number | null {
+    for (const replica of node.replicas.values()) replica.catchUp()
+    return raft.confirmedSentAt(this.now)
   }
 
   #heard(from: number, to: number, heartbeat: PairHeartbeat): void {

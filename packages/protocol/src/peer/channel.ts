@@ -12,7 +12,7 @@ export function channelOf({ message }: GroupMessage): Channel {
   return message.type === 'appendRequest' ? 'append' : 'control'
 }
 
-/** Returns whether a frame may arrive on this channel of an established link. Handshake frames and `progress` are never allowed. */
+/** Returns whether a frame may arrive on this channel of an established link. Frames of the handshake and of the accepting side never may. */
 export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean {
   switch (frame.type) {
     case 'probe':
@@ -25,6 +25,7 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
       return channel === 'bulk'
     case 'heartbeat':
     case 'heartbeatAnswer':
+    case 'readRound':
     case 'map':
     case 'join':
     case 'snapshotAnswer':
@@ -49,6 +50,7 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'welcome':
     case 'unwelcome':
     case 'progress':
+    case 'readRoundAnswer':
       return false
     default:
       return unreachable(frame)

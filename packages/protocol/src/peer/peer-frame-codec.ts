@@ -36,6 +36,7 @@ import {
 } from './slot-request-codec.ts'
 import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
 import { decodeProbe, decodeProgress, encodeProbe, encodeProgress } from './progress-codec.ts'
+import { decodeReadRound, encodeReadRound } from './read-round-codec.ts'
 import {
   decodeSnapshotAnswer,
   decodeSnapshotChunk,
@@ -79,6 +80,9 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return checkedFrame(encodeHeartbeat(frame))
     case 'heartbeatAnswer':
       return checkedFrame(encodeHeartbeatAnswer(frame))
+    case 'readRound':
+    case 'readRoundAnswer':
+      return encodeReadRound(frame)
     case 'map':
       return checkedFrame(packFrame(peerFrameTypes.map, [encodeShardMap(frame.map)]))
     case 'join':
@@ -141,6 +145,9 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeHeartbeat(bytes)
     case peerFrameTypes.heartbeatAnswer:
       return decodeHeartbeatAnswer(bytes)
+    case peerFrameTypes.readRound:
+    case peerFrameTypes.readRoundAnswer:
+      return decodeReadRound(bytes)
     case peerFrameTypes.map:
       return { type: 'map', map: decodeShardMap(new FieldReader(unpackFrame(bytes), 1).view()) }
     case peerFrameTypes.join:
@@ -186,10 +193,8 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
 }
 
 function encodeMessages(messages: readonly GroupMessage[]): Uint8Array {
-  const capacity = messages.reduce(
-    (sum, message) => sum + groupMessageBytesMax(message),
-    MESSAGES_HEADER_BYTES,
-  )
+  let capacity = MESSAGES_HEADER_BYTES
+  for (const message of messages) capacity += groupMessageBytesMax(message)
   const writer = new ByteWriter(capacity)
   writer.u8(peerFrameTypes.messages, 'frame type')
   writer.u32(messages.length, 'messages')

@@ -16,6 +16,8 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   welcome: [],
   unwelcome: [],
   progress: [],
+  readRound: ['control'],
+  readRoundAnswer: [],
   probe: ['control', 'append', 'bulk'],
   messages: ['control', 'append'],
   heartbeat: ['control'],

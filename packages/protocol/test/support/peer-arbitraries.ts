@@ -172,6 +172,13 @@ const rarePeerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
     message,
   }),
   fc.record({ type: fc.constant('probe' as const), sent: natural }),
+  fc.record({ type: fc.constant('readRound' as const), round: positive, setNumber: natural }),
+  fc.record({
+    type: fc.constant('readRoundAnswer' as const),
+    round: positive,
+    setNumber: natural,
+    confirms: fc.boolean(),
+  }),
   fc.tuple(natural, natural).map(([one, other]) => ({
     type: 'progress' as const,
     received: Math.max(one, other),

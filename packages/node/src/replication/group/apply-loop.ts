@@ -13,6 +13,9 @@ import type { ReplicaHost } from './host.ts'
  */
 export const APPLY_BYTES_PER_TURN = 1_048_576
 
+/** Far below the backlog at which a replica counts as behind, so that it can take over at any time. */
+export const LAZY_ENTRIES_MAX: number = fixed.applyEntriesPerTurn / 4
+
 export interface ApplyTarget {
   readonly group: number
   state(): ReplicatedState
@@ -65,6 +68,13 @@ export class ApplyLoop {
     if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
     this.#due = true
     this.#host.turn.at('apply', this.#runAgain)
+  }
+
+  /** Like `advance`, but leaves a short backlog for a later `advance` or `flush`. The caller must make sure that one follows. */
+  advanceLazily(commitIndex: number): void {
+    if (commitIndex - this.#target.state().appliedIndex > LAZY_ENTRIES_MAX) return this.advance(commitIndex)
+    if (commitIndex > this.#commitIndex) this.#commitIndex = commitIndex
+    this.#due = true
   }
 
   /**

@@ -82,7 +82,7 @@ export interface ReplicaHost {
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<
     Quiescence<NodeReplica>,
-    'missed' | 'stepped' | 'leaseVoidedAt' | 'hasCaughtUp' | 'staleAge'
+    'missed' | 'stepped' | 'leaseVoidedAt' | 'hasCaughtUp' | 'staleAge' | 'requestHeartbeats'
   >
   readonly memory: Pick<
     MemoryBudget,

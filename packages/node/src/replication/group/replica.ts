@@ -366,7 +366,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     for (const tag of effects.readsDropped) this.behaviour?.readsDropped(tag)
     for (const read of effects.reads) this.behaviour?.readsConfirmed(read.tag, read.index)
     if (effects.commitIndex === null || this.condition !== 'live') return
-    this.apply.advance(effects.commitIndex)
+    if (isSmallAppend(written) && !this.isLeader) this.apply.advanceLazily(effects.commitIndex)
+    else this.apply.advance(effects.commitIndex)
     if (this.proposals.queued) this.#host.turn.at('propose', this.proposeQueued)
   }
 
@@ -448,6 +449,14 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.behaviour?.appliedUpTo(this.state.appliedIndex)
   }
 }
+
+/**
+ * A follower applies small entries in batches, at the latest on the node's next tick, because a process that wakes up for each of them runs
+ * with cold CPU caches. Large entries are applied at once, while they are still in the log's cache.
+ */
+const isSmallAppend = (written: readonly LogEntry[]): boolean =>
+  written.length === 1 && (written[0]?.payload.length ?? 0) <= SMALL_ENTRY_BYTES
+const SMALL_ENTRY_BYTES = 4_096
 
 /** Invariant violations that affect only this replica's own log. Any other violation is a bug and halts the node. */
 const quarantineCodes = new Set(['LOST_ACKNOWLEDGED', 'COMMITTED_CONFLICT'])

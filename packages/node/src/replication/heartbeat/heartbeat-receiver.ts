@@ -127,6 +127,17 @@ export class HeartbeatReceiver {
     return answer(sender.setNumber, this.#applyHeartbeat(sender, heartbeat.commits))
   }
 
+  /** Returns true if a heartbeat with this set of led groups would be answered without exceptions now. Changes nothing. */
+  confirms(peer: DirId, boot: number, setNumber: number): boolean {
+    const sender = this.#senders.get(peer)
+    if (sender === undefined || sender.boot !== boot || sender.setNumber !== setNumber) return false
+    for (const following of sender.unquiesced) {
+      const replica = this.#addressedReplica(following)
+      if (replica === null || !isInTerm(replica, following.led.term)) return false
+    }
+    return true
+  }
+
   /** Called when the peer disconnects or restarts. Notifies the replicas of all groups that it led that their leader may be down. */
   lost(peer: DirId): void {
     const sender = this.#senders.get(peer)
@@ -241,9 +252,8 @@ export class HeartbeatReceiver {
    */
   #step(following: FollowedGroup): boolean {
     const { led, from, commitIndex } = following
-    const replica = this.#deps.replicaOf(led.group)
-    if (replica === undefined || replica.incarnation !== led.receiver || isMuted(replica)) return false
-    if (!this.#deps.hosts(from.peer, led.group, led.leader)) return false
+    const replica = this.#addressedReplica(following)
+    if (replica === null) return false
     const { installing, raft } = replica
     const fault = validateLedGroup(raft, led.leader, led.term, commitIndex)
     if (fault !== null) throw new PeerFault(fault)
@@ -254,7 +264,7 @@ export class HeartbeatReceiver {
       commitIndex: installing ? 0 : commitIndex,
     })
     // The step may have quarantined the replica, which must then confirm nothing.
-    if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isMuted(replica)) return false
+    if (!isInTerm(replica, led.term) || isMuted(replica)) return false
     if (raft.role === 'follower' && raft.leader === led.leader && !installing) {
       following.stepped = from.receivedSequence
       from.unquiesced.delete(following)
@@ -262,6 +272,13 @@ export class HeartbeatReceiver {
       this.#noteCommit(following)
     }
     return true
+  }
+
+  /** Returns null if this node does not run the replica that the leader addresses, or if the leader is not on the sending node. */
+  #addressedReplica({ led, from }: FollowedGroup): QuiescibleReplica | null {
+    const replica = this.#deps.replicaOf(led.group)
+    if (replica === undefined || replica.incarnation !== led.receiver || isMuted(replica)) return null
+    return this.#deps.hosts(from.peer, led.group, led.leader) ? replica : null
   }
 
   /** Call only when the replica follows this leader, because another leader's commit index may come from an earlier term. */
@@ -328,6 +345,9 @@ const newSenderState = (peer: DirId, boot: number): SenderState => ({
 /** True if the replica is quarantined or removed. Such a replica sends nothing, not even a heartbeat confirmation. */
 const isMuted = ({ condition }: QuiescibleReplica): boolean =>
   condition === 'condemned' || condition === 'removed'
+
+const isInTerm = ({ raft }: QuiescibleReplica, term: number): boolean =>
+  raft.currentTerm === term && raft.durableTerm === term
 
 const sameLed = (left: LedGroup, right: LedGroup): boolean =>
   left.term === right.term && left.leader === right.leader && left.receiver === right.receiver

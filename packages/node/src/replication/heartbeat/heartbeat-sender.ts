@@ -172,6 +172,18 @@ export class HeartbeatSender {
     }
   }
 
+  /** Returns the number of the current led set if the peer has acknowledged it and confirms all its groups, otherwise null. */
+  confirmedSetOf(peer: DirId): number | null {
+    const pair = this.#pairs.get(peer)
+    if (pair === undefined || pair.setChanged || pair.unquiesced.size > 0) return null
+    return pair.confirmedSet === pair.setNumber ? pair.setNumber : null
+  }
+
+  /** Returns the group's records in the peer's current led set. */
+  recordsOf(peer: DirId, group: GroupId): readonly LedRecord[] {
+    return this.#pairs.get(peer)?.byGroup.get(group) ?? []
+  }
+
   /** Returns the `setNumber` that the given heartbeat carried, or null if the heartbeat is no longer tracked. */
   setNumberOf(peer: DirId, sequence: number): number | null {
     return this.#pairs.get(peer)?.sent.get(sequence)?.setNumber ?? null

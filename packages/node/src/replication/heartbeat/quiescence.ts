@@ -1,5 +1,5 @@
 // Eliminates the cost of idle groups, by deciding whether a heartbeat, answer or tick steps a replica immediately or is deferred.
-import type { DirId, GroupId } from '@quorate/protocol'
+import type { DirId, GroupId, ReadRoundAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import { ReplicaTicks, type Tickable } from './replica-ticks.ts'
 import type { ClockMonitor } from './clock-monitor.ts'
@@ -44,6 +44,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   readonly #ticks: ReplicaTicks<Replica>
   /** Leaders with reads waiting for a quorum confirmation. */
   readonly #reading = new Set<Replica>()
+  #needsHeartbeats = true
 
   constructor(deps: QuiescenceDeps<Replica>) {
     this.#deps = deps
@@ -98,12 +99,14 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   /** Called when the group's replica is created or removed, or its role, term, leader or condition changes. */
   changed(group: GroupId): void {
     this.#deps.idleness.recordActivity()
+    this.#needsHeartbeats = true
     this.receiver.changed(group)
     this.#led.markDirty(group)
   }
 
   /** Called when the shard map or the set of local replicas changes. */
   mapChanged(): void {
+    this.#needsHeartbeats = true
     for (const { replica } of this.#deps.replicas.all()) {
       this.#led.markDirty(replica.group)
       this.#ticks.startTicking(replica)
@@ -116,9 +119,20 @@ export class Quiescence<Replica extends HeartbeatReplica> {
    */
   prepareHeartbeat(): { readonly confirmedAge: number; readonly isIdle: boolean } {
     const { now, clocks } = this.#deps
+    this.#needsHeartbeats = false
     this.#led.refresh()
     const confirmedAge = clocks.trustedAge(this.#led.confirmedAge(now())) ?? AGE_UNKNOWN
     return { confirmedAge, isIdle: this.isIdle }
+  }
+
+  /** True if the next read round must use heartbeats, because the led groups may have changed or `requestHeartbeats` was called. */
+  get needsHeartbeats(): boolean {
+    return this.#needsHeartbeats
+  }
+
+  /** Called when a lease or the age of a stale read has run out, because only heartbeats renew them. */
+  requestHeartbeats(): void {
+    this.#needsHeartbeats = true
   }
 
   /** The voter configurations of the groups that this node leads. Returns the same array until they change. */
@@ -135,10 +149,28 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   confirmed(): void {
     for (const replica of this.#reading) {
       replica.catchUp()
-      // Also drop a replica that is no longer hosted, because it receives no more answers.
-      if (replica.raft.readsWaiting === 0 || this.#replicaOf(replica.group) !== replica)
-        this.#reading.delete(replica)
+      this.#stopReadingIfDone(replica)
     }
+  }
+
+  /**
+   * Steps the leaders that have reads waiting with the answer to a `readRound`. Returns false if it confirms nothing. The peer has not reset
+   * its election timers, so the confirmation carries no send time from which a lease could be measured (rule 7).
+   */
+  readRoundAnswered(peer: DirId, { round, setNumber, confirms }: ReadRoundAnswer): boolean {
+    if (!confirms || this.heartbeats.confirmedSetOf(peer) !== setNumber) return false
+    for (const replica of this.#reading) {
+      for (const { led } of this.heartbeats.recordsOf(peer, replica.group))
+        replica.step({ type: 'confirmed', from: led.receiver, term: led.term, round, sentAt: -Infinity })
+      this.#stopReadingIfDone(replica)
+    }
+    return true
+  }
+
+  /** Also drops a replica that is no longer hosted, because it receives no more answers. */
+  #stopReadingIfDone(replica: Replica): void {
+    if (replica.raft.readsWaiting === 0 || this.#replicaOf(replica.group) !== replica)
+      this.#reading.delete(replica)
   }
 
   /** Returns the monotonic time in ms of the last process stall or clock drift. Heartbeats sent up to that time grant no lease. */

@@ -1,17 +1,17 @@
-// Counts the heartbeat rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
+// Counts the read rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
 // rounds").
 
 /** Round numbers increase for as long as the process runs, and are never reused. */
 export class ReadRounds {
   #next = 1
-  /** Number of reads not yet confirmed, by the round that they wait for. */
-  readonly #waiting = new Map<number, number>()
-  #inFlight: number | null = null
-  /** Requests a heartbeat at the end of this turn, if a round is due by then. */
-  readonly #requestHeartbeat: () => void
+  /** The number of unconfirmed reads that wait for the next round, and for the round in flight. Older rounds delay no other round. */
+  #waitingForNext = 0
+  #waitingInFlight = 0
+  /** Begins a round at the end of this turn, if one is due by then. */
+  readonly #requestRound: () => void
 
-  constructor(requestHeartbeat: () => void) {
-    this.#requestHeartbeat = requestHeartbeat
+  constructor(requestRound: () => void) {
+    this.#requestRound = requestRound
   }
 
   /** The first round that can confirm a read that arrives now. */
@@ -19,26 +19,26 @@ export class ReadRounds {
     return this.#next
   }
 
-  wait(round: number, count: number): void {
-    this.#waiting.set(round, (this.#waiting.get(round) ?? 0) + count)
-    this.#requestHeartbeat()
+  /** Adds reads that wait for the round `next`. */
+  wait(count: number): void {
+    this.#waitingForNext += count
+    this.#requestRound()
   }
 
   ended(round: number, count: number): void {
-    const left = (this.#waiting.get(round) ?? 0) - count
-    if (left > 0) this.#waiting.set(round, left)
-    else this.#waiting.delete(round)
-    if (this.due) this.#requestHeartbeat()
+    if (round === this.#next) this.#waitingForNext -= count
+    else if (round === this.#next - 1) this.#waitingInFlight -= count
+    if (this.due) this.#requestRound()
   }
 
   /** True if a new round should start: reads are waiting for the next round, and none are waiting for a round in flight. */
   get due(): boolean {
-    return this.awaited === null && this.#waiting.has(this.#next)
+    return this.#waitingInFlight <= 0 && this.#waitingForNext > 0
   }
 
   /** The round in flight, if reads wait for it. */
   get awaited(): number | null {
-    return this.#inFlight !== null && this.#waiting.has(this.#inFlight) ? this.#inFlight : null
+    return this.#waitingInFlight > 0 ? this.#next - 1 : null
   }
 
   /**
@@ -46,14 +46,14 @@ export class ReadRounds {
    * was not contacted or is down.
    */
   completeRound(): void {
-    this.#inFlight = null
+    this.#waitingInFlight = 0
   }
 
-  /** Starts a round, and returns its number for the heartbeat that is about to be sent. */
+  /** Starts a round, and returns its number for the frames that are about to be sent. */
   begin(): number {
-    const round = this.#next
+    this.#waitingInFlight = this.#waitingForNext
+    this.#waitingForNext = 0
     this.#next += 1
-    this.#inFlight = round
-    return round
+    return this.#next - 1
   }
 }

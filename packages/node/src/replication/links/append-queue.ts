@@ -57,21 +57,6 @@ export class AppendQueue {
     if (waiting.messages.length > 0) this.#enter(group, waiting.messages, waiting.bytes)
   }
 
-  /** Removes and returns all messages, in round-robin order. */
-  takeAll(): GroupMessage[] {
-    const all: GroupMessage[] = []
-    for (let before = -1, turn = 0; all.length > before; turn += 1) {
-      before = all.length
-      for (const { messages } of this.#groups.values()) {
-        const message = messages[turn]
-        if (message !== undefined) all.push(message)
-      }
-    }
-    this.#groups.clear()
-    this.#bytes = 0
-    return all
-  }
-
   clear(): void {
     this.#groups.clear()
     this.#starved.clear()

@@ -7,6 +7,7 @@ import {
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
+  type ReadRound,
   isAllowedOnChannel,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
@@ -17,6 +18,9 @@ export const PROGRESS_MS = 200
 /** A progress report is also sent whenever another 4 MiB of the caller's appends have been synced. */
 const PROGRESS_DONE_BYTES = 4_194_304
 
+/** Appends are marked as done in steps of this size, which is a small part of the credit. */
+const DONE_STEP_BYTES = 65_536
+
 /** The sender of a frame, identified by its data directory and boot number. */
 export interface InboundPeer {
   readonly hello: PeerHello
@@ -24,6 +28,8 @@ export interface InboundPeer {
 
 export interface InboundLinkDeps {
   readonly received: (frame: PeerFrame) => void
+  /** Returns true if this node follows every group in the caller's led set with this number. */
+  readonly confirms: (setNumber: number) => boolean
   /** Monotonic time in ms. */
   readonly now: () => number
   /** Resolves once everything written to the log so far is synced. Rejects if the node stops first. */
@@ -88,8 +94,9 @@ export class InboundLink {
     )
       return this.refuse('BAD_FRAME', 'received more appends than the flow control credit allows')
     this.#arrived(channel, inbound, length)
+    if (frame.type === 'readRound') return this.#answerReadRound(inbound, frame)
     this.#deps.received(frame)
-    if (channel === 'append') this.#awaitSync(inbound)
+    if (inbound.received - inbound.done >= DONE_STEP_BYTES) this.#awaitSync(inbound)
     // Report progress without waiting for a probe, which may be queued behind the caller's earlier frames. Two frames need no report:
     // - an idle heartbeat, which gets its own answer
     // - a `load` frame, which is followed by a heartbeat
@@ -130,12 +137,18 @@ export class InboundLink {
     for (const { connection } of this.#inbound.values()) connection.close()
   }
 
+  /** Answers at once and on the same connection, because reads are waiting and the answer depends on no other work of this turn. */
+  #answerReadRound({ connection }: InboundChannel, { round, setNumber }: ReadRound): void {
+    const confirms = this.#deps.confirms(setNumber)
+    connection.send(encodePeerFrame({ type: 'readRoundAnswer', round, setNumber, confirms }))
+  }
+
   #probe(channel: Channel, inbound: InboundChannel, sent: number, length: number): void {
     // If the counts differ, the network lost frames, and the caller's count is the right one.
     if (sent - inbound.received > limits.appendCreditBytes || sent > SENT_MAX)
       return this.refuse('BAD_FRAME', 'the probe reports far more bytes sent than were received')
     this.#arrived(channel, inbound, Math.max(sent - inbound.received, 0) + length)
-    if (channel === 'append') this.#awaitSync(inbound)
+    if (inbound.received > inbound.done) this.#awaitSync(inbound)
     this.#sendProgress(inbound)
   }
 
@@ -156,7 +169,7 @@ export class InboundLink {
       () => {
         this.#syncing = false
         append.done = upTo
-        if (append.received > upTo) this.#awaitSync(append)
+        if (append.received - upTo >= DONE_STEP_BYTES) this.#awaitSync(append)
         if (append.done - append.reportedDone >= PROGRESS_DONE_BYTES) this.#sendProgress(append)
       },
       // The node is stopping, so no progress report is needed.

@@ -7,6 +7,7 @@ import {
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
+  type ReadRoundAnswer,
   type ShardMap,
 } from '@quorate/protocol'
 import type { Connection, Network } from '@quorate/runtime'
@@ -33,6 +34,7 @@ export interface OutboundChannelDeps {
   readonly refused: (code: PeerRefusal, message: string) => void
   /** Called when the peer reports that it has received or processed more bytes. */
   readonly progressed: () => void
+  readonly readRoundAnswered?: (answer: ReadRoundAnswer) => void
   /** Called when either side closes the connection, or when the peer violates the protocol. */
   readonly broken: (reason: string) => void
 }
@@ -144,7 +146,8 @@ export class OutboundChannel {
     } catch {
       return this.#break('the reply could not be decoded')
     }
-    if (frame.type === 'unwelcome') {
+    if (frame.type === 'readRoundAnswer') this.#deps.readRoundAnswered?.(frame)
+    else if (frame.type === 'unwelcome') {
       this.#deps.refused(frame.code, frame.message)
       this.#break(`refused: ${frame.code}`)
     } else if (frame.type === 'progress') this.#progress(frame)

@@ -52,6 +52,8 @@ export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 
 export interface AcceptorListener {
   /** Called for each frame from a caller that has completed the handshake. */
   received(from: InboundPeer, frame: PeerFrame): void
+  /** Returns true if this node follows every group in the caller's led set with this number. */
+  confirms(caller: InboundPeer, setNumber: number): boolean
   arrived(caller: InboundPeer): void
   /** Called when the caller's link has closed and no newer link replaced it. */
   left(caller: InboundPeer): void
@@ -246,6 +248,7 @@ export class PeerAcceptor {
     if (hello.boot > known.boot) this.#leave(known)
     const link = new InboundLink(hello, {
       received: (frame) => this.#listener.received(link.caller, frame),
+      confirms: (setNumber) => this.#listener.confirms(link.caller, setNumber),
       now: this.#deps.now,
       logSynced: () => this.#deps.journal.whenSynced(),
       ended: () => {

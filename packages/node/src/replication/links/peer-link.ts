@@ -10,6 +10,7 @@ import {
   type PeerFrame,
   type PeerHello,
   type PeerRefusal,
+  type ReadRoundAnswer,
   isAllowedOnChannel,
 } from '@quorate/protocol'
 import type { Network, Random, Timer, Timers } from '@quorate/runtime'
@@ -51,6 +52,7 @@ export interface PeerLinkDeps {
   readonly welcomed: (welcome: Welcome) => void
   /** Called when the peer refuses this node. The link still redials later. */
   readonly refused: (code: PeerRefusal, message: string) => void
+  readonly readRoundAnswered?: (answer: ReadRoundAnswer) => void
   readonly lost: (reason: string) => void
   /** Called when a dial failed. */
   readonly dialFailed?: (reason: string) => void
@@ -72,10 +74,13 @@ export class PeerLink {
   #ticks = 0
   #address = ''
   #closed = false
+  /** The frames and messages of this turn, by connection. `#messages` go to the control connection. */
   readonly #control: PeerFrame[] = []
   readonly #messages: GroupMessage[] = []
-  readonly #appends = new AppendQueue(APPEND_QUEUE_BYTES)
+  readonly #appends: GroupMessage[] = []
   readonly #bulk: PeerFrame[] = []
+  /** The appends of earlier turns that wait for credit. */
+  readonly #waitingAppends = new AppendQueue(APPEND_QUEUE_BYTES)
 
   constructor(deps: PeerLinkDeps) {
     this.#deps = deps
@@ -109,7 +114,7 @@ export class PeerLink {
     if (!this.ready) return
     if (frame.type === 'messages')
       for (const message of frame.messages)
-        if (channelOf(message) === 'append') this.#appends.put(message)
+        if (channelOf(message) === 'append') this.#appends.push(message)
         else this.#messages.push(message)
     else if (isAllowedOnChannel(frame, 'bulk')) this.#bulk.push(frame)
     else this.#control.push(frame)
@@ -155,55 +160,30 @@ export class PeerLink {
   readonly #flush = (): void => {
     if (this.#channelSet?.ready !== true) return
     const { control, append, bulk } = this.#channelSet.connections
-    this.#flushControl(control)
-    this.#flushAppends(append)
-    for (const frame of this.#bulk.splice(0)) if (bulk.bufferedBytes <= BULK_BUFFER_BYTES) bulk.send(frame)
-  }
-
-  /** All control traffic is eventually retried, so it is dropped rather than buffered if the peer is not reading. */
-  #flushControl(control: OutboundChannel): void {
-    const [frames, messages] = [this.#control.splice(0), this.#messages.splice(0)]
-    if (control.bufferedBytes > CONTROL_BUFFER_BYTES) return
-    for (const frame of frames) control.send(frame)
-    let batch: GroupMessage[] = []
-    let bytes = MESSAGES_HEADER_BYTES
-    for (const message of messages) {
-      const size = groupMessageBytesMax(message)
-      if (batch.length > 0 && bytes + size > limits.frameBytes) {
-        control.send({ type: 'messages', messages: batch })
-        batch = []
-        bytes = MESSAGES_HEADER_BYTES
-      }
-      batch.push(message)
-      bytes += size
-    }
-    if (batch.length > 0) control.send({ type: 'messages', messages: batch })
+    if (this.#control.length > 0) sendFrames(control, this.#control.splice(0), CONTROL_BUFFER_BYTES)
+    if (this.#messages.length > 0)
+      sendFrames(control, inFrames(this.#messages.splice(0)), CONTROL_BUFFER_BYTES)
+    if (this.#appends.length > 0 || this.#waitingAppends.bytes > 0) this.#flushAppends(append)
+    if (this.#bulk.length > 0) sendFrames(bulk, this.#bulk.splice(0), BULK_BUFFER_BYTES)
   }
 
   /** Sends as many appends as the receiver's credit allows. The rest waits for more credit. */
   #flushAppends(append: OutboundChannel): void {
-    const allBytes = MESSAGES_HEADER_BYTES + this.#appends.bytes
-    if (allBytes <= limits.frameBytes && append.unacknowledgedBytes + allBytes <= limits.appendCreditBytes) {
-      const messages = this.#appends.takeAll()
-      if (messages.length > 0) append.send({ type: 'messages', messages })
-      return
+    const waiting = this.#waitingAppends
+    const messages = this.#appends.splice(0)
+    const credit = limits.appendCreditBytes - append.unacknowledgedBytes
+    if (waiting.bytes === 0 && frameBytesOf(messages) <= Math.min(credit, limits.frameBytes))
+      return append.send({ type: 'messages', messages })
+    for (const message of messages) waiting.put(message)
+    const allowed: GroupMessage[] = []
+    let bytes = 0
+    for (let next = waiting.peek(); next !== undefined; next = waiting.peek()) {
+      bytes += frameBytesOf([next])
+      if (bytes > credit) break
+      waiting.take()
+      allowed.push(next)
     }
-    let batch: GroupMessage[] = []
-    let bytes = MESSAGES_HEADER_BYTES
-    for (let next = this.#appends.peek(); next !== undefined; next = this.#appends.peek()) {
-      const size = groupMessageBytesMax(next)
-      if (append.unacknowledgedBytes + bytes + size > limits.appendCreditBytes) break
-      if (batch.length > 0 && bytes + size > limits.frameBytes) {
-        append.send({ type: 'messages', messages: batch })
-        batch = []
-        bytes = MESSAGES_HEADER_BYTES
-        continue
-      }
-      this.#appends.take()
-      batch.push(next)
-      bytes += size
-    }
-    if (batch.length > 0) append.send({ type: 'messages', messages: batch })
+    for (const frame of inFrames(allowed)) append.send(frame)
   }
 
   #dial(): void {
@@ -227,7 +207,11 @@ export class PeerLink {
         refused(code, message)
       },
       progressed: () => {
-        if (this.#appends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
+        if (this.#waitingAppends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
+      },
+      // Until all three connections are welcomed, the responding node may not be the peer.
+      readRoundAnswered: (answer) => {
+        if (channelSet().ready) this.#deps.readRoundAnswered?.(answer)
       },
       broken: (reason) => this.#broken(channelSet(), reason, hello.channel),
     })
@@ -281,7 +265,38 @@ export class PeerLink {
     for (const connection of Object.values(channelSet?.connections ?? {})) connection.close()
     this.#control.length = 0
     this.#messages.length = 0
-    this.#appends.clear()
+    this.#appends.length = 0
+    this.#waitingAppends.clear()
     this.#bulk.length = 0
   }
+}
+
+/** Control and bulk traffic is eventually retried, so it is dropped rather than buffered if the peer is not reading. */
+function sendFrames(channel: OutboundChannel, frames: readonly PeerFrame[], bufferedBytesMax: number): void {
+  for (const frame of frames) if (channel.bufferedBytes <= bufferedBytesMax) channel.send(frame)
+}
+
+/** Returns an upper bound on the size of one frame with these messages. */
+function frameBytesOf(messages: readonly GroupMessage[]): number {
+  let bytes = MESSAGES_HEADER_BYTES
+  for (const message of messages) bytes += groupMessageBytesMax(message)
+  return bytes
+}
+
+/** Packs the messages into as few frames as their order allows. */
+function inFrames(messages: readonly GroupMessage[]): PeerFrame[] {
+  const frames: PeerFrame[] = []
+  let batch: GroupMessage[] = []
+  let bytes = Infinity
+  for (const message of messages) {
+    const size = groupMessageBytesMax(message)
+    if (bytes + size > limits.frameBytes) {
+      batch = []
+      bytes = MESSAGES_HEADER_BYTES
+      frames.push({ type: 'messages', messages: batch })
+    }
+    batch.push(message)
+    bytes += size
+  }
+  return frames
 }

@@ -9,6 +9,7 @@ import {
   type PairHeartbeat,
   type PeerFrame,
   type PeerRefusal,
+  type ReadRoundAnswer,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Tickable } from '../heartbeat/replica-ticks.ts'
@@ -44,7 +45,14 @@ export interface PeerTransportDeps
   readonly rounds: ReadRounds
   readonly quiet: Pick<
     Quiescence<QuiescibleReplica & Tickable>,
-    'receiver' | 'heartbeats' | 'prepareHeartbeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
+    | 'receiver'
+    | 'heartbeats'
+    | 'prepareHeartbeat'
+    | 'confirmed'
+    | 'readRoundAnswered'
+    | 'needsHeartbeats'
+    | 'isIdle'
+    | 'voterConfigs'
   >
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as reported to peers. */
@@ -77,6 +85,7 @@ export class PeerTransport {
         this.#gossip.peerConnected(caller.hello.dirId)
         listener.arrived(caller)
       },
+      confirms: ({ hello }, setNumber) => quiet.receiver.confirms(hello.dirId, hello.boot, setNumber),
       left: (caller) => quiet.receiver.lost(caller.hello.dirId),
       received: (caller, frame) => this.#received(caller, frame),
     })
@@ -173,7 +182,7 @@ export class PeerTransport {
       isLocalIdle && !forReads && [...this.#peers.values()].every(({ link, isIdle }) => isIdle && link.ready)
     let isIdleAnnounced = idle
     for (const [dirId, peer] of this.#peers) {
-      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
+      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(peer))
         continue
       const { answers, answersBoot } = receiver.newest(dirId)
       const { deferredAnswer } = peer
@@ -199,9 +208,12 @@ export class PeerTransport {
     this.#idleSchedule.heartbeatsSent(isIdleAnnounced)
   }
 
-  /** Begins a read round at the end of this turn if reads wait and none is in flight. */
-  readonly sendHeartbeatsIfDue = (): void => {
-    if (this.#deps.rounds.due) this.sendHeartbeats(true)
+  /** Begins a read round if reads wait and none is in flight. Uses heartbeats only if `readRound` frames cannot confirm the reads. */
+  readonly beginReadRoundIfDue = (): void => {
+    const { rounds, quiet } = this.#deps
+    if (!rounds.due || this.#stopped) return
+    if (this.#wasIdle || quiet.needsHeartbeats || !this.#readQuorum.sendReadRounds())
+      this.sendHeartbeats(true)
   }
 
   close(): void {
@@ -214,11 +226,14 @@ export class PeerTransport {
 
   #add(node: MapNode): void {
     const { quiet, listener } = this.#deps
-    const peer = new Peer(node, this.#deps, this.acceptor, ({ mapEpoch }) => {
-      this.#idleSchedule.end()
-      quiet.heartbeats.reconnected(node.dirId)
-      listener.linked(node.dirId, mapEpoch)
-      this.#gossip.peerConnected(node.dirId)
+    const peer: Peer = new Peer(node, this.#deps, this.acceptor, {
+      welcomed: ({ mapEpoch }) => {
+        this.#idleSchedule.end()
+        quiet.heartbeats.reconnected(node.dirId)
+        listener.linked(node.dirId, mapEpoch)
+        this.#gossip.peerConnected(node.dirId)
+      },
+      readRoundAnswered: (answer) => this.#readRoundAnswered(peer, answer),
     })
     this.#peers.set(node.dirId, peer)
     // The member may have connected before it appeared in the map, and from an address other than the map's.
@@ -281,7 +296,17 @@ export class PeerTransport {
     if (!quiet.heartbeats.answered(peer, answer)) return
     quiet.confirmed()
     this.#checkRoundComplete()
-    if (rounds.due) turn.at('read', this.sendHeartbeatsIfDue)
+    if (rounds.due) turn.at('read', this.beginReadRoundIfDue)
+  }
+
+  #readRoundAnswered(peer: Peer, answer: ReadRoundAnswer): void {
+    const { quiet, rounds } = this.#deps
+    if (answer.round <= peer.answeredRound || answer.round > peer.askedRound) return
+    peer.answeredRound = answer.round
+    const isConfirmed = quiet.readRoundAnswered(peer.node.dirId, answer)
+    // Reads remain if this peer did not confirm their group, or if they need a commit or another quorum. Heartbeats find out which.
+    if (rounds.awaited === answer.round && (!isConfirmed || !this.#readQuorum.awaitsAnswers))
+      this.sendHeartbeats()
   }
 
   /** Returns when this node sent the given heartbeat, or -Infinity if unknown. Any answer to it must have been produced after that time. */
@@ -294,8 +319,12 @@ export class PeerTransport {
     const { rounds, quiet } = this.#deps
     const { awaited } = rounds
     if (awaited === null) return
-    for (const [dirId, { link }] of this.#peers)
-      if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
+    for (const [dirId, peer] of this.#peers)
+      if (
+        peer.link.ready &&
+        this.#readQuorum.includes(peer) &&
+        quiet.heartbeats.answeredRound(dirId) < awaited
+      )
         return
     rounds.completeRound()
     // Reads are still waiting because a contacted peer did not confirm their group, so contact all peers.

@@ -1,5 +1,12 @@
 // Another member of the cluster: its addresses, and the link to it.
-import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
+import {
+  type MapNode,
+  type HeartbeatAnswer,
+  PEER_READ_ROUNDS,
+  type PeerHello,
+  type PeerRefusal,
+  type ReadRoundAnswer,
+} from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
@@ -11,6 +18,11 @@ import { uncertifiedName } from './certificate-names.ts'
 export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
   readonly handshake: Pick<PeerHandshake, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
+}
+
+export interface PeerListener {
+  welcomed(welcome: Welcome): void
+  readRoundAnswered(answer: ReadRoundAnswer): void
 }
 
 /** Maximum number of distinct refusals to log until the peer is reached. */
@@ -25,12 +37,15 @@ export class Peer {
   isIdle = false
   /** An answer waiting to be piggybacked on the next heartbeat to the peer. */
   deferredAnswer: HeartbeatAnswer | null = null
+  /** The newest round for which the peer was sent a `readRound`, and the newest that it has answered, which is never higher. */
+  askedRound = 0
+  answeredRound = 0
   readonly #deps: PeerDeps
   readonly #acceptor: PeerAcceptor
   #node: MapNode
   readonly #refusals = new Set<string>()
 
-  constructor(node: MapNode, deps: PeerDeps, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
+  constructor(node: MapNode, deps: PeerDeps, acceptor: PeerAcceptor, listener: PeerListener) {
     const { peerNetwork, timers, random, turn, handshake } = deps
     this.#node = node
     this.#deps = deps
@@ -47,8 +62,9 @@ export class Peer {
         this.#certificateMismatch(certificateNames) ?? this.#identityMismatch(welcome),
       welcomed: (welcome) => {
         this.#welcomed()
-        welcomed(welcome)
+        listener.welcomed(welcome)
       },
+      readRoundAnswered: (answer) => listener.readRoundAnswered(answer),
       refused: (code, message) => this.#refused(code, message),
       dialFailed: (reason) => this.addressBook.failed(this.link.address, reason),
       lost: (reason) => deps.event({ code: 'peer_lost', peer: node.dirId, reason }),
@@ -58,6 +74,12 @@ export class Peer {
   /** The peer's record in the shard map. */
   get node(): MapNode {
     return this.#node
+  }
+
+  /** True if the process at the other end of the link answers `readRound` frames. Releases up to 0.4.0 do not. */
+  get answersReadRounds(): boolean {
+    const hello = this.#acceptor.helloOf(this.#node.dirId)
+    return hello !== undefined && hello.boot === this.link.boot && (hello.features & PEER_READ_ROUNDS) !== 0
   }
 
   /** Called when the map changes. A working link is kept even if the map has a different address. */

@@ -1,4 +1,5 @@
 // Limits a read round to the peers that its quorums need, and falls back to all peers if the answers are slow.
+import assert from 'node:assert/strict'
 import { type DirId, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
@@ -11,9 +12,9 @@ import type { Peer } from './peer.ts'
 const HEDGE_MARGIN_MS = 2
 
 export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
-  readonly rounds: Pick<ReadRounds, 'awaited'>
+  readonly rounds: Pick<ReadRounds, 'awaited' | 'begin'>
   readonly quiet: {
-    readonly heartbeats: Pick<HeartbeatSender, 'lags' | 'latencyOf'>
+    readonly heartbeats: Pick<HeartbeatSender, 'lags' | 'latencyOf' | 'confirmedSetOf'>
     /** The voter configurations of the groups that this node leads. Stays the same array until they change. */
     readonly voterConfigs: readonly VoterConfig[]
   }
@@ -27,7 +28,7 @@ export class ReadQuorum {
   readonly #deps: ReadQuorumDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
   readonly #sendToAll: () => void
-  #chosen: ReadonlySet<DirId> = new Set()
+  #chosen: readonly Peer[] = []
   #voterConfigs: readonly VoterConfig[] | null = null
   #hedgeDelayMs = 0
   /** True if the newest round contacts only some of the peers. */
@@ -46,8 +47,8 @@ export class ReadQuorum {
   }
 
   /** True if the newest round contacts the peer. */
-  includes(peer: DirId): boolean {
-    return !this.#isPartial || this.#chosen.has(peer)
+  includes(peer: Peer): boolean {
+    return !this.#isPartial || this.#chosen.includes(peer)
   }
 
   /** Starts a round that contacts all peers. The next read round chooses its peers again, using the latencies from these answers. */
@@ -59,13 +60,29 @@ export class ReadQuorum {
   /** Starts a read round that contacts only the peers needed for a quorum. */
   begin(): void {
     const { quiet, now } = this.#deps
-    if (
-      this.#voterConfigs !== quiet.voterConfigs ||
-      ![...this.#chosen].every((peer) => this.#isAvailable(peer))
-    )
-      this.#choose()
+    if (this.#voterConfigs !== quiet.voterConfigs || !this.#chosen.every(this.#isAvailable)) this.#choose()
     this.#startedAt = now()
     if (this.#isPartial) this.#scheduleHedge(this.#hedgeDelayMs)
+  }
+
+  /** Starts a read round with a `readRound` frame to each peer of a quorum. Returns false, and sends nothing, if one of them needs a heartbeat. */
+  sendReadRounds(): boolean {
+    const { rounds, quiet } = this.#deps
+    this.begin()
+    if (this.#chosen.length === 0 || !this.#chosen.every(this.#takesReadRounds)) return false
+    const round = rounds.begin()
+    for (const peer of this.#chosen) {
+      const setNumber = quiet.heartbeats.confirmedSetOf(peer.node.dirId)
+      assert(setNumber !== null, 'a peer that takes read rounds has confirmed the led set')
+      peer.askedRound = round
+      peer.link.send({ type: 'readRound', round, setNumber })
+    }
+    return true
+  }
+
+  /** True if a peer of the quorum has not answered its newest `readRound`. */
+  get awaitsAnswers(): boolean {
+    return this.#chosen.some((peer) => peer.answeredRound < peer.askedRound)
   }
 
   close(): void {
@@ -73,21 +90,24 @@ export class ReadQuorum {
     this.#timer = null
   }
 
-  #isAvailable(peer: DirId): boolean {
-    return this.#peers.get(peer)?.link.ready === true && !this.#deps.quiet.heartbeats.lags(peer)
-  }
+  readonly #isAvailable = ({ link, node }: Peer): boolean =>
+    link.ready && !this.#deps.quiet.heartbeats.lags(node.dirId)
+
+  readonly #takesReadRounds = (peer: Peer): boolean =>
+    peer.answersReadRounds && this.#deps.quiet.heartbeats.confirmedSetOf(peer.node.dirId) !== null
 
   #choose(): void {
     const { quiet, self } = this.#deps
-    const peers = [...this.#peers.keys()].filter((peer) => this.#isAvailable(peer))
-    const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.latencyOf(peer)]))
+    const peers = [...this.#peers.values()].filter(this.#isAvailable)
+    const delays = new Map(peers.map(({ node }) => [node.dirId, quiet.heartbeats.latencyOf(node.dirId)]))
     const ranked = [...delays.keys()].toSorted(
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
     )
     this.#voterConfigs = quiet.voterConfigs
-    this.#chosen = minimalQuorum(ranked, this.#voterConfigs, self)
-    this.#isPartial = this.#chosen.size < ranked.length
-    const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
+    const chosen = minimalQuorum(ranked, this.#voterConfigs, self)
+    this.#chosen = peers.filter(({ node }) => chosen.has(node.dirId))
+    this.#isPartial = chosen.size < ranked.length
+    const slowest = Math.max(0, ...[...chosen].map((peer) => delays.get(peer) ?? 0))
     // Cap the delay at the heartbeat interval, because the next regular heartbeat contacts all peers anyway.
     this.#hedgeDelayMs = Math.min(HEDGE_MARGIN_MS + 2 * slowest, limits.heartbeatMs)
     this.close()

@@ -314,8 +314,7 @@ export class ClientConnection {
     // A Redis port counts keys for INFO, which most libraries send by themselves. Its refusal is no sign of misuse, so it is not logged.
     if (!isAllowed) return isCount(request) ? end.refused('NOT_ALLOWED') : end.denied()
     const { counts } = this.#deps.hot
-    if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
-      counts.read(request.section.keys)
+    if (counts !== null && request.type === 'read' && shard.isLeader) counts.read(request.section.keys)
     const own = cloneRead(request)
     const reserve = (answers: readonly Answer[]): OverloadReason | null => {
       this.#hints?.answered(request.section.group, own, answers)

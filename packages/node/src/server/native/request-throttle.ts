@@ -168,7 +168,7 @@ export class RequestThrottle {
    */
   #isMisdirected(request: ClientRequest): boolean {
     const shard = this.#service.shard(groupOf(request))
-    return shard === null || (shard.leaderTime === null && !isStaleRead(request))
+    return shard === null || (!shard.isLeader && !isStaleRead(request))
   }
 }
 

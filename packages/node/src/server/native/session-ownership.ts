@@ -41,9 +41,11 @@ export class SessionOwnership {
       this.#grants.push({ session, seal: signatureOf(session, signingKey) })
   }
 
-  /** Yields the pending grants in frame-sized batches. They must be sent before the answers that open their sessions. */
-  *takeGrants(): Iterable<readonly SessionGrant[]> {
-    while (this.#grants.length > 0) yield this.#grants.splice(0, GRANTS_MAX)
+  /** Returns the pending grants in frame-sized batches. They must be sent before the answers that open their sessions. */
+  takeGrants(): readonly (readonly SessionGrant[])[] {
+    const batches: SessionGrant[][] = []
+    while (this.#grants.length > 0) batches.push(this.#grants.splice(0, GRANTS_MAX))
+    return batches
   }
 
   claim(grants: readonly SessionGrant[]): void {

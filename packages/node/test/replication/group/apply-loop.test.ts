@@ -7,6 +7,7 @@ import {
   APPLY_BYTES_PER_TURN,
   ApplyLoop,
   type ApplyTarget,
+  LAZY_ENTRIES_MAX,
 } from '../../../src/replication/group/apply-loop.ts'
 import type { ReplicaHost } from '../../../src/replication/group/host.ts'
 import { fixed } from '../../../src/base/settings.ts'
@@ -131,4 +132,17 @@ test('the newest entry is applied without reading the log if it is next in order
   course.loop.advance(3)
   course.loop.flush()
   expect([course.state.appliedIndex, course.read()]).toEqual([3, 2])
+})
+
+test('a short backlog that is left for later is applied by a flush, and a longer one in the same turn', () => {
+  const { loop, state, next } = rig(100, 10, false)
+  loop.advanceLazily(3)
+  expect([next.length, loop.backlog]).toEqual([0, 3])
+  loop.flush()
+  expect(state.appliedIndex).toBe(3)
+  loop.advanceLazily(3 + LAZY_ENTRIES_MAX)
+  expect(next).toEqual([])
+  loop.advanceLazily(4 + LAZY_ENTRIES_MAX)
+  next.shift()?.()
+  expect(loop.backlog).toBe(0)
 })

@@ -27,7 +27,7 @@ const kinds = [
   'install',
   'stepDown',
 ] as const
-const weights: Readonly<Record<Fault['kind'], number>> = {
+const weights: Readonly<Record<(typeof kinds)[number], number>> = {
   cut: 6,
   pause: 2,
   propose: 8,
@@ -99,6 +99,23 @@ describe('quiesced groups', () => {
     )
     expect(ages.length).toBeGreaterThan(numRuns * 100)
     expect(ages.toSorted((left, right) => left - right)[ages.length >> 1]).toBeLessThan(200)
+  })
+
+  test('rule 6: the answer to a read round never confirms a read that misses a commit, and renews no lease', () => {
+    let reads = 0
+    fc.assert(
+      fc.property(scenario, (given) => {
+        const steady = Array.from({ length: RUN_MS / 20 }, (_, step) =>
+          [0, 1, 2].map((node): Fault => {
+            const kind = step % 4 === 0 ? 'propose' : 'readRound'
+            return { kind, at: step * 20 + node, node, other: 0, group: 1, ms: 1 }
+          }),
+        )
+        reads += play({ ...given, faults: [...given.faults, ...steady.flat()] }, true).readRoundReads
+      }),
+      { numRuns: Math.ceil(numRuns / 8), seed: firstSeed },
+    )
+    expect(reads).toBeGreaterThan(numRuns * 20)
   })
 
   test('the groups of an idle cluster are not stepped at all, however many there are', () => {

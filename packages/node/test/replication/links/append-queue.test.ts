@@ -42,26 +42,6 @@ describe('the queue of appends', () => {
     expect(queue.bytes).toBe(groupMessageBytesMax(append(1, 5_000)))
   })
 
-  it('takeAll returns the appends in the same order as repeated take calls', () => {
-    const step = fc.oneof(fc.nat(4), fc.constant('take' as const))
-    fc.assert(
-      fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const [atOnce, oneByOne] = [new AppendQueue(100_000), new AppendQueue(100_000)]
-        for (const [index, one] of steps.entries())
-          for (const queue of [atOnce, oneByOne])
-            if (one === 'take') queue.take()
-            else queue.put(append(one, 10, index + 1))
-        const expected: unknown[] = []
-        for (let next = oneByOne.peek(); next !== undefined; next = oneByOne.peek()) {
-          expected.push(next)
-          oneByOne.take()
-        }
-        expect(atOnce.takeAll()).toEqual(expected)
-        expect([atOnce.bytes, atOnce.peek()]).toEqual([0, undefined])
-      }),
-    )
-  })
-
   it('the append queue serves its groups in round-robin order', () => {
     const queue = new AppendQueue(100_000)
     for (let index = 1; index <= 3; index += 1)

@@ -86,6 +86,8 @@ class Side {
       heartbeats: this.heartbeats,
       prepareHeartbeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
       confirmed: () => {},
+      readRoundAnswered: () => false,
+      needsHeartbeats: true,
       voterConfigs: [],
       get isIdle() {
         return isIdle()
@@ -250,8 +252,8 @@ describe('a pair of nodes', () => {
     a.rests = false
     const read = (): number => {
       const round = rounds.next
-      rounds.wait(round, 1)
-      pairs.sendHeartbeatsIfDue()
+      rounds.wait(1)
+      pairs.beginReadRoundIfDue()
       return round
     }
     const first = read()

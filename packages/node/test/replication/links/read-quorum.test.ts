@@ -1,8 +1,9 @@
 // A read asks no more followers than it needs, and does not wait for one that is slow.
-import { decodePeerFrame, type PeerFrame } from '@quorate/protocol'
+import { decodePeerFrame, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { minimalQuorum, type VoterConfig } from '../../../src/replication/heartbeat/minimal-quorum.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
@@ -74,7 +75,7 @@ async function read({ cluster, client }: Started, times: number): Promise<number
 it('a read asks only one of two followers for a confirmation', async () => {
   const world = await started()
   const requested = new Map<string, number>()
-  const types = new Set<PeerFrame['type']>(['heartbeat'])
+  const types = new Set<PeerFrame['type']>(['heartbeat', 'readRound'])
   world.cluster.hub.setFault((from, to, bytes) => {
     const isPeer = [from, to].every((one) => world.cluster.options.names.includes(one))
     if (isPeer && from === world.leader.name && types.has(decodePeerFrame(bytes).type))
@@ -88,6 +89,44 @@ it('a read asks only one of two followers for a confirmation', async () => {
   expect(total).toBeGreaterThanOrEqual(100)
   // Twice as many if each read asked both.
   expect(total).toBeLessThanOrEqual(100 + 2 * ticks)
+})
+
+/** Counts the frames that the leader sends to its peers from now on, by type. */
+function countFrames({ cluster, leader }: Started): Map<PeerFrame['type'], number> {
+  const counts = new Map<PeerFrame['type'], number>()
+  cluster.hub.setFault((from, to, bytes) => {
+    if (from !== leader.name || !cluster.options.names.includes(to)) return [1]
+    const { type } = decodePeerFrame(bytes)
+    counts.set(type, (counts.get(type) ?? 0) + 1)
+    return [1]
+  })
+  return counts
+}
+
+it('reads cause no heartbeats while leaders and members stay the same', async () => {
+  const world = await started()
+  const frames = countFrames(world)
+  const begunMs = world.cluster.time.nowMs
+  await read(world, 100)
+  const ticks = Math.ceil((world.cluster.time.nowMs - begunMs) / 50) + 1
+  expect(frames.get('readRound')).toBe(100)
+  expect(frames.get('heartbeat')).toBeLessThanOrEqual(2 * ticks)
+})
+
+it('heartbeats confirm reads just as quickly if the peers do not know readRound frames', async () => {
+  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
+  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
+    this: PeerHandshake,
+    to,
+  ) {
+    const own = hello.call(this, to)
+    return { ...own, features: own.features - PEER_READ_ROUNDS }
+  })
+  onTestFinished(() => older.mockRestore())
+  const world = await started()
+  const frames = countFrames(world)
+  expect(Math.max(...(await read(world, 50)))).toBeLessThan(5)
+  expect(frames.has('readRound')).toBe(false)
 })
 
 it('a read asks the other follower at once if the first is slow, and later reads prefer the faster follower', async () => {

@@ -50,6 +50,7 @@ function openNode() {
     clock: 1,
     write: () => expect.fail('nobody writes'),
     relaxedRead: () => expect.fail('all reads are linearizable'),
+    isLeader: true,
     leaderTime: 1,
     locks: { table: null },
     watch: unwatched,

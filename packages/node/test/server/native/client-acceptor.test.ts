@@ -58,6 +58,7 @@ it('a client that waits for a slow answer gets keep-alives, and their timer stop
   const time = new VirtualTime()
   let answer = (): void => expect.fail('nothing was asked')
   const shard: ServedShard = {
+    isLeader: true,
     leaderTime: 1_000,
     clock: 1_000,
     write: () => expect.fail('nobody writes'),

@@ -114,6 +114,7 @@ function connected(value?: Uint8Array): {
   ]
   const shard = (isLeader: boolean): ServedShard => {
     return {
+      isLeader,
       leaderTime: isLeader ? NOW : null,
       clock: NOW - 1,
       locks: { table: null },

@@ -33,6 +33,7 @@ function desk(
     close: () => void closed.push(7),
   }
   const shard: ServedShard = {
+    isLeader: true,
     leaderTime: 1,
     clock: 1,
     read: ({ answers }) => answers([]),

@@ -50,6 +50,7 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
     endOfTurn: (run: () => void) => void endOfTurn.push(run),
   }
   const shard: ServedShard = {
+    isLeader: true,
     leaderTime: NOW,
     clock: NOW,
     write: (_section, _header, requester) =>

@@ -55,7 +55,7 @@
  *   commit index beyond the end of the follower's log therefore proves that acknowledged entries were lost, and `step` throws
  *   `LOST_ACKNOWLEDGED`.
  * - `confirmed`, to a leader: the follower accepted the heartbeat, and its *durable* term equals the leader's. `sentAt` is the send time of
- *   the answered heartbeat, not of the latest heartbeat.
+ *   the answered heartbeat, not of the latest heartbeat, or -Infinity for a read round that was no heartbeat.
  * - `leaderLost`, to a follower: the leader's node has restarted, is unreachable, or no longer leads the group.
  *
  * ## Reads

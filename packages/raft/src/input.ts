@@ -27,6 +27,7 @@ export type Input = Moment &
     | { readonly type: 'leaderLost'; readonly from: ReplicaId }
     /**
      * `from` has confirmed this leader in `term` for every read round up to `round`. `sentAt` is the send time of the confirmed heartbeat.
+     * It is -Infinity if the round was no heartbeat. Such a confirmation renews no lease, and is no contact for CheckQuorum.
      */
     | {
         readonly type: 'confirmed'

@@ -28,7 +28,8 @@ export function handleConfirmation(
 ): void {
   const progress = leader.progress.get(from)
   if (progress === undefined) return
-  recordContact(progress, replica.now)
+  // Only a heartbeat's answer takes the same way as acknowledgements. Without those, the leader commits nothing and must step down in time.
+  if (sentAt !== -Infinity) recordContact(progress, replica.now)
   progress.confirmedRound = Math.max(progress.confirmedRound, round)
   // Answers may arrive out of order, so keep the newest send time (D12). A send time cannot be in the future, so cap it at now.
   progress.confirmedSentAt = Math.max(progress.confirmedSentAt, Math.min(sentAt, replica.now))

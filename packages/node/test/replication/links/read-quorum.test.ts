@@ -1,5 +1,5 @@
 // A read asks no more followers than it needs, and does not wait for one that is slow.
-import { decodePeerFrame, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
+import { decodePeerFrame, limits, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -191,4 +191,22 @@ it('reads stay fast while one follower is unreachable, and after it returns', as
     await cluster.run(2_000)
     expect(Math.max(...(await read(world, 30))), gone.name).toBeLessThan(5)
   }
+})
+
+it('reads do not delay the step-down of a leader that the links of its followers no longer reach', async () => {
+  const { cluster, leader, client } = await started()
+  // These frames return on the connections that the leader has dialled. Everything else, such as the answer to an append, hangs.
+  const returned = new Set<PeerFrame['type']>(['readRoundAnswer', 'progress'])
+  cluster.hub.setFault((from, to, bytes) =>
+    to === leader.name && cluster.options.names.includes(from) && !returned.has(decodePeerFrame(bytes).type)
+      ? [10_000]
+      : [1],
+  )
+  const cutAt = cluster.time.nowMs
+  const leads = (): boolean => leader.shard(1)?.role === 'leader'
+  while (leads() && cluster.time.nowMs - cutAt < 3 * limits.checkQuorumMs) {
+    void client.get('k')
+    await cluster.run(10)
+  }
+  expect(cluster.time.nowMs - cutAt).toBeLessThanOrEqual(limits.checkQuorumMs + 2 * limits.heartbeatMs)
 })

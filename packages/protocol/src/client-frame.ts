@@ -118,7 +118,7 @@ export type ClientRequest =
   | { readonly type: 'program'; readonly requestId: number; readonly section: ProgramSection }
 
 /**
- * - `lease` is linearizable, but skips the heartbeat round while the leader has a lease.
+ * - `lease` is linearizable, but skips the read round while the leader has a lease.
  * - `stale` reads any replica's applied state. `maxAge` is in ms (0 to 2^53 - 1, may be fractional), or null for any age.
  */
 export type RelaxedRead =

@@ -60,8 +60,8 @@
  *
  * ## Reads
  *
- * - The host numbers its heartbeat rounds and never reuses a number. A read specifies the first round that *starts after* the read arrived,
- *   because an earlier heartbeat does not prove current leadership.
+ * - The host numbers its read rounds and never reuses a number. A read specifies the first round that *starts after* the read arrived,
+ *   because an earlier round does not prove current leadership.
  * - A read in `reads` may be evaluated once the state machine has applied `index`. Reads in `readsDropped` are refused.
  * - The host must call `leaseUntil` and `confirmedSentAt` at the time of each read, and never cache the results. A lease read takes the
  *   current `commitIndex` and waits until it is applied. A stall, or drift between the wall clock and the monotonic clock, ends the lease,

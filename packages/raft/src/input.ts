@@ -47,7 +47,7 @@ export type Input = Moment &
     | { readonly type: 'transferLeadership'; readonly to: ReplicaId }
     /** Steps down without choosing a successor, for example when the disk hangs or the state machine has stopped. */
     | { readonly type: 'stepDown' }
-    /** A batch of linearizable reads, identified by `tag`. `round` is the first heartbeat round that starts after they arrived. */
+    /** A batch of linearizable reads, identified by `tag`. `round` is the first read round that starts after they arrived. */
     | { readonly type: 'read'; readonly round: number; readonly tag: number }
     /** The persist with this number, and all before it, are durable. */
     | { readonly type: 'persisted'; readonly number: number }

@@ -17,7 +17,7 @@ export interface Progress {
    */
   heard: boolean
   /**
-   * The newest heartbeat round that the peer confirmed in this term. Round numbers are never reused; otherwise an old confirmation could
+   * The newest read round that the peer confirmed in this term. Round numbers are never reused; otherwise an old confirmation could
    * release a new read (D2).
    */
   confirmedRound: number

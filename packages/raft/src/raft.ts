@@ -62,7 +62,7 @@ export interface Raft {
    * is applied.
    */
   leaseUntil(now: number): number
-  /** The number of reads that are waiting for a heartbeat round to be confirmed. While it is 0, the host may delay `confirmed` inputs. */
+  /** The number of reads that are waiting for a read round to be confirmed. While it is 0, the host may delay `confirmed` inputs. */
   readonly readsWaiting: number
   /**
    * Returns the time (monotonic, in ms) of the next election, retry or transfer timeout, assuming that heartbeats keep arriving. Returns

@@ -1,4 +1,4 @@
-// Implements ReadIndex (dissertation 6.4): linearizable reads without a log entry. Heartbeat rounds confirm leadership for these reads
+// Implements ReadIndex (dissertation 6.4): linearizable reads without a log entry. Read rounds confirm leadership for these reads
 // (docs/internals/node.md).
 import type { ReplicaId } from './configuration.ts'
 import { recordContact } from './progress.ts'

@@ -1,4 +1,4 @@
-// The lease under which a leader answers reads without a heartbeat round (docs/internals/time.md, "Leases").
+// The lease under which a leader answers reads without a read round (docs/internals/time.md, "Leases").
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'

@@ -1,4 +1,4 @@
-// Queues the pending reads of one group. Linearizable reads wait for their heartbeat round and then for apply (docs/internals/node.md,
+// Queues the pending reads of one group. Linearizable reads wait for their read round and then for apply (docs/internals/node.md,
 // "Read rounds"). Other reads wait only for apply or for the log clock.
 import type { ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
@@ -12,7 +12,7 @@ interface RoundReads {
 }
 
 /**
- * Each read is either refused or evaluated exactly once. It is evaluated after its heartbeat round is confirmed and its read index is
+ * Each read is either refused or evaluated exactly once. It is evaluated after its read round is confirmed and its read index is
  * applied. A read has no side effects, so its outcome is never unknown.
  */
 export class ReadQueue {
@@ -33,7 +33,7 @@ export class ReadQueue {
   }
 
   /**
-   * Assigns one tag to all newly arrived reads, which then wait for the heartbeat round `round`. Returns null if there are no new reads.
+   * Assigns one tag to all newly arrived reads, which then wait for the read round `round`. Returns null if there are no new reads.
    */
   begin(round: number): { readonly tag: number; readonly count: number } | null {
     if (this.#arrived.length === 0) return null

@@ -216,7 +216,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /**
-   * Answers a lease read or a stale read without a heartbeat round. If that is not possible, a leader falls back to a linearizable read.
+   * Answers a lease read or a stale read without a read round. If that is not possible, a leader falls back to a linearizable read.
    */
   relaxedRead(read: ReadRequest, how: RelaxedRead, nearRequester: NearCaller | null = null): void {
     if (how.consistency === 'lease') return this.#leaseRead(read, nearRequester)

@@ -1,4 +1,4 @@
-// The dialling side of a link. Opens three send-only connections to one peer, and redials all three if any of them breaks.
+// The dialling side of a link. Opens three connections to one peer, and redials all three if any of them breaks.
 import {
   type Channel,
   channelOf,

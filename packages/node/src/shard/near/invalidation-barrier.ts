@@ -229,7 +229,7 @@ export class InvalidationBarrier {
       return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, null) }
     const { client } = caller
     const { resetCount } = client
-    // The client may lose its rights while the read waits for a heartbeat round or for rows. In that case it must get no grant.
+    // The client may lose its rights while the read waits for a read round or for rows. In that case it must get no grant.
     const current = (): NearCaller =>
       client.resetCount === resetCount ? caller : { client, wantsTracking: false }
     return { keys, scan, program, refused, answers: (answers) => this.#evaluated(read, answers, current()) }

@@ -26,8 +26,8 @@ export function createRealProcessMemory(): ProcessMemory {
   }
 }
 
-/** 64 MiB. Allocating this much memory outside the V8 heap triggers a garbage collection. */
-const COLLECTED_AFTER_BYTES = 67_108_864
+/** 65 MiB. V8 starts a major garbage collection when the memory outside its heap has grown by more than 64 MiB. */
+const COLLECTED_AFTER_BYTES = 68_157_440
 /**
  * A garbage collection is forced only while the heap is at most 32 MiB, because the pause grows with the heap:
  * - 20 ms for 16 MiB, the heap of a node that is idle after handling large values;

@@ -291,8 +291,11 @@ function repliesIn(frames: readonly Uint8Array[]): ClientReply[] {
 
 /** Returns the answers to the calls of a session. Opening a session is left out: when repeated, it is refused or opens another one. */
 function callsAnswered(frames: readonly Uint8Array[]): Answer[] {
+  // The requests of one frame go to several shards, which may answer in any order.
   return repliesIn(frames)
-    .flatMap((reply) => (reply.type === 'answers' ? reply.answers : []))
+    .filter((reply) => reply.type === 'answers')
+    .toSorted((one, other) => one.requestId - other.requestId)
+    .flatMap((reply) => reply.answers)
     .filter(
       (answer) =>
         !(answer.type === 'refused' ? answer.code === 'LATE' : answer.result.type === 'sessionOpened'),

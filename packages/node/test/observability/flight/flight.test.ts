@@ -27,6 +27,8 @@ const withoutRows = (store: StateStore): StateStore =>
   new Proxy(store, {
     get: (target, name) => {
       const value: unknown = Reflect.get(target, name, target)
+      // The loader never finishes. It would count the rows, and might quarantine the replica before the state hashes are compared.
+      if (name === 'walk') return () => new Promise(() => {})
       if (name === 'getMany')
         return async (...given: Parameters<StateStore['getMany']>) => {
           const rows = await target.getMany(...given)

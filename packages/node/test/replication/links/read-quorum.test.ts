@@ -1,5 +1,5 @@
 // A read asks no more followers than it needs, and does not wait for one that is slow.
-import { decodePeerFrame, limits, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
+import { decodePeerFrame, encodePeerFrame, limits, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -209,4 +209,23 @@ it('reads do not delay the step-down of a leader that the links of its followers
     await cluster.run(10)
   }
   expect(cluster.time.nowMs - cutAt).toBeLessThanOrEqual(limits.checkQuorumMs + 2 * limits.heartbeatMs)
+})
+
+it('an answer to a round that was never sent confirms no read', async () => {
+  const world = await started()
+  const { cluster, leader, client } = world
+  await read(world, 3)
+  let altered = 0
+  cluster.hub.setFault((from, to, bytes) => {
+    if (to !== leader.name || !cluster.options.names.includes(from)) return [1]
+    const frame = decodePeerFrame(bytes)
+    if (frame.type !== 'readRoundAnswer') return [10_000]
+    bytes.set(encodePeerFrame({ ...frame, round: frame.round + 1_000 }))
+    altered += 1
+    return [1]
+  })
+  let isAnswered = false
+  void client.get('k').then(() => (isAnswered = true))
+  await cluster.run(30)
+  expect([altered, isAnswered]).toEqual([1, false])
 })

@@ -1,5 +1,5 @@
 // What a program needs from the place where it runs: a shard's leader, or the Redis port in the fallback.
-import type { ChannelMessage, Effect, ProgramEntry } from '@quorate/protocol'
+import type { ChannelMessage, Effect, LargeProgramLimits, ProgramEntry, ScannedKey } from '@quorate/protocol'
 
 export interface ProgramHost {
   /** The log clock in whole ms. It stands still during a run. */
@@ -23,6 +23,18 @@ export interface ProgramHost {
   random(): number
   /** Set if the host would rather suspend the run for a row on disk than guess. */
   readonly waits?: RowWaits | null
+  /** Set for a large program, which runs in a thread of its own. */
+  readonly large?: LargeProgramHost | null
+}
+
+export interface LargeProgramHost {
+  /** The host checks the keys, the bytes read and the size of the log entry itself. */
+  readonly limits: LargeProgramLimits
+  /**
+   * Returns the slot's live keys that start with `prefix` and that the token may read, as they were before the program. Like `read`, it may
+   * guess that there are none, and it counts as a missing row for `waits`.
+   */
+  listKeys(prefix: Uint8Array): readonly Pick<ScannedKey, 'key' | 'kind'>[]
 }
 
 export interface RowWaits {

@@ -9,7 +9,7 @@ export { acceptsCount, type CommandSpec, fullNameOf, keysIn } from './command.ts
 export * from './databases.ts'
 export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
-export type { ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
+export type { LargeProgramHost, ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'

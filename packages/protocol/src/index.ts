@@ -183,6 +183,7 @@ export {
   PROTOCOL_VERSION,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
+  FEATURE_LARGE_PROGRAMS,
 } from './version.ts'
 export {
   encodeLockValue,
@@ -216,7 +217,8 @@ export {
   pinnedDatabases,
 } from './pinned-database.ts'
 export type { PinnedDatabase } from './pinned-database.ts'
-export { programLimits, programStatuses } from './program.ts'
+export { type LargeProgramLimits, largeProgramLimits, programLimits, programStatuses } from './program.ts'
+export { decodeStoredReplyRequest, encodeStoredReplyRequest } from './stored-reply.ts'
 export type {
   Effect,
   EffectsSection,

@@ -40,6 +40,8 @@ export const levels = {
   programs: 11,
   /** A source shard answers requests for the changes of a moving slot. This does not raise the plan's level. */
   slotChanges: 11,
+  /** Logs may contain the entries of large programs, which peers send in fragments, and shards may hold large values and members. */
+  largePrograms: 12,
 } as const
 
 export type Level = (typeof levels)[keyof typeof levels]
@@ -48,7 +50,7 @@ export type Level = (typeof levels)[keyof typeof levels]
  * The data directory format that each plan level requires. A level that adds anything to logs needs a new format, so that a downgraded node
  * refuses to open its directory instead of skipping log entries.
  */
-const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4, 10: 5, 11: 6 } as const
+const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4, 10: 5, 11: 6, 12: 7 } as const
 
 /** Returns null if the level needs no particular format. */
 export function directoryFormatOf(level: number): (typeof formatsByLevel)[Level] {

@@ -13,6 +13,11 @@ export interface Program {
   /** If true, a writing program raises the cluster's level if necessary. Set it for a program that has no fallback. */
   readonly raisesLevel?: boolean
   /**
+   * A large program runs alone in the leader's worker thread, within `largeProgramLimits`. If it may write, it raises the cluster's level
+   * (docs/internals/large-programs.md).
+   */
+  readonly isLarge?: boolean
+  /**
    * Asked at the deadline of a writing program whose outcome is still open. While it returns true, the client keeps sending the program
    * under the same name, for as long as a session can last. Set it if the reply is the only copy of something.
    */
@@ -32,14 +37,44 @@ export const programLimits = {
   readBytes: 33_554_432,
 } as const
 
+/** The limits of a large program. A node with little memory has lower ones. */
+export interface LargeProgramLimits {
+  readonly bodyBytes: number
+  readonly replyBytes: number
+  /** The size of the log entry, with the changes and the reply. A sorted set stores each member twice. */
+  readonly entryBytes: number
+  /** The entries that the program may read, change or create, including pages. */
+  readonly keys: number
+  readonly readBytes: number
+}
+
+/** The limits on a node with 2 GiB of memory or more: 24 MiB, 72 MiB, 56 MiB and 256 MiB. Each leaves room for the encoding. */
+export const largeProgramLimits: LargeProgramLimits = {
+  bodyBytes: 25_165_824,
+  replyBytes: 75_497_472,
+  entryBytes: 58_720_256,
+  keys: 262_144,
+  readBytes: 268_435_456,
+}
+
 /**
- * How a program ended. With any status but `replied`, the program changed nothing. Only append to this list, because the indexes are
+ * How a program ended. With any status but `replied` and `replyInRows`, the program changed nothing. Only append to this list, because the indexes are
  * persisted.
  * - `tooLarge`: the program exceeds `programLimits` or one log entry, or it is read-only and yielded. The reply may name the limit.
  * - `pinnedFull`: the shard's quota for pinned entries is used up.
  * - `databaseFull`: the program would grow a pinned database beyond its quota.
+ * - `replyInRows`: the reply of a large program is too large for the session. The result holds the body of a read-only large program that
+ *   returns it (`stored-reply.ts`).
+ * - `replyDropped`: a retry of a large program that changed nothing, and whose reply was too large to keep. It may run again under a new name.
  */
-export const programStatuses = ['replied', 'tooLarge', 'pinnedFull', 'databaseFull'] as const
+export const programStatuses = [
+  'replied',
+  'tooLarge',
+  'pinnedFull',
+  'databaseFull',
+  'replyInRows',
+  'replyDropped',
+] as const
 
 export type ProgramStatus = (typeof programStatuses)[number]
 
@@ -81,6 +116,7 @@ export interface ProgramSection extends Required<Pick<Program, 'key' | 'body' | 
   readonly group: GroupId
   /** Null for a read-only program. */
   readonly attempt: ProgramAttempt | null
+  readonly isLarge?: boolean
 }
 
 export type LoggedEffect =

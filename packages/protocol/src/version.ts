@@ -101,6 +101,11 @@ export const FEATURE_READ_CORRECTIONS = 16_777_216
  * @sender node
  */
 export const FEATURE_KEY_SCANS = 33_554_432
+/**
+ * The node accepts large programs, whose bodies and replies travel in `fragment` frames.
+ * @sender node
+ */
+export const FEATURE_LARGE_PROGRAMS = 67_108_864
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =

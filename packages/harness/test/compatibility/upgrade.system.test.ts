@@ -7,8 +7,7 @@ import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-d
 import { runBuilt } from '../support/run-built.ts'
 
 const releases = [
-  { from: lastRelease, steps: 'n1,n2,n1,n1,n3', finalized: 'still starts' },
-  // The last release of a lower level.
+  { from: lastRelease, steps: 'n1,n2,n1,n1,n3', finalized: 'refuses to start' },
   { from: '66dfe779', steps: 'n1,n2,n3,n1,n1', finalized: 'refuses to start' },
   // The oldest release that can run beside today's nodes.
   { from: '02fa112', steps: 'n1,n1,n1,n2,n3', finalized: 'refuses to start' },

@@ -88,7 +88,7 @@ test('a directory from release 507e88b keeps format 1 until raiseFormat changes 
   expect((await rig.open()).identity).toMatchObject({ format: 2, dirId: made.dirId, boot: 3 })
 })
 
-test.each([3, 4] as const)(
+test.each([3, 4, 7] as const)(
   'a new directory has format 2 until it is raised to %i, and the format is never lowered',
   async (format) => {
     const rig = new Rig()

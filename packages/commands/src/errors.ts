@@ -19,6 +19,20 @@ export class CommandError extends Error {
 /** An error that also aborts and rolls back the enclosing script and transaction. */
 export class TransactionAbort extends CommandError {}
 
+/**
+ * Ends a program as `tooLarge`, without effects, so that its caller can send it again as a large one. It is no `CommandError`, because a
+ * script or transaction that caught it would commit a result that Redis never gives.
+ */
+export class TooLarge extends Error {
+  /** Names the limit. */
+  readonly failure: ErrorReply
+
+  constructor(failure: ErrorReply) {
+    super(failure.text)
+    this.failure = failure
+  }
+}
+
 /** The error for keys in different slots. Its first sentence matches Redis's, because client libraries look for it. */
 export const crossSlot: ErrorReply = new ErrorReply(
   "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, or use one of the databases 16 to 31",

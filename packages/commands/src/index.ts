@@ -16,6 +16,7 @@ export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
 export {
   decodeLimitError,
   encodeLimitError,
+  isLiftedWhenLarge,
   type LimitName,
   limitNames,
   limitOf,

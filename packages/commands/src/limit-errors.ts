@@ -1,7 +1,7 @@
 // The errors of commands that exceed a limit (docs/operations/limits.md, "Limits of Redis commands"). Each carries its limit's name in its
 // text, which survives Lua's error handling and the stored reply, so that the Redis port can count it.
 import type { ScriptLimit } from '@quorate/lua'
-import { limits, programLimits } from '@quorate/protocol'
+import { type LargeProgramLimits, largeProgramLimits, limits, programLimits } from '@quorate/protocol'
 import { ErrorReply } from './reply.ts'
 
 /** The limits that the leader checks for a whole program. */
@@ -16,22 +16,26 @@ export type ProgramLimit =
   | 'fetches'
   | 'pattern_work'
 
-/** The limits of one command. A script can catch these errors. */
+/** The limits of one command. */
 type CommandLimit = 'value_bytes' | 'member_bytes' | 'pages' | 'command_work' | 'collection_bytes'
 
 export type LimitName = ProgramLimit | CommandLimit | ScriptLimit
 
-const programLimitTexts: Readonly<Record<ProgramLimit, (amount: number) => string>> = {
-  argument_bytes: (amount) =>
-    `has ${amount} bytes of arguments, and the limit is ${programLimits.bodyBytes}; send smaller batches`,
-  keys: () =>
-    `uses more than ${programLimits.keys} keys and pages, not counting missing keys; work on fewer keys at a time`,
-  read_bytes: () =>
-    `reads more than ${programLimits.readBytes} bytes of values and pages; work on fewer keys or members at a time`,
-  written_bytes: (amount) =>
-    `needs ${amount} bytes of log for its changes and its reply, and the limit is ${limits.sectionBytes}; change less at a time`,
-  reply_bytes: (amount) =>
-    `has a reply of ${amount} bytes or more, and the limit is ${programLimits.replyBytes}, or ${programLimits.storedReplyBytes} if it may write; use a smaller range or count, or HSCAN, SSCAN or ZSCAN`,
+const ORDINARY_REPLY_LIMITS = `${programLimits.replyBytes}, or ${programLimits.storedReplyBytes} if it may write`
+
+type LimitText = (amount: number, large?: LargeProgramLimits) => string
+
+const programLimitTexts: Readonly<Record<ProgramLimit, LimitText>> = {
+  argument_bytes: (amount, large) =>
+    `has ${amount} bytes of arguments, and the limit is ${(large ?? programLimits).bodyBytes}; send smaller batches`,
+  keys: (_, large) =>
+    `uses more than ${(large ?? programLimits).keys} keys and pages, not counting missing keys; work on fewer keys at a time`,
+  read_bytes: (_, large) =>
+    `reads more than ${(large ?? programLimits).readBytes} bytes of values and pages; work on fewer keys or members at a time`,
+  written_bytes: (amount, large) =>
+    `needs ${amount} bytes of log for its changes and its reply, and the limit is ${large?.entryBytes ?? limits.sectionBytes}; change less at a time`,
+  reply_bytes: (amount, large) =>
+    `has a reply of ${amount} bytes or more, and the limit is ${large?.replyBytes ?? ORDINARY_REPLY_LIMITS}; use a smaller range or count, or HSCAN, SSCAN or ZSCAN`,
   transaction_work: (amount) => `takes more than ${amount} ms of work; send smaller transactions`,
   read_only_work: (amount) =>
     `takes more than ${amount} ms of work, which is the limit for a token that may not write; read less at a time`,
@@ -57,16 +61,38 @@ export const limitNames = Object.keys({ ...programLimitTexts, ...otherLimits }) 
 export const limitError = (limit: LimitName, text: string): ErrorReply =>
   new ErrorReply(`${text} (limit: ${limit})`)
 
-export const programLimitError = (limit: ProgramLimit, amount = 0): ErrorReply =>
-  limitError(
+/** The limits of a large program that depend on the memory of its node. */
+const largeLimitFields: Readonly<Partial<Record<ProgramLimit, keyof LargeProgramLimits>>> = {
+  argument_bytes: 'bodyBytes',
+  keys: 'keys',
+  read_bytes: 'readBytes',
+  written_bytes: 'entryBytes',
+  reply_bytes: 'replyBytes',
+}
+
+/** Pass `large` if the program ran as a large one. */
+export function programLimitError(limit: ProgramLimit, amount = 0, large?: LargeProgramLimits): ErrorReply {
+  const field = largeLimitFields[limit]
+  const isLowered = large !== undefined && field !== undefined && large[field] < largeProgramLimits[field]
+  const advice = isLowered ? ', or give the node more memory (2 GiB for the highest limits)' : ''
+  return limitError(
     limit,
-    `ERR the command, script or transaction ${programLimitTexts[limit](amount)}; nothing was done`,
+    `ERR the command, script or transaction ${programLimitTexts[limit](amount, large)}${advice}; nothing was done`,
   )
+}
 
 /** Returns the limit that an error names, or null. */
 export function limitOf({ text }: ErrorReply): LimitName | null {
   const name = /\(limit: (\w+)\)/.exec(text)?.[1]
   return limitNames.find((known) => known === name) ?? null
+}
+
+const fixedLimits: ReadonlySet<LimitName> = new Set(['pattern_work', 'collection_bytes', 'script_memory'])
+
+/** Returns true if a program that has ended as `tooLarge` with this error is worth sending again as a large one. */
+export function isLiftedWhenLarge(error: ErrorReply): boolean {
+  const limit = limitOf(error)
+  return limit !== null && !fixedLimits.has(limit)
 }
 
 /** Leaders of 0.4.0 do not say which limit a program has exceeded. */

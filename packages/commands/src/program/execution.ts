@@ -9,6 +9,7 @@ import {
   CommandError,
   CrossSlotError,
   repliesTooLarge,
+  TooLarge,
   tooManyReplies,
   TransactionAbort,
   wrongArgumentCount,
@@ -150,6 +151,7 @@ export class ProgramExecution {
       draft.rollBack()
       this.#budget.charge(FAILURE_WORK)
       if (error instanceof ScriptMissing) return { type: 'scriptMissing' }
+      if (error instanceof TooLarge) return { type: 'tooLarge', error: error.failure }
       if (error instanceof CrossSlotError && mayChangeSlot && draft.accesses === accesses)
         return { type: 'otherSlot', key: error.key }
       if (!(error instanceof CommandError) || (isTransaction && this.#abortsTransaction(error, command)))

@@ -40,7 +40,7 @@ export type ProgramReply =
   | { readonly type: 'otherSlot'; readonly key: Buffer }
   | { readonly type: 'watchFailed' }
   | { readonly type: 'scriptMissing' }
-  /** The transaction takes too much work for a leader, or the reply is too long for one. */
+  /** The transaction, or else the first command, exceeds a limit. A large program may be able to run it. */
   | { readonly type: 'tooLarge'; readonly error: ErrorReply }
 
 /** Returns true if a blocked client must go on waiting. As in Redis, a key of another type does not end its wait. */

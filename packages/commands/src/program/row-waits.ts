@@ -1,7 +1,7 @@
 // Runs one command at a host that waits for rows on disk instead of guessing them (docs/internals/programs.md, "Rows on disk").
 import { WAITS } from '@quorate/lua'
 import type { CommandContext, KeyCommand } from '../command.ts'
-import { CommandError } from '../errors.ts'
+import { CommandError, TooLarge } from '../errors.ts'
 import type { RowWaits } from '../host.ts'
 import type { Reply } from '../reply.ts'
 import { callCommand } from '../table.ts'
@@ -18,13 +18,14 @@ export function callOrWait(
 ): Reply | typeof WAITS {
   const { draft, budget } = context
   const { spent } = budget
-  let outcome: Reply | CommandError
+  let outcome: Reply | CommandError | TooLarge
   waits.beginCommand()
   draft.beginAttempt()
   try {
     outcome = callCommand(command, args, context)
   } catch (error) {
-    if (!(error instanceof CommandError)) throw error
+    // A command that has missed a row may have reached a limit only because of that.
+    if (!(error instanceof CommandError || error instanceof TooLarge)) throw error
     outcome = error
   }
   if (waits.retractIfMissing()) {
@@ -33,6 +34,6 @@ export function callOrWait(
     return WAITS
   }
   draft.keepAttempt()
-  if (outcome instanceof CommandError) throw outcome
+  if (outcome instanceof Error) throw outcome
   return outcome
 }

@@ -1,4 +1,5 @@
 // Divides a node's memory between clean and dirty entries. The measurements are in docs/operations/sizing.md, "Memory".
+import { largeProgramLimits } from '@quorate/protocol'
 import { HOT_BYTES_MAX } from '@quorate/state-machine'
 
 const MIB = 1_048_576
@@ -12,6 +13,8 @@ export interface MemorySizes {
   readonly grows: boolean
   /** Maximum bytes of dirty entries waiting for a checkpoint. */
   readonly changedBytesMax: number
+  /** The largest body of a large program that this node accepts. */
+  readonly largeProgramBytes: number
 }
 
 /** Memory that a node uses under load, excluding entries: Node.js itself, its heap and garbage, LevelDB and connections. */
@@ -28,6 +31,10 @@ const DIRTY_COST = 5
 const DIRTY_FRACTION = 0.1
 const DIRTY_BYTES = { min: 24 * MIB, max: 256 * MIB }
 const ENTRY_BYTES_MIN = 8 * MIB
+/** With this much memory in total, a node accepts the largest programs. */
+const LARGE_PROGRAMS_MEMORY_BYTES = 2_048 * MIB
+/** Above the body of any ordinary program. */
+const LARGE_PROGRAM_BYTES_MIN = 4 * MIB
 
 /** Returns the memory that a node uses without any entries. For `isShared`, see `ProcessMemory`. */
 export function baseBytes(isShared: boolean): number {
@@ -50,12 +57,18 @@ export function memorySizes(availableBytes: number, requested?: number | 'auto')
   const changedBytesMax = Math.floor(
     Math.max(min, Math.min(max, availableBytes * DIRTY_FRACTION, besideEntries)),
   )
+  const share = Math.min(1, (BASE_BYTES + availableBytes) / LARGE_PROGRAMS_MEMORY_BYTES)
+  const largeProgramBytes = Math.max(
+    LARGE_PROGRAM_BYTES_MIN,
+    Math.floor(share * largeProgramLimits.bodyBytes),
+  )
   if (requestedBytes !== undefined)
     return {
       entryBytesMax: requestedBytes,
       shardEntryBytesMax: requestedBytes,
       grows: false,
       changedBytesMax,
+      largeProgramBytes,
     }
   const left = (availableBytes - DIRTY_COST * changedBytesMax) / ENTRY_COST
   return {
@@ -63,5 +76,6 @@ export function memorySizes(availableBytes: number, requested?: number | 'auto')
     shardEntryBytesMax: HOT_BYTES_MAX,
     grows: requested === 'auto',
     changedBytesMax,
+    largeProgramBytes,
   }
 }

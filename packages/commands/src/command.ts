@@ -9,7 +9,10 @@ import { parseInteger } from './values.ts'
 
 export interface CommandContext {
   readonly draft: Draft
-  readonly host: Pick<ProgramHost, 'now' | 'slot' | 'random' | 'pageBytes' | 'collectionBytesMax' | 'large'>
+  readonly host: Pick<
+    ProgramHost,
+    'now' | 'slot' | 'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'large'
+  >
   /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */
   readonly budget: WorkBudget
   /** The selected database. A SELECT in a script changes it for the rest of that script. */

@@ -14,7 +14,7 @@ import {
   type Value,
   valueLength,
 } from '@quorate/protocol'
-import { CommandError, CrossSlotError, TransactionAbort, valueTooLarge, wrongKeyLength } from './errors.ts'
+import { CommandError, CrossSlotError, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import { limitError } from './limit-errors.ts'
 
@@ -307,8 +307,11 @@ export class Draft {
   #write(row: Row, entry: DraftEntry | null): void {
     if (this.#host.isReadOnly) throw notAllowed('write this key')
     if (entry === null) this.#stored(row)
-    else if (entry.value.type === 'bytes' && entry.value.bytes.length > limits.valueBytes)
-      throw new CommandError(valueTooLarge)
+    else
+      assert(
+        entry.value.type === 'integer' || entry.value.bytes.length <= limits.valueBytes,
+        'a row is too large',
+      )
     if (this.#writtenBytes + sizeOf(entry) > WRITTEN_BYTES_MAX)
       throw new TransactionAbort(
         limitError(

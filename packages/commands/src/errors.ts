@@ -2,7 +2,6 @@
 import { limits } from '@quorate/protocol'
 import { limitError } from './limit-errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
-import { STRING_BYTES_MAX } from './values.ts'
 
 /** Ends a command, and undoes its writes. A script can catch it. */
 export class CommandError extends Error {
@@ -57,7 +56,7 @@ export const wrongKeyLength: ErrorReply = new ErrorReply(
 )
 export const valueTooLarge: ErrorReply = limitError(
   'value_bytes',
-  `ERR a value must not exceed ${STRING_BYTES_MAX} bytes`,
+  `ERR a value must not exceed ${limits.largeValueBytes} bytes`,
 )
 export const valuesTooLarge: ErrorReply = limitError(
   'reply_bytes',

@@ -11,6 +11,8 @@ export interface ProgramHost {
   readonly collectionBytesMax: number
   /** The size at which a collection's page splits. Reading a collection never depends on it. */
   readonly pageBytes: number
+  /** The size above which a page or a value takes several rows: `limits.valueBytes`, or at least 128 in tests. Reads never depend on it. */
+  readonly rowBytes?: number
   /**
    * Returns a live entry of the slot, which may be a placeholder. The host may guess null, and run the program again if that was wrong,
    * so a run must have no side effects. `name` is the key in Latin-1, if the caller has it.

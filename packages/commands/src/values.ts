@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import { createValuePacker, limits, type Value } from '@quorate/protocol'
 
-/** The maximum length of a Redis string. Its stored form adds a MessagePack header of up to 5 bytes. */
+/** The longest Redis string that is sure to fit one entry. Its stored form adds a MessagePack header of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5
 
 /** MessagePack type codes. The two codes after each of `STR_8` and `BIN_8` are the variants with 16-bit and 32-bit lengths. */

@@ -34,6 +34,7 @@ export class MemoryHost implements ProgramHost {
   isReadOnly = false
   collectionBytesMax = Infinity
   pageBytes = 2_048
+  rowBytes = 1_048_576
   may: ProgramHost['may'] = () => true
   receivers: ProgramHost['receivers'] = () => 0
   #version = 0

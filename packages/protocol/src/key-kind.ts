@@ -1,8 +1,9 @@
 // Classifies entries for the Redis commands that list, count or flush a database (docs/internals/redis-port.md, "Whole databases").
 import { utf8 } from './bytes/text.ts'
-import { decodeCollectionHeader } from './collection.ts'
+import { type CollectionType, decodeCollectionHeader } from './collection.ts'
 import { DATABASE_PREFIXES } from './companion-keys.ts'
 import type { KeyKind } from './key-scan.ts'
+import { isLargeValueHead } from './large-value.ts'
 import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 import { hasTagStateMark, isTagStateKey } from './tags.ts'
 import type { Value } from './value.ts'
@@ -16,11 +17,14 @@ export function keyKindOf(key: Uint8Array, value: Value): KeyKind {
   if (hasTagStateMark(key) && isTagStateKey(key)) return 'tagState'
   if (value.type === 'integer') return 'string'
   const { bytes } = value
-  if (!mayBeLockOrPlaceholder(key, 0, key.length, bytes, 0, bytes.length))
-    return decodeCollectionHeader(bytes)?.type ?? 'string'
+  if (!mayBeLockOrPlaceholder(key, 0, key.length, bytes, 0, bytes.length)) return redisTypeOf(bytes)
   if (isPlaceholder(bytes)) return 'placeholder'
-  return isLockRecord(key, bytes) ? 'lock' : (decodeCollectionHeader(bytes)?.type ?? 'string')
+  return isLockRecord(key, bytes) ? 'lock' : redisTypeOf(bytes)
 }
+
+/** Returns what TYPE answers for the bytes of a value. */
+export const redisTypeOf = (bytes: Uint8Array): CollectionType | 'string' =>
+  isLargeValueHead(bytes) ? 'string' : (decodeCollectionHeader(bytes)?.type ?? 'string')
 
 /** The maximum size of a lock record. Longer values cannot be locks, so they are not parsed. */
 const LOCK_RECORD_BYTES_MAX = 4_096

@@ -1,8 +1,10 @@
 /** Limits and timings that two processes must agree on, or that several packages use (docs/internals/architecture.md, "Numbers"). */
 export const limits = {
   keyBytes: 1024,
-  /** 1 MiB. */
+  /** 1 MiB: the value of one entry. */
   valueBytes: 1_048_576,
+  /** 16 MiB: a value or Redis string that is stored as a head with pages. */
+  largeValueBytes: 16_777_216,
   /** 3 MiB per pub/sub message, which leaves space in its frame for smaller messages. Below feature level 9, the limit is `valueBytes`. */
   publishedBytes: 3_145_728,
   /** Commands per section. The client splits larger batches. */

@@ -5,6 +5,7 @@ import {
   type CollectionType,
   decodeCollectionHeader,
   isCollectionHead,
+  isLargeValueHead,
   type Value,
   writeCollectionHeader,
 } from '@quorate/protocol'
@@ -60,7 +61,9 @@ export class HeadValue {
   /** Returns null unless the value is the head of a collection. */
   static headOf(value: Value): Head | null {
     if (#head in value) return value.#head
-    return value.type === 'bytes' && isCollectionHead(value.bytes) ? decodeHead(bufferOf(value.bytes)) : null
+    if (value.type === 'integer' || !isCollectionHead(value.bytes) || isLargeValueHead(value.bytes))
+      return null
+    return decodeHead(bufferOf(value.bytes))
   }
 }
 

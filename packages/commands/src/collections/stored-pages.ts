@@ -1,22 +1,11 @@
 // The pages of one collection during one command. Changes wait here until `save`, so a page that changes often is written once.
-import {
-  COLLECTION_ID_BYTES,
-  decodeOwnerRecord,
-  encodeOwnerRecord,
-  ownerKey,
-  pageKey,
-} from '@quorate/protocol'
+import { ownerKey, pageKey } from '@quorate/protocol'
 import { NO_PAGES, type PageSummary } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkPageSize } from './limits.ts'
+import { entryBytes, isOwner, ownerRecordOf, unusedId } from './owner.ts'
 import type { PageStore } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
-
-/** A shard counts this much for an entry beside its key and value. */
-const ENTRY_OVERHEAD_BYTES = 1 + 64
-
-const entryBytes = (key: Uint8Array, page: Buffer | null): number =>
-  page === null ? 0 : key.length + page.length + ENTRY_OVERHEAD_BYTES
 
 export class StoredPages implements PageStore {
   readonly pageBytes: number
@@ -71,7 +60,7 @@ export class StoredPages implements PageStore {
     let { bytes } = this.#summary
     const wasPaged = bytes > 0
     if (wasPaged) this.#checkOwner()
-    const id = wasPaged ? this.#summary.id : this.#unusedId()
+    const id = wasPaged ? this.#summary.id : unusedId(host)
     for (const [number, { stored, current }] of this.#pages) {
       if (current === stored || (stored !== null && current?.equals(stored) === true)) continue
       if (current !== null) checkPageSize(current)
@@ -90,30 +79,16 @@ export class StoredPages implements PageStore {
     this.#writeOwner(this.#summary.id, key)
   }
 
-  /**
-   * Checks that the owner record names this key. Pages have no access rights of their own, so a head that was copied to another key could
-   * otherwise reach the original's pages.
-   */
   #checkOwner(): void {
-    if (this.#isOwnerChecked) return
-    const host = this.#host
-    const record = host.readInternal(ownerKey(host.slot, this.#summary.id))
-    const owner = record === null ? null : decodeOwnerRecord(record)
-    if (owner === null || owner.isDead || !this.#key.equals(owner.key)) throw UNREADABLE_PAGE
-    this.#isOwnerChecked = true
+    this.#isOwnerChecked ||= isOwner(this.#host, this.#key, this.#summary.id)
+    if (!this.#isOwnerChecked) throw UNREADABLE_PAGE
   }
 
   #writeOwner(id: Uint8Array, key: Buffer | null): void {
-    const host = this.#host
-    const record = key === null ? null : encodeOwnerRecord({ key, isDead: false, keepUntil: 0 })
-    host.writeInternal(this.#key, ownerKey(host.slot, id), record)
-  }
-
-  #unusedId(): Uint8Array {
-    const host = this.#host
-    const id = Buffer.allocUnsafe(COLLECTION_ID_BYTES)
-    do for (let at = 0; at < id.length; at += 4) id.writeUInt32LE(host.randomBelow(2 ** 32), at)
-    while (host.readInternal(ownerKey(host.slot, id)) !== null)
-    return id
+    this.#host.writeInternal(
+      this.#key,
+      ownerKey(this.#host.slot, id),
+      key === null ? null : ownerRecordOf(key),
+    )
   }
 }

@@ -7,6 +7,7 @@ import type { DraftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
 import { OK, type Reply } from '../reply.ts'
 import { isString } from '../strings/access.ts'
+import { largeHeadOf, transferLargeValue, wholeValueOf, writeValue } from '../strings/large-value.ts'
 
 /** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
 const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
@@ -14,6 +15,20 @@ const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
   expiresAt,
   pinned: false,
 })
+
+function copyString(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
+  writeValue(context, target, copyOf({ ...entry, value: wholeValueOf(context, source, entry.value) }))
+}
+
+function move(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
+  const head = largeHeadOf(entry.value)
+  // The target loses the pin, and pages must be pinned like their head.
+  if (head !== null && entry.pinned !== context.draft.isInPinnedDatabase(target))
+    return copyString(context, source, target, entry)
+  if (head !== null) transferLargeValue(context, source, target, head)
+  else if (!isString(entry.value)) transferPages(context, source, target)
+  context.draft.put(target, copyOf(entry))
+}
 
 function rename(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER]: readonly Buffer[],
@@ -27,8 +42,7 @@ function rename(
   if (keepsTarget && draft.get(target) !== null) return 0
   if (!source.equals(target)) {
     discardPages(context, target)
-    if (!isString(entry.value)) transferPages(context, source, target)
-    draft.put(target, copyOf(entry))
+    move(context, source, target, entry)
     draft.delete(source)
   }
   return keepsTarget ? 1 : OK
@@ -59,7 +73,7 @@ function copy(args: readonly Buffer[], context: CommandContext): Reply {
   const entry = draft.get(source)
   if (entry === null || (!replaces && draft.get(target) !== null)) return 0
   discardPages(context, target)
-  if (isString(entry.value)) draft.put(target, copyOf(entry))
+  if (isString(entry.value)) copyString(context, source, target, entry)
   else {
     copyCollection(context, source, target)
     if (entry.expiresAt > 0) draft.expire(target, entry.expiresAt - context.host.now)

@@ -4,6 +4,7 @@ import { describeCollection } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import type { Reply } from '../reply.ts'
 import { isString, stringOf } from '../strings/access.ts'
+import { largeHeadOf } from '../strings/large-value.ts'
 import { parseInteger } from '../values.ts'
 
 /** The memory overhead of an entry, excluding its key and value. */
@@ -20,7 +21,9 @@ function describe(context: CommandContext, key: Buffer): Description | null {
   const entry = context.draft.get(key)
   if (entry === null) return null
   if (!isString(entry.value)) return describeCollection(context, key)
-  const text = stringOf(context, entry.value)
+  const head = largeHeadOf(entry.value)
+  if (head !== null) return { encoding: 'raw', bytes: head.pageBytes }
+  const text = stringOf(context, key, entry.value)
   const encoding = parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int'
   return { encoding, bytes: text.length }
 }

@@ -1,5 +1,5 @@
 // Commands on keys of any type, including expiry.
-import { decodeCollectionHeader } from '@quorate/protocol'
+import { redisTypeOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { discardPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
@@ -29,8 +29,7 @@ const exists: KeyCommand = {
 export function typeOf(context: CommandContext, name: Buffer): string {
   const value = context.draft.get(keyOf(context, name))?.value
   if (value === undefined) return 'none'
-  const header = value.type === 'bytes' ? decodeCollectionHeader(value.bytes) : null
-  return header?.type ?? 'string'
+  return value.type === 'bytes' ? redisTypeOf(value.bytes) : 'string'
 }
 
 function parseExpireOptions(rest: readonly Buffer[]): ReadonlyMap<string, unknown> {

@@ -1,12 +1,13 @@
 // GETBIT and SETBIT. Bit 0 is the most significant bit of the first byte.
+import { limits } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import { type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
 import { parseInteger } from '../values.ts'
-import { readString, replaceString } from './access.ts'
+import { openString, readString, replaceString } from './access.ts'
 
 /** The maximum length of a value in bits, in Quorate and in Redis respectively. */
-export const BITS_MAX: number = 8 * 1_048_576
+export const BITS_MAX: number = 8 * limits.largeValueBytes
 const REDIS_BITS_MAX = 2 ** 32
 
 /** Returns 0 for offsets past the end of the string. */
@@ -33,7 +34,8 @@ export const bitCommands: KeyCommands = {
     arguments: [2, 2],
     run: ([key = EMPTY_BUFFER, offset], context) => {
       const bitOffset = parseBitOffset(offset, REDIS_BITS_MAX)
-      return bitAt(readString(context, keyOf(context, key)) ?? EMPTY_BUFFER, bitOffset)
+      const at = bitOffset >>> 3
+      return bitAt(openString(context, keyOf(context, key)).subarray(at, at + 1), bitOffset & 7)
     },
   },
   setbit: {

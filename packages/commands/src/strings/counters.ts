@@ -28,7 +28,8 @@ const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => numbe
     const entry = context.draft.get(key)
     const value = entry?.value ?? ZERO
     // A native client may have written a string of digits.
-    const integer = (value.type === 'integer' ? value.integer : integerOf(stringOf(context, value))) + step
+    const integer =
+      (value.type === 'integer' ? value.integer : integerOf(stringOf(context, key, value))) + step
     if (!Number.isSafeInteger(integer)) throw new CommandError(overflow)
     context.draft.put(key, counted(entry, { type: 'integer', integer }))
     return integer
@@ -41,7 +42,7 @@ function incrbyfloat(
 ): Reply {
   const key = keyOf(context, name)
   const entry = context.draft.get(key)
-  const before = stringOf(context, entry?.value ?? ZERO)
+  const before = stringOf(context, key, entry?.value ?? ZERO)
   context.budget.charge((before.length + by.length) / DIGITS_PER_WORK)
   const text = Buffer.from(formatDecimal(parseDecimal(before) + parseDecimal(by)))
   context.budget.charge(text.length / DIGITS_PER_WORK)

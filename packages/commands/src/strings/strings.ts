@@ -1,11 +1,19 @@
 // Commands that read and write strings.
+import { limits } from '@quorate/protocol'
 import { EMPTY_BUFFER, keywordOf, offsetOf, oneOf, parseOptions } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
 import { futureTtlOf, type Unit, units } from '../keys/ttl.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
-import { STRING_BYTES_MAX } from '../values.ts'
-import { isString, readString, replaceString, stringOf, writeString } from './access.ts'
+import {
+  isString,
+  openString,
+  readString,
+  replaceString,
+  stringOf,
+  type StringRanges,
+  writeString,
+} from './access.ts'
 import { isLockSized, isScriptLock } from './locks.ts'
 
 const get = (context: CommandContext, name: Buffer): Buffer | null =>
@@ -14,9 +22,10 @@ const get = (context: CommandContext, name: Buffer): Buffer | null =>
 function mget(names: readonly Buffer[], context: CommandContext): Reply {
   let bytes = 0
   return names.map((name) => {
-    const entry = context.draft.get(keyOf(context, name))
+    const key = keyOf(context, name)
+    const entry = context.draft.get(key)
     if (entry === null || !isString(entry.value)) return null
-    const text = stringOf(context, entry.value)
+    const text = stringOf(context, key, entry.value)
     bytes += text.length
     if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     return text
@@ -118,8 +127,8 @@ function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[
   const from = offsetOf(offset)
   if (from < 0) throw new CommandError('ERR offset is out of range')
   if (part.length === 0) return text
-  if (from + part.length > STRING_BYTES_MAX)
-    throw new CommandError(`ERR string exceeds maximum allowed size (${STRING_BYTES_MAX} bytes)`)
+  if (from + part.length > limits.largeValueBytes)
+    throw new CommandError(`ERR string exceeds maximum allowed size (${limits.largeValueBytes} bytes)`)
   const next = Buffer.alloc(Math.max(text.length, from + part.length))
   text.copy(next)
   part.copy(next, from)
@@ -127,11 +136,11 @@ function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[
 }
 
 /** The range is inclusive, and negative indexes are relative to the end of the string. */
-function rangeOf(text: Buffer, [start, end]: readonly Buffer[]): Buffer {
+function rangeOf(text: StringRanges, [start, end]: readonly Buffer[]): Buffer {
   const [first, last] = [offsetOf(start), offsetOf(end)]
   if (first < 0 && last < 0 && first > last) return EMPTY_BUFFER
   const [from, to] = [first, last].map((at) => (at < 0 ? Math.max(0, text.length + at) : at))
-  return text.subarray(from, (to ?? 0) + 1)
+  return text.subarray(from ?? 0, (to ?? 0) + 1)
 }
 
 function getex([name = EMPTY_BUFFER, ...rest]: readonly Buffer[], context: CommandContext): Reply {
@@ -194,7 +203,7 @@ const getrange: KeyCommand = {
   keyAt: 0,
   arguments: [3, 3],
   isReadOnly: true,
-  run: ([key = EMPTY_BUFFER, ...range], context) => rangeOf(get(context, key) ?? EMPTY_BUFFER, range),
+  run: ([key = EMPTY_BUFFER, ...range], context) => rangeOf(openString(context, keyOf(context, key)), range),
 }
 
 export const stringCommands: KeyCommands = {
@@ -243,6 +252,6 @@ export const stringCommands: KeyCommands = {
     keyAt: 0,
     arguments: [1, 1],
     isReadOnly: true,
-    run: ([key = EMPTY_BUFFER], context) => get(context, key)?.length ?? 0,
+    run: ([key = EMPTY_BUFFER], context) => openString(context, keyOf(context, key)).length,
   },
 }

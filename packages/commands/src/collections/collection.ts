@@ -4,7 +4,7 @@ import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'
 import { emptyHead, type Head, HeadValue, NO_PAGES, totalBytes } from './head.ts'
 import type { CollectionHost } from './host.ts'
-import { checkCollectionSize, checkPageSize } from './limits.ts'
+import { checkCollectionSize, checkHeadSize } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
 import { EMPTY_LEAF, heightOf, itemBytes, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
@@ -151,7 +151,7 @@ export class Collection {
     if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
     if (totalBytes(head) > this.openedBytes) checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key))
     const value = new HeadValue(head)
-    checkPageSize(value.bytes)
+    checkHeadSize(value.bytes)
     host.writeHead(this.#key, value, this.exists)
   }
 

@@ -20,8 +20,7 @@ export function freePages(host: CollectionHost, key: Buffer): void {
     if (numbers.length === 0) return
     if (!host.reserveFreeing(Math.max(summary.bytes, summary.nextNumber * PAGE_BYTES_MIN))) return
     const pages = new StoredPages(host, key, summary, 0)
-    readAll(numbers, (number) => pages.read(number))
-    for (const number of numbers) pages.write(number, null)
+    readAll(numbers, (number) => pages.deleteRow(number))
     pages.save()
   } catch (error) {
     // A damaged collection must stay deletable.

@@ -1,5 +1,5 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { isCollectionHead, type Value } from '@quorate/protocol'
+import { isCollectionHead, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
@@ -31,6 +31,14 @@ export class CollectionHost {
     this.pageBytes = context.host.pageBytes
     this.#context = context
     this.#workBefore = context.budget.spent
+  }
+
+  get rowBytes(): number {
+    return this.#context.host.rowBytes ?? limits.valueBytes
+  }
+
+  get isLarge(): boolean {
+    return Boolean(this.#context.host.large)
   }
 
   get isInScript(): boolean {

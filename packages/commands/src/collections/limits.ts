@@ -1,6 +1,6 @@
 // The limits of collections, and their errors (docs/operations/limits.md, "Limits of Redis commands").
 import { limits } from '@quorate/protocol'
-import { CommandError } from '../errors.ts'
+import { CommandError, TooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 
 /**
@@ -8,6 +8,10 @@ import { limitError } from '../limit-errors.ts'
  * prefix of two members, and an inner page with three separators must still fit into one value.
  */
 export const COMMON_PREFIX_BYTES_MAX = 262_144
+/** 8 MiB. */
+const MEMBER_BYTES_MAX = 8_388_608
+/** What a page may hold beside the largest member: field names, a score or id, and lengths (64 KiB). */
+const MEMBER_SLACK_BYTES = 65_536
 /** The pages that one command may read. The leader keeps them in memory together. */
 const PAGES_READ_MAX = 4_096
 /** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
@@ -25,16 +29,26 @@ export const commonPrefixTooLong = (): CommandError =>
     ),
   )
 
-/** Rejects a page that exceeds the value size limit. Only a page with a single member can be this large. */
+/** Only a page with a single member can be too large. */
 export function checkPageSize({ length }: Buffer): void {
-  if (length > limits.valueBytes)
+  if (length > MEMBER_BYTES_MAX + MEMBER_SLACK_BYTES)
     throw new CommandError(
       limitError(
         'member_bytes',
-        `ERR a member of a collection, with its field names, must be smaller than 1 MiB, and this one needs ${length} bytes`,
+        `ERR a member of a collection must not exceed ${MEMBER_BYTES_MAX} bytes, and this one needs ${length} with its field names`,
       ),
     )
 }
+
+/** A head has no overflow rows. Only long separators can make it this large. */
+export function checkHeadSize({ length }: Buffer): void {
+  if (length > limits.valueBytes) throw commonPrefixTooLong()
+}
+
+export const needsOverflowRows = (): TooLarge =>
+  new TooLarge(
+    limitError('member_bytes', 'ERR the member is too large for an ordinary program; nothing was done'),
+  )
 
 export function checkPagesRead(pages: number): void {
   if (pages > PAGES_READ_MAX)

@@ -6,7 +6,7 @@ import { UNREADABLE_PAGE } from './tree/page.ts'
 
 const PAGE_NUMBERS_MAX = 16
 
-/** Returns the numbers that a small collection's pages can have. The list is empty for any other collection. */
+/** Returns the numbers that a small collection's pages and overflow rows can have. The list is empty for any other collection. */
 export const pageNumbersOf = ({ bytes, nextNumber }: PageSummary): number[] =>
   bytes === 0 || nextNumber > PAGE_NUMBERS_MAX
     ? []

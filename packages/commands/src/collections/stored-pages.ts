@@ -1,11 +1,27 @@
 // The pages of one collection during one command. Changes wait here until `save`, so a page that changes often is written once.
 import { ownerKey, pageKey } from '@quorate/protocol'
+import { joinRows, type Overflow, overflowCountOf, overflowOf, splitIntoRows } from './continued-page.ts'
 import { NO_PAGES, type PageSummary } from './head.ts'
 import type { CollectionHost } from './host.ts'
-import { checkPageSize } from './limits.ts'
+import { checkPageSize, needsOverflowRows } from './limits.ts'
 import { entryBytes, isOwner, ownerRecordOf, unusedId } from './owner.ts'
 import type { PageStore } from './tree/page-store.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
+
+interface Page {
+  readonly stored: Buffer | null
+  /** Set if `stored` takes several rows. */
+  readonly continued: { readonly overflow: Overflow; readonly rows: readonly Buffer[] } | null
+  current: Buffer | null
+}
+
+const absent = (current: Buffer | null): Page => ({ stored: null, continued: null, current })
+
+/** The rows of one page, by their numbers. */
+type Rows = ReadonlyMap<number, Buffer | null>
+
+const numbered = (rows: readonly (Buffer | null)[], number: number, firstOverflow: number): Rows =>
+  new Map(rows.map((row, index) => [index === 0 ? number : firstOverflow + index - 1, row]))
 
 export class StoredPages implements PageStore {
   readonly pageBytes: number
@@ -13,7 +29,7 @@ export class StoredPages implements PageStore {
   readonly #key: Buffer
   readonly #summary: PageSummary
   readonly #memberBytes: number
-  readonly #pages = new Map<number, { readonly stored: Buffer | null; current: Buffer | null }>()
+  readonly #pages = new Map<number, Page>()
   #nextNumber: number
   #isOwnerChecked = false
 
@@ -33,20 +49,31 @@ export class StoredPages implements PageStore {
   read(number: number): Buffer | null {
     const known = this.#pages.get(number)
     if (known !== undefined) return known.current
-    const stored = this.#host.readPage(pageKey(this.#host.slot, this.#summary.id, number), this.#memberBytes)
-    this.#checkOwner()
-    this.#pages.set(number, { stored, current: stored })
-    return stored
+    const row = this.#readRow(number, this.#memberBytes)
+    const overflow = row === null ? null : overflowOf(row)
+    const page =
+      row === null || overflow === null
+        ? { stored: row, continued: null, current: row }
+        : this.#readContinued(row, overflow)
+    this.#pages.set(number, page)
+    return page.current
+  }
+
+  /** Deletes a row, which may be a page, a part of one, or absent. Do not mix this with `read` and `write`. */
+  deleteRow(number: number): void {
+    this.#pages.set(number, { stored: this.#readRow(number, 0), continued: null, current: null })
   }
 
   add(page: Buffer): number {
-    this.#pages.set(this.#nextNumber, { stored: null, current: page })
+    this.#pages.set(this.#nextNumber, absent(page))
     this.#nextNumber += 1
     return this.#nextNumber - 1
   }
 
   write(number: number, page: Buffer | null): void {
-    this.#pages.set(number, { stored: this.#pages.get(number)?.stored ?? null, current: page })
+    const known = this.#pages.get(number)
+    if (known === undefined) this.#pages.set(number, absent(page))
+    else known.current = page
   }
 
   charge(work: number): void {
@@ -61,12 +88,11 @@ export class StoredPages implements PageStore {
     const wasPaged = bytes > 0
     if (wasPaged) this.#checkOwner()
     const id = wasPaged ? this.#summary.id : unusedId(host)
-    for (const [number, { stored, current }] of this.#pages) {
+    for (const [number, page] of this.#pages) {
+      const { stored, continued, current } = page
       if (current === stored || (stored !== null && current?.equals(stored) === true)) continue
-      if (current !== null) checkPageSize(current)
-      const key = pageKey(host.slot, id, number)
-      bytes += entryBytes(key, current) - entryBytes(key, stored)
-      host.writeInternal(this.#key, key, current)
+      const isOneRow = continued === null && (current?.length ?? 0) <= host.rowBytes
+      bytes += isOneRow ? this.#writeRow(id, number, stored, current) : this.#writeRows(id, number, page)
     }
     if (wasPaged !== bytes > 0) this.#writeOwner(id, wasPaged ? null : this.#key)
     return bytes > 0 ? { id, bytes, nextNumber: this.#nextNumber } : NO_PAGES
@@ -77,6 +103,58 @@ export class StoredPages implements PageStore {
     if (this.#summary.bytes === 0) return
     this.#checkOwner()
     this.#writeOwner(this.#summary.id, key)
+  }
+
+  #readRow(number: number, expectedBytes: number): Buffer | null {
+    const row = this.#host.readPage(pageKey(this.#host.slot, this.#summary.id, number), expectedBytes)
+    this.#checkOwner()
+    return row
+  }
+
+  /** Asks for all overflow rows, also after a missing one, so that the leader fetches them together. */
+  #readContinued(firstRow: Buffer, overflow: Overflow): Page {
+    const { first, count } = overflow
+    if (first + count > this.#summary.nextNumber) throw UNREADABLE_PAGE
+    const rows = [firstRow]
+    for (let number = first; number < first + count; number += 1) {
+      const row = this.#readRow(number, firstRow.length)
+      if (row !== null) rows.push(row)
+    }
+    if (rows.length <= count) return absent(null)
+    const stored = joinRows(rows)
+    return { stored, continued: { overflow, rows }, current: stored }
+  }
+
+  /** Returns the growth in bytes. */
+  #writeRow(id: Uint8Array, number: number, before: Buffer | null, after: Buffer | null): number {
+    const key = pageKey(this.#host.slot, id, number)
+    this.#host.writeInternal(this.#key, key, after)
+    return entryBytes(key, after) - entryBytes(key, before)
+  }
+
+  /** Writes a page that had or needs overflow rows, and returns the growth in bytes. */
+  #writeRows(id: Uint8Array, number: number, { stored, continued, current }: Page): number {
+    const old = continued?.overflow ?? { first: 0, count: 0 }
+    const before = numbered(continued?.rows ?? [stored], number, old.first)
+    const after = this.#rowsOf(number, current, old)
+    let growth = 0
+    for (const at of new Set([...before.keys(), ...after.keys()])) {
+      const [was, is] = [before.get(at) ?? null, after.get(at) ?? null]
+      if (was === null || is?.equals(was) !== true) growth += this.#writeRow(id, at, was, is)
+    }
+    return growth
+  }
+
+  /** The page keeps the numbers of its overflow rows unless it needs more of them. */
+  #rowsOf(number: number, page: Buffer | null, old: Overflow): Rows {
+    const { rowBytes, isLarge } = this.#host
+    if (page === null || page.length <= rowBytes) return numbered([page], number, 0)
+    checkPageSize(page)
+    if (!isLarge) throw needsOverflowRows()
+    const count = overflowCountOf(page, rowBytes)
+    const first = count <= old.count ? old.first : this.#nextNumber
+    if (count > old.count) this.#nextNumber += count
+    return numbered(splitIntoRows(page, rowBytes, { first, count }), number, first)
   }
 
   #checkOwner(): void {

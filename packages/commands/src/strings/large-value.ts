@@ -4,6 +4,7 @@ import {
   encodeLargeValueHead,
   type LargeValueHead,
   limits,
+  OVERFLOW_ROW,
   ownerKey,
   pageKey,
   programLimits,
@@ -18,8 +19,7 @@ import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
 
-/** The first byte of each page. Without it, a page could look like a head or a placeholder. */
-const PAGE_MARK = Buffer.of(0xfe)
+const PAGE_MARK = Buffer.of(OVERFLOW_ROW)
 /** Bounds the reads for a head that a client has made up. */
 const PAGES_MAX = 4_096
 /** An ordinary program reads or rewrites at most this much of a large value, because it runs on the node's main thread. */

@@ -1,5 +1,5 @@
 // Members near the size limit, and readers that are far behind. A queue must be able to move and read every job that it has accepted.
-import { limits, programLimits, valueLength } from '@quorate/protocol'
+import { largeProgramLimits, limits, programLimits, valueLength } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { MemoryHost } from '../memory-host.ts'
 
@@ -88,6 +88,15 @@ describe('XREAD', () => {
       range(4_200).map(() => 100),
     )
     expect(consume(host, ['{a}'])).toEqual({ ids: [idsOf(4_200)], replies: 2 })
+  })
+
+  it('an entry that exceeds the reply of an ordinary program is left to a large one, and not held back', () => {
+    const host = Object.assign(new MemoryHost(), {
+      large: { limits: largeProgramLimits, listKeys: () => [] },
+    })
+    fill(host, '{a}', [4_000_000, 1])
+    const read = ['XREAD', 'STREAMS', '{a}', '0']
+    expect(Object.assign(host, { large: null }).run([read]).reply.type).toBe('tooLarge')
   })
 
   it('several streams share one reply', () => {

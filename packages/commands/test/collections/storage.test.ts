@@ -7,6 +7,7 @@ import {
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
+  largeProgramLimits,
   ownerKey,
   type ProgramEntry,
   writeCollectionHeader,
@@ -29,6 +30,8 @@ const rowsOf = (host: MemoryHost) =>
   [...host.entries].map(([name, entry]) => ({ name, key: bytes(name), value: valueOf(entry) }))
 const hostWith = (settings: Partial<MemoryHost> = {}): MemoryHost =>
   Object.assign(new MemoryHost(), { pageBytes: 64 }, settings)
+
+const large = { limits: largeProgramLimits, listKeys: () => [] }
 
 /** Fails unless each head counts its pages exactly, and each page has an owner record. Returns the pages that no head uses. */
 function checkRows(host: MemoryHost): number {
@@ -89,6 +92,83 @@ it('the page size does not affect any reply, and every page belongs to a head', 
     ),
     { numRuns: 15 },
   )
+})
+
+describe('overflow rows', () => {
+  const tinyRows = (): MemoryHost => hostWith({ rowBytes: 128, large })
+  const member = 'x'.repeat(500)
+
+  it('the row size does not affect any reply, and every overflow row belongs to a head', () => {
+    const text = fc.tuple(fc.nat(5), fc.constantFrom(1, 120, 125, 243, 244, 245, 600))
+    const parts: Record<string, fc.Arbitrary<string>> = {
+      text: text.map(([number, length]) => String(number).padEnd(length, 'abc')),
+      number: fc.integer({ min: -3, max: 3 }).map(String),
+    }
+    const commands = [
+      'HSET h number text|HDEL h number|HGET h number|SADD s text text|SREM s text|SISMEMBER s text|ZADD z number text',
+      'ZREM z text|ZRANGE z 0 -1|ZPOPMIN z|LPUSH l text|RPUSH l text text|LSET l number text|LREM l 0 text|RPOPLPUSH l l',
+      'LRANGE l 0 -1|LPOP l 2|XADD x * text text|XTRIM x MAXLEN 2|XRANGE x - +',
+    ].flatMap((line) => line.split('|'))
+    const command = fc.oneof(
+      ...commands.map((line) => fc.tuple(...line.split(' ').map((word) => parts[word] ?? fc.constant(word)))),
+    )
+    fc.assert(
+      fc.property(
+        fc.array(fc.tuple(command, fc.constantFrom(128, 128, 300, 5_000)), { minLength: 80, maxLength: 100 }),
+        (steps) => {
+          const continued = Object.assign(tinyRows(), { database: 16 })
+          const flat = hostWith({ database: 16, pageBytes: 1_000_000 })
+          for (const [words, rowBytes] of steps) {
+            continued.rowBytes = rowBytes
+            const { replies, effects } = continued.run([words])
+            expect(replies[0]).toEqual(flat.send(...words))
+            const rows = effects.filter(({ op, key }) => op === 'put' && isCollectionKey(key))
+            expect(rows.filter(({ value, pinned }) => value.bytes.length > rowBytes || !pinned)).toEqual([])
+          }
+          expect(checkRows(continued)).toBe(0)
+        },
+      ),
+      { numRuns: 10 },
+    )
+  })
+
+  it('a continued page names its overflow rows, and each row begins with a mark', () => {
+    const host = tinyRows()
+    host.send('RPUSH', '{a}', 'x'.repeat(130))
+    const rows = rowsOf(host).filter(({ name }) => name.startsWith('\0page'))
+    expect(rows.map(({ key, value }) => [key.at(-1), value.toString('hex').replace(/(78)+$/, '')])).toEqual([
+      [0, 'ff0100000000000100000000008201'],
+      [1, 'fe'],
+    ])
+  })
+
+  it('an ordinary program reads, passes and removes a large member, but cannot add one', () => {
+    const host = tinyRows()
+    host.send('RPUSH', '{a}', member)
+    Object.assign(host, { large: null })
+    expect(host.run([['RPUSH', '{a}', member]])).toMatchObject({ reply: { type: 'tooLarge' }, effects: [] })
+    expect(host.send('RPUSH', '{a}', 'small')).toBe(2)
+    expect(host.send('LPOP', '{a}', '2')).toEqual([member, 'small'])
+    expect(host.entries.size).toBe(0)
+  })
+
+  it('DEL frees the overflow rows of a small collection, and its owner record', () => {
+    const host = tinyRows()
+    host.send('RPUSH', '{a}', member, member)
+    host.send('DEL', '{a}')
+    expect(host.entries.size).toBe(0)
+  })
+
+  it('a missing overflow row is an error, and the command asks for the later rows too', () => {
+    const host = tinyRows()
+    host.send('RPUSH', '{a}', member)
+    const pages = [...host.entries.keys()].filter((name) => name.startsWith('\0page'))
+    host.entries.delete(pages[1])
+    const asked = new Set<string>()
+    const read = (key: Uint8Array, name: string) => (asked.add(name), host.read(key))
+    expect(hostWith({ read }).send('LINDEX', '{a}', '0')).toContain('damaged')
+    expect(pages.filter((name) => !asked.has(name))).toEqual([])
+  })
 })
 
 it('the stored format of collections is unchanged since its release', () => {
@@ -235,11 +315,15 @@ describe('limits', () => {
   }
 
   it('members of the maximum size are stored, and larger members are refused', () => {
-    const host = new MemoryHost()
+    const host = hostWith({ pageBytes: 2_048, large })
     for (const index of range(9)) expect(host.send('ZADD', '{a}z', '0', index.padStart(262_144, 'x'))).toBe(1)
-    expectRefusal(host, ['ZADD', '{a}z', '0', 'y'.repeat(1_048_576)], 'smaller than 1 MiB')
-    expect(host.send('HSET', '{a}h', 'small', '1', 'large', 'x'.repeat(1_048_500))).toBe(2)
-    expectRefusal(host, ['HSET', '{a}h', 'small', '2', 'large', 'x'.repeat(1_048_576)], 'smaller than 1 MiB')
+    expectRefusal(host, ['ZADD', '{a}z', '0', 'y'.repeat(8_500_000)], '(limit: member_bytes)')
+    expect(host.send('HSET', '{a}h', 'small', '1', 'large', 'x'.repeat(8_388_608))).toBe(2)
+    expectRefusal(
+      host,
+      ['HSET', '{a}h', 'small', '2', 'large', 'x'.repeat(8_500_000)],
+      '(limit: member_bytes)',
+    )
   })
 
   it('a command that would read too many pages or do too much work is refused', () => {

@@ -4,6 +4,7 @@ import { ByteReader } from '../bytes/byte-reader.ts'
 import { isCollectionKey } from '../collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command.ts'
 import type { SessionId } from '../identity.ts'
+import { isLargeRow } from '../large-value.ts'
 import { levels } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
@@ -184,8 +185,11 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
   if (cursor.changes === null) return
   header.changes += cursor.changes.length
   for (const change of cursor.changes) {
-    if (isCollectionKey(change.key)) header.level = Math.max(header.level, levels.programs)
+    const isPage = isCollectionKey(change.key)
+    if (isPage) header.level = Math.max(header.level, levels.programs)
     if (change.op !== 'set') continue
+    // A restore writes the rows of large values and members before their head, and older nodes could not read them.
+    if (isPage && isLargeRow(change.value)) header.level = Math.max(header.level, levels.largePrograms)
     if (change.evict === false) header.pins = true
     if (change.keeps === true) header.keeps = true
   }

@@ -27,6 +27,7 @@ class PartialRead {
   readonly #host: CollectionHost
   #bytesLeft = programLimits.replyBytes - ENVELOPE_BYTES
   #isFull = false
+  #isEmpty = true
 
   constructor(host: CollectionHost) {
     this.#host = host
@@ -42,7 +43,9 @@ class PartialRead {
       const start = from + entries.length
       stream.forEachWhile(start, Math.min(to, start + Math.min(likely, PASS_ENTRIES)), (entry) => {
         this.#bytesLeft -= replyBytesOf(entry)
-        if (this.#bytesLeft >= 0) entries.push(entry)
+        // An entry that exceeds a reply by itself makes the program too large, and a large program then returns it.
+        if (this.#bytesLeft >= 0 || this.#isEmpty) entries.push(entry)
+        this.#isEmpty = false
         this.#isFull = this.#bytesLeft < 0 || this.#host.isNearLimit
         return !this.#isFull
       })

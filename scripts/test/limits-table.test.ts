@@ -52,7 +52,11 @@ const rows = [
   ['arguments of one `redis.call`', 'lua/limits', 'commandBytes'],
   ['values that a script', 'lua/limits', 'replyValues replyDepth'],
   ['scripts that', 'redis/programs/script-cache', 'BYTES_MAX EVALUATED_MAX'],
-  ['`member_bytes`', 'commands/collections/limits', 'COMMON_PREFIX_BYTES_MAX'],
+  [
+    '`member_bytes`',
+    'commands/collections/limits',
+    'MEMBER_BYTES_MAX MEMBER_SLACK_BYTES COMMON_PREFIX_BYTES_MAX',
+  ],
   ['`pages`', 'commands/collections/limits', 'PAGES_READ_MAX'],
   ['`argument_bytes`', 'protocol/program', 'bodyBytes'],
   ['`keys`', 'protocol/program', 'keys'],

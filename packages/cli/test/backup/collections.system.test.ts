@@ -1,4 +1,4 @@
-// The operator's commands on a real node that holds collections. Pages are opaque to these commands, so the tests make them up. The table
+// The operator's commands on a real node that holds collections. Pages are opaque to these commands, so most tests make them up. The table
 // of features (packages/harness/test/features) reads real collections back.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,6 +12,7 @@ import {
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
+  largeProgramLimits,
   LEVEL,
   levels,
   ownerKey,
@@ -23,6 +24,7 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { bytes, MemoryHost } from '../../../commands/test/memory-host.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
@@ -30,7 +32,9 @@ import { CollectionWriter } from '../../src/backup/collection-writer.ts'
 import { addToTotals, EMPTY_TOTALS } from '../../src/backup/format.ts'
 import { headerOf } from '../../src/backup/saved-collections.ts'
 import { emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
+import { listNodes } from '../../src/cluster-status.ts'
 import type { CliContext } from '../../src/context.ts'
+import { featureLevelsOf } from '../../src/operator/feature-level.ts'
 import { run } from '../../src/run.ts'
 
 const MIB = 1_048_576
@@ -428,3 +432,32 @@ test('a database near its quota is restored whole or not at all, with its owner 
   expect(shard()?.keys).toBe(0)
   expect(await restore(withRoom(2_048))).toMatchObject({ code: 0, written: 201 })
 })
+
+test.each([
+  { form: 'value', write: ['SET', '{a}'], read: ['GET', '{a}'] },
+  { form: 'member', write: ['HSET', '{a}', 'field'], read: ['HGET', '{a}', 'field'] },
+])(
+  'a large $form is readable after a restore and a backup, and the restore raises the level',
+  async ({ form, write, read }) => {
+    const hostOf = () =>
+      Object.assign(new MemoryHost(), { large: { limits: largeProgramLimits, listKeys: () => [] } })
+    const [before, after, text] = [hostOf(), hostOf(), ''.padEnd(3 * MIB - 100, 'abcdefg')]
+    before.send(...write, text)
+    save([...before.entries].map(([name, { value }]) => saved(bytes(name), value.bytes, false)))
+    const target = await startNode(`large-${form}`, levels.programs)
+    onTestFinished(() => target.stop())
+    const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
+    expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
+    expect(await typedAt(target, 'backup', file, '--force', '--rate', '0')).toMatchObject({ code: 0 })
+    for (const item of new BackupReader().push(readFileSync(file)))
+      for (const { key, value, ...entry } of item.type === 'entries' ? item.entries : [])
+        after.entries.set(Buffer.from(key).toString('latin1'), {
+          ...entry,
+          value: { type: 'bytes', bytes: value.subarray(1) },
+        })
+    expect(after.send(...read) === text).toBe(true)
+    const client = await connect(target.status().clientAddress)
+    onTestFinished(() => client.close())
+    expect(featureLevelsOf(listNodes(await client.status())).current).toBe(levels.largePrograms)
+  },
+)

@@ -89,6 +89,21 @@ const luaModule = {
     },
   },
 }
+/** Puts the code of the worker for large programs into the node's code, for the same reason. */
+const workerFile = {
+  name: 'worker-file',
+  load: {
+    filter: { id: /node[\\/]src[\\/].*[\\/]worker-file\.ts$/ },
+    async handler(id) {
+      workerCode ??= await bundleWorker(path.join(id, '../main-worker.ts'))
+      return `import { Worker } from 'node:worker_threads'
+        import { inflateSync } from 'node:zlib'
+        export const startWorker = (options) =>
+          new Worker(inflateSync(Buffer.from('${workerCode}', 'base64')).toString(), { ...options, eval: true })`
+    },
+  },
+}
+let workerCode
 /** Libraries that become a part of `dist`: ws, those of the page, and what reads CSV or makes certificates, which few people ever need. */
 const joined =
   /^(?:ws|csv-parse|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
@@ -102,13 +117,13 @@ const types = dts({ oxc: true, emitDtsOnly: true, tsconfig: false })
 rmSync(dist, { recursive: true, force: true })
 await build(
   { ...inputs, cli: sourceOf('cli') },
-  [workspace, level, luaModule, launcher, pageFolder, builtins],
+  [workspace, level, luaModule, workerFile, launcher, pageFolder, builtins],
   {
     format: 'esm',
   },
 )
 // Jest refuses `import()` in CommonJS, so it becomes `require`.
-await build(inputs, [workspace, level, luaModule], {
+await build(inputs, [workspace, level, luaModule, workerFile], {
   format: 'cjs',
   dynamicImportInCjs: false,
   exports: 'named',
@@ -160,6 +175,25 @@ async function build(input, plugins, output) {
   })
   await bundle.close()
   for (const { moduleIds } of chunks) for (const id of moduleIds) checkOrigin(id)
+}
+
+/** Returns the worker as one CommonJS script, compressed and in base64. It requires only Node's own modules, so that it runs anywhere. */
+async function bundleWorker(input) {
+  const msgpackr = path.join(root, 'node_modules', 'msgpackr')
+  const bundle = await rolldown({
+    input,
+    plugins: [workspace, luaModule],
+    platform: 'node',
+    checks: { bundlerTimings: false },
+    external: [/^node:/],
+    // This entry of msgpackr loads no native module.
+    resolve: { alias: { msgpackr: path.join(msgpackr, 'index.js') } },
+    transform: { target: 'es2023', inject: { Buffer: ['node:buffer', 'Buffer'] } },
+  })
+  const { output } = await bundle.generate({ format: 'cjs', codeSplitting: false, comments: false })
+  await bundle.close()
+  include(msgpackr)
+  return deflateSync(output[0].code).toString('base64')
 }
 
 /** Makes the files that a browser loads: the page's module, one for its charts, and one style sheet. */

@@ -17,6 +17,7 @@ export {
   decodeLimitError,
   encodeLimitError,
   isLiftedWhenLarge,
+  limitError,
   type LimitName,
   limitNames,
   limitOf,
@@ -32,6 +33,7 @@ export {
 } from './program/body.ts'
 export {
   decodeProgramReply,
+  encodeProgramReply,
   isEmptyReply,
   type ProgramReply,
   type PublishedMessage,

@@ -480,6 +480,7 @@ class Node implements QuorateNode {
     this.#deps?.fairQueuing.stop()
     this.#deps?.pairs.close()
     this.#deps?.replicas.close()
+    this.#deps?.largePrograms.terminate()
     this.#turn.stop()
     this.#deps?.journal.end(reason)
     this.#closing = this.#closing.then(() => this.#runClosers())

@@ -67,6 +67,8 @@ export interface NodeMeasures {
   readonly databases: readonly DatabaseStatus[]
   /** How many Redis commands have exceeded each limit. */
   readonly exceededLimits: Readonly<Record<string, number>>
+  /** How many runs of large programs this node has begun as a leader. */
+  readonly largePrograms: number
   /** Pub/sub of Redis clients. */
   readonly pubsub: PubSubMeasures
   /** Bytes of changes not yet checkpointed, across all shards. */

@@ -219,7 +219,12 @@ export {
 } from './pinned-database.ts'
 export type { PinnedDatabase } from './pinned-database.ts'
 export { type LargeProgramLimits, largeProgramLimits, programLimits, programStatuses } from './program.ts'
-export { decodeStoredReplyRequest, encodeStoredReplyRequest } from './stored-reply.ts'
+export { FIRST_PART_AT, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
+export {
+  decodeStoredReplyRequest,
+  encodeStoredReplyRequest,
+  type StoredReplyRequest,
+} from './stored-reply.ts'
 export type {
   Effect,
   EffectsSection,

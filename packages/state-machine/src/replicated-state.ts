@@ -107,6 +107,11 @@ export interface ReplicatedState {
   readonly clock: number
   readonly lastVersion: number
   /**
+   * True between two parts of a large log entry. The host then calls `prefetch` and `apply` again with the same entry, and must neither
+   * read entries nor freeze. The indexes, the version, the hash and the reports change only with the last part, which also returns the answers.
+   */
+  readonly isPartlyApplied?: boolean
+  /**
    * Returns the keys of the rows that must be fetched before this log entry can be applied, without duplicates. Does not change the state.
    * The payload must stay unmodified until `apply`.
    */

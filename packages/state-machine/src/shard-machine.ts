@@ -1,9 +1,10 @@
 // The replicated state machine of a shard. It implements `ReplicatedState` and reads on top of the tables in this package's subfolders.
 import type { Answer, ScanSection, SlotDigest } from '@quorate/protocol'
-import { CommandCursor } from '@quorate/protocol'
+import { CommandCursor, PARTS_MARK } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
 import type { GarbageCandidate } from './apply/collection-change.ts'
+import { EntryParts } from './apply/entry-parts.ts'
 import type { LockChange } from './apply/lock-change.ts'
 import { assert, failInvariant } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
@@ -34,18 +35,12 @@ import type {
   RowScan,
   SlotChange,
 } from './replicated-state.ts'
-import { rowKind } from './rows/row-kind.ts'
+import { restoreRows } from './restore-rows.ts'
 import { SessionTable } from './sessions/session-table.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
-import type {
-  CheckpointRow,
-  ShardCheckpoint,
-  ShardState,
-  ShardStateOptions,
-  ShardStats,
-} from './shard-state.ts'
+import type { ShardCheckpoint, ShardState, ShardStateOptions, ShardStats } from './shard-state.ts'
 import { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import { SlotTable } from './slots/slot-table.ts'
@@ -53,6 +48,7 @@ import { SlotTable } from './slots/slot-table.ts'
 /** 64 MiB, the default size of a shard's in-memory cache of clean entries. */
 export const HOT_BYTES_MAX = 67_108_864
 
+const PARTLY_APPLIED = 'the state is read between two parts of a log entry'
 const noSeed = { low: 0, high: 0 }
 const noChanges: readonly EntryChange[] = []
 
@@ -72,6 +68,7 @@ export class ShardMachine implements ShardState {
   readonly counts: ShardCounts = { ...zeroShardCounts }
   garbageCandidates: readonly GarbageCandidate[] = []
   hasHadPages = false
+  isPartlyApplied = false
   pageChanges: readonly EntryChange[] = noChanges
   #appliedIndex = 0
   #appliedTerm = 0
@@ -83,6 +80,7 @@ export class ShardMachine implements ShardState {
   readonly #keys: LookedUpKeys = new LookedUpKeys()
   /** The result of the latest `prefetch`, and the applied index at which it was computed. */
   #prepared: { readonly entry: PreparedEntry; readonly at: number } | null = null
+  #parts: EntryParts | null = null
   #scan: RowScan | null = null
   #removals: readonly Removal[] = []
   #lockChanges: readonly LockChange[] = []
@@ -222,7 +220,8 @@ export class ShardMachine implements ShardState {
     return this.#deadlines.lookAhead()
   }
 
-  prefetch(entry: AppliedEntry): readonly RowKey[] {
+  prefetch(whole: AppliedEntry): readonly RowKey[] {
+    const entry = whole.payload[0] === PARTS_MARK ? this.#nextPart(whole) : whole
     // Discard the result of any earlier prefetch, and allow its entries to be evicted from memory again.
     if (this.#prepared !== null) this.#known.hot.unpin()
     this.#prepared = null
@@ -232,6 +231,12 @@ export class ShardMachine implements ShardState {
     // Suspend cache eviction, because `apply` relies on every entry that this prefetch found in memory.
     this.#known.hot.pin()
     return missingRows(prepared)
+  }
+
+  #nextPart(entry: AppliedEntry): AppliedEntry {
+    if (entry.type !== 'commands') return entry
+    if (!this.isPartlyApplied) this.#parts = new EntryParts(entry, this.stateHash())
+    return this.#parts?.next ?? entry
   }
 
   #prepare(entry: AppliedEntry): PreparedEntry {
@@ -247,11 +252,13 @@ export class ShardMachine implements ShardState {
   }
 
   apply(
-    entry: AppliedEntry,
+    whole: AppliedEntry,
     rows: readonly (Uint8Array | undefined)[],
     needsAnswers = true,
     reportsChanges = false,
   ): readonly (readonly Answer[])[] {
+    const entry = whole.payload[0] === PARTS_MARK ? this.#nextPart(whole) : whole
+    const parts = entry === whole ? null : this.#parts
     const { index, term, stamp } = entry
     if (this.#broken) failInvariant(`group ${this.group}: cannot apply after an earlier apply failed`)
     if (index !== this.#appliedIndex + 1)
@@ -264,12 +271,13 @@ export class ShardMachine implements ShardState {
     this.#broken = true
     this.#clock = Math.max(this.#clock, stamp)
     this.#sessions.expire(this.#clock)
-    const removals: Removal[] = []
+    const previous = parts?.previous ?? null
     const context: ApplyContext = {
       group: this.group,
       stamp,
       clock: this.#clock,
-      lastVersion: this.#lastVersion,
+      lastVersion: previous?.lastVersion ?? this.#lastVersion,
+      firstVersion: parts === null ? null : this.#lastVersion + 1,
       isTracked: this.#isTracked,
       isWatched: this.#isWatched,
       slotChange: null,
@@ -281,15 +289,31 @@ export class ShardMachine implements ShardState {
       policy: this.#policy,
       fetched: prepared.fetched,
       deadlines: this.#deadlines,
-      removals,
-      lockChanges: [],
-      pageChanges: [],
-      garbageCandidates: [],
-      changes: reportsChanges ? [] : null,
+      removals: [],
+      lockChanges: previous?.lockChanges ?? [],
+      pageChanges: previous?.pageChanges ?? [],
+      garbageCandidates: previous?.garbageCandidates ?? [],
+      changes: previous === null ? (reportsChanges ? [] : null) : previous.changes,
       needsAnswers,
       returnedValueBytes: 0,
     }
     const answers = applySections(prepared, context)
+    assert(parts === null || prepared.sections?.[0]?.kind === 'effects', 'a part of a log entry is malformed')
+    this.#broken = false
+    this.isPartlyApplied = parts?.advance(context) === true
+    if (!this.isPartlyApplied) this.#finishEntry(entry, context)
+    this.#deadlines.trim()
+    this.#cacheUnchanged(prepared)
+    this.#known.hot.unpin(entry.payload.length)
+    // Drop the references to the payload and to old tables, so that they can be garbage collected.
+    this.#cursor.attach()
+    this.#keys.clear()
+    this.#known.clearLastResult()
+    return answers
+  }
+
+  #finishEntry({ index, term }: AppliedEntry, context: ApplyContext): void {
+    const { removals } = context
     this.#lastVersion = context.lastVersion
     this.#isTracked = context.isTracked
     this.#isWatched = context.isWatched
@@ -297,7 +321,7 @@ export class ShardMachine implements ShardState {
     this.#clock = context.clock
     this.#appliedIndex = index
     this.#appliedTerm = term
-    this.#broken = false
+    this.#parts = null
     this.#removals = removals
     this.#lockChanges = context.lockChanges
     this.garbageCandidates = context.garbageCandidates
@@ -305,11 +329,6 @@ export class ShardMachine implements ShardState {
     this.pageChanges = context.pageChanges
     this.#changes = context.changes ?? noChanges
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
-    this.#deadlines.trim()
-    this.#cacheUnchanged(prepared)
-    this.#known.hot.unpin(entry.payload.length)
-    this.#dropReferences()
-    return answers
   }
 
   #takePrepared(entry: AppliedEntry, rowCount: number): PreparedEntry {
@@ -330,13 +349,6 @@ export class ShardMachine implements ShardState {
     return prepared
   }
 
-  /** Drops the references used while applying a log entry, so that its payload and old tables can be garbage collected. */
-  #dropReferences(): void {
-    this.#cursor.attach()
-    this.#keys.clear()
-    this.#known.clearLastResult()
-  }
-
   #cacheUnchanged({ missing, fetched }: PreparedEntry): void {
     for (const { name, key, hash } of missing) {
       const known = fetched.get(name)
@@ -345,10 +357,12 @@ export class ShardMachine implements ShardState {
   }
 
   beginRead(keys: readonly Uint8Array[], t: number): ReadStep {
+    if (this.isPartlyApplied && keys.length > 0) failInvariant(PARTLY_APPLIED)
     return this.#reads.begin(keys, t)
   }
 
   completeRead(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep {
+    assert(!this.isPartlyApplied, PARTLY_APPLIED)
     return this.#reads.complete(ticket, rows)
   }
 
@@ -361,23 +375,29 @@ export class ShardMachine implements ShardState {
   }
 
   beginScan(section: ScanSection, t: number): ScanStep {
-    return this.#pages.beginScan(section, t)
+    return this.#wholePages.beginScan(section, t)
   }
 
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep {
-    return this.#pages.completeScan(ticket, walked)
+    return this.#wholePages.completeScan(ticket, walked)
   }
 
   beginCopy(request: CopyRequest): CopyStep {
-    return this.#pages.beginCopy(request)
+    return this.#wholePages.beginCopy(request)
   }
 
   completeCopy(ticket: CopyTicket, walked: WalkedEntries): CopyStep {
-    return this.#pages.completeCopy(ticket, walked)
+    return this.#wholePages.completeCopy(ticket, walked)
+  }
+
+  get #wholePages(): PageReads {
+    assert(!this.isPartlyApplied, PARTLY_APPLIED)
+    return this.#pages
   }
 
   freeze(): Frozen {
     assert(!this.#broken, `group ${this.group}: cannot freeze after an earlier apply failed`)
+    assert(!this.isPartlyApplied, PARTLY_APPLIED)
     assert(this.#freezes === this.#releases, `group ${this.group}: frozen twice`)
     const machine = encodeMachineHeader(this.#head())
     const { overlay } = this.#known
@@ -425,6 +445,7 @@ export class ShardMachine implements ShardState {
   }
 
   stateHash(): string {
+    if (this.isPartlyApplied && this.#parts !== null) return this.#parts.stateHash
     const slots = this.#slots.hash()
     const sessions = this.#sessions.hash()
     // The flags are hashed only when set, so that the hash otherwise matches that of older releases without the flags.
@@ -454,16 +475,7 @@ export class ShardMachine implements ShardState {
   /** Loads the state from a checkpoint. Must be called only on a new instance. */
   restore(checkpoint: ShardCheckpoint): void {
     const head = decodeMachineHeader(checkpoint.machine)
-    const sessionRows: CheckpointRow[] = []
-    for (const row of checkpoint.rows) {
-      const { slot, key, value } = row
-      if (row.kind === rowKind.ownership) this.#slots.restoreOwnership(slot, key, value)
-      else if (row.kind === rowKind.slot) this.#slots.restoreContent(slot, key, value)
-      else if (row.kind === rowKind.session) sessionRows.push(row)
-      else throw new BadStateError(`unexpected row kind ${row.kind}`)
-    }
-    this.#slots.restored()
-    this.#sessions.restore(sessionRows)
+    restoreRows(checkpoint.rows, this.#slots, this.#sessions)
     this.#deadlines.restore()
     if (head.entries > 0) this.#loader.restored()
     this.#appliedIndex = checkpoint.appliedIndex

@@ -17,6 +17,7 @@ import type { ShardCounts } from './shard-counts.ts'
 
 export interface ShardState extends ReplicatedState {
   readonly group: number
+  readonly isPartlyApplied: boolean
   readonly stats: ShardStats
   /**
    * The version of the latest change. Each change to an entry increments it, and a slot arriving from another shard may raise it further.

@@ -452,6 +452,12 @@ export const metricDefinitions: readonly MetricDefinition[] = [
     read: ({ exceededLimits }) =>
       Object.entries(exceededLimits).map(([limit, value]) => ({ labels: { limit }, value })),
   },
+  of(
+    'counter',
+    'quorate_large_calls_total',
+    'Runs of commands, scripts and values that were too large for the ordinary path',
+    ({ largePrograms }) => largePrograms,
+  ),
   perDatabase('quorate_database_bytes', 'Size of each Redis database from 16 to 31 that is in use', 'bytes'),
   perDatabase('quorate_database_limit_bytes', 'Size at which that database is full; 0: no limit', 'bytesMax'),
   nodeMetric(

@@ -53,6 +53,7 @@ const measures: NodeMeasures = {
   shares: { waiting: 3, tokens: [{ token: 'batch', heldMs: 1_500, waited: 40, refused: 2 }] },
   databases: [{ database: 16, bytes: 5, bytesMax: 9 }],
   exceededLimits: { keys: 2 },
+  largePrograms: 1,
   pubsub: {
     subscriptions: 0,
     published: 0,

@@ -39,6 +39,8 @@ export interface ProgramRequest {
 
 /** The rights of the token that sent a program. */
 export interface ProgramCaller {
+  /** True if `may` allows every key that a command can name. */
+  readonly mayUseAllKeys?: boolean
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Counts the subscribers that would receive the message. Returns null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null | 'tooSlow'

@@ -33,6 +33,12 @@ export interface NodeSettings {
   readonly retireMs: number
   /** The size at which a page of a collection splits. */
   readonly pageBytes: number
+  /** A large program's log entry is applied in parts of at most this many effects, one part in each turn. */
+  readonly entryPartEffects: number
+  /** A large program's reply stays in its session up to this size. */
+  readonly sessionReplyBytes: number
+  /** If false, large programs run on the node's own thread, as they do in a runtime without `memory`. */
+  readonly largeProgramThread: boolean
   /** The feature level of a cluster that this node forms, if all listed nodes support it. */
   readonly initialLevel: number
 }
@@ -54,6 +60,9 @@ export const defaultSettings: NodeSettings = {
   /** Twice the maximum operation timeout. */
   retireMs: 2 * limits.operationTimeoutMsMax,
   pageBytes: 2_048,
+  entryPartEffects: 1_024,
+  sessionReplyBytes: 256 * 1024,
+  largeProgramThread: true,
   initialLevel: LEVEL,
 }
 

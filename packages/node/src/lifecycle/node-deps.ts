@@ -53,6 +53,7 @@ import { Broker } from '../server/pubsub/broker.ts'
 import type { NodeSettings } from '../base/settings.ts'
 import { FairQueuing } from '../server/fairness/fair-queuing.ts'
 import type { Turn } from '../base/turn.ts'
+import { LargeProgramExecutor } from '../shard/programs/large/large-executor.ts'
 import { ProgramExecutor } from '../shard/programs/program-executor.ts'
 import { Watches } from '../shard/watch/watches.ts'
 import { IdleGc } from './idle-gc.ts'
@@ -132,6 +133,7 @@ export class NodeDeps implements NodeContext {
   readonly nearClients: NearClients
   readonly watches: Watches
   readonly programs: ProgramExecutor
+  readonly largePrograms: LargeProgramExecutor
   readonly host: ReplicaHost
   readonly replicas: Replicas
   readonly scrubber: Scrubber
@@ -204,6 +206,7 @@ export class NodeDeps implements NodeContext {
     this.nearClients = new NearClients(this)
     this.watches = new Watches(this)
     this.programs = new ProgramExecutor(this.turn)
+    this.largePrograms = new LargeProgramExecutor(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)

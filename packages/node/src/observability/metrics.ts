@@ -49,6 +49,7 @@ export function collectNodeMetrics(
     locks: lockStats(deps),
     databases: [...deps.replicas.all()].flatMap((one) => databaseStatus(one, deps.map.bytesMax)),
     exceededLimits: deps.exceededLimits.metrics,
+    largePrograms: deps.largePrograms.runs,
     pubsub: deps.broker.metrics,
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,

@@ -86,6 +86,8 @@ export interface ServedShard {
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Runs a writing program, and proposes its effects. */
   runProgram(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void
+  /** Runs a program in the node's worker. Without an attempt it is read-only, and its outcome is never open. */
+  runLargeProgram(request: ProgramRequest, attempt: ProgramAttempt | null, requester: Requester): void
   /** Answers a linearizable read. */
   read(read: ReadRequest, nearCaller: NearCaller | null): void
   relaxedRead(read: ReadRequest, how: RelaxedRead, nearCaller: NearCaller | null): void

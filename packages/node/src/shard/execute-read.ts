@@ -34,6 +34,12 @@ export function executeRead(
 ): void {
   const { state } = replica
   const read = { host, replica, state, callbacks }
+  // A read without keys only confirms the leadership. Renewals of locks use it, and must not wait for a large log entry.
+  if (state.isPartlyApplied && (keys.length > 0 || scan !== undefined))
+    return void advanceLater(
+      read,
+      Promise.resolve(() => (scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))),
+    )
   try {
     advance(read, scan === undefined ? state.beginRead(keys, t) : state.beginScan(scan, t))
   } catch (error) {
@@ -46,15 +52,16 @@ function advance(read: RunningRead, step: ReadStep | ScanStep): void {
   if (step.type === 'answers') callbacks.answers(step.answers)
   else if (step.type === 'tick') callbacks.tick(step.t)
   else if (step.type === 'tooLarge') callbacks.refused('read_too_large')
-  else void fetchAndAdvance(read, step)
+  else void advanceLater(read, fetchRows(read, step))
 }
 
-async function fetchAndAdvance(read: RunningRead, step: Fetch): Promise<void> {
+async function advanceLater(read: RunningRead, next: Promise<() => ReadStep | ScanStep>): Promise<void> {
   const { replica, state, callbacks } = read
   try {
-    const complete = await fetchRows(read, step)
+    const complete = await next
     // Apply anything committed during the fetch, so that the answer is as fresh as possible.
     replica.apply.flush()
+    while (replica.apply.isWithinEntry) await replica.apply.entryApplied()
     if (replica.condition !== 'live') return callbacks.refused('REPLICA_STOPPED')
     // If a snapshot replaced the state during the fetch, the rows are outdated.
     if (replica.state !== state) return callbacks.refused('NOT_LEADER')

@@ -1,5 +1,12 @@
 // Adapts a local shard to the interface that slot moves use.
-import { type Answer, encodeSection, type GroupId, type Section, type StagedEntry } from '@quorate/protocol'
+import {
+  type Answer,
+  encodeSection,
+  type GroupId,
+  type MoveStep,
+  type Section,
+  type StagedEntry,
+} from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
@@ -10,7 +17,12 @@ import { DirtyKeys } from './dirty-keys.ts'
 import { lookUpEntries } from './look-up-entries.ts'
 import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
 
+/** Clients wait for these steps, because their slots are frozen. */
+const urgentSteps: ReadonlySet<MoveStep> = new Set(['accept', 'thaw', 'own'])
+
 export class HostedShard implements MovingShard {
+  /** Set by the shard. Called when a step must not wait for a large program. */
+  urgentStepQueued: () => void = () => {}
   readonly dirtyKeys: DirtyKeys = new DirtyKeys(this)
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
@@ -84,6 +96,7 @@ export class HostedShard implements MovingShard {
           needsOwnEntry: true,
         })
         this.#host.turn.at('propose', this.#replica.proposeQueued)
+        if (section.kind === 'move' && urgentSteps.has(section.step)) this.urgentStepQueued()
       }
       // After either of these steps another shard may start serving the slots, so near caches must drop their keys first.
       if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
@@ -104,23 +117,38 @@ export class HostedShard implements MovingShard {
     const replica = this.#replica
     const { group, generation, state } = replica
     try {
-      return await lookUpEntries(state, keys, async (rows) => {
-        const found = await this.#host.store.getMany(group, generation, rows)
-        return replica.condition === 'live' && replica.state === state ? found : null
-      })
+      return await lookUpEntries(
+        state,
+        keys,
+        async (rows) => {
+          const found = await this.#host.store.getMany(group, generation, rows)
+          return replica.condition === 'live' && replica.state === state ? found : null
+        },
+        () => this.#entryApplied(state),
+      )
     } catch (error) {
       replica.failed(asError(error))
       return null
     }
   }
 
+  /** Waits for the last part of a log entry. Resolves with false if the replica has stopped, or a snapshot has replaced `state`. */
+  async #entryApplied(state: ShardState): Promise<boolean> {
+    const replica = this.#replica
+    if (replica.state !== state || !replica.apply.isWithinEntry) return false
+    await replica.apply.entryApplied()
+    return replica.condition === 'live' && replica.state === state
+  }
+
   async #copy(range: RowRange, values: boolean): Promise<CopiedPage | null> {
     const replica = this.#replica
     const { group, generation, state } = replica
     try {
+      while (state.isPartlyApplied) if (!(await this.#entryApplied(state))) return null
       let step = state.beginCopy({ ...range, bytesMax: PAGE_BYTES, values })
       while (step.type === 'fetch') {
         const walked = await this.#host.store.walk(group, generation, step.walk)
+        while (state.isPartlyApplied) if (!(await this.#entryApplied(state))) return null
         // If the replica stopped or a snapshot replaced the state during the read, the rows are outdated.
         if (replica.condition !== 'live' || replica.state !== state) return null
         step = state.completeCopy(step.ticket, walked)

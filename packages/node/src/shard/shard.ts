@@ -29,6 +29,7 @@ import type { ProgramRequest, ReadRequest, Requester } from '../base/requests.ts
 import type { MovingShard } from './moving-shard.ts'
 import { KeyspaceNotifier } from './keyspace-notifier.ts'
 import { admitUnderBackpressure } from './answer-backpressure.ts'
+import type { LargeProgramExecutor } from './programs/large/large-executor.ts'
 import type { ProgramExecutor } from './programs/program-executor.ts'
 import { ShardPrograms } from './programs/shard-programs.ts'
 import { ReadQueue, TimedReads } from './read-queue.ts'
@@ -90,16 +91,19 @@ export class Shard implements ReplicaBehaviour {
     nearClients: NearClients,
     watches: Watches,
     executor: ProgramExecutor,
+    large: LargeProgramExecutor,
   ) {
     this.#host = host
     this.replica = replica
     this.#barriers = new ShardBarriers(host, replica, nearClients)
-    this.moving = new HostedShard(
+    const moving = new HostedShard(
       host,
       replica,
       this.#barriers,
       () => this.#pendingBootstrapEpoch(host.map.map) !== null,
     )
+    moving.urgentStepQueued = () => this.#programs.interruptLarge()
+    this.moving = moving
     this.locks = new ShardLocks(host, this, this.moving)
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
@@ -114,7 +118,7 @@ export class Shard implements ReplicaBehaviour {
       () => this.#programs,
     )
     const [barriers, evictor] = [this.#barriers, this.#evictor]
-    this.#programs = new ShardPrograms({ host, replica, executor, barriers, evictor, moving: this.moving })
+    this.#programs = new ShardPrograms({ host, replica, executor, large, barriers, evictor, moving })
   }
 
   get state(): ShardState {
@@ -200,6 +204,11 @@ export class Shard implements ReplicaBehaviour {
     this.#programs.write(request, attempt, requester)
   }
 
+  runLargeProgram(request: ProgramRequest, attempt: ProgramAttempt | null, requester: Requester): void {
+    if (this.replica.isLeader) this.#programs.runLarge(request, attempt, requester)
+    else requester.refused('NOT_LEADER')
+  }
+
   get holdsProposals(): boolean {
     return this.#programs.holdsProposals
   }
@@ -258,7 +267,9 @@ export class Shard implements ReplicaBehaviour {
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
     else if (barrier === null) read.refused('NOT_LEADER')
-    else if (waiting >= READS_WAITING_MAX) read.refused('node_requests')
+    // A read without keys renews locks, which must go on while other reads wait for a tick behind a large program.
+    else if (waiting >= READS_WAITING_MAX && (read.keys.length > 0 || read.scan !== undefined))
+      read.refused('node_requests')
     else if (this.state.goneSlots > 0 && this.#haveMoved(read.keys)) read.refused('MOVED')
     else return barrier.read(read, nearRequester)
     return null

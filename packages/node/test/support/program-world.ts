@@ -1,6 +1,6 @@
 // A cluster of real nodes whose programs are functions of the test, so that a test decides what a program reads, writes and when it yields.
 import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/commands'
-import { type ClientReply, type Effect, levels, type ProgramAttempt } from '@quorate/protocol'
+import { type ClientReply, type Effect, levels, pageKey, type ProgramAttempt } from '@quorate/protocol'
 import { onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../../src/index.ts'
 import { TestCluster } from './cluster.ts'
@@ -11,6 +11,8 @@ export type TestProgram = (host: ProgramHost) => Partial<Omit<ProgramOutcome, 'r
   reply?: string
   /** The program yields this often before it ends, for 1 ms each. */
   yields?: number
+  /** A large program waits for this many pages before it ends, for 1 ms each. */
+  waits?: number
 }
 
 export const bytes = (text: string | Uint8Array): Uint8Array => Buffer.from(text)
@@ -40,7 +42,7 @@ export const increment =
   }
 
 /** Returns the reply of a program, its status if it has none, or its refusal. */
-function outcomeOf(reply: ClientReply): string {
+export function outcomeOf(reply: ClientReply): string {
   if (reply.type !== 'answers') return codeOf(reply)
   const [answer] = reply.answers
   if (answer.type === 'refused') return answer.code
@@ -75,7 +77,7 @@ export class ProgramWorld {
     world.#options = options
     await world.cluster.formed(options)
     await world.connect()
-    await world.wait(world.leader.node.operate({ do: 'change', change: { level: levels.programs } }))
+    await world.wait(world.leader.node.operate({ do: 'change', change: { level: levels.largePrograms } }))
     await world.cluster.run(200)
     return world
   }
@@ -108,6 +110,10 @@ export class ProgramWorld {
 
   /** Sends a writing program, by default under the next sequence number. `key` selects the slot. */
   write(key: string, program: TestProgram, attempt: Partial<ProgramAttempt> = {}): Promise<string> {
+    return this.#send(key, program, this.#attemptWith(attempt))
+  }
+
+  #attemptWith(attempt: Partial<ProgramAttempt>): ProgramAttempt {
     const { client } = this
     const sequence = attempt.sequence ?? (this.#sequence += 1)
     const usual = {
@@ -117,11 +123,16 @@ export class ProgramWorld {
       notAfter: client.notAfter(),
       settles: false,
     }
-    return this.#send(key, program, { ...usual, ...attempt })
+    return { ...usual, ...attempt }
   }
 
   readOnly(key: string, program: TestProgram): Promise<string> {
     return this.#send(key, program, null)
+  }
+
+  /** Like `write` and `readOnly`, but as a large program. A body is sent as it is. */
+  large(key: string, program: TestProgram | Uint8Array, attempt: Partial<ProgramAttempt> | null = {}) {
+    return this.#request(key, program, attempt && this.#attemptWith(attempt), true)
   }
 
   /** Puts the key into the near cache of a client that never confirms an invalidation. */
@@ -142,17 +153,31 @@ export class ProgramWorld {
   }
 
   async #send(key: string, program: TestProgram, attempt: ProgramAttempt | null): Promise<string> {
-    const body = bytes(String(this.#programs.push(program) - 1))
-    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body }
-    return outcomeOf(await this.client.request((requestId) => ({ type: 'program', requestId, section })))
+    return outcomeOf(await this.#request(key, program, attempt, false))
+  }
+
+  #request(key: string, program: TestProgram | Uint8Array, attempt: ProgramAttempt | null, isLarge: boolean) {
+    const body = typeof program === 'function' ? bytes(String(this.#programs.push(program) - 1)) : program
+    const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge }
+    return this.client.request((requestId) => ({ type: 'program', requestId, section }))
   }
 
   *#run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {
     this.runs += 1
     this.running += 1
     try {
-      const { reply = 'OK', yields = 0, ...rest } = this.#programs[Number(Buffer.from(body).toString())](host)
+      const {
+        reply = 'OK',
+        yields = 0,
+        waits = 0,
+        ...rest
+      } = this.#programs[Number(Buffer.from(body).toString())](host)
       for (let left = yields; left > 0; left -= 1) yield
+      for (let left = waits; left > 0; left -= 1) {
+        host.waits.beginCommand()
+        host.read(pageKey(host.slot, new Uint8Array(8), left))
+        if (host.waits.retractIfMissing()) yield
+      }
       return { effects: [], removesFirst: false, work: 10 + 5_000 * yields, ...rest, reply: bytes(reply) }
     } finally {
       this.running -= 1

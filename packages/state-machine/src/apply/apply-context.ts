@@ -23,6 +23,8 @@ export interface ApplyContext {
   /** The log clock as of this log entry, in ms. */
   clock: number
   lastVersion: number
+  /** For a log entry in parts, the version of its first change, so that watchers get all its changes together. Otherwise null. */
+  readonly firstVersion: number | null
   isTracked: boolean
   isWatched: boolean
   /** A log entry causes at most one slot change, because each step of a slot move has its own log entry. */

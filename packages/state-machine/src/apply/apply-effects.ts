@@ -54,7 +54,7 @@ function applyProgram({ attempt, slot, result, effects }: LoggedProgram, context
 }
 
 function applyAll(effects: readonly LoggedEffect[], slot: number, context: ApplyContext): void {
-  const first = context.lastVersion + 1
+  const first = context.firstVersion ?? context.lastVersion + 1
   for (const effect of effects) {
     const hashedKey = { key: effect.key, hash: context.known.hash(effect.key), slot }
     const before = getEntry(hashedKey, context)

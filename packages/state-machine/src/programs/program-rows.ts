@@ -13,6 +13,7 @@ interface Progress {
   readonly appliedIndex: number
   /** The number of finished checkpoints. */
   readonly releases: number
+  readonly isPartlyApplied: boolean
   readonly counts: ShardCounts
 }
 
@@ -45,7 +46,7 @@ export class ProgramRows {
 
   /** Returns the entry, even if it has expired, or undefined if its row must be fetched. A hit protects the entry from eviction. */
   read(key: Uint8Array, name: string): ProgramEntry | null | undefined {
-    assert(this.isCurrent, 'a program reads outdated rows')
+    assert(this.isCurrent && !this.#state.isPartlyApplied, 'a program reads outdated rows')
     const known = this.#known
     const hash = known.hash(key)
     const { table, ref } = known.locate(key, 0, key.length, hash)

@@ -10,6 +10,7 @@ import type { ReplicaHost } from '../../replication/group/host.ts'
 import { Replica } from '../../replication/group/replica.ts'
 import { StateHashes } from '../../replication/group/state-hashes.ts'
 import type { NearClients } from '../../shard/near/near-clients.ts'
+import type { LargeProgramExecutor } from '../../shard/programs/large/large-executor.ts'
 import type { ProgramExecutor } from '../../shard/programs/program-executor.ts'
 import { Shard } from '../../shard/shard.ts'
 import type { Watches } from '../../shard/watch/watches.ts'
@@ -31,6 +32,7 @@ export interface HostReplicaDeps {
   readonly nearClients: NearClients
   readonly watches: Watches
   readonly programs: ProgramExecutor
+  readonly largePrograms: LargeProgramExecutor
   readonly joining: { readonly clusterId: string | null }
   /** The monotonic time of the process start, in ms. */
   readonly startedAt: number
@@ -69,7 +71,15 @@ export async function hostReplica(
   const shard =
     group === META_GROUP
       ? null
-      : new Shard(host, replica as Replica<ShardState>, hashes, deps.nearClients, deps.watches, deps.programs)
+      : new Shard(
+          host,
+          replica as Replica<ShardState>,
+          hashes,
+          deps.nearClients,
+          deps.watches,
+          deps.programs,
+          deps.largePrograms,
+        )
   if (shard !== null) replica.behaviour = shard
   const sender = new SnapshotSender(host, replica, deps, newSnapshotId)
   const receiver = new SnapshotReceiver(host, replica, deps, (identity, fresh) =>

@@ -72,7 +72,11 @@ export async function runMachine(
   const state = stateFrom(group, clusterId, head, rows, {})
   for (const [at, entry] of entries.entries()) {
     if (at % ENTRIES_PER_YIELD === 0) await yieldToEventLoop()
-    const broken = await applyOne(state, entry, source)
+    let broken = await applyOne(state, entry, source)
+    while (broken === null && state.isPartlyApplied === true) {
+      await yieldToEventLoop()
+      broken = await applyOne(state, entry, source)
+    }
     if (broken !== null) return { appliedIndex: state.appliedIndex, stateHash: null, broken }
   }
   return { appliedIndex: state.appliedIndex, stateHash: state.stateHash(), broken: null }

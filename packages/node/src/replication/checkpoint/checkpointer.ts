@@ -221,9 +221,13 @@ export class Checkpointer {
   }
 
   async #checkpoint(): Promise<void> {
-    const wanted = this.#wanted
-    this.#wanted = []
     const { storage, journal, replicas, settings, memorySizes } = this.#deps
+    // A replica between two parts of a log entry is left to the next checkpoint, and so are the requests for it.
+    const mustWait = ({ group }: CheckpointRequest): boolean =>
+      replicas.get(group)?.replica.state.isPartlyApplied === true &&
+      replicas.get(group)?.replica.condition === 'live'
+    const wanted = this.#wanted.filter((request) => !mustWait(request))
+    this.#wanted = this.#wanted.filter(mustWait)
     const { store, log } = storage
     const elapsedMs = Math.max(1, this.#deps.now() - this.#lastAt)
     this.#lastAt = this.#deps.now()
@@ -231,6 +235,7 @@ export class Checkpointer {
     const chosen: FrozenReplica[] = []
     for (const { replica } of replicas.all()) {
       if (replica.condition !== 'live' || replica.installing) continue
+      if (replica.state.isPartlyApplied === true) continue
       if (replica.state.appliedIndex === this.durableIndex(replica.group)) continue
       chosen.push({ replica, bytes: replica.state.overlayBytes, checkpoint: freeze(replica) })
     }

@@ -52,6 +52,7 @@ export class ApplyLoop {
   /** Consecutive committed log entries that were read ahead. They are cached because the loop may pause at each entry to read rows. */
   #readAhead: readonly LogEntry[] = NONE
   #onIdle: (() => void)[] = []
+  #onWhole: (() => void)[] = []
 
   constructor(host: ReplicaHost, target: ApplyTarget) {
     this.#host = host
@@ -88,6 +89,21 @@ export class ApplyLoop {
   stop(): void {
     this.#stopped = true
     this.#readAhead = NONE
+    this.#notifyWhole()
+  }
+
+  /** True between two parts of a large log entry, when nobody may read the state. */
+  get isWithinEntry(): boolean {
+    return !this.#stopped && this.#target.state().isPartlyApplied === true
+  }
+
+  /** Resolves when `isWithinEntry` has become false. The next large entry may have begun by then, so check again. */
+  entryApplied(): Promise<void> {
+    return new Promise((resolve) => this.#onWhole.push(resolve))
+  }
+
+  #notifyWhole(): void {
+    for (const resolve of this.#onWhole.splice(0)) resolve()
   }
 
   /** Resolves when nothing is being applied. Nothing is applied from then on until `resume`. */
@@ -98,6 +114,8 @@ export class ApplyLoop {
 
   resume(): void {
     this.#paused = false
+    // A snapshot may have replaced a partly applied state.
+    this.#notifyWhole()
     this.#run()
   }
 
@@ -124,7 +142,8 @@ export class ApplyLoop {
     let left: number = fixed.applyEntriesPerTurn
     let bytes = 0
     while (left > 0 && state.appliedIndex < this.#commitIndex) {
-      if (this.#host.memory.isFull) {
+      // A partly applied entry cannot wait for a checkpoint, because that checkpoint would wait for the entry.
+      if (this.#host.memory.isFull && state.isPartlyApplied !== true) {
         this.#target.caughtUp()
         return this.#host.checkpoints.onRelease(this.#runAgain)
       }
@@ -137,6 +156,7 @@ export class ApplyLoop {
       this.#apply(entry, state, [])
       // Applying the entry may have stopped this replica.
       if (this.#stopped) return
+      if (state.isPartlyApplied === true) break
     }
     if (state.appliedIndex >= this.#commitIndex) this.#readAhead = NONE
     this.#target.caughtUp()
@@ -145,7 +165,11 @@ export class ApplyLoop {
 
   #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
     const target = this.#target
-    target.applied(entry, state.apply(entry, rows, target.isAwaited(entry.index), target.wantsChanges()))
+    const answers = state.apply(entry, rows, target.isAwaited(entry.index), target.wantsChanges())
+    // Keep the entry for its next part. It is too large for the log's cache.
+    if (state.isPartlyApplied === true) return void (this.#readAhead = [entry])
+    target.applied(entry, answers)
+    if (this.#onWhole.length > 0) this.#notifyWhole()
   }
 
   #entryAt(index: number): LogEntry {

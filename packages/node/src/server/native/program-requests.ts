@@ -1,7 +1,7 @@
 // Checks one connection's programs, and passes them to their shards (docs/internals/programs.md).
 import { type Answer, type ChannelMessage, type ClientRequest, levels, slotOf } from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
-import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
+import type { ProgramCaller, ProgramRequest, Requester } from '../../base/requests.ts'
 import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
 import { type Caller, mayRead, mayWrite } from '../access/caller.ts'
 import { mayPublish } from '../access/channel-rights.ts'
@@ -33,7 +33,7 @@ export function beginProgram(
   { service, hot, sessions, outbox, hints, logDenial }: ProgramConnection,
 ): void {
   const { requestId } = given
-  const { group, raisesLevel, attempt, key, body } = given.section
+  const { group, raisesLevel, attempt, key, body, isLarge = false } = given.section
   const { leaderTime } = shard
   if (!caller.rights.has(attempt === null ? 'read' : 'write')) return end.denied()
   if (leaderTime === null) return end.refused('NOT_LEADER')
@@ -51,7 +51,7 @@ export function beginProgram(
     end.refused(code)
   }
   const answers = (all: readonly Answer[]): void => {
-    const overload = attempt === null ? outbox.reserve(all) : null
+    const overload = attempt === null && !isLarge ? outbox.reserve(all) : null
     if (overload !== null) return refused(overload)
     hints?.answered(group, given, all)
     end.reply(
@@ -59,7 +59,15 @@ export function beginProgram(
       program.blockedUntil !== null,
     )
   }
-  if (attempt === null) return shard.read({ keys: [key], program, answers, refused }, null)
+  if (attempt === null && !isLarge) return shard.read({ keys: [key], program, answers, refused }, null)
+  const requester: Requester = {
+    answers,
+    refused,
+    open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
+  }
+  if (attempt === null) return shard.runLargeProgram(program, null, requester)
+  const levelRefusal = isLarge ? service.levelRefusal(levels.largePrograms) : null
+  if (levelRefusal !== null) return refused(levelRefusal)
   if (!service.hasLevel(levels.programs)) {
     // A program that has a fallback must not raise the level, because that would prevent a rollback to the previous release.
     const mayRaise = raisesLevel && mayWrite(caller, key)
@@ -68,11 +76,8 @@ export function beginProgram(
   if (isTooFarAhead(attempt.notAfter, leaderTime))
     return end.reply({ type: 'refused', requestId, code: 'LATE', leader: null, leaderTime })
   if (!sessions.mayUse(attempt.session, caller)) return refused('SESSION_EXPIRED')
-  shard.runProgram(program, attempt, {
-    answers,
-    refused,
-    open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
-  })
+  if (isLarge) shard.runLargeProgram(program, attempt, requester)
+  else shard.runProgram(program, attempt, requester)
 }
 
 class ProgramRights implements ProgramCaller {
@@ -86,6 +91,11 @@ class ProgramRights implements ProgramCaller {
     this.#caller = caller
     this.#service = service
     this.#logDenial = logDenial
+  }
+
+  get mayUseAllKeys(): boolean {
+    const { rights, prefixes } = this.#caller
+    return prefixes === null && rights.has('read') && rights.has('write')
   }
 
   may(access: 'read' | 'write', key: Uint8Array): boolean {

@@ -165,6 +165,19 @@ export class InvalidationBarrier {
     }
   }
 
+  /** Like `program`, but for a large one. Near caches lose the whole slot, because listing its keys would delay heartbeats. */
+  changeOfSlot(slot: number, requester: Requester): Requester {
+    const waiting = this.program(null, requester)
+    return {
+      answers: (answers) => {
+        this.#keys.blockSlot(slot, this.#keys.invalidateSlots([slot]))
+        waiting.answers(answers)
+      },
+      refused: (code) => waiting.refused(code),
+      open: (code) => waiting.open(code),
+    }
+  }
+
   #writeTo(
     commands: readonly (readonly Uint8Array[])[],
     requester: Requester,

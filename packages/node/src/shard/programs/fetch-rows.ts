@@ -8,7 +8,7 @@ import type { Replica } from '../../replication/group/replica.ts'
 /** The sizes of rows are unknown until they arrive, so this many are read at a time. */
 const ROWS_PER_READ = 128
 /** With fewer keys, reading pages in advance would save at most a few fetches, and the program may not need the pages at all. */
-const READ_AHEAD_KEYS_MIN = 8
+export const READ_AHEAD_KEYS_MIN = 8
 /** Pages are read in advance up to this total (16 MiB), which leaves room for the rows that the program does use. */
 const READ_AHEAD_BYTES_MAX = programLimits.readBytes / 2
 

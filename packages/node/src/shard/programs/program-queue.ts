@@ -12,6 +12,7 @@ import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce, type LoggedRun } from './coalesce.ts'
 import { fetchRows } from './fetch-rows.ts'
+import type { LargeProgram, RunOwner } from './large/large-program.ts'
 import { type BatchedProgram, type BatchSteps, ProgramBatch } from './program-batch.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import type { ProgramSettings } from './program-view.ts'
@@ -57,13 +58,17 @@ export class ProgramQueue {
   #running: RunningBatch | null = null
   /** True if the previous batch finished no program, so that the next batch must run only the first one. */
   #runsAlone = false
+  /** The large program that holds the node's worker. It runs instead of a batch, and is not among `#waiting`. */
+  #large: LargeProgram | null = null
+  /** True if a large program ran last. Waiting programs then go first, so that a stream of large ones cannot starve them. */
+  #isBatchDue = false
 
   constructor(deps: ProgramQueueDeps) {
     this.#deps = deps
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.length === 0
+    return this.#waiting.length === 0 && this.#large === null
   }
 
   add(program: WaitingProgram): void {
@@ -76,6 +81,32 @@ export class ProgramQueue {
     this.maybeStart()
   }
 
+  addLarge(program: LargeProgram): void {
+    assert(this.#large === null, 'two large programs hold the worker')
+    this.#large = program
+    this.maybeStart()
+  }
+
+  /** Lets the held proposals pass the large program. If it is running, it starts again. */
+  interruptLarge(): void {
+    if (this.#large === null || this.#running !== null) return
+    this.#large.abandon()
+    this.#largeOwner.abandoned()
+  }
+
+  readonly #largeOwner: RunOwner = {
+    admit: (growth) => this.#admit(growth),
+    ended: () => {
+      this.#large = null
+      this.#largeOwner.abandoned()
+    },
+    abandoned: () => {
+      this.#isBatchDue = true
+      this.#deps.replica.proposeAll()
+      this.maybeStart()
+    },
+  }
+
   /** Starts a batch at the end of this turn, if programs wait and the log is fully applied. */
   maybeStart(): void {
     if (this.#mayStart) this.#deps.host.turn.at('propose', this.#schedule)
@@ -84,11 +115,15 @@ export class ProgramQueue {
   /** Refuses the waiting programs, including those of the running batch. None of them is in the log. */
   refuseAll(code: Rejection): void {
     this.#abandon()
+    const large = this.#large
+    this.#large = null
+    large?.refuse(code)
     for (const { requester } of this.#take(this.#waiting.length)) requester.refused(code)
   }
 
   get #mayStart(): boolean {
     const { state, raft, isLeader } = this.#deps.replica
+    if (this.#large?.isRunning === true) return false
     return !this.isEmpty && this.#running === null && isLeader && state.appliedIndex === raft.lastIndex
   }
 
@@ -96,6 +131,11 @@ export class ProgramQueue {
 
   readonly #start = (): number => {
     if (!this.#mayStart) return 0
+    if (this.#large !== null && (!this.#isBatchDue || this.#waiting.length === 0)) {
+      this.#large.start(this.#largeOwner)
+      return 0
+    }
+    this.#isBatchDue = false
     const { replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import {
   encodeLimitError,
+  type LargeProgramHost,
   type ProgramHost,
   type ProgramLimit,
   programLimitError,
@@ -10,6 +11,7 @@ import {
 import {
   type ChannelMessage,
   isCollectionKey,
+  type LargeProgramLimits,
   type ProgramEntry,
   programLimits,
   type ProgramResult,
@@ -20,10 +22,14 @@ import {
 import { isExpired, keyName, type ProgramRows } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../base/requests.ts'
 
-export const tooLarge = (limit: ProgramLimit, amount?: number): ProgramResult => ({
+export const tooLarge = (
+  limit: ProgramLimit,
+  amount?: number,
+  large?: LargeProgramLimits,
+): ProgramResult => ({
   type: 'program',
   status: 'tooLarge',
-  reply: encodeLimitError(programLimitError(limit, amount)),
+  reply: encodeLimitError(programLimitError(limit, amount, large)),
 })
 
 export const withoutReply = (status: Exclude<ProgramStatus, 'replied' | 'tooLarge'>): ProgramResult => ({
@@ -39,11 +45,12 @@ export type ProgramSettings = Pick<ProgramHost, 'random' | 'pageBytes' | 'collec
 
 /** What the runs of one batch share. */
 export interface ViewSource {
-  readonly rows: ProgramRows
+  readonly rows: Pick<ProgramRows, 'read'>
   readonly now: number
   /** Null for a read-only program, which sees only the applied state. */
   readonly pending: PendingEntries | null
   readonly settings: ProgramSettings
+  readonly large?: LargeProgramHost
 }
 
 /** The state of a view before a command. */
@@ -63,6 +70,7 @@ export class ProgramView implements ProgramHost {
   readonly random: () => number
   readonly pageBytes: number
   readonly collectionBytesMax: number
+  readonly large: LargeProgramHost | null
   /** Each key that the run used, once. */
   readonly keys: Uint8Array[] = []
   /** The entries of `keys` before the run, by key name. They include expired entries, which still take space. */
@@ -76,7 +84,8 @@ export class ProgramView implements ProgramHost {
   /** The keys that a retracted command has missed. The batch takes and fetches them before the run continues. */
   readonly awaited: Uint8Array[] = []
   readonly #caller: ProgramCaller
-  readonly #rows: ProgramRows
+  readonly #rows: ViewSource['rows']
+  readonly #limits: Pick<LargeProgramLimits, 'keys' | 'readBytes'>
   readonly #pending: PendingEntries | null
   /** The entries that the run has found or created. */
   #entryCount = 0
@@ -88,7 +97,7 @@ export class ProgramView implements ProgramHost {
    * fetch.
    */
   constructor(
-    { rows, now, pending, settings }: ViewSource,
+    { rows, now, pending, settings, large }: ViewSource,
     slot: number,
     caller: ProgramCaller,
     draws: number[],
@@ -98,6 +107,8 @@ export class ProgramView implements ProgramHost {
     this.pageBytes = settings.pageBytes
     this.collectionBytesMax = settings.collectionBytesMax
     this.#rows = rows
+    this.large = large ?? null
+    this.#limits = large?.limits ?? programLimits
     this.#pending = pending
     this.now = now
     this.slot = slot
@@ -114,7 +125,7 @@ export class ProgramView implements ProgramHost {
     const known = this.entries.get(name)
     if (known !== undefined) return known
     assert(slotOf(key) === this.slot, 'a program used a key of another slot')
-    if (this.#readBytes > programLimits.readBytes) this.exceeded ??= 'read_bytes'
+    if (this.#readBytes > this.#limits.readBytes) this.exceeded ??= 'read_bytes'
     if (this.exceeded !== null) return null
     const pending = this.#pending?.get(name)
     const entry = pending === undefined ? this.#rows.read(key, name) : pending
@@ -128,10 +139,10 @@ export class ProgramView implements ProgramHost {
     return entry ?? null
   }
 
-  /** Counts an entry towards `programLimits.keys`. */
+  /** Counts an entry towards the limit `keys`. */
   countEntry(): void {
     this.#entryCount += 1
-    if (this.#entryCount > programLimits.keys) this.exceeded ??= 'keys'
+    if (this.#entryCount > this.#limits.keys) this.exceeded ??= 'keys'
   }
 
   /** Lets commands wait for the rows that they miss, or only for the pages of collections, for as long as `mayWait` allows. */

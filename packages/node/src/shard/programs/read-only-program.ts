@@ -57,6 +57,7 @@ export class ReadOnlyProgram {
       const { replica } = this.#deps
       if (replica.condition !== 'live') this.#callbacks.refused('REPLICA_STOPPED')
       else if (replica.state !== this.#state || !replica.isLeader) this.#callbacks.refused('NOT_LEADER')
+      else if (this.#state.isPartlyApplied) void replica.apply.entryApplied().then(() => this.start())
       else if (isServed(this.#state.slotOwner(this.#request.slot).state)) return this.#run()
       else this.#answer(null)
       return 0

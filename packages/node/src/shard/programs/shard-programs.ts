@@ -1,6 +1,7 @@
 // Program support for a shard's replica: writing programs, read-only programs, and the garbage collector of collections.
 import { limits, type ProgramAttempt } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
+import type { Rejection } from '../../base/overloads.ts'
 import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -11,6 +12,8 @@ import type { MovingShard } from '../moving-shard.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import { BlockedReads } from './blocked-reads.ts'
 import { GarbageCollector } from './garbage-collector.ts'
+import type { LargeProgramExecutor } from './large/large-executor.ts'
+import { LargeProgram } from './large/large-program.ts'
 import type { ProgramExecutor } from './program-executor.ts'
 import { ProgramQueue, type ProgramQueueDeps } from './program-queue.ts'
 import type { ProgramSettings } from './program-view.ts'
@@ -23,6 +26,7 @@ export interface ShardProgramsDeps {
   readonly host: ReplicaHost
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
+  readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
   readonly evictor: Pick<Evictor, 'admitProgram' | 'maybeEvict'>
   readonly moving: Pick<MovingShard, 'versions' | 'leads'>
@@ -31,6 +35,8 @@ export interface ShardProgramsDeps {
 export class ShardPrograms {
   readonly #deps: ShardProgramsDeps & ProgramQueueDeps
   readonly #queue: ProgramQueue
+  /** The large programs that wait for the node's worker. They hold no proposals yet. */
+  readonly #waitingLarge = new Set<LargeProgram>()
   /** Null unless the replica leads, and the shard may hold pages. */
   #collector: GarbageCollector | null = null
   /** The last log entry whose garbage the collector has received. */
@@ -71,6 +77,26 @@ export class ShardPrograms {
     this.#queue.add({ attempt, slot: request.slot, request, requester })
   }
 
+  /** Runs a large program, which is read-only without an attempt. It keeps the worker until it is answered, which bounds the memory. */
+  runLarge(request: ProgramRequest, attempt: ProgramAttempt | null, requester: Requester): void {
+    const { host, large } = this.#deps
+    if (attempt !== null && host.memory.admission === 'overloaded') return requester.refused('checkpoint_lag')
+    const program = new LargeProgram(this.#deps, request, attempt, {
+      answers: (answers) => (release(), requester.answers(answers)),
+      refused: (code) => (release(), requester.refused(code)),
+      open: (code) => (release(), attempt === null ? requester.refused('NOT_LEADER') : requester.open(code)),
+    })
+    this.#waitingLarge.add(program)
+    const release = large.acquire(() => {
+      this.#waitingLarge.delete(program)
+      this.#queue.addLarge(program)
+    })
+  }
+
+  interruptLarge(): void {
+    this.#queue.interruptLarge()
+  }
+
   /** Evaluates a read-only program at log time `t`. */
   read(request: ProgramRequest, t: number, callbacks: ReadCallbacks): void {
     new ReadOnlyProgram(this.#deps, request, t, callbacks).start()
@@ -107,6 +133,7 @@ export class ShardPrograms {
 
   /** The entry that clears the tracking flag must be in the log before a leadership transfer begins, so it cannot wait for programs. */
   prepareTransfer(): void {
+    this.#refuseWaitingLarge('not_ready')
     if (this.#queue.isEmpty) return
     this.#queue.refuseAll('not_ready')
     this.#deps.replica.proposeAll()
@@ -116,8 +143,14 @@ export class ShardPrograms {
   stop(code: 'NOT_LEADER' | 'REPLICA_STOPPED'): void {
     this.#collector?.stop()
     this.#collector = this.#hasReceivedSlots = null
+    this.#refuseWaitingLarge(code)
     this.#queue.refuseAll(code)
     this.#deps.blocked.wakeAll()
+  }
+
+  #refuseWaitingLarge(code: Rejection): void {
+    for (const program of this.#waitingLarge) program.refuse(code)
+    this.#waitingLarge.clear()
   }
 }
 

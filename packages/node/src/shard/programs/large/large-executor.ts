@@ -1,0 +1,106 @@
+// Shares a node's one worker among the large programs of all its shards. One program at a time bounds their memory.
+import { type LargeProgramLimits, largeProgramLimits, limits, programLimits } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { NodeContext } from '../../../base/context.ts'
+import type { MemorySizes } from '../../../replication/group/memory-sizes.ts'
+import type { ToWorker } from './messages.ts'
+import { type ProgramWorker, startInline, startThread, type WorkerListener } from './workers.ts'
+
+/** An idle worker is ended after this long, which returns its memory. */
+const IDLE_MS = 5_000
+/** The worker's heap at the highest limits (768 MiB). A million members take about a third of it. */
+const HEAP_BYTES = 805_306_368
+
+export interface LargeExecutorDeps extends Pick<NodeContext, 'settings' | 'timers'> {
+  readonly memorySizes: Pick<MemorySizes, 'largeProgramBytes'>
+  readonly storage: { readonly sizes: { readonly dirtyBytesMax: number } }
+  /** Null in a runtime that is simulated. */
+  readonly processMemory: object | null
+}
+
+export class LargeProgramExecutor {
+  /** The number of runs that have begun. */
+  runs = 0
+  readonly limits: LargeProgramLimits
+  readonly #deps: LargeExecutorDeps
+  /** This node's limits as a fraction of the highest ones. */
+  readonly #scale: number
+  /** In the order of arrival. The first holds the permit. */
+  readonly #waiting: (() => void)[] = []
+  #worker: ProgramWorker | null = null
+  /** Set while the worker runs a job. */
+  #listener: WorkerListener | null = null
+  #idleTimer: Timer | null = null
+
+  constructor(deps: LargeExecutorDeps) {
+    this.#deps = deps
+    this.#scale = deps.memorySizes.largeProgramBytes / largeProgramLimits.bodyBytes
+    const scaled = (name: keyof LargeProgramLimits, least: number): number =>
+      Math.max(least, Math.floor(largeProgramLimits[name] * this.#scale))
+    this.limits = {
+      bodyBytes: deps.memorySizes.largeProgramBytes,
+      replyBytes: scaled('replyBytes', programLimits.replyBytes),
+      // A small disk keeps only little space free for the entry and its checkpoint.
+      entryBytes: Math.min(scaled('entryBytes', limits.sectionBytes), deps.storage.sizes.dirtyBytesMax),
+      keys: scaled('keys', programLimits.keys),
+      readBytes: scaled('readBytes', programLimits.readBytes),
+    }
+  }
+
+  /** Calls `start` once no earlier program holds the permit. The returned function releases the permit, or cancels the wait. */
+  acquire(start: () => void): () => void {
+    if (this.#waiting.push(start) === 1) this.#grant()
+    return () => {
+      const at = this.#waiting.indexOf(start)
+      if (at >= 0) this.#waiting.splice(at, 1)
+      if (at === 0) this.#grant()
+    }
+  }
+
+  /** Starts a job. Only the holder of the permit may call this and the next three methods. */
+  begin(message: Extract<ToWorker, { type: 'run' }>, listener: WorkerListener): void {
+    this.runs += 1
+    this.#idleTimer?.cancel()
+    this.#listener = listener
+    this.#worker ??= this.#start()
+    this.#worker.send(message)
+  }
+
+  send(message: ToWorker): void {
+    this.#worker?.send(message)
+  }
+
+  /** Called when the job has ended by itself. */
+  finished(): void {
+    this.#listener = null
+    this.#idleTimer = this.#deps.timers.after(IDLE_MS, () => this.terminate())
+  }
+
+  /** Ends the worker, which is the only way to interrupt a command. The next job starts another. */
+  terminate(): void {
+    this.#idleTimer?.cancel()
+    this.#worker?.terminate()
+    this.#worker = this.#listener = null
+  }
+
+  /** The call is deferred, so that a program never starts inside the callback of another. */
+  #grant(): void {
+    const [start] = this.#waiting
+    if (start !== undefined) this.#deps.timers.endOfTurn(() => this.#waiting[0] === start && start())
+  }
+
+  #start(): ProgramWorker {
+    const { settings, processMemory, timers } = this.#deps
+    const listener: WorkerListener = {
+      received: (message) => this.#listener?.received(message),
+      failed: (error) => {
+        const running = this.#listener
+        this.terminate()
+        running?.failed(error)
+      },
+    }
+    return settings.largeProgramThread && processMemory !== null
+      ? startThread(HEAP_BYTES * this.#scale, listener)
+      : startInline(timers, listener)
+  }
+}

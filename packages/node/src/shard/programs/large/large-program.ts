@@ -1,0 +1,236 @@
+// Drives one large program at its leader: has the worker run it while the shard holds its proposals, and proposes the outcome
+// (docs/internals/large-programs.md).
+import assert from 'node:assert/strict'
+import { encodeLimitError, limitError } from '@quorate/commands'
+import {
+  type Answer,
+  encodeSection,
+  limits,
+  type ProgramAttempt,
+  type ProgramResult,
+} from '@quorate/protocol'
+import { asError, type Timer } from '@quorate/runtime'
+import { isServed, type ShardState } from '@quorate/state-machine'
+import type { Rejection } from '../../../base/overloads.ts'
+import type { ProgramRequest, Requester } from '../../../base/requests.ts'
+import type { ReplicaHost } from '../../../replication/group/host.ts'
+import type { Replica } from '../../../replication/group/replica.ts'
+import type { ProgramAdmission, ProgramGrowth } from '../../evictor.ts'
+import type { ShardBarriers } from '../../near/shard-barriers.ts'
+import type { BlockedReads } from '../blocked-reads.ts'
+import { type ProgramSettings, withoutReply } from '../program-view.ts'
+import { QueryAnswers } from './answer-query.ts'
+import type { LargeProgramExecutor } from './large-executor.ts'
+import type { FromWorker, LargeJob, LargeOutcome } from './messages.ts'
+
+export interface LargeProgramDeps {
+  readonly host: ReplicaHost
+  readonly replica: Replica<ShardState>
+  readonly large: LargeProgramExecutor
+  readonly barriers: Pick<ShardBarriers, 'current'>
+  readonly blocked: Pick<BlockedReads, 'wakeAll'>
+  readonly settings: () => ProgramSettings
+}
+
+/** What the shard's queue of programs does for a run. */
+export interface RunOwner {
+  admit(growth: ProgramGrowth): ProgramAdmission
+  /** The program is in the log or was refused, so the shard may propose again. */
+  ended(): void
+  /** The log has grown during the run. The program must start again. */
+  abandoned(): void
+}
+
+interface Run {
+  readonly owner: RunOwner
+  readonly answers: QueryAnswers
+  readonly base: number
+  readonly stamp: number
+  /** Ends the run at the client's deadline. */
+  timer: Timer | null
+}
+
+export class LargeProgram {
+  readonly #deps: LargeProgramDeps
+  readonly #request: ProgramRequest
+  /** Null for a read-only program. */
+  readonly #attempt: ProgramAttempt | null
+  readonly #requester: Requester
+  /** Invariant: set only while the worker runs this program. */
+  #run: Run | null = null
+
+  constructor(
+    deps: LargeProgramDeps,
+    request: ProgramRequest,
+    attempt: ProgramAttempt | null,
+    requester: Requester,
+  ) {
+    this.#deps = deps
+    this.#request = request
+    this.#attempt = attempt
+    this.#requester = requester
+  }
+
+  get isRunning(): boolean {
+    return this.#run !== null
+  }
+
+  /** The caller holds the executor's permit, and the leader has applied its whole log. */
+  start(owner: RunOwner): void {
+    const { host, replica, large } = this.#deps
+    const { state } = replica
+    const attempt = this.#attempt
+    const stamp = replica.nextStamp()
+    const answers = new QueryAnswers(host, replica, this.#request)
+    const run: Run = { owner, answers, base: state.appliedIndex, stamp, timer: null }
+    if (attempt === null && !isServed(state.slotOwner(this.#request.slot).state))
+      return this.#end(run, 'MOVED')
+    // Apply gives the stored answer, or the reason why the attempt may not run.
+    if (attempt !== null && !this.#mayRun(attempt, stamp)) return this.#proposeUnchanged(run, null)
+    this.#run = run
+    const leftMs = attempt === null ? limits.operationTimeoutMsMax : attempt.notAfter - stamp
+    run.timer = host.timers.after(leftMs, () => this.#end(run, 'not_ready'))
+    large.begin(
+      { type: 'run', job: this.#jobOf(run) },
+      {
+        received: (message) =>
+          void this.#received(run, message).catch((error: unknown) => replica.failed(asError(error))),
+        failed: (error) => this.#finished(run, { type: 'unchanged', result: workerFailure(error) }),
+      },
+    )
+  }
+
+  /** Stops the run, if any. The program can start again. */
+  abandon(): void {
+    if (this.#run === null) return
+    this.#run.timer?.cancel()
+    this.#run = null
+    this.#deps.large.terminate()
+  }
+
+  refuse(code: Rejection): void {
+    this.abandon()
+    this.#requester.refused(code)
+  }
+
+  #mayRun(attempt: ProgramAttempt, stamp: number): boolean {
+    const { host, replica } = this.#deps
+    const sessions = replica.state.programSessions(stamp)
+    // Space for the reply is checked in advance, because the run would be too costly to repeat.
+    return (
+      sessions.mayRun(attempt, this.#request.slot) &&
+      sessions.mayStore(attempt, host.settings.sessionReplyBytes)
+    )
+  }
+
+  #jobOf({ base, stamp }: Run): LargeJob {
+    const { host, replica, large, settings } = this.#deps
+    const { slot, body, caller } = this.#request
+    const { pageBytes, entryPartEffects, sessionReplyBytes } = host.settings
+    return {
+      group: replica.group,
+      slot,
+      base,
+      now: Math.max(stamp, replica.state.clock),
+      attempt: this.#attempt,
+      body,
+      seed: Math.floor(host.draw() * Number.MAX_SAFE_INTEGER),
+      limits: large.limits,
+      collectionBytesMax: settings().collectionBytesMax,
+      mayUseAllKeys: caller.mayUseAllKeys === true,
+      pageBytes,
+      entryPartEffects,
+      sessionReplyBytes,
+    }
+  }
+
+  async #received(run: Run, message: FromWorker): Promise<void> {
+    const { large } = this.#deps
+    if (message.type === 'changed' || message.type === 'unchanged') {
+      large.finished()
+      return this.#finished(run, message)
+    }
+    const answer = run.answers.isCurrent ? await run.answers.to(message) : null
+    if (this.#run !== run) return
+    if (answer !== null) return large.send(answer)
+    this.abandon()
+    run.owner.abandoned()
+  }
+
+  #finished(run: Run, outcome: LargeOutcome): void {
+    const { replica } = this.#deps
+    run.timer?.cancel()
+    this.#run = null
+    // Configuration entries are appended even while proposals are held. The effects would then not directly follow their base.
+    if (!run.answers.isCurrent) return run.owner.abandoned()
+    // The entry has the stamp of the run's beginning, so apply would admit it although its client has given up and may have read since.
+    if (this.#attempt !== null && replica.leaderTime() > this.#attempt.notAfter)
+      return this.#end(run, 'not_ready')
+    if (outcome.type === 'unchanged') return this.#proposeUnchanged(run, outcome.result)
+    const { growth, payload } = outcome
+    const admission =
+      growth === null
+        ? (): void => {}
+        : run.owner.admit({ ...growth, shrinks: (counted) => growth.shrinks[counted] })
+    if (admission === 'pinnedFull' || admission === 'databaseFull')
+      return this.#proposeUnchanged(run, withoutReply(admission))
+    if (typeof admission === 'string') return this.#end(run, admission)
+    const requester = this.#barrier.changeOfSlot(this.#request.slot, this.#requester)
+    this.#propose(run, payload, {
+      answers: (answers) => (admission(), this.#deps.blocked.wakeAll(), requester.answers(answers)),
+      refused: (code) => (admission(), requester.refused(code)),
+      open: (code) => (admission(), requester.open(code)),
+    })
+  }
+
+  /**
+   * A read-only program is followed by a tick. Its commit shows that this node still led after the program arrived, and moves the log
+   * clock to the time at which the program saw keys expire. A writing program stores its result, unless the reply is too large.
+   */
+  #proposeUnchanged(run: Run, result: ProgramResult | null): void {
+    const { host, replica } = this.#deps
+    const { group } = replica
+    const attempt = this.#attempt
+    const isDropped =
+      result !== null && result.reply.length > host.settings.sessionReplyBytes && result.status === 'replied'
+    const stored = isDropped ? withoutReply('replyDropped') : result
+    const programs = [{ attempt, slot: this.#request.slot, result: stored, effects: [] }]
+    const bytes = encodeSection(
+      attempt === null ? { kind: 'tick', group } : { kind: 'effects', group, base: run.base, programs },
+    )
+    const requester = this.#barrier.program(null, this.#requester)
+    const whole = (answer: Answer): Answer =>
+      answer.type === 'applied' && result !== null ? { ...answer, result } : answer
+    this.#propose(run, bytes, {
+      answers: (answers) => requester.answers(answers.map(whole)),
+      refused: (code) => requester.refused(code),
+      open: (code) => requester.open(code),
+    })
+  }
+
+  get #barrier(): NonNullable<ShardBarriers['current']> {
+    return this.#deps.barriers.current ?? assert.fail('a leader has no invalidation barrier')
+  }
+
+  /** A write that arrived during the run must not get the run's stamp, or its time to live would end early. */
+  #propose({ stamp, owner }: Run, bytes: Uint8Array, requester: Requester): void {
+    this.#deps.replica.proposals.prepend({ bytes, requester, stamp, needsOwnEntry: true })
+    owner.ended()
+  }
+
+  #end({ owner }: Run, code: Rejection): void {
+    this.refuse(code)
+    owner.ended()
+  }
+}
+
+function workerFailure(error: NodeJS.ErrnoException): ProgramResult {
+  const text =
+    error.code === 'ERR_WORKER_OUT_OF_MEMORY'
+      ? 'needs more memory than its node has for it; work on less at a time, or give the node more memory'
+      : `could not run in the node's worker thread: ${error.message}`
+  const reply = encodeLimitError(
+    limitError('script_memory', `ERR the command, script or transaction ${text}; nothing was done`),
+  )
+  return { type: 'program', status: 'tooLarge', reply }
+}

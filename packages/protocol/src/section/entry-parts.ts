@@ -1,0 +1,25 @@
+// The payload of a log entry that is applied in parts: a mark, and then one `effects` section for each part
+// (docs/internals/large-programs.md, "The log entry").
+import { ByteReader } from '../bytes/byte-reader.ts'
+
+/** No kind of section has this code. */
+export const PARTS_MARK = 0x80
+export const FIRST_PART_AT = 1
+/** The offset of `byteLength` in a section's header. */
+const LENGTH_AT = 6
+
+/** Returns the payload in memory of its own, which can be transferred to another thread. */
+export function joinParts(sections: readonly Uint8Array[]): Uint8Array {
+  const payload = new Uint8Array(sections.reduce((sum, { length }) => sum + length, FIRST_PART_AT))
+  payload[0] = PARTS_MARK
+  let at = FIRST_PART_AT
+  for (const section of sections) {
+    payload.set(section, at)
+    at += section.length
+  }
+  return payload
+}
+
+/** Returns a view of the section that begins at this offset. */
+export const partAt = (payload: Uint8Array, at: number): Uint8Array =>
+  new ByteReader(payload, at).view(new ByteReader(payload, at + LENGTH_AT).u32())

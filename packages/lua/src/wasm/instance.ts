@@ -11,6 +11,12 @@ const SCRATCH_BYTES = 65_536
 /** Up to this length, a loop copies faster than a call into Node. */
 const SHORT_BYTES = 32
 const COPIED_BYTES_PER_FUEL = 4
+/**
+ * Lua copies a string twice for each `..`, so this rate decides how far a loop can grow one. It applies to Lua's own copies of up to 4 MiB,
+ * which mostly stay in the processor's caches.
+ */
+const CACHED_BYTES_PER_FUEL = 24
+const CACHED_BYTES_MAX = 4_194_304
 /** A comparison is charged piece by piece, as it may end early. It costs a quarter of a copy, which often touches new pages. */
 const COMPARED_BYTES = 16_384
 const HOST_CALL_FUEL = 60
@@ -59,7 +65,7 @@ export class LuaInstance {
         throw LONGJMP
       },
       emscripten_memcpy_js: (to, from, length) => {
-        this.#chargeCopy(length)
+        this.#chargeCopy(length, length > CACHED_BYTES_MAX ? COPIED_BYTES_PER_FUEL : CACHED_BYTES_PER_FUEL)
         this.heap.copyWithin(to, from, from + length)
       },
       emscripten_resize_heap: (bytes) => this.#grow(bytes >>> 0, memoryUse),
@@ -241,8 +247,8 @@ export class LuaInstance {
   }
 
   /** A copy is sequential, so the slowdown does not apply to it. */
-  #chargeCopy(bytes: number): void {
-    this.charge(STRING_FUEL + Math.floor(bytes / COPIED_BYTES_PER_FUEL / this.slowdown))
+  #chargeCopy(bytes: number, bytesPerFuel = COPIED_BYTES_PER_FUEL): void {
+    this.charge(STRING_FUEL + Math.floor(bytes / bytesPerFuel / this.slowdown))
   }
 
   #compare(left: number, right: number, length: number): number {

@@ -7,6 +7,7 @@ import {
   type Effect,
   isCollectionKey,
   isPlaceholder,
+  type LargeProgramLimits,
   limits,
   pinnedDatabaseOf,
   quotedKey,
@@ -14,9 +15,10 @@ import {
   type Value,
   valueLength,
 } from '@quorate/protocol'
-import { CommandError, CrossSlotError, TransactionAbort, wrongKeyLength } from './errors.ts'
+import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
-import { limitError } from './limit-errors.ts'
+import { limitError, programLimitError } from './limit-errors.ts'
+import type { KeyListing } from './scripts/key-listing.ts'
 
 /** Immutable, including the bytes of the value. */
 export interface DraftEntry {
@@ -69,6 +71,10 @@ interface Savepoint {
 interface Attempt {
   readonly accesses: number
   readonly freeableBytes: number
+  readonly foundBytes: number
+  readonly writtenBytesPeak: number
+  readonly listedKeys: number
+  readonly newListings: string[]
   readonly newRows: Row[]
   /** The rows whose `stored` was undefined before the attempt. */
   readonly readRows: Row[]
@@ -82,6 +88,13 @@ const WRITTEN_BYTES_MAX = 268_435_456
 /** 16 MiB for the messages of one transaction, including the overhead of each. */
 export const PUBLISHED_BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
+/** An entry counts towards `touchedBytes` with this many bytes more than its value. */
+const ENTRY_BYTES = 100
+/**
+ * A large program may use this many times its limit of entries in keys, because missing and listed keys take memory too. A queue deletes
+ * about five missing keys with each job.
+ */
+const USED_KEYS_PER_ENTRY = 4
 const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
 const WRITTEN_BYTES_PER_WORK = 2_048
@@ -95,6 +108,7 @@ export class Draft {
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 in the fallback, which reads no pages. */
   freeableBytes = 0
+  readonly #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
   readonly #rows = new Map<string, Row>()
@@ -105,6 +119,12 @@ export class Draft {
   #last: { readonly key: Buffer; readonly row: Row } | null = null
   #attempt: Attempt | null = null
   #writtenBytes = 0
+  /** The rows whose `written` is an entry. */
+  #writtenEntries = 0
+  /** The two parts of `touchedBytes`. */
+  #foundBytes = 0
+  #writtenBytesPeak = 0
+  #listedKeys = 0
   #messageBytes = 0
   /** Whether the program's first write removed something. Null until the first write. */
   #removesFirst: boolean | null = null
@@ -121,6 +141,38 @@ export class Draft {
   /** The size of the values and messages that the program has produced. */
   get bytes(): number {
     return this.#writtenBytes + this.#messageBytes
+  }
+
+  /** The size of the entries that the program has found, and the most that it has held in writes. Using an entry again adds nothing. */
+  get touchedBytes(): number {
+    return this.#foundBytes + this.#writtenBytesPeak + ENTRY_BYTES * this.#listedKeys
+  }
+
+  /** What the host has listed for KEYS and SCAN, by the prefix in Latin-1. */
+  get listings(): ReadonlyMap<string, KeyListing> {
+    return this.#listings
+  }
+
+  keepListing(prefix: string, listing: KeyListing): void {
+    this.#listings.set(prefix, listing)
+    this.#attempt?.newListings.push(prefix)
+    this.#listedKeys += listing.keys.length
+    this.#checkUsedKeys()
+  }
+
+  /** Returns the keys with this prefix that the program has written or deleted, and that the token may read. */
+  writtenKeys(prefix: Buffer): Buffer[] {
+    const start = prefix.toString('latin1')
+    const keys: Buffer[] = []
+    this.#budget.charge(this.#changed.size * ACCESS_WORK)
+    for (const { key, name } of this.#changed)
+      if (name.startsWith(start) && this.#host.may('read', key)) keys.push(key)
+    return keys
+  }
+
+  /** Takes a key in Latin-1. Returns null if the program has deleted it, and undefined if the program has not changed it. */
+  writtenEntry(name: string): DraftEntry | null | undefined {
+    return this.#rows.get(name)?.written
   }
 
   /** Returns null for a missing key and for a placeholder. A command that reveals no value may ask for the right to write instead. */
@@ -229,7 +281,16 @@ export class Draft {
   /** Opens a savepoint that also covers reads, for a command that may have to be repeated. Attempts do not nest. */
   beginAttempt(): void {
     this.save()
-    this.#attempt = { accesses: this.accesses, freeableBytes: this.freeableBytes, newRows: [], readRows: [] }
+    this.#attempt = {
+      accesses: this.accesses,
+      freeableBytes: this.freeableBytes,
+      foundBytes: this.#foundBytes,
+      writtenBytesPeak: this.#writtenBytesPeak,
+      listedKeys: this.#listedKeys,
+      newListings: [],
+      newRows: [],
+      readRows: [],
+    }
   }
 
   keepAttempt(): void {
@@ -239,12 +300,16 @@ export class Draft {
 
   /** Undoes the attempt and forgets its reads, so that the next attempt asks the host again. */
   retractAttempt(): void {
-    const { accesses, freeableBytes, newRows, readRows } = this.#attempt ?? assert.fail('no attempt is open')
+    const attempt = this.#attempt ?? assert.fail('no attempt is open')
     this.rollBack()
-    for (const row of readRows) row.stored = undefined
-    for (const { name } of newRows) this.#rows.delete(name)
-    this.accesses = accesses
-    this.freeableBytes = freeableBytes
+    for (const row of attempt.readRows) row.stored = undefined
+    for (const { name } of attempt.newRows) this.#rows.delete(name)
+    for (const prefix of attempt.newListings) this.#listings.delete(prefix)
+    this.accesses = attempt.accesses
+    this.freeableBytes = attempt.freeableBytes
+    this.#foundBytes = attempt.foundBytes
+    this.#writtenBytesPeak = attempt.writtenBytesPeak
+    this.#listedKeys = attempt.listedKeys
     this.#attempt = this.#last = null
   }
 
@@ -289,8 +354,29 @@ export class Draft {
       this.#rows.set(name, row)
       this.#attempt?.newRows.push(row)
       this.#budget.charge(NEW_ROW_WORK)
+      this.#checkUsedKeys()
     }
     return row
+  }
+
+  /** In an ordinary program, the limit of work bounds these keys. */
+  #checkUsedKeys(): void {
+    const keysMax = USED_KEYS_PER_ENTRY * (this.#host.large?.limits.keys ?? Infinity)
+    if (this.#rows.size + this.#listedKeys > keysMax)
+      throw new TooLarge(
+        limitError(
+          'keys',
+          `ERR the command, script or transaction uses more than ${keysMax} keys, including missing and listed ones; nothing was done`,
+        ),
+      )
+  }
+
+  /** The host sees the writes only after the run, and they would extend the limit of work of an endless loop until then. */
+  #checkLargeWrites(large: LargeProgramLimits): void {
+    if (this.#writtenEntries > large.keys) throw new TooLarge(programLimitError('keys', 0, large))
+    // The log holds only the changed part of a value that was read.
+    if (this.#writtenBytes > large.entryBytes + this.#foundBytes)
+      throw new TooLarge(programLimitError('written_bytes', this.#writtenBytes - this.#foundBytes, large))
   }
 
   #current(row: Row): DraftEntry | null {
@@ -301,6 +387,7 @@ export class Draft {
     if (row.stored !== undefined) return row.stored
     row.stored = this.#host.read(row.key, row.name)
     this.#attempt?.readRows.push(row)
+    if (row.stored !== null) this.#foundBytes += sizeOf(row.stored) + ENTRY_BYTES
     return row.stored
   }
 
@@ -323,6 +410,12 @@ export class Draft {
     this.#removesFirst ??= entry === null
     this.#remember(row, row.written)
     this.#assign(row, entry)
+    this.#writtenBytesPeak = Math.max(
+      this.#writtenBytesPeak,
+      this.#writtenBytes + ENTRY_BYTES * this.#writtenEntries,
+    )
+    const large = this.#host.large?.limits
+    if (large !== undefined) this.#checkLargeWrites(large)
   }
 
   /** Records a row's state for rollback. The savepoint keeps only the oldest state. */
@@ -335,6 +428,7 @@ export class Draft {
 
   #assign(row: Row, written: Row['written']): void {
     this.#writtenBytes += sizeOf(written) - sizeOf(row.written)
+    this.#writtenEntries += Number(Boolean(written)) - Number(Boolean(row.written))
     if (written === undefined) this.#changed.delete(row)
     else if (row.written === undefined) this.#changed.add(row)
     row.written = written

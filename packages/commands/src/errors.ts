@@ -66,10 +66,9 @@ export const repliesTooLarge: ErrorReply = limitError(
   'reply_bytes',
   `ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`,
 )
-export const tooManyReplies: ErrorReply = limitError(
-  'reply_bytes',
-  `ERR the replies exceed ${REPLY_VALUES_MAX} values in total`,
-)
+export const tooManyValues = (valuesMax: number): ErrorReply =>
+  limitError('reply_bytes', `ERR the replies exceed ${valuesMax} values in total`)
+export const tooManyReplies: ErrorReply = tooManyValues(REPLY_VALUES_MAX)
 export const noScript: ErrorReply = new ErrorReply('NOSCRIPT No matching script. Please use EVAL.')
 
 export const wrongArgumentCount = (name: string): ErrorReply =>

@@ -17,7 +17,13 @@ export type ProgramLimit =
   | 'pattern_work'
 
 /** The limits of one command. */
-type CommandLimit = 'value_bytes' | 'member_bytes' | 'pages' | 'command_work' | 'collection_bytes'
+type CommandLimit =
+  | 'value_bytes'
+  | 'member_bytes'
+  | 'pages'
+  | 'command_work'
+  | 'collection_bytes'
+  | 'key_listing'
 
 export type LimitName = ProgramLimit | CommandLimit | ScriptLimit
 
@@ -51,6 +57,7 @@ const otherLimits: Readonly<Record<Exclude<LimitName, ProgramLimit>, true>> = {
   pages: true,
   command_work: true,
   collection_bytes: true,
+  key_listing: true,
   script_work: true,
   script_operation_work: true,
   script_memory: true,

@@ -1,4 +1,5 @@
 // The replies of commands. They are independent of the protocol version; the Redis port encodes them.
+import type { LargeProgramLimits } from '@quorate/protocol'
 
 /** A Buffer or string is a bulk string, and null is a nil reply. */
 export type Reply =
@@ -110,6 +111,13 @@ export const OK: StatusReply = new StatusReply('OK')
 export const REPLY_BYTES_MAX = 67_108_864
 /** The maximum number of elements in the reply to a transaction. Even an empty element takes memory and time to encode. */
 export const REPLY_VALUES_MAX = 1_048_576
+
+/** The memory of a reply depends on its number of values too, so a large program may have one value for this many bytes of its limit. */
+const LARGE_BYTES_PER_VALUE = 24
+
+/** The values that a large program may return, or that one of its commands may hold: about three million with the highest limits. */
+export const largeValuesMax = ({ replyBytes }: LargeProgramLimits): number =>
+  Math.max(REPLY_VALUES_MAX, Math.floor(replyBytes / LARGE_BYTES_PER_VALUE))
 
 /** Adds up the approximate size of replies. */
 export class ReplySize {

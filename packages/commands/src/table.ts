@@ -8,6 +8,7 @@ import { databaseWideCommands } from './keys/database-wide.ts'
 import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
 import type { Reply } from './reply.ts'
+import { keyListingCommands } from './scripts/key-listing.ts'
 import { bitCountCommands } from './strings/bit-counts.ts'
 import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
@@ -29,13 +30,12 @@ export const keyCommands: KeyCommands = {
 }
 
 export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({ ...keyCommands, ...keylessCommands }),
+  Object.entries({ ...keyCommands, ...keylessCommands, ...keyListingCommands }),
 )
 
-export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map([
-  ...commandsInScripts,
-  ...Object.entries(databaseWideCommands),
-])
+export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map(
+  Object.entries({ ...keyCommands, ...keylessCommands, ...databaseWideCommands }),
+)
 
 /** Longer than any command's name. */
 const NAME_BYTES_MAX = 32

@@ -1,14 +1,24 @@
 // Runs programs against entries in memory, as a leader does, and shows replies as plain values.
-import { type ProgramEntry, slotOf } from '@quorate/protocol'
+import {
+  keyKindOf,
+  largeProgramLimits,
+  type LargeProgramLimits,
+  type ProgramEntry,
+  slotOf,
+} from '@quorate/protocol'
+import { expect } from 'vitest'
 import {
   decodeProgramReply,
   encodeProgram,
   ErrorReply,
+  limitOf,
   NULL_ARRAY,
+  type LargeProgramHost,
   type ProgramBody,
   type ProgramHost,
   ProgramRunner,
   type Reply,
+  type RowWaits,
   StatusReply,
   storedKey,
 } from '../src/index.ts'
@@ -37,6 +47,8 @@ export class MemoryHost implements ProgramHost {
   rowBytes = 1_048_576
   may: ProgramHost['may'] = () => true
   receivers: ProgramHost['receivers'] = () => 0
+  large: LargeProgramHost | null = null
+  waits: RowWaits | null = null
   #version = 0
   #random = 1
 
@@ -52,6 +64,17 @@ export class MemoryHost implements ProgramHost {
   read(key: Uint8Array): ProgramEntry | null {
     const entry = this.entries.get(nameOf(key))
     return entry === undefined || (entry.expiresAt > 0 && entry.expiresAt <= this.now) ? null : entry
+  }
+
+  /** Runs all later programs as large ones. */
+  enlarge(limits: Partial<LargeProgramLimits> = {}): this {
+    const listKeys: LargeProgramHost['listKeys'] = (prefix) =>
+      [...this.entries]
+        .filter(([name]) => name.startsWith(nameOf(prefix)))
+        .map(([name, { value }]) => ({ key: bytes(name), kind: keyKindOf(bytes(name), value) }))
+        .filter(({ key }) => this.read(key) !== null && this.may('read', key))
+    this.large = { limits: { ...largeProgramLimits, ...limits }, listKeys }
+    return this
   }
 
   /** Runs a body, and applies its effects. */
@@ -71,7 +94,7 @@ export class MemoryHost implements ProgramHost {
         })
     }
     const reply = decodeProgramReply(step.value.reply)
-    const replies = reply.type === 'ran' ? reply.replies : reply.type === 'failed' ? [reply.error] : []
+    const replies = reply.type === 'ran' ? reply.replies : 'error' in reply ? [reply.error] : []
     return { ...step.value, reply, replies: replies.map(shown), replyBytes: step.value.reply.length, yields }
   }
 
@@ -87,4 +110,11 @@ export class MemoryHost implements ProgramHost {
   send(...words: readonly string[]): unknown {
     return this.run([words]).replies[0]
   }
+}
+
+/** Returns the limit with which a program has ended as too large, or null. */
+export function exceededLimit({ reply, effects }: ReturnType<MemoryHost['run']>): string | null {
+  if (reply.type !== 'tooLarge') return null
+  expect(effects).toEqual([])
+  return limitOf(reply.error)
 }

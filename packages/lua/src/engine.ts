@@ -45,8 +45,9 @@ export class LuaEngine {
     } catch (error) {
       if (error instanceof CallerException) throw error.cause
       isConsistent = false
-      const limit = error instanceof ScriptLimitError && { limit: error.limit }
-      return { reply: { error: describeFailure(error) }, failed: true, ...limit }
+      const failure = { reply: { error: describeFailure(error) }, failed: true }
+      if (!(error instanceof ScriptLimitError)) return failure
+      return { ...failure, limit: error.limit, ...(error.isBlockingLimit && { isBlockingLimit: true }) }
     } finally {
       this.#release(interpreter, isConsistent, script.budget)
     }

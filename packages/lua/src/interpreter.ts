@@ -8,6 +8,7 @@ import { installRandom } from './libraries/random.ts'
 import { openRedis, resumeCommand } from './libraries/redis.ts'
 import { openStruct } from './libraries/struct.ts'
 import { widenIntegers } from './libraries/wide-integers.ts'
+import { type BlockingLimits, scriptLimits } from './limits.ts'
 import { pushList } from './push-reply.ts'
 import { ResultReader, errorLine } from './result-reader.ts'
 import type { RunState } from './run-state.ts'
@@ -52,10 +53,15 @@ export class LuaInterpreter {
   }
 
   /** Drops what the last run has left, and compiles a script unless it is known. Returns its reference, or the error. */
-  load(sha: string, source: Buffer, budget: WorkBudget): number | string {
+  load(
+    sha: string,
+    source: Buffer,
+    budget: WorkBudget,
+    limits: BlockingLimits = scriptLimits,
+  ): number | string {
     const { lua } = this
     const main = this.#main
-    this.meter.beginSlice(budget)
+    this.meter.beginSlice(budget, limits)
     lua.api.stackRestore(lua.stackBase)
     lua.api.lua_settop(main, slot.last)
     const known = this.#compiled.get(sha)
@@ -71,8 +77,9 @@ export class LuaInterpreter {
 
   *run(script: ScriptCall, seed: number): Generator<void, ScriptResult> {
     const { lua, meter, threads } = this
+    const { budget, blockingLimits = scriptLimits } = script
     try {
-      const loaded = this.load(script.sha, script.source, script.budget)
+      const loaded = this.load(script.sha, script.source, budget, blockingLimits)
       if (typeof loaded === 'string') return { reply: { error: loaded }, failed: true }
       const state: RunState = { script, seed, resp: 2, random: null, json: [null], waiting: null }
       this.#state = state
@@ -85,13 +92,13 @@ export class LuaInterpreter {
         meter.flush()
         if (!meter.isYieldDue && state.waiting === null) continue
         yield
-        meter.beginSlice(script.budget)
+        meter.beginSlice(budget, blockingLimits)
       }
       threads.reset()
       if (status !== luaStatus.ok)
         return { reply: { error: this.#describeError(L, script.sha) }, failed: true }
       lua.api.lua_settop(L, 1)
-      const reader = new ResultReader(lua, L, state.resp)
+      const reader = new ResultReader(lua, L, state.resp, blockingLimits.replyValues)
       return { reply: meter.exempt(() => reader.pop()), failed: false }
     } finally {
       meter.flush()

@@ -1,6 +1,8 @@
 // The limits of a script. Work is in estimated microseconds; `WorkBudget` limits its total.
 
 export const scriptLimits = {
+  /** The default limit of a `WorkBudget`. */
+  work: 1_000_000,
   /** A script yields at its next instruction after this much work. */
   sliceWork: 5_000,
   /**
@@ -18,6 +20,12 @@ export const scriptLimits = {
   commandBytes: 134_217_728,
 } as const
 
+/** The limits that only keep the event loop responsive. A caller with a thread of its own may raise them. */
+export interface BlockingLimits {
+  readonly workWithoutYield: number
+  readonly replyValues: number
+}
+
 /** The names under which users and metrics see these limits. */
 export type ScriptLimit =
   | 'script_work'
@@ -29,9 +37,16 @@ export type ScriptLimit =
 /** Ends a run at any point. Lua cannot catch it and may be left inconsistent, so the engine discards the instance. */
 export class ScriptLimitError extends Error {
   readonly limit: ScriptLimit
+  /** True for one of the `BlockingLimits`. */
+  readonly isBlockingLimit: boolean
 
-  constructor(limit: ScriptLimit, message: string) {
+  constructor(
+    limit: ScriptLimit,
+    message: string,
+    { isBlockingLimit = false }: { isBlockingLimit?: boolean } = {},
+  ) {
     super(message)
+    this.isBlockingLimit = isBlockingLimit
     this.limit = limit
   }
 }

@@ -44,10 +44,12 @@ export class ResultReader {
   readonly #lua: LuaInstance
   readonly #thread: Thread
   readonly #resp: RespVersion
+  readonly #valuesMax: number
   #values = 0
   #bytes = 0
 
-  constructor(lua: LuaInstance, thread: Thread, resp: RespVersion) {
+  constructor(lua: LuaInstance, thread: Thread, resp: RespVersion, valuesMax: number) {
+    this.#valuesMax = valuesMax
     this.#lua = lua
     this.#thread = thread
     this.#resp = resp
@@ -55,8 +57,10 @@ export class ResultReader {
 
   /** Pops the value on top, and returns its reply. */
   pop(depth = 0): LuaReply {
-    if (this.#values++ > scriptLimits.replyValues)
-      throw new ScriptLimitError('reply_bytes', `its reply has more than ${scriptLimits.replyValues} values`)
+    if (this.#values++ > this.#valuesMax)
+      throw new ScriptLimitError('reply_bytes', `its reply has more than ${this.#valuesMax} values`, {
+        isBlockingLimit: true,
+      })
     this.#lua.charge(VALUE_FUEL)
     const reply = this.#read(depth)
     this.#lua.pop(this.#thread)

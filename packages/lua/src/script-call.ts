@@ -1,5 +1,5 @@
 // The input and output types of a script run.
-import type { ScriptLimit } from './limits.ts'
+import type { BlockingLimits, ScriptLimit } from './limits.ts'
 import type { WorkBudget } from './work-budget.ts'
 
 /** A reply of Redis. `number` and `bigint` are integers. Each character of a string stands for one byte (latin1). */
@@ -34,6 +34,8 @@ export interface ScriptCall {
   readonly keys: readonly Buffer[]
   readonly args: readonly Buffer[]
   readonly budget: WorkBudget
+  /** The default is `scriptLimits`. */
+  readonly blockingLimits?: BlockingLimits
   /** Seeds `math.random`, so that a repeated run draws the same numbers. The default is the number of the engine's runs. */
   readonly seed?: number
   /**
@@ -51,4 +53,6 @@ export interface ScriptResult {
   /** The script did not compile, did not catch an error, or reached a limit. The caller undoes its writes. */
   readonly failed: boolean
   readonly limit?: ScriptLimit
+  /** Set if higher `blockingLimits` would have let the script go on. */
+  readonly isBlockingLimit?: true
 }

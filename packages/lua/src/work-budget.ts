@@ -1,10 +1,17 @@
+import { scriptLimits } from './limits.ts'
+
 /** Counts the work of a program in estimated microseconds. It reads no clock, so equal runs spend equal amounts. */
 export class WorkBudget {
   spent = 0
-  readonly limit: number
+  readonly #limit: number | (() => number)
 
-  constructor(limit = 1_000_000) {
-    this.limit = limit
+  /** Pass a function for a limit that grows during the run. */
+  constructor(limit: number | (() => number) = scriptLimits.work) {
+    this.#limit = limit
+  }
+
+  get limit(): number {
+    return typeof this.#limit === 'number' ? this.#limit : this.#limit()
   }
 
   get isExhausted(): boolean {

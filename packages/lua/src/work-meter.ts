@@ -1,5 +1,5 @@
 // Charges an instance's fuel to the budget of the running script, and decides when the script must yield or fail.
-import { ScriptLimitError, scriptLimits } from './limits.ts'
+import { type BlockingLimits, ScriptLimitError, scriptLimits } from './limits.ts'
 import type { ThreadStack } from './thread-stack.ts'
 import type { LuaInstance } from './wasm/instance.ts'
 import { WorkBudget } from './work-budget.ts'
@@ -12,6 +12,7 @@ export class WorkMeter {
   readonly #lua: LuaInstance
   readonly #threads: ThreadStack
   #budget = new WorkBudget()
+  #limits: BlockingLimits = scriptLimits
   /** The values of `budget.spent` at which the script should yield, and at which it fails because it has not. */
   #yieldAt = Infinity
   #failAt = Infinity
@@ -27,11 +28,12 @@ export class WorkMeter {
   }
 
   /** Call this at the start of a run, and after each yield. */
-  beginSlice(budget: WorkBudget): void {
+  beginSlice(budget: WorkBudget, limits: BlockingLimits): void {
+    this.#limits = limits
     this.#budget = budget
     this.#lua.fuel = FUEL_PER_CHECK
     this.#yieldAt = budget.spent + scriptLimits.sliceWork
-    this.#failAt = budget.spent + scriptLimits.workWithoutYield
+    this.#failAt = budget.spent + limits.workWithoutYield
   }
 
   /** Moves the used fuel to the budget. */
@@ -44,11 +46,15 @@ export class WorkMeter {
     this.flush()
     const budget = this.#budget
     if (budget.isExhausted)
-      throw new ScriptLimitError('script_work', `it takes more than ${budget.limit / 1_000} ms of work`)
+      throw new ScriptLimitError(
+        'script_work',
+        `it takes more than ${Math.floor(budget.limit / 1_000)} ms of work`,
+      )
     if (budget.spent > this.#failAt)
       throw new ScriptLimitError(
         'script_operation_work',
-        `a single operation, such as matching a pattern or growing a table, takes more than ${scriptLimits.workWithoutYield / 1_000} ms of work`,
+        `a single operation, such as matching a pattern or growing a table, takes more than ${this.#limits.workWithoutYield / 1_000} ms of work`,
+        { isBlockingLimit: true },
       )
     if (this.isYieldDue) this.#threads.requestYield()
   }

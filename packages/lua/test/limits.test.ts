@@ -52,6 +52,12 @@ it('a script can hold 120 long strings that differ only near their end', () => {
   expect(replyOf(script)).toEqual([null, 1])
 })
 
+it('a library cannot build a string that exceeds the memory of scripts, however much work it may do', () => {
+  const blockingLimits = { ...scriptLimits, workWithoutYield: Infinity }
+  const script = `${MEBIBYTE} cmsgpack.pack({${'s,'.repeat(129)}})`
+  expect(resultOf(script, { blockingLimits }).reply).toEqual(errorWith('builds a string of more than'))
+})
+
 it('a yield that becomes due inside a metamethod waits until the metamethod returns', () => {
   const script =
     'return setmetatable({}, {__index = function() return pcall(function() for i = 1, 1.5e6 do end end) end}).x'

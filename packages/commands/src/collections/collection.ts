@@ -89,6 +89,10 @@ export class Collection {
     this.#host.charge(work)
   }
 
+  reserveMembers(count: number): void {
+    this.#host.reserveMembers(count)
+  }
+
   randomBelow(end: number): number {
     return this.#host.randomBelow(end)
   }

@@ -1,11 +1,11 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { isCollectionHead, limits, type Value } from '@quorate/protocol'
+import { isCollectionHead, type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { bufferOf } from '../values.ts'
 import { type Head, HeadValue } from './head.ts'
-import { checkPagesRead, checkWork, isNearLimit } from './limits.ts'
+import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
 import { UNREADABLE_PAGE } from './tree/page.ts'
 
 const HEAD_WORK = 1
@@ -23,13 +23,16 @@ export class CollectionHost {
   readonly pageBytes: number
   readonly #context: CommandContext
   readonly #workBefore: number
+  readonly #largeLimits: LargeProgramLimits | undefined
   #pagesRead = 0
+  #membersHeld = 0
 
   constructor(context: CommandContext) {
     this.now = context.host.now
     this.slot = context.host.slot
     this.pageBytes = context.host.pageBytes
     this.#context = context
+    this.#largeLimits = context.host.large?.limits
     this.#workBefore = context.budget.spent
   }
 
@@ -53,7 +56,7 @@ export class CollectionHost {
     return this.isInScript && this.#context.draft.accesses > LOOP_ACCESSES
   }
 
-  /** True if the command has nearly used up the pages or the work that it is allowed. */
+  /** True if the command has nearly used up the pages or the work of an ordinary program's command. */
   get isNearLimit(): boolean {
     return isNearLimit(this.#pagesRead, this.#context.budget.spent - this.#workBefore)
   }
@@ -73,8 +76,14 @@ export class CollectionHost {
   /** Charges work to the command, and throws if that exceeds its limit. Call this before doing the work. */
   charge(work: number): void {
     const { budget } = this.#context
-    checkWork(budget.spent - this.#workBefore + work)
+    checkWork(budget.spent - this.#workBefore + work, this.#largeLimits)
     budget.charge(work)
+  }
+
+  /** Call this before the command makes an object for each of this many members. */
+  reserveMembers(count: number): void {
+    this.#membersHeld += count
+    if (this.#largeLimits !== undefined) checkMembersHeld(this.#membersHeld, this.#largeLimits)
   }
 
   /** Answers WRONGTYPE for a string. */
@@ -98,7 +107,7 @@ export class CollectionHost {
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
   readPage(key: Uint8Array, expectedBytes: number): Buffer | null {
     this.#pagesRead += 1
-    checkPagesRead(this.#pagesRead)
+    checkPagesRead(this.#pagesRead, this.#largeLimits)
     const page = this.readInternal(key)
     this.charge((page?.length ?? expectedBytes) / READ_BYTES_PER_WORK)
     return page

@@ -1,7 +1,9 @@
 // The limits of collections, and their errors (docs/operations/limits.md, "Limits of Redis commands").
-import { limits } from '@quorate/protocol'
+import { type LargeProgramLimits, limits } from '@quorate/protocol'
 import { CommandError, TooLarge } from '../errors.ts'
-import { limitError } from '../limit-errors.ts'
+import { limitError, programLimitError } from '../limit-errors.ts'
+import { LARGE_WORK_MAX } from '../program/work-limit.ts'
+import { largeValuesMax } from '../reply.ts'
 
 /**
  * Members of a sorted set that have the same score must differ within this many bytes (256 KiB). A separator is as long as the common
@@ -12,7 +14,7 @@ export const COMMON_PREFIX_BYTES_MAX = 262_144
 const MEMBER_BYTES_MAX = 8_388_608
 /** What a page may hold beside the largest member: field names, a score or id, and lengths (64 KiB). */
 const MEMBER_SLACK_BYTES = 65_536
-/** The pages that one command may read. The leader keeps them in memory together. */
+/** The pages that one command of an ordinary program may read. The leader keeps them in memory together. */
 const PAGES_READ_MAX = 4_096
 /** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
 const COMMAND_WORK_MAX = 100_000
@@ -50,23 +52,35 @@ export const needsOverflowRows = (): TooLarge =>
     limitError('member_bytes', 'ERR the member is too large for an ordinary program; nothing was done'),
   )
 
-export function checkPagesRead(pages: number): void {
-  if (pages > PAGES_READ_MAX)
-    throw new CommandError(
+export function checkPagesRead(pages: number, large: LargeProgramLimits | undefined): void {
+  if (pages <= (large?.keys ?? PAGES_READ_MAX)) return
+  throw new TooLarge(
+    large === undefined
+      ? limitError(
+          'pages',
+          `ERR one command may read at most ${PAGES_READ_MAX} pages of collections (about 8 MiB): ${ADVICE}`,
+        )
+      : programLimitError('keys', pages, large),
+  )
+}
+
+export function checkWork(work: number, large: LargeProgramLimits | undefined): void {
+  const workMax = large === undefined ? COMMAND_WORK_MAX : LARGE_WORK_MAX
+  if (work > workMax)
+    throw new TooLarge(
       limitError(
-        'pages',
-        `ERR one command may read at most ${PAGES_READ_MAX} pages of collections (about 8 MiB): ${ADVICE}`,
+        'command_work',
+        `ERR the command would block its ${large === undefined ? 'node' : 'shard'} for more than ${workMax / 1000} ms: ${ADVICE}`,
       ),
     )
 }
 
-export function checkWork(work: number): void {
-  if (work > COMMAND_WORK_MAX)
-    throw new CommandError(
-      limitError(
-        'command_work',
-        `ERR the command would block its node for more than ${COMMAND_WORK_MAX / 1000} ms: ${ADVICE}`,
-      ),
+/** Bounds the memory of a command in a large program. In an ordinary one, the limit of work is reached first. */
+export function checkMembersHeld(members: number, large: LargeProgramLimits): void {
+  const membersMax = largeValuesMax(large)
+  if (members > membersMax)
+    throw new TooLarge(
+      limitError('command_work', `ERR one command may work on at most ${membersMax} members: ${ADVICE}`),
     )
 }
 

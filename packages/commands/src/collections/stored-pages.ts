@@ -80,6 +80,10 @@ export class StoredPages implements PageStore {
     this.#host.charge(work)
   }
 
+  reserveMembers(count: number): void {
+    this.#host.reserveMembers(count)
+  }
+
   /** Writes the changed pages, and adds or deletes the owner record. Call it at most once. */
   save(): PageSummary {
     if (this.#pages.size === 0) return this.#summary

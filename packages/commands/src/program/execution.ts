@@ -1,6 +1,6 @@
 // One run of a program, from the check of its watched keys to its effects.
 import { type LuaEngine, scriptLimits, WAITS, WorkBudget } from '@quorate/lua'
-import { programLimits, slotOf } from '@quorate/protocol'
+import { type LargeProgramLimits, programLimits, slotOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, unsupported } from '../arguments.ts'
 import { acceptsCount, fullNameOf, keysIn } from '../command.ts'
 import { storedKey } from '../databases.ts'
@@ -11,12 +11,20 @@ import {
   repliesTooLarge,
   TooLarge,
   tooManyReplies,
+  tooManyValues,
   TransactionAbort,
   wrongArgumentCount,
 } from '../errors.ts'
 import type { ProgramHost, ProgramOutcome } from '../host.ts'
 import { programLimitError } from '../limit-errors.ts'
-import { type ErrorReply, type Reply, REPLY_BYTES_MAX, REPLY_VALUES_MAX, ReplySize } from '../reply.ts'
+import {
+  type ErrorReply,
+  largeValuesMax,
+  type Reply,
+  REPLY_BYTES_MAX,
+  REPLY_VALUES_MAX,
+  ReplySize,
+} from '../reply.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
 import {
@@ -29,6 +37,7 @@ import {
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
 import { callOrWait } from './row-waits.ts'
+import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit } from './work-limit.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine
@@ -39,7 +48,7 @@ interface ExecutionDeps {
 const SHARED_BYTES_MAX = 262_144
 /**
  * The page bytes that a program may free itself (2 MiB). The garbage collector frees the rest, so that deleting many collections stays
- * within the limits of a program.
+ * within the limits of a program. A large program frees no more: its heads alone may take all the keys that it is allowed.
  */
 const FREED_BYTES_MAX = 2_097_152
 const PROGRAM_WORK = 5
@@ -53,8 +62,12 @@ export class ProgramExecution {
   readonly #body: ProgramBody
   readonly #host: ProgramHost
   readonly #isAtLeader: boolean
-  /** Counts the current command's work. On a leader it includes the earlier commands, because the shard waits for the whole program. */
-  readonly #budget = new WorkBudget()
+  /** Undefined for an ordinary program. */
+  readonly #large: LargeProgramLimits | undefined
+  /** Counts the current command's work. In an ordinary program at a leader it includes the earlier commands, because the shard waits for all. */
+  readonly #budget: WorkBudget
+  /** The size of the arguments of the commands that have begun. */
+  #argumentBytes = 0
   #earlierWork = PROGRAM_WORK
   readonly #draft: Draft
   /** The body's own scripts. Other runs could evict them from the runner's cache while this run yields. */
@@ -69,6 +82,10 @@ export class ProgramExecution {
     this.#body = body
     this.#host = host
     this.#isAtLeader = place === 'leader'
+    this.#large = host.large?.limits
+    this.#budget = new WorkBudget(
+      this.#large === undefined ? scriptLimits.work : () => this.#largeWorkLimit(),
+    )
     this.#draft = new Draft(host, this.#budget)
     if (this.#isAtLeader) this.#draft.freeableBytes = FREED_BYTES_MAX
     this.#sources = scripts.length === 0 ? null : new Map(scripts.map((source) => [shaOf(source), source]))
@@ -105,7 +122,7 @@ export class ProgramExecution {
         (this.work >= yieldAt || this.#replySize.bytes + this.#draft.bytes > SHARED_BYTES_MAX)
       )
         break
-      if (!this.#isAtLeader) this.#renewBudget()
+      if (!this.#isAtLeader || this.#large !== undefined) this.#renewBudget()
       if (this.work >= yieldAt) {
         yield
         yieldAt = this.work + scriptLimits.sliceWork
@@ -115,10 +132,11 @@ export class ProgramExecution {
         if (isTransaction || this.#replies.length === 0) return refusal
         break
       }
-      const error = this.#isAtLeader ? this.#exceededLimit() : null
-      if (error !== null) return { type: 'tooLarge', error }
-      if (this.#replySize.bytes > REPLY_BYTES_MAX) throw new CommandError(repliesTooLarge)
-      if (this.#replySize.values > REPLY_VALUES_MAX) throw new CommandError(tooManyReplies)
+      if (this.#isAtLeader) {
+        const error = this.#exceededLimit()
+        if (error !== null) return { type: 'tooLarge', error }
+      } else if (this.#replySize.bytes > REPLY_BYTES_MAX) throw new CommandError(repliesTooLarge)
+      else if (this.#replySize.values > REPLY_VALUES_MAX) throw new CommandError(tooManyReplies)
     }
     return { type: 'ran', replies: this.#replies, messages: this.#messages }
   }
@@ -128,12 +146,21 @@ export class ProgramExecution {
     this.#budget.spent = 0
   }
 
+  #largeWorkLimit(): number {
+    const limit = largeWorkLimit(this.#argumentBytes + this.#draft.touchedBytes)
+    return Math.min(limit, LARGE_WORK_MAX - this.#earlierWork)
+  }
+
   #exceededLimit(): ErrorReply | null {
     const { isTransaction = false, commands } = this.#body
-    const { bytes } = this.#replySize
-    if (bytes > programLimits.replyBytes) return programLimitError('reply_bytes', bytes)
-    return isTransaction && commands.length > 1 && this.#budget.isExhausted
-      ? programLimitError('transaction_work', this.#budget.limit / 1_000)
+    const { bytes, values } = this.#replySize
+    const large = this.#large
+    if (bytes > (large ?? programLimits).replyBytes) return programLimitError('reply_bytes', bytes, large)
+    const valuesMax = large === undefined ? REPLY_VALUES_MAX : largeValuesMax(large)
+    if (values > valuesMax) return tooManyValues(valuesMax)
+    const workMax = large === undefined ? scriptLimits.work : LARGE_WORK_MAX
+    return isTransaction && commands.length > 1 && this.#earlierWork + this.#budget.spent > workMax
+      ? programLimitError('transaction_work', workMax / 1_000)
       : null
   }
 
@@ -178,6 +205,7 @@ export class ProgramExecution {
     const spec =
       commandsInPrograms.get(name) ?? evalCommands.get(name) ?? unsupported(`ERR unknown command '${name}'`)
     const args = argv.slice(1)
+    this.#argumentBytes += argumentBytesOf(argv)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
     const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
     if ('run' in spec) {
@@ -192,7 +220,15 @@ export class ProgramExecution {
     }
     const script = this.#scriptOf(spec, args[0] ?? EMPTY_BUFFER)
     const seed = ((this.#body.seed ?? 0) + this.#replies.length) >>> 0
-    return yield* runScript(this.#deps.engine, { script, spec, args, seed }, context, this.#host)
+    const mayRunAgain = this.#isAtLeader && this.#large === undefined
+    const run = {
+      script,
+      spec,
+      args,
+      seed,
+      largeWorkLimit: mayRunAgain ? () => this.#largeWorkLimit() : null,
+    }
+    return yield* runScript(this.#deps.engine, run, context, this.#host)
   }
 
   #scriptOf(spec: EvalSpec, given: Buffer): Script {

@@ -1,5 +1,5 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
-import { type LuaEngine, type LuaReply, scriptFlags, WAITS } from '@quorate/lua'
+import { type LuaEngine, type LuaReply, scriptFlags, scriptLimits, WAITS } from '@quorate/lua'
 import { integerOf } from '../arguments.ts'
 import { leftOutCommands } from '../collections/table.ts'
 import {
@@ -10,11 +10,11 @@ import {
   keyOf,
   keysIn,
 } from '../command.ts'
-import { CommandError, CrossSlotError, TransactionAbort } from '../errors.ts'
+import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
 import type { ProgramHost, RowWaits } from '../host.ts'
 import { limitError } from '../limit-errors.ts'
 import { callOrWait } from '../program/row-waits.ts'
-import { ErrorReply, type Reply } from '../reply.ts'
+import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
 import { fromLua, toLua } from './lua-replies.ts'
 
@@ -35,10 +35,10 @@ export const evalCommands: ReadonlyMap<string, EvalSpec> = new Map<string, EvalS
 /** Commands that the port serves but scripts may not call, because they concern a connection, the server or all slots. */
 const notInScripts = new Set([
   ...evalCommands.keys(),
-  ...'auth client cluster command config dbsize discard exec flushall flushdb function hello info keys multi psubscribe'.split(
+  ...'auth client cluster command config dbsize discard exec flushall flushdb function hello info multi psubscribe'.split(
     ' ',
   ),
-  ...'pubsub punsubscribe quit randomkey readonly readwrite reset role scan script sentinel ssubscribe subscribe'.split(
+  ...'pubsub punsubscribe quit randomkey readonly readwrite reset role script sentinel ssubscribe subscribe'.split(
     ' ',
   ),
   ...'sunsubscribe unsubscribe unwatch wait watch'.split(' '),
@@ -55,6 +55,8 @@ export interface ScriptRun {
   /** The arguments of the EVAL. */
   readonly args: readonly Buffer[]
   readonly seed: number
+  /** Returns the work that the script could do so far in a large program. Null if it already runs in one, or cannot. */
+  readonly largeWorkLimit: (() => number) | null
 }
 
 /** Returns the number of keys among the arguments of an EVAL. */
@@ -68,10 +70,13 @@ export function parseKeyCount(args: readonly Buffer[]): number {
 
 export const declaresNoWrites = (source: Buffer): boolean => scriptFlags(source)?.has('no-writes') === true
 
-/** @throws CommandError if the script's writes must be undone. An error that the script returns is an ordinary reply. */
+/**
+ * @throws CommandError if the script's writes must be undone. An error that the script returns is an ordinary reply.
+ * @throws TooLarge
+ */
 export function* runScript(
   engine: LuaEngine,
-  { script: { sha, source }, spec, args, seed }: ScriptRun,
+  { script: { sha, source }, spec, args, seed, largeWorkLimit }: ScriptRun,
   { draft, budget, database }: CommandContext,
   host: ProgramHost,
 ): Generator<void, Reply> {
@@ -80,6 +85,7 @@ export function* runScript(
     throw new CommandError('ERR Can not execute a script with write flag using *_ro command.')
   const isReadOnly = spec.isReadOnly ?? declaresNoWrites(source)
   const context = { draft, host, budget, database, scriptArgs: args.slice(keysEnd) }
+  const { large = null } = host
   const result = yield* engine.run({
     sha,
     source,
@@ -87,6 +93,10 @@ export function* runScript(
     args: context.scriptArgs,
     budget,
     seed,
+    blockingLimits:
+      large === null
+        ? scriptLimits
+        : { workWithoutYield: Infinity, replyValues: largeValuesMax(large.limits) },
     call: (argv, resp, mayWait) =>
       call(argv, context, isReadOnly, resp, mayWait ? (host.waits ?? null) : null),
     mayCall: (argv) => mayCall(argv, context, host),
@@ -94,7 +104,12 @@ export function* runScript(
   const reply = fromLua(result.reply)
   if (!result.failed) return reply
   const text = reply instanceof ErrorReply ? reply.text : 'ERR the script failed'
-  throw new CommandError(result.limit === undefined ? text : limitError(result.limit, text))
+  if (result.limit === undefined) throw new CommandError(text)
+  const error = limitError(result.limit, text)
+  const isLifted =
+    largeWorkLimit !== null &&
+    (result.limit === 'script_work' ? largeWorkLimit() > budget.limit : result.isBlockingLimit === true)
+  throw isLifted ? new TooLarge(error) : new CommandError(error)
 }
 
 function call(

@@ -1,7 +1,8 @@
 // BITCOUNT, BITPOS and BITOP, which count, find and combine the bits of strings.
 import { EMPTY_BUFFER, integerOf, keywordOf, offsetOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
-import { CommandError } from '../errors.ts'
+import { CommandError, TooLarge } from '../errors.ts'
+import { limitError } from '../limit-errors.ts'
 import type { Reply } from '../reply.ts'
 import { readString, writeString } from './access.ts'
 import { bitAt } from './bits.ts'
@@ -108,7 +109,8 @@ function sourcesOf(context: CommandContext, names: readonly Buffer[]): Buffer[] 
       throw new CommandError(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
     context.budget.charge(text.length / COMBINED_BYTES_PER_WORK)
     // The objects of native clients are slow to decode, and the command cannot yield.
-    if (context.budget.isExhausted) throw new CommandError('ERR the source values take too long to read')
+    if (context.budget.isExhausted)
+      throw new TooLarge(limitError('command_work', 'ERR the source values take too long to read'))
     return text
   })
 }

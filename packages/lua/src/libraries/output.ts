@@ -1,10 +1,13 @@
 // Collects the bytes of a string that a library function builds.
+import { ScriptLimitError, scriptLimits } from '../limits.ts'
 import type { Thread } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 
 const BYTE_FUEL = 2
+/** Lua copies the string twice when it is pushed, so a longer one could never fit into its memory. */
+const BYTES_MAX = scriptLimits.memoryBytes / 2
 
-/** A growing byte buffer. Each byte is charged before it is stored, so `workWithoutYield` also bounds the buffer's size. */
+/** A growing byte buffer. Each byte is charged before it is stored. */
 export class LibraryOutput {
   length = 0
   #bytes = Buffer.allocUnsafe(256)
@@ -58,7 +61,9 @@ export class LibraryOutput {
     const offset = this.length
     this.length += count
     if (this.length > this.#bytes.length) {
-      const larger = Buffer.allocUnsafe(Math.max(this.length, 2 * this.#bytes.length))
+      if (this.length > BYTES_MAX)
+        throw new ScriptLimitError('script_memory', `it builds a string of more than ${BYTES_MAX} bytes`)
+      const larger = Buffer.allocUnsafe(Math.min(Math.max(this.length, 2 * this.#bytes.length), BYTES_MAX))
       this.#bytes.copy(larger, 0, 0, offset)
       this.#bytes = larger
     }

@@ -14,6 +14,8 @@ export interface PageStore {
   write(number: number, page: Buffer | null): void
   /** Counts work, in estimated microseconds. May throw to end the command. */
   charge(work: number): void
+  /** Counts items that are about to be decoded. May throw to end the command. */
+  reserveMembers?(count: number): void
 }
 
 const SIBLINGS_WORK = 3

@@ -96,6 +96,7 @@ export class Tree {
   slice<Decoded>(from: number, to: number, decode: (cursor: ItemCursor) => Decoded): Decoded[] {
     const decoded: Decoded[] = []
     this.#store.charge(Math.max(0, to - from) * DECODE_WORK)
+    this.#store.reserveMembers?.(Math.max(0, to - from))
     this.forEach(from, to, (cursor) => decoded.push(decode(cursor)))
     return decoded
   }

@@ -1,0 +1,21 @@
+// How much work a large program may do (docs/internals/programs.md, "Limits"). Work is in estimated microseconds.
+import { scriptLimits } from '@quorate/lua'
+
+/** About 30 s. The shard's writes wait meanwhile, and the program's deadline is 60 s. */
+export const LARGE_WORK_MAX = 30_000_000
+/** A small member takes some 20 bytes, and a script that calls a command for it some 40 microseconds. */
+const WORK_PER_BYTE = 2
+/** With less data than this (256 KiB), a script that uses up the ordinary limit is taken for an endless loop. */
+const LITTLE_BYTES = 262_144
+/** An argument counts as this many bytes more than its length. */
+const ARGUMENT_BYTES = 16
+
+export function argumentBytesOf(argv: readonly Buffer[]): number {
+  let bytes = 0
+  for (const { length } of argv) bytes += length + ARGUMENT_BYTES
+  return bytes
+}
+
+/** Returns the work that one script may do. `touchedBytes` is the size of the program's arguments, and of the entries that it has read or written. */
+export const largeWorkLimit = (touchedBytes: number): number =>
+  touchedBytes < LITTLE_BYTES ? scriptLimits.work : scriptLimits.work + WORK_PER_BYTE * touchedBytes

@@ -1,0 +1,182 @@
+// KEYS and SCAN in scripts. They work in pinned databases, because each of those is one slot.
+import { Glob, isDataKind, keyKindOf, limits, type ScannedKey } from '@quorate/protocol'
+import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
+import { hashedKey } from '../collections/dictionary.ts'
+import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { isPinnedDatabase, prefixOf } from '../databases.ts'
+import type { Draft } from '../draft.ts'
+import { CommandError, TooLarge } from '../errors.ts'
+import type { LargeProgramHost } from '../host.ts'
+import { limitError, programLimitError } from '../limit-errors.ts'
+import type { Reply } from '../reply.ts'
+import { bufferOf } from '../values.ts'
+
+/** Redis takes 10. Here each script lists the keys anew, so a caller that runs one script for each SCAN needs larger steps. */
+const COUNT_DEFAULT = 1_000
+/** A cursor has 40 bits, so that it survives Lua's conversion of numbers to 14 digits. */
+const HASH_BYTES = 5
+const HASH_SEED = 1
+/** As for KEYS outside a script. */
+const PATTERN_BYTES_MAX = 16_384
+const PATTERN_BYTE_WORK = 0.5
+const LISTED_KEY_WORK = 3
+const VISITED_KEY_WORK = 0.3
+const MATCHED_BYTES_PER_WORK = 200
+const EVERYTHING = Buffer.from('*')
+
+const needsLargeProgram = limitError(
+  'key_listing',
+  'ERR KEYS and SCAN in a script need a finalized upgrade; nothing was done',
+)
+
+type KeyKind = ScannedKey['kind']
+
+interface ListedKey {
+  readonly key: Buffer
+  /** The key in Latin-1. */
+  readonly name: string
+  readonly hash: number
+  /** The kind before the program, or null if the program has created the key. */
+  readonly kind: KeyKind | null
+}
+
+/** The keys with one prefix that exist or have existed during a program. */
+export class KeyListing {
+  /** In the order of their hashes, which no other key affects. A cursor is a hash, so it stays valid whatever is deleted. */
+  readonly keys: ListedKey[] = []
+  readonly #names = new Set<string>()
+
+  /** Returns the number of keys that were new. */
+  add(keys: readonly { readonly key: Uint8Array; readonly kind: KeyKind | null }[]): number {
+    const { length } = this.keys
+    for (const { key: bytes, kind } of keys) {
+      const key = bufferOf(bytes)
+      const name = key.toString('latin1')
+      if (this.#names.has(name)) continue
+      this.#names.add(name)
+      this.keys.push({ key, name, kind, hash: hashedKey(HASH_SEED, key).readUIntBE(0, HASH_BYTES) })
+    }
+    if (this.keys.length > length)
+      this.keys.sort((left, right) => left.hash - right.hash || left.key.compare(right.key))
+    return this.keys.length - length
+  }
+
+  /** Returns the number of keys with a smaller hash. */
+  rankOf(hash: number): number {
+    let low = 0
+    for (let high = this.keys.length; low < high;) {
+      const middle = (low + high) >>> 1
+      if ((this.keys[middle]?.hash ?? Infinity) < hash) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}
+
+interface Query {
+  readonly cursor: number
+  readonly pattern: Buffer
+  readonly count: number
+  readonly type: string | null
+}
+
+function largeHostOf({ database, draft, host }: CommandContext): LargeProgramHost {
+  if (!isPinnedDatabase(database))
+    throw new CommandError(
+      'ERR This Redis command is not allowed from script, except in the databases 16 to 31',
+    )
+  // The script may have selected the database itself, and run in another slot.
+  draft.checkKey(prefixOf(database))
+  if (host.large === undefined || host.large === null) throw new TooLarge(needsLargeProgram)
+  return host.large
+}
+
+function listingOf(
+  { draft, budget }: CommandContext,
+  large: LargeProgramHost,
+  prefix: Buffer,
+  cursor: number,
+): KeyListing {
+  const name = prefix.toString('latin1')
+  let listing = draft.listings.get(name)
+  if (listing === undefined) {
+    const stored = large.listKeys(prefix)
+    if (stored.length > large.limits.keys) throw new TooLarge(programLimitError('keys', 0, large.limits))
+    listing = new KeyListing()
+    budget.charge(listing.add(stored) * LISTED_KEY_WORK)
+    draft.keepListing(name, listing)
+  }
+  // As in Redis, a scan may miss a key that was created after its start. Later steps thus need not look at all writes.
+  if (cursor === 0) {
+    const written = draft.writtenKeys(prefix).map((key) => ({ key, kind: null }))
+    const added = listing.add(written)
+    if (added > 0) budget.charge(added * LISTED_KEY_WORK + listing.keys.length * VISITED_KEY_WORK)
+  }
+  return listing
+}
+
+function kindOf(draft: Draft, { key, name, kind }: ListedKey): KeyKind | null {
+  const written = draft.writtenEntry(name)
+  if (written === undefined) return kind
+  return written === null ? null : keyKindOf(key, written.value)
+}
+
+function find(
+  context: CommandContext,
+  large: LargeProgramHost,
+  { cursor, pattern, count, type }: Query,
+): { next: number; names: Buffer[] } {
+  const { draft, budget, database } = context
+  if (pattern.length > PATTERN_BYTES_MAX)
+    throw new CommandError(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
+  budget.charge(pattern.length * PATTERN_BYTE_WORK)
+  const glob = new Glob(pattern)
+  const prefix = keyOf(context, bufferOf(glob.literalPrefix))
+  const names: Buffer[] = []
+  if (prefix.length > limits.keyBytes) return { next: 0, names }
+  const listing = listingOf(context, large, prefix, cursor)
+  const nameAt = prefixOf(database).length
+  // The part of the pattern after its first star can be tried at each byte of a name.
+  const attempts = pattern.includes('*') ? pattern.length - pattern.indexOf('*') : 1
+  for (let rank = listing.rankOf(cursor); ; rank += 1) {
+    const listed = listing.keys[rank]
+    // The engine ends a script whose budget is exhausted before it sees the reply.
+    if (listed === undefined || budget.isExhausted) return { next: 0, names }
+    // Keys with equal hashes must be in the same reply.
+    if (names.length >= count && listed.hash !== listing.keys[rank - 1]?.hash)
+      return { next: listed.hash, names }
+    const name = listed.key.subarray(nameAt)
+    budget.charge(VISITED_KEY_WORK + (name.length * Math.min(attempts, name.length)) / MATCHED_BYTES_PER_WORK)
+    const kind = kindOf(draft, listed)
+    if (kind !== null && isDataKind(kind) && (type ?? kind) === kind && glob.matches(name)) names.push(name)
+  }
+}
+
+function scan([given = EMPTY_BUFFER, ...options]: readonly Buffer[], context: CommandContext): Reply {
+  const large = largeHostOf(context)
+  const text = given.toString('latin1')
+  if (!/^\d{1,20}$/.test(text)) throw new CommandError('ERR invalid cursor')
+  let [pattern, count]: [Buffer, number] = [EVERYTHING, COUNT_DEFAULT]
+  let type: string | null = null
+  for (let at = 0; at < options.length; at += 2) {
+    const option = keywordOf(options[at])
+    const value = options[at + 1] ?? syntaxError()
+    if (option === 'MATCH') pattern = value
+    else if (option === 'COUNT') count = integerOf(value)
+    else if (option === 'TYPE') type = keywordOf(value).toLowerCase()
+    else syntaxError()
+    if (count < 1) syntaxError()
+  }
+  const { next, names } = find(context, large, { cursor: Number(text), pattern, count, type })
+  return [String(next), names]
+}
+
+export const keyListingCommands: KeyCommands = {
+  keys: {
+    arguments: [1, 1],
+    isReadOnly: true,
+    run: ([pattern = EMPTY_BUFFER], context) =>
+      find(context, largeHostOf(context), { cursor: 0, pattern, count: Infinity, type: null }).names,
+  },
+  scan: { arguments: [1, Infinity], isReadOnly: true, run: scan },
+}

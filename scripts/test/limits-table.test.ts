@@ -30,7 +30,7 @@ const rows = [
   ['messages that wait', 'node/server/pubsub/broker', 'WAITING_BYTES_MAX'],
   ['messages that a subscriber', 'redis/pubsub/pushes', 'UNREAD_BYTES_MAX'],
   ['unread messages', 'redis/pubsub/pushes', 'PORT_BYTES_MAX'],
-  ['command |', 'redis/protocol/command-reader', 'COMMAND_BYTES_MAX ARGUMENTS_MAX'],
+  ['command |', 'redis/protocol/command-reader', 'ARGUMENTS_MAX'],
   ['command before', 'redis/protocol/command-reader', 'arguments bytes'],
   ['inline command', 'redis/protocol/command-reader', 'LINE_BYTES_MAX'],
   ['number of `INCRBYFLOAT`', 'commands/strings/decimal', 'DIGITS_MAX PLACES'],

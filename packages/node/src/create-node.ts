@@ -246,6 +246,10 @@ class Node implements QuorateNode {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
+  get largeProgramBytes(): number {
+    return this.#memorySizes.largeProgramBytes
+  }
+
   hasLevel(level: number): boolean {
     return (this.#deps?.plan.record.plan.level ?? 0) >= level
   }

@@ -177,6 +177,11 @@ export interface QuorateNode {
    */
   hasLevel(level: number): boolean
   /**
+   * The largest body of a program that this node accepts, which follows its memory.
+   * @internal
+   */
+  readonly largeProgramBytes: number
+  /**
    * Counts and logs a Redis command that has exceeded a limit.
    * @internal
    */

@@ -1,5 +1,5 @@
 // The context that a command handler receives in addition to its arguments.
-import { type CommandSpec, type EvalSpec, storedKey } from '@quorate/commands'
+import { type CommandSpec, type ErrorReply, type EvalSpec, storedKey } from '@quorate/commands'
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
@@ -9,6 +9,7 @@ import type { Store, Watched } from './keyspace/store.ts'
 import type { HeldBytes } from './programs/transaction-memory.ts'
 import type { PortReply, RespVersion } from './protocol/reply.ts'
 import type { Subscriber } from './pubsub/subscriber.ts'
+import type { LargeMemory } from './server/large-memory.ts'
 import type { KnownClient, ServerInfo } from './server/server-info.ts'
 
 /** The state of one client connection, which some commands modify. */
@@ -86,6 +87,9 @@ export interface Context {
   /** Serializes this server's writing programs on the same key in the fallback. */
   readonly keyMutex: KeyMutex
   readonly cursors: Cursors
+  readonly largeMemory: LargeMemory
+  /** Set if the command runs beside earlier ones of its pipeline. Resolves when the client has read their replies. */
+  readonly earlierAnswered?: () => Promise<void>
   /** Returns this node's view of the slot map for cluster-mode clients. */
   readonly topology: () => Topology
   /** Returns the addresses of this node and its peers for clients that are not in cluster mode. */
@@ -169,6 +173,8 @@ export interface Command extends CommandSpec {
    * transactions and scripts, the dispatcher sends this operation instead of calling `run`. A thrown `CommandError` is treated as null.
    */
   readonly direct?: (args: readonly Buffer[], now: () => number) => Direct | null
+  /** Set only in the stand-in for a command that was too large to read. */
+  readonly refusal?: ErrorReply
   readonly run: CommandHandler
 }
 

@@ -2,11 +2,13 @@
 import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
+  createSharedState,
   type KeyspaceStats,
   openRedisServer,
   redisCodec,
   type RedisServer,
   type RedisServerOptions,
+  type SharedState,
 } from '@quorate/redis'
 import { messageOf, openSockets } from '@quorate/runtime'
 import { Credentials, onceForEach } from '@quorate/transport'
@@ -24,7 +26,14 @@ export interface RedisPortDeps {
   >
   readonly node: Pick<
     QuorateNode,
-    'admits' | 'clientAddress' | 'hasLevel' | 'limitExceeded' | 'measures' | 'openMessages' | 'openShare'
+    | 'admits'
+    | 'clientAddress'
+    | 'hasLevel'
+    | 'largeProgramBytes'
+    | 'limitExceeded'
+    | 'measures'
+    | 'openMessages'
+    | 'openShare'
   >
   readonly log: (event: NodeEvent) => void
 }
@@ -33,6 +42,8 @@ type AddressResolver = RedisServerOptions['endpointOf']
 
 /** The maximum number of concurrent connections, the same as in Redis. The open file limit may reduce it. */
 const CONNECTIONS_MAX = 10_000
+
+const sharedStates = new WeakMap<RedisPortDeps['node'], SharedState>()
 
 export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   const { address, isCluster = false, flags, node, log } = deps
@@ -62,7 +73,10 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     isOptional,
     failed: (from: string, reason: string) => refused(JSON.stringify({ from, reason })),
   }
+  const shared = sharedStates.get(node) ?? createSharedState(node.largeProgramBytes)
+  sharedStates.set(node, shared)
   return openRedisServer({
+    shared,
     ...parseHostPort(address),
     ownAddress: clientAddress,
     endpointOf: addressOfNode,
@@ -119,7 +133,6 @@ const REFRESH_INTERVAL_MS = 100
 /** Returns a function that checks whether the named peer has recently been silent. */
 function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
   /** When peers first became known. A peer that has never made contact is considered silent since this time. */
-  let startedAt = Infinity
   let refreshedAt = -Infinity
   let silent = new Set<string>()
   return (name) => {
@@ -127,8 +140,6 @@ function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string
     if (now - refreshedAt >= REFRESH_INTERVAL_MS) {
       refreshedAt = now
       const peers = node.measures()?.peers ?? []
-      if (peers.length > 0) startedAt = Math.min(startedAt, now)
-      const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < PEER_DOWN_MS
       // A node that rejoined with an empty data directory is listed twice for a while, so its name is up if either entry is active.
       const present = new Set(peers.filter(({ heardMsAgo }) => isActive(heardMsAgo)).map((peer) => peer.name))
       silent = new Set(peers.map((peer) => peer.name).filter((one) => !present.has(one)))

@@ -48,8 +48,8 @@ export const isEmptyReply = (reply: Reply): boolean =>
   reply === 0 || reply === NULL_ARRAY || (reply instanceof ErrorReply && reply.text === wrongType.text)
 
 // Only append to these two tables, because sessions store the numbers.
-const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const
-const tags = {
+export const types = ['ran', 'failed', 'otherSlot', 'watchFailed', 'scriptMissing', 'tooLarge'] as const
+export const tags = {
   null: 0,
   nullArray: 1,
   ok: 2,
@@ -104,7 +104,7 @@ function writeMessage(writer: ByteWriter, { commandIndex, message }: PublishedMe
   writeBytes(writer, message.payload)
 }
 
-const readMessage = (reader: ProgramReader): PublishedMessage => ({
+export const readMessage = (reader: ProgramReader): PublishedMessage => ({
   commandIndex: reader.u32(),
   message: {
     kind: reader.flag() ? 'sharded' : 'channel',
@@ -176,5 +176,5 @@ const readers: Readonly<Record<number, (reader: ProgramReader) => Reply>> = {
   [tags.verbatim]: (reader) => new VerbatimReply(readBytes(reader)),
 }
 
-const readReply = (reader: ProgramReader): Reply =>
+export const readReply = (reader: ProgramReader): Reply =>
   (readers[reader.u8()] ?? reader.fail('unknown tag'))(reader)

@@ -1,9 +1,9 @@
 // Manages a blocking command from its first empty result until its reply (docs/internals/redis-port.md, "Blocking commands").
 import assert from 'node:assert/strict'
-import { NULL_ARRAY, type Reply } from '@quorate/commands'
+import { NULL_ARRAY } from '@quorate/commands'
 import type { ClientState, Context } from '../context.ts'
 import { errorReplyOf } from '../dispatch/failure-of.ts'
-import type { PortReply } from '../protocol/reply.ts'
+import type { CommandReply, PortReply } from '../protocol/reply.ts'
 
 /** The longest delay that Node's timers support (24 days). A longer timer would fire at once, so a longer timeout is treated as none. */
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -14,7 +14,7 @@ export class BlockedClient {
   readonly reply: Promise<PortReply>
   #resolve: (reply: Promise<PortReply>) => void = () => undefined
   /** The pop in flight. Invariant: there is at most one, and none begins once `#isOver` is set. */
-  #attempt: Promise<Reply> | null = null
+  #attempt: Promise<CommandReply> | null = null
   #isOver = false
   readonly #client: ClientState
   readonly #timer: NodeJS.Timeout | undefined
@@ -56,7 +56,7 @@ export class BlockedClient {
   }
 
   /** Pops. No other pop may be in flight. Resolves when the client has its reply or waits again. */
-  async attempt(pop: () => Promise<Reply>): Promise<void> {
+  async attempt(pop: () => Promise<CommandReply>): Promise<void> {
     if (this.#isOver) return
     assert(this.#attempt === null, 'a blocked client would take two elements')
     const attempt = pop()

@@ -7,14 +7,15 @@ import {
   keywordOf,
   parseStreamRead,
   parseTimeout,
-  type Reply,
   storedKey,
 } from '@quorate/commands'
 import { checkSlots, commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
 import type { Command, CommandHandler, Context, Request } from '../context.ts'
 import { errorReplyOf } from '../dispatch/failure-of.ts'
+import { runAtLeader } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
-import { runAsProgram, runAtLeader, runCommands } from '../programs/run-program.ts'
+import { runAsProgram, runCommands } from '../programs/run-program.ts'
+import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient, isNothing } from './blocked-client.ts'
 import { isTransient, longPoll } from './long-poll.ts'
 import { joinQueue } from './wait-queues.ts'
@@ -38,7 +39,7 @@ function commandOf(
   return { database, argv, keys, script: null, isReadOnly, isPop: !isReadOnly }
 }
 
-async function runOne(context: Context, command: PreparedCommand): Promise<Reply> {
+async function runOne(context: Context, command: PreparedCommand): Promise<CommandReply> {
   const [reply = null] = await runCommands(context, programOf([command]))
   return reply
 }
@@ -58,7 +59,7 @@ function popsOf(request: Request, layout: Layout, context: Context): PreparedCom
 }
 
 /** Tries the pops in their order. */
-async function popFirst(context: Context, pops: readonly PreparedCommand[]): Promise<Reply> {
+async function popFirst(context: Context, pops: readonly PreparedCommand[]): Promise<CommandReply> {
   // Probe with a read-only program first, so that an empty pop needs no log entry. A busy worker skips this extra round trip.
   const skipsProbe = context.client.hasJustPopped && pops.length === 1
   const probes = skipsProbe ? null : await Promise.all(pops.map((pop) => mayFind(context, pop)))
@@ -89,7 +90,7 @@ const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => 
     const blocked = new BlockedClient(context, parseTimeout(args.at(layout === 'counted' ? 0 : -1)))
     const leaves = request.keys.slice(0, layout === 'move' ? 1 : KEYS_MAX).map((key, at) => {
       const command = pops[at] ?? pops[0] ?? assert.fail('a pop has no command')
-      const pop = (): Promise<Reply> =>
+      const pop = (): Promise<CommandReply> =>
         runOne(context, command).catch((error: unknown) => (isTransient(error) ? null : errorReplyOf(error)))
       return joinQueue(context, commandOf(context, [word(length), key], [key], true), { blocked, pop })
     })
@@ -102,10 +103,8 @@ const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => 
 /** Replaces `$` by the id of the stream's last entry. Otherwise each poll would skip the entries that were added before it. */
 async function resolveId(context: Context, key: Buffer, id: Buffer): Promise<Buffer> {
   if (id.toString('latin1') !== '$') return id
-  const entries = await runOne(
-    context,
-    commandOf(context, [word('xrevrange'), key, ...['+', '-', 'COUNT', '1'].map(word)], [key], true),
-  )
+  const argv = [word('xrevrange'), key, ...['+', '-', 'COUNT', '1'].map(word)]
+  const entries = await runOne(context, { ...commandOf(context, argv, [key], true), needsDecoding: true })
   if (entries instanceof ErrorReply) throw new CommandError(entries)
   return Buffer.from((entries as [id: Buffer][])[0]?.[0] ?? word('0'))
 }

@@ -1,10 +1,11 @@
 // Waits for data with a read-only program, which the leader holds for up to a second. Waiting therefore writes nothing to the log.
 import { setTimeout as pause } from 'node:timers/promises'
 import { QuorateError } from '@quorate/client'
-import { isEmptyReply, type Reply } from '@quorate/commands'
+import { isEmptyReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { runCommands } from '../programs/run-program.ts'
+import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 
 /** The minimum time between polls. A cluster that is too old for programs answers immediately, and a failing cluster may do so too. */
 export const INTERVAL_MS_MIN = 100
@@ -29,12 +30,12 @@ export async function longPoll(
   context: Context,
   command: PreparedCommand,
   isWanted: () => boolean,
-): Promise<Reply> {
+): Promise<CommandReply> {
   while (isWanted()) {
     const nextAt = performance.now() + INTERVAL_MS_MIN
     try {
       const [reply = null] = await runCommands(context, { ...programOf([command]), blocksIfEmpty: true })
-      if (!isEmptyReply(reply)) return reply
+      if (reply instanceof TranscodedReply || !isEmptyReply(reply)) return reply
     } catch (error) {
       if (!isTransient(error)) throw error
     }

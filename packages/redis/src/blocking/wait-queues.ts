@@ -1,17 +1,18 @@
 // Queues the clients that wait for the same key with the same token. One poll serves the whole queue, and only as many clients pop as the
 // key has elements, so that one push does not cause a log entry for each idle worker.
 import { setTimeout as pause } from 'node:timers/promises'
-import { CommandError, ErrorReply, type Reply } from '@quorate/commands'
+import { CommandError, ErrorReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Store } from '../keyspace/store.ts'
 import type { PreparedCommand } from '../programs/prepare.ts'
+import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient } from './blocked-client.ts'
 import { INTERVAL_MS_MIN, longPoll } from './long-poll.ts'
 
 export interface PopWaiter {
   readonly blocked: BlockedClient
-  readonly pop: () => Promise<Reply>
+  readonly pop: () => Promise<CommandReply>
 }
 
 /** For each pooled client, the queues by the command and key that they poll. Invariant: each queue has one running `serve`. */

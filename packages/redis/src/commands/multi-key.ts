@@ -19,7 +19,9 @@ import { errorReplyOf, failureOf, failureOfSome } from '../dispatch/failure-of.t
 import { inBatches } from '../keyspace/batches.ts'
 import { clientValueOf, typeOfDecoded } from '../keyspace/codec.ts'
 import { deleteMany, readMany } from '../keyspace/many-keys.ts'
+import { exceedsRow } from '../keyspace/values.ts'
 import { runAsProgram } from '../programs/run-program.ts'
+import type { CommandReply } from '../protocol/reply.ts'
 
 async function mget(names: readonly Buffer[], context: Context): Promise<Reply> {
   const strings = names.map((): Buffer | null => null)
@@ -75,8 +77,8 @@ const mset: CommandHandler = async (args, context, request) => {
 }
 
 /** Runs one slot's part of an MSET. Native writes are used where possible, because they share a request and programs do not. */
-async function msetSlot(request: Request, context: Context): Promise<Reply> {
-  if (request.keys.length > 1 || isPinnedDatabase(context.client.database))
+async function msetSlot(request: Request, context: Context): Promise<CommandReply> {
+  if (request.keys.length > 1 || isPinnedDatabase(context.client.database) || exceedsRow(request))
     return runAsProgram(request, context)
   const [name = EMPTY_BUFFER, text = EMPTY_BUFFER] = request.args
   await context.cache.set(keyOf(context, name), clientValueOf(storedValueOf(text)))

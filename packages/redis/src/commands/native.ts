@@ -13,9 +13,18 @@ import {
   type Unit,
   units,
 } from '@quorate/commands'
-import { ALWAYS, type Command, type CommandHandler, type Context, type Direct, keyOf } from '../context.ts'
+import {
+  ALWAYS,
+  type Command,
+  type CommandHandler,
+  type Context,
+  type Direct,
+  keyOf,
+  type Request,
+} from '../context.ts'
 import { clientValueOf } from '../keyspace/codec.ts'
 import { writePinned } from '../keyspace/pinned-writes.ts'
+import { exceedsRow } from '../keyspace/values.ts'
 import { runAsProgram } from '../programs/run-program.ts'
 
 const plainSet = (text: Buffer, ttl: number): Direct => ({
@@ -50,17 +59,19 @@ async function setIfAbsent(
   return written.applied || (written.value === undefined ? null : false)
 }
 
+const mayBeNative = (request: Request, { client }: Context): boolean =>
+  !isPinnedDatabase(client.database) && !exceedsRow(request)
+
 const set: CommandHandler = async (args, context, request) => {
   const { condition, ttl, returnsOld } = parseSetArguments(args.slice(2), context.now())
   const isPlain = condition === 'NX' && !returnsOld && ttl !== 'keep' && (ttl ?? 1) > 0
-  const isSet =
-    isPlain && !isPinnedDatabase(context.client.database) ? await setIfAbsent(context, args, ttl) : null
+  const isSet = isPlain && mayBeNative(request, context) ? await setIfAbsent(context, args, ttl) : null
   if (isSet === null) return runAsProgram(request, context)
   return isSet ? OK : null
 }
 
 const setnx: CommandHandler = async (args, context, request) => {
-  const isSet = isPinnedDatabase(context.client.database) ? null : await setIfAbsent(context, args, null)
+  const isSet = mayBeNative(request, context) ? await setIfAbsent(context, args, null) : null
   return isSet === null ? runAsProgram(request, context) : Number(isSet)
 }
 

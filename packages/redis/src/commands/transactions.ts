@@ -5,6 +5,7 @@ import { type CommandExecutor, type Commands, type Context, keyOf } from '../con
 import { nameOf, readKey } from '../keyspace/key-read.ts'
 import type { Store, Watched, WatchedKey } from '../keyspace/store.ts'
 import { executeMulti } from '../multi/execute.ts'
+import type { PortReply } from '../protocol/reply.ts'
 
 const noWatchedKeys: Watched = new Map()
 
@@ -54,7 +55,7 @@ async function deletePlaceholder(cache: Store, key: Buffer, ifVersion: number): 
   if (entry === undefined && version > 0) await cache.del(key, { ifVersion: version })
 }
 
-async function exec(context: Context, executor: CommandExecutor): Promise<Reply> {
+async function exec(context: Context, executor: CommandExecutor): Promise<PortReply> {
   const { queue } = context.client
   if (queue === null) throw new CommandError('ERR EXEC without MULTI')
   context.client.queue = null

@@ -56,7 +56,10 @@ function endTurn(): void {
 /** Each command that the leader has not run is sent again alone, so that a command which the leader refuses delays no other twice. */
 function send(additions: Group['additions']): void {
   const [first, ...others] = additions
-  runCommands(first.context, programOf([first.command, ...others.map(({ command }) => command)])).then(
+  // A shared program must not wait for one client's earlier commands, which may be in a program that waits for another client's.
+  const earlierAnswered = others.length === 0 ? () => first.owner.earlierAnswered(first.job) : undefined
+  const program = programOf([first.command, ...others.map(({ command }) => command)], earlierAnswered)
+  runCommands(first.context, program).then(
     (replies) => {
       for (const addition of additions.splice(replies.length)) send([addition])
       for (const [at, { job, owner }] of additions.entries()) {

@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/client'
 import { CommandError, OK, overflow } from '@quorate/commands'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
 import { type Context, type Direct, keyOf } from '../context.ts'
-import { replyOfStored } from '../keyspace/values.ts'
+import { exceedsRow, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { redirection, validateRequest } from './execute-command.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
@@ -54,7 +54,8 @@ export function startDirect(job: Job, context: Context, cache: RawClient, owner:
 
 function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | null {
   const direct = request.definition?.direct
-  if (direct === undefined || !mayBeDirect || validateRequest(request) !== null) return null
+  if (direct === undefined || !mayBeDirect || validateRequest(request) !== null || exceedsRow(request))
+    return null
   try {
     return direct(request.args, now)
   } catch (error) {

@@ -22,7 +22,10 @@ import { errorReplyOf, failureOf } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
 import { startShared } from './shared-program.ts'
 
-export interface DispatcherDeps extends Pick<Context, 'keyMutex' | 'cursors' | 'now' | 'hasLevel'> {
+export interface DispatcherDeps extends Pick<
+  Context,
+  'keyMutex' | 'cursors' | 'largeMemory' | 'now' | 'hasLevel'
+> {
   readonly clientPool: ClientPool
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
@@ -135,7 +138,8 @@ export class Dispatcher implements DirectOwner {
       this.finish(job, reply)
       this.proceed()
     }
-    executeCommand(job.request, context).then(end, (error: unknown) => end(this.errorReply(error)))
+    const own = job.key === null ? context : { ...context, earlierAnswered: () => this.earlierAnswered(job) }
+    executeCommand(job.request, own).then(end, (error: unknown) => end(this.errorReply(error)))
   }
 
   finish(job: Job, reply: PortReply): void {
@@ -212,7 +216,7 @@ export class Dispatcher implements DirectOwner {
   }
 
   #newContext(cache: AcquiredClient['cache']): Context {
-    const { keyMutex, cursors, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
+    const { keyMutex, cursors, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber } = this.#owner
     const server = serverInfoFor(this.#token)
     const topology = (): Topology => topologyOf(cache)
@@ -220,6 +224,7 @@ export class Dispatcher implements DirectOwner {
     return {
       keyMutex,
       cursors,
+      largeMemory,
       now,
       server,
       topology,

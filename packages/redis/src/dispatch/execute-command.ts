@@ -31,8 +31,10 @@ import { sentinelCommands } from '../commands/sentinel.ts'
 import { transactionCommands } from '../commands/transactions.ts'
 import type { Command, CommandExecutor, Commands, Context, Request } from '../context.ts'
 import { introspectionCommands } from '../introspection/command.ts'
+import { tooManyArgumentBytes } from '../programs/leader.ts'
 import { runAsProgram } from '../programs/run-program.ts'
-import { COMMAND_BYTES_MAX } from '../protocol/command-reader.ts'
+import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.ts'
+import { exceedsRow } from '../keyspace/values.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import { errorReplyOf, isIndeterminate } from './failure-of.ts'
 
@@ -95,11 +97,23 @@ export function requestOf(argv: readonly Buffer[]): Request {
   }
 }
 
+/** Returns a request that only fails. As any invalid command does, it also makes the EXEC of an open transaction abort. */
+export function requestOfSkipped(skipped: SkippedCommand, commandBytesMax: number): Request {
+  const refusal =
+    skipped.arguments > ARGUMENTS_MAX
+      ? new ErrorReply(
+          `ERR the command has ${skipped.arguments} arguments, and the limit is ${ARGUMENTS_MAX}; send smaller batches; nothing was done (limit: argument_bytes)`,
+        )
+      : tooManyArgumentBytes(skipped.bytes, commandBytesMax)
+  const definition: Command = { arguments: [0, 0], refusal, run: () => refusal }
+  return { argv: [skipped.name], name: '', definition, args: [], keys: [], bytes: 0 }
+}
+
 const changesSubscriptions = ({ definition }: Request): boolean =>
   definition?.pubsub?.endsWith('subscribe') === true
 
 /** The maximum total size of the commands queued between MULTI and EXEC. */
-const QUEUED_BYTES_MAX = 16 * COMMAND_BYTES_MAX
+export const QUEUED_BYTES_MAX = 67_108_864
 /** The memory overhead of an argument, excluding its content. */
 const ARGUMENT_BYTES = 100
 const tooLong = new ErrorReply(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX} bytes`)
@@ -174,14 +188,21 @@ export function validateRequest(request: Request): ErrorReply | null {
   const { name, definition, args, keys, bytes } = request
   if (definition === undefined) return new UnsupportedReply(unknownCommandMessage(request))
   if (!acceptsCount(definition, args)) return wrongArgumentCount(fullNameOf(name, definition, args))
-  // Published messages may be larger than values, so the node checks their size instead.
-  if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish' && args.some(isTooLarge))
-    return valueTooLarge
+  if (definition.refusal !== undefined) return definition.refusal
+  // The node checks the size of published messages.
+  if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish') {
+    if (args.some(({ length }) => length > limits.largeValueBytes)) return valueTooLarge
+    if (!definition.fitsProgram && exceedsRow(request)) return argumentTooLarge
+  }
   // A script may declare a key that it never uses, and libraries pass an empty one for an unused position.
   return definition.script !== undefined || keys.every(isKey) ? null : wrongKeyLength
 }
 
-const isTooLarge = ({ length }: Buffer): boolean => length > STRING_BYTES_MAX
+/** The port keeps some arguments of its own commands, such as a client's name, so they stay small. */
+const argumentTooLarge = new ErrorReply(
+  `ERR an argument of this command must not exceed ${STRING_BYTES_MAX} bytes (limit: value_bytes)`,
+)
+
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
 
 async function runCommand(request: Request, context: Context): Promise<PortReply> {

@@ -1,7 +1,15 @@
-// Builds the reply to a direct GET.
+// The values of direct commands.
 import { isUtf8 } from 'node:buffer'
-import { headerBytesOf, isBinary, isString, redisStringOf, wrongType } from '@quorate/commands'
+import {
+  headerBytesOf,
+  isBinary,
+  isString,
+  redisStringOf,
+  STRING_BYTES_MAX,
+  wrongType,
+} from '@quorate/commands'
 import type { Value } from '@quorate/protocol'
+import type { Request } from '../context.ts'
 import { encodeBulk, EncodedReply, type PortReply } from '../protocol/reply.ts'
 
 /** `encodeBulk` can skip a header of up to this length. */
@@ -19,3 +27,7 @@ export function replyOfStored(value: Value): PortReply {
   }
   return isString(value) ? redisStringOf(value) : wrongType
 }
+
+/** Returns true if an argument is too long for one row, so that only a large program can store it. */
+export const exceedsRow = ({ bytes, args }: Request): boolean =>
+  bytes > STRING_BYTES_MAX && args.some(({ length }) => length > STRING_BYTES_MAX)

@@ -25,6 +25,7 @@ import { tryAgain } from '../keyspace/retry.ts'
 import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
+import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 import { type Part, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
 
 /**
@@ -35,7 +36,7 @@ export async function executeMulti(
   requests: readonly Request[],
   context: Context,
   executor: CommandExecutor,
-): Promise<Reply> {
+): Promise<readonly CommandReply[] | typeof NULL_ARRAY> {
   const plan = planOf(requests, context.client.database)
   for (const request of requests) {
     await context.client.slice.yieldIfOver()
@@ -55,7 +56,7 @@ export async function executeMulti(
 
 interface PartReply {
   readonly part: Part
-  readonly reply: Reply
+  readonly reply: CommandReply
 }
 
 /** Errors up to this size are kept even if the reply is too large, because they tell the client the outcome of a write. */
@@ -201,13 +202,15 @@ class Execution {
 
   async #runAlone(part: Part, context: Context): Promise<void> {
     // The cast is safe: only subscription commands return port-specific replies, and MULTI refuses them.
-    const reply = (await this.#executor(part.request, context)) as Reply
+    const reply = (await this.#executor(part.request, context)) as CommandReply
     this.#record({ part, reply: this.#limited(reply, part) })
   }
 
   /** Adds a reply to the totals, or replaces it by an error if it does not fit. The command has already run. */
-  #limited(reply: Reply, { request: { definition } }: Part): Reply {
-    const { bytes, values } = new ReplySize().add(reply)
+  #limited(reply: CommandReply, { request: { definition } }: Part): CommandReply {
+    // The limit on values protects the port from decoded ones, so a transcoded reply counts only by its size.
+    const { bytes, values } =
+      reply instanceof TranscodedReply ? { bytes: reply.contentBytes, values: 0 } : new ReplySize().add(reply)
     const isShort =
       typeof reply === 'number' || reply === OK || (reply instanceof ErrorReply && bytes < SHORT_ERROR_BYTES)
     if (isShort) return reply
@@ -255,7 +258,11 @@ const isWide = ({ request }: Part): boolean => request.definition?.databaseWide 
 /** Returns the command for the slot's program, or its reply if it fails before that. */
 function prepare({ request, database }: Part, transaction: Transaction): PreparedCommand | ErrorReply {
   const { definition, args } = request
-  if (definition?.databaseWide === undefined) return prepareCommand(request, database)
+  if (definition?.databaseWide === undefined) {
+    const command = prepareCommand(request, database)
+    const isMerged = definition?.split === 'values' && !(command instanceof ErrorReply)
+    return isMerged ? { ...command, needsDecoding: true } : command
+  }
   const keys = ownKeysOf(transaction)
   return {
     database: 0,
@@ -263,6 +270,7 @@ function prepare({ request, database }: Part, transaction: Transaction): Prepare
     keys,
     script: null,
     isReadOnly: definition.isReadOnly === true,
+    needsDecoding: true,
   }
 }
 
@@ -275,7 +283,7 @@ const inDatabase = (context: Context, { database }: Part): Context =>
   database === context.client.database ? context : { ...context, client: { ...context.client, database } }
 
 /** Merges the per-slot replies of a split command into one reply. */
-function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): Reply {
+function mergeReplies(replies: readonly PartReply[], definition: Command | undefined): CommandReply {
   const split = definition?.split
   if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null
   const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof ErrorReply)

@@ -2,14 +2,7 @@
 // serves clusters that are too old for programs, and programs on strings that are too large for a leader.
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
-import {
-  bufferOf,
-  CommandError,
-  isString,
-  type ProgramOutcome,
-  type ProgramReply,
-  ReplySize,
-} from '@quorate/commands'
+import { bufferOf, isString, type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'
 import { type Effect, isCollectionKey, slotOf, valueLength } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import {
@@ -25,7 +18,7 @@ import type { Store } from '../keyspace/store.ts'
 import { FallbackHost } from './fallback-host.ts'
 import { onlyReads, type PortProgram, withScripts } from './prepare.ts'
 import { portRunner } from './script-cache.ts'
-import { TransactionMemory } from './transaction-memory.ts'
+import { FallbackLimitError, TransactionMemory } from './transaction-memory.ts'
 
 const PAUSE_MS_MAX = 32
 /** A reply larger than this (1 MiB) is built only after earlier replies are sent, because a pipeline runs up to 256 programs at once. */
@@ -112,7 +105,9 @@ class FallbackTransaction {
       if (fetches > 0) work += finished.work
       if (fetches === FETCHES_BEFORE_DECLARED) await this.#fetchDeclared(host.slot)
     }
-    throw new CommandError('ERR the script reads too many keys that it does not declare; nothing was done')
+    throw new FallbackLimitError(
+      'ERR the script reads too many keys that it does not declare; nothing was done',
+    )
   }
 
   async #runOnce(): Promise<FinishedRun | typeof LONG_REPLY> {

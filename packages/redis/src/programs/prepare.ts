@@ -26,6 +26,8 @@ export interface PreparedCommand extends ProgramCommand {
   readonly isReadOnly: boolean
   /** See `Command.isPop`. */
   readonly isPop?: boolean
+  /** Set if the port looks into the reply, which therefore must not be transcoded. */
+  readonly needsDecoding?: boolean
 }
 
 export interface PortProgram extends Omit<ProgramBody, 'scripts'> {

@@ -1,35 +1,22 @@
-// Runs a program to completion, at its slot's leader if possible and otherwise in the fallback (docs/internals/redis-port.md).
+// Runs a program to completion: at its slot's leader, in the fallback, or as a large program (docs/internals/redis-port.md, "Programs").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import {
   CommandError,
-  decodeLimitError,
-  decodeProgramReply,
-  encodeProgram,
   ErrorReply,
-  isPinnedDatabase,
-  type ProgramBody,
-  programBytes,
-  programLimitError,
-  type ProgramReply,
+  isLiftedWhenLarge,
+  limitOf,
   type PublishedMessage,
-  type Reply,
 } from '@quorate/commands'
-import { levels, pinnedDatabaseOf, type Program, programLimits } from '@quorate/protocol'
+import { levels } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
-import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
+import type { CommandReply } from '../protocol/reply.ts'
 import { runInFallback } from './fallback.ts'
-import {
-  onlyReads,
-  type PortProgram,
-  type PreparedCommand,
-  prepareCommand,
-  programOf,
-  withScripts,
-} from './prepare.ts'
-
-export type ProgramReplies = Extract<ProgramReply, { type: 'ran' }>
+import { type Refusal, runAsLarge, runAtLeader } from './leader.ts'
+import { onlyReads, type PortProgram, prepareCommand, programOf } from './prepare.ts'
+import { FallbackLimitError } from './transaction-memory.ts'
+import type { PortProgramReply, ProgramReplies } from './transcode.ts'
 
 /** How often a program may switch slots. A script that builds its first key from the time could pick a new slot on every run. */
 const SLOT_CHANGES_MAX = 3
@@ -39,16 +26,16 @@ const COMMAND_REFUSALS = new Set(['NOT_ALLOWED', 'DISK_FULL', 'ARGUMENT_INVALID'
 const SIZE_REFUSALS = new Set(['ARGUMENT_INVALID', 'VALUE_TOO_LARGE'])
 
 /** Runs one valid command as a program of its own. */
-export async function runAsProgram(request: Request, context: Context): Promise<Reply> {
+export async function runAsProgram(request: Request, context: Context): Promise<CommandReply> {
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) return command
   if (command.script === null) checkSlots(command.keys)
-  const [reply = null] = await runCommands(context, programOf([command]))
+  const [reply = null] = await runCommands(context, programOf([command], context.earlierAnswered))
   return reply
 }
 
 /** Runs a non-transactional program and publishes its messages. Resolves with the replies of the commands that ran (at least one). */
-export async function runCommands(context: Context, program: PortProgram): Promise<readonly Reply[]> {
+export async function runCommands(context: Context, program: PortProgram): Promise<readonly CommandReply[]> {
   let result: ProgramReplies | null
   try {
     result = await runProgram(context, program)
@@ -70,8 +57,8 @@ export async function publishAll(
 }
 
 /**
- * Runs a program at its slot's leader, or in the fallback if the leader cannot run it. Resolves with the replies and the messages that the
- * caller must publish, or with null if a watched key has changed.
+ * Runs a program wherever it fits. Resolves with the replies and the messages that the caller must publish, or with null if a watched key
+ * has changed.
  * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
@@ -79,8 +66,11 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
   for (let changes = 1; ; changes += 1) {
     const isReadOnly = onlyReads(program)
     let reply = await runAtLeader(context, program, { isReadOnly })
-    if (reply?.type === 'tooLarge' && isShared(program)) return runProgram(context, firstOnly(program))
-    if (reply === null || reply.type === 'tooLarge') reply = await runElsewhere(context, program, reply)
+    if (reply === null || reply.type === 'tooLarge') {
+      if (reply !== null && isShared(program)) return runProgram(context, firstOnly(program))
+      reply = await runElsewhere(context, program, reply)
+      if (reply?.type === 'tooLarge' && isShared(program)) return runProgram(context, firstOnly(program))
+    }
     if (reply?.type === 'ran') return reply
     if (reply?.type === 'watchFailed') return null
     if (reply?.type === 'failed' || reply?.type === 'tooLarge') throw new CommandError(reply.error)
@@ -94,10 +84,40 @@ export async function runProgram(context: Context, given: PortProgram): Promise<
 async function runElsewhere(
   context: Context,
   program: PortProgram,
-  refusal: Extract<ProgramReply, { type: 'tooLarge' }> | null,
-): Promise<ProgramReply | null> {
+  refusal: Refusal | null,
+): Promise<PortProgramReply | null> {
+  if (refusal === null || !prefersLarge(context, program, refusal)) {
+    const reply = await runWithoutWorker(context, program, refusal)
+    if (reply?.type !== 'tooLarge' || isShared(program)) return reply
+    // The fallback's own limits have no name, so the leader's refusal says whether a large program would help.
+    return runAsLarge(context, program, limitOf(reply.error) === null ? (refusal ?? reply) : reply)
+  }
+  const large = await runAsLarge(context, program, refusal)
+  if (large.type !== 'tooLarge') return large
+  // The fallback needs no upgrade, and reads more strings than a large program may, above all on a node with little memory.
+  const reply = await runWithoutWorker(context, program, refusal)
+  return reply === null || reply.type === 'tooLarge' ? large : reply
+}
+
+/**
+ * A large program that may write raises the cluster's level, which ends the way back to 0.4.0, so it is the last resort below that level. A
+ * read-only program that has merely yielded is cheaper as a writing one than in the node's only worker thread.
+ */
+const prefersLarge = (context: Context, program: PortProgram, { error }: Refusal): boolean =>
+  isLiftedWhenLarge(error) &&
+  limitOf(error) !== 'read_only_work' &&
+  (onlyReads(program) || context.hasLevel(levels.largePrograms))
+
+/** Tries the fallback, and then an ordinary writing program if that has a chance. */
+async function runWithoutWorker(
+  context: Context,
+  program: PortProgram,
+  refusal: Refusal | null,
+): Promise<PortProgramReply | null> {
   const reply = await runInFallback(context, program).catch((error: unknown) => {
-    if (refusal !== null && error instanceof QuorateError && SIZE_REFUSALS.has(error.code)) return refusal
+    if (isShared(program)) throw error
+    if (error instanceof FallbackLimitError) return { type: 'tooLarge', error: error.failure } as const
+    if (error instanceof QuorateError && SIZE_REFUSALS.has(error.code)) return null
     throw error
   })
   if (reply !== null) return reply
@@ -106,46 +126,6 @@ async function runElsewhere(
     ? runAtLeader(context, program, { isReadOnly: false, raisesLevel: true })
     : refusal
 }
-
-/** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
-export async function runAtLeader(
-  context: Context,
-  program: PortProgram,
-  options: Omit<Program, 'key' | 'body'>,
-  body: ProgramBody = program,
-): Promise<ProgramReply | null> {
-  const { key } = program
-  if (key === null) return null
-  const { isReadOnly, raisesLevel = false } = options
-  const lacksLevel = !isReadOnly && !raisesLevel && !context.hasLevel(levels.programs)
-  // Do not send a program that the leader would refuse. If the leader died before answering, the outcome would be unknown, and it would be
-  // unsafe to use the fallback.
-  if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
-  const bytes = programBytes(body)
-  if (bytes > programLimits.bodyBytes)
-    return { type: 'tooLarge', error: programLimitError('argument_bytes', bytes) }
-  // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
-  const awaitsReply = program.commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined
-  const result = await context.cache.runProgram({
-    key,
-    body: encodeProgram(body),
-    isReadOnly,
-    raisesLevel,
-    awaitsReply,
-  })
-  if (result === null) return null
-  if (result.status === 'tooLarge') return { type: 'tooLarge', error: decodeLimitError(result.reply) }
-  if (result.status !== 'replied')
-    throw new CommandError(result.status === 'pinnedFull' ? pinnedFull : databaseFull)
-  const reply = decodeProgramReply(result.reply)
-  if (reply.type !== 'scriptMissing') return reply
-  assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
-  return runAtLeader(context, program, options, withScripts(program))
-}
-
-/** Queues take jobs with scripts too, as Sidekiq takes its scheduled ones. They live in pinned databases, where other scripts are rare. */
-const mayPop = ({ isPop, script, isReadOnly, database }: PreparedCommand): boolean =>
-  isPop === true || (script !== null && !isReadOnly && isPinnedDatabase(database))
 
 const isShared = ({ isTransaction, commands }: PortProgram): boolean =>
   isTransaction !== true && commands.length > 1

@@ -5,6 +5,9 @@ import { CommandError } from '@quorate/commands'
 /** 256 MiB, the same as the native client's limit for its operations. */
 const HELD_BYTES_MAX = 268_435_456
 
+/** A limit that only the fallback has. A leader may still be able to run the program. */
+export class FallbackLimitError extends CommandError {}
+
 /** The bytes held by all open transactions of one connection. */
 export interface HeldBytes {
   total: number
@@ -22,13 +25,13 @@ export class TransactionMemory {
 
   /**
    * Reserves memory for a value. Call this before retaining the value.
-   * @throws CommandError
+   * @throws FallbackLimitError
    */
   hold(name: string, bytes: number): void {
     const more = bytes - (this.#sizes.get(name) ?? 0)
     if (more <= 0) return
     if (this.#held.total + more > HELD_BYTES_MAX)
-      throw new CommandError(
+      throw new FallbackLimitError(
         `ERR the open transactions of a connection can hold at most ${HELD_BYTES_MAX} bytes of values`,
       )
     this.#held.total += more

@@ -1,16 +1,15 @@
 // Parses commands from Redis clients: arrays of bulk strings, which libraries send, and inline commands, which people type. Anything else
 // closes the connection with the same error message as in Redis.
 import { EMPTY_BUFFER } from '@quorate/commands'
+import { largeProgramLimits } from '@quorate/protocol'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
-/**
- * The maximum size of one command, including its framing. A longer command is refused based on its declared lengths, before the data
- * arrives.
- */
-export const COMMAND_BYTES_MAX = 4_194_304
-/** The maximum number of arguments per command, as in Redis. */
+/** A command of more than 4 MiB, including its framing, is *large*: its connection has to reserve memory for it. */
+export const LARGE_COMMAND_BYTES = 4_194_304
+/** The maximum number of arguments per command, including its name. */
 export const ARGUMENTS_MAX = 1_048_576
-/** Size limits for a single command. */
+
+/** Limits on the declared lengths. Beyond them, the connection ends. */
 export interface CommandLimits {
   readonly arguments: number
   /** The maximum size of one argument. */
@@ -19,26 +18,41 @@ export interface CommandLimits {
   readonly errorPrefix: string
 }
 
-export const defaultLimits: CommandLimits = {
-  arguments: ARGUMENTS_MAX,
-  bytes: COMMAND_BYTES_MAX,
-  errorPrefix: 'invalid',
-}
 /** Limits for clients without a token: enough for AUTH and HELLO, and too little to fill memory. */
 export const unauthenticatedLimits: CommandLimits = {
   arguments: 10,
   bytes: 16_384,
   errorPrefix: 'unauthenticated',
 }
+/** As in Redis. */
+export const defaultLimits: CommandLimits = {
+  arguments: 2_147_483_647,
+  bytes: 536_870_912,
+  errorPrefix: 'invalid',
+}
+
+/** A command that was too large to store. */
+export class SkippedCommand {
+  /** Empty if the name itself was too large. */
+  name: Buffer = EMPTY_BUFFER
+  bytes = 0
+  readonly arguments: number
+
+  constructor(count: number) {
+    this.arguments = count
+  }
+}
 
 /** The maximum length of an inline command or a length line. */
 const LINE_BYTES_MAX = 65_536
 
 const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
-/** The maximum number of digits in a valid array or string length. */
+/** A length with more digits takes the slow path. */
 const DIGITS_MAX = 7
 /** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
 const SHORT_BYTES = 48
+/** A skipped command keeps its name up to this length. */
+const NAME_BYTES_MAX = 64
 
 /**
  * The client violated the protocol or exceeded a limit. The message is sent as the reply. No further input on the connection can be parsed.
@@ -53,6 +67,9 @@ const fail = (reason: string): never => {
 }
 
 export class CommandReader {
+  /** The size to which the current command may grow. Beyond it, `next` returns null and `needsRoom` is true, until the caller raises it. */
+  room: number = Infinity
+  readonly #commandBytesMax: number
   /** The input buffer. Unparsed bytes are between `#from` and `#to`. An idle connection holds no buffer. */
   #bytes: Buffer = EMPTY_BUFFER
   /** False if `#bytes` is the caller's chunk from `push`, which must not be modified. */
@@ -70,6 +87,19 @@ export class CommandReader {
   #commandBytes = 0
   /** The length of the last line that `#number` read. */
   #lineBytes = 0
+  /** Set while the rest of a command is dropped. `#length` then counts down as its bytes arrive. */
+  #skipped: SkippedCommand | null = null
+  /** The next argument of a large command, which is filled as its bytes arrive, so that the input buffer never holds a second copy. */
+  #partial: Buffer | null = null
+  #filled = 0
+
+  constructor(commandBytesMax: number = largeProgramLimits.bodyBytes) {
+    this.#commandBytesMax = commandBytesMax
+  }
+
+  get needsRoom(): boolean {
+    return this.#length !== null && this.#skipped === null && this.#commandBytes > this.room
+  }
 
   /** The number of bytes received but not yet parsed. */
   get unreadBytes(): number {
@@ -95,10 +125,10 @@ export class CommandReader {
    * Redis.
    * @throws RedisProtocolError
    */
-  next(limits: CommandLimits = defaultLimits): Buffer[] | null {
+  next(limits: CommandLimits = defaultLimits): Buffer[] | SkippedCommand | null {
     for (;;) {
       const command = this.#arguments === null ? this.#begin(limits) : this.#continue(limits)
-      if (command === null || command.length > 0) return command
+      if (!Array.isArray(command) || command.length > 0) return command
     }
   }
 
@@ -118,23 +148,73 @@ export class CommandReader {
       this.#arguments = []
       this.#left = count
       this.#commandBytes = this.#lineBytes
+      if (count > ARGUMENTS_MAX) this.#skipped = new SkippedCommand(count)
     }
     return []
   }
 
-  #continue(limits: CommandLimits): Buffer[] | null {
+  #continue(limits: CommandLimits): Buffer[] | SkippedCommand | null {
+    if (this.#skipped !== null) return this.#skipRest(this.#skipped, limits)
     const found = this.#arguments ?? []
     while (this.#left > 0) {
       this.#length ??= this.#bulkLength(limits)
       const length = this.#length
-      if (length === null || this.#to - this.#from < length + 2) return null
-      found.push(copyOf(this.#bytes, this.#from, length))
-      this.#skip(length + 2)
+      if (length === null) return null
+      if (this.#commandBytes > this.#commandBytesMax) {
+        this.#skipped = new SkippedCommand(found.length + this.#left)
+        this.#skipped.name = Buffer.from(found[0]?.subarray(0, NAME_BYTES_MAX) ?? EMPTY_BUFFER)
+        this.#arguments = []
+        return this.#skipRest(this.#skipped, limits)
+      }
+      if (this.#commandBytes > this.room) return null
+      if (this.#partial === null && this.#to - this.#from >= length + 2) {
+        found.push(copyOf(this.#bytes, this.#from, length))
+        this.#skip(length + 2)
+      } else {
+        const argument = this.#commandBytes > LARGE_COMMAND_BYTES ? this.#fill(length) : null
+        if (argument === null) return null
+        found.push(argument)
+      }
       this.#length = null
       this.#left -= 1
     }
     this.#arguments = null
     return found
+  }
+
+  /** Moves the unread bytes into the next argument. Returns the argument once it is complete. */
+  #fill(length: number): Buffer | null {
+    const argument = (this.#partial ??= Buffer.allocUnsafe(length))
+    const copied = this.#bytes.subarray(this.#from, this.#to).copy(argument, this.#filled)
+    this.#filled += copied
+    this.#skip(copied)
+    if (this.#filled < length || this.unreadBytes < 2) return null
+    this.#skip(2)
+    this.#partial = null
+    this.#filled = 0
+    return argument
+  }
+
+  #skipRest(skipped: SkippedCommand, limits: CommandLimits): SkippedCommand | null {
+    while (this.#left > 0) {
+      this.#length ??= this.#bulkLength(limits)
+      if (this.#length === null) return null
+      const isName = this.#left === skipped.arguments && this.#commandBytes <= NAME_BYTES_MAX
+      if (isName) {
+        if (this.unreadBytes < this.#length + 2) return null
+        skipped.name = copyOf(this.#bytes, this.#from, this.#length)
+      }
+      const dropped = Math.min(this.#length, this.unreadBytes)
+      this.#skip(dropped)
+      this.#length -= dropped
+      if (this.#length > 0 || this.unreadBytes < 2) return null
+      this.#skip(2)
+      this.#length = null
+      this.#left -= 1
+    }
+    skipped.bytes = this.#commandBytes
+    this.#arguments = this.#skipped = null
+    return skipped
   }
 
   #bulkLength(limits: CommandLimits): number | null {
@@ -144,7 +224,7 @@ export class CommandReader {
     const length = this.#number('too big bulk count string', 'invalid bulk length')
     if (length === null) return null
     this.#commandBytes += length + this.#lineBytes
-    if (length < 0 || this.#commandBytes > COMMAND_BYTES_MAX) fail('invalid bulk length')
+    if (length < 0) fail('invalid bulk length')
     if (length > limits.bytes) fail(`${limits.errorPrefix} bulk length`)
     return length
   }

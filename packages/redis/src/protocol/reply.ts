@@ -18,8 +18,29 @@ import {
 
 export type RespVersion = 2 | 3
 
-/** What the port can send: the reply of a command, or one of the port's own forms. */
-export type PortReply = Reply | PushReply | Confirmations | EncodedReply | typeof NO_REPLY
+/** The reply to one command of a program. */
+export type CommandReply = Reply | TranscodedReply
+
+/** What the port can send: the reply of a command or of EXEC, or one of the port's own forms. */
+export type PortReply =
+  | CommandReply
+  | readonly CommandReply[]
+  | PushReply
+  | Confirmations
+  | EncodedReply
+  | typeof NO_REPLY
+
+/** A list, set or map from a long reply of a leader, already encoded in the client's protocol version. */
+export class TranscodedReply {
+  readonly parts: readonly Buffer[]
+  /** The size of the strings in it, as `ReplySize` would count them. */
+  readonly contentBytes: number
+
+  constructor(parts: readonly Buffer[], contentBytes: number) {
+    this.parts = parts
+    this.contentBytes = contentBytes
+  }
+}
 
 /** Pub/sub messages or subscription confirmations. Each list is encoded as a push in RESP3, and as an array in RESP2. */
 export class PushReply {
@@ -62,6 +83,25 @@ export function encodeReply(reply: PortReply, version: RespVersion): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
   return join(pieces)
+}
+
+/** From this size on, a piece of a reply goes to the socket without being copied. */
+export const UNCOPIED_BYTES_MIN = 65_536
+
+/** Encodes a reply that may be very long, because a single copy of 64 MiB would hold up the event loop. */
+export function encodeInParts(reply: PortReply, version: RespVersion): Buffer[] {
+  const pieces: (string | Buffer)[] = []
+  write(reply, version, pieces)
+  const parts: Buffer[] = []
+  let from = 0
+  for (const [at, piece] of pieces.entries()) {
+    if (typeof piece === 'string' || piece.length < UNCOPIED_BYTES_MIN) continue
+    if (at > from) parts.push(join(pieces.slice(from, at)))
+    parts.push(piece)
+    from = at + 1
+  }
+  if (from < pieces.length) parts.push(join(from === 0 ? pieces : pieces.slice(from)))
+  return parts
 }
 
 /**
@@ -112,7 +152,7 @@ function write(reply: PortReply, version: RespVersion, pieces: (string | Buffer)
   else if ('length' in reply) writeList('*', reply, version, pieces)
   else if (reply instanceof StatusReply) pieces.push(lineOf('+', reply.text))
   else if (reply instanceof ErrorReply) pieces.push(lineOf('-', reply.text))
-  else if (reply instanceof Confirmations) pieces.push(...reply.parts)
+  else if (reply instanceof Confirmations || reply instanceof TranscodedReply) pieces.push(...reply.parts)
   else if (reply instanceof EncodedReply) pieces.push(reply.bytes)
   else if (reply instanceof PushReply)
     for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
@@ -157,7 +197,7 @@ function integerLine(value: number | bigint): string {
 
 function writeList(
   type: string,
-  list: readonly Reply[],
+  list: readonly CommandReply[],
   version: RespVersion,
   pieces: (string | Buffer)[],
 ): void {

@@ -4,20 +4,22 @@ import { EMPTY_BUFFER, ErrorReply, OK, storedKey } from '@quorate/commands'
 import { type CommandFlow, limits, type OpenFlow, redisCommandCost, slotOf } from '@quorate/protocol'
 import { type ClientState, newClient } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
-import { requestOf } from '../dispatch/execute-command.ts'
+import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
 import { jobOf } from '../dispatch/job-of.ts'
 import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
 import {
   CommandReader,
   defaultLimits,
+  LARGE_COMMAND_BYTES,
   RedisProtocolError,
   unauthenticatedLimits,
   WebRequestError,
 } from '../protocol/command-reader.ts'
 import { HTTP_RESPONSE } from '../protocol/http-request.ts'
-import { encodeReply, NO_REPLY, type PortReply } from '../protocol/reply.ts'
+import { encodeInParts, encodeReply, NO_REPLY, type PortReply, TranscodedReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
+import { LargeHolder, type LargeHolderOwner, TRANSFER_MS } from './large-holder.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
 import type { ListedClient } from './server-info.ts'
@@ -58,13 +60,16 @@ const tooManyWhileBlocked = new ErrorReply(
 )
 /** Single-key commands are cheap, so the time slice is checked only once per this many commands. */
 const COMMANDS_PER_CHECK = 256
+/** A longer reply counts against the node's memory for large replies until the client has read it. */
+const LARGE_REPLY_BYTES = 4_194_304
 
-export class Connection implements PipelineOwner, DispatcherOwner {
+export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOwner {
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly #socket: Socket
   readonly #deps: ConnectionDeps
-  readonly #reader = new CommandReader()
+  readonly #reader: CommandReader
+  readonly #large: LargeHolder
   readonly #pipeline = new Pipeline(this)
   readonly #dispatcher: Dispatcher
   readonly #replies: ReplyWriter
@@ -93,6 +98,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   constructor(socket: Socket, id: number, deps: ConnectionDeps) {
     this.#socket = socket
     this.#deps = deps
+    this.#reader = new CommandReader(deps.largeMemory.commandBytesMax)
+    this.#large = new LargeHolder(deps.largeMemory, deps.after, this)
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     this.client = newClient(id, address, deps.now(), () => void socket.destroy())
     this.#replies = new ReplyWriter(socket, () => this.proceed())
@@ -120,6 +127,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
         this.subscriber.pushes.end()
         this.#flow?.close()
         this.#dispatcher.release()
+        this.#releaseRoom()
       })
   }
 
@@ -155,10 +163,13 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     else this.#resumeSocket()
   }
 
-  /** A blocked client does no work, so it returns its share of the fair queue. */
+  /** A blocked client does no work, so it returns its share of the fair queue and of the memory for large commands. */
   blocked(): void {
     const job = this.#pipeline.first
-    if (job !== null) this.#endInFlow(job)
+    if (job !== null) {
+      this.#endInFlow(job)
+    }
+    this.#large.releaseInput()
     this.proceed()
   }
 
@@ -189,6 +200,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
+      if (this.#large.hasRoom && this.#reader.room === Infinity) this.#large.lastJob = job.number
       if (job.isProgram && !isUnauthenticated) cacheScriptOf(job.request)
       this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
       this.#needsInput = this.#reader.unreadBytes === 0
@@ -212,9 +224,20 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   #parse(isUnauthenticated: boolean): Job | null {
     try {
-      const argv = this.#reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
-      this.#needsInput = argv === null
-      return argv === null ? null : jobOf(requestOf(argv), this.client)
+      const reader = this.#reader
+      const { queue } = this.client
+      // A reservation covers one command, or one transaction with its EXEC.
+      const isCovered = this.#large.hasRoom && (queue !== null || this.#large.lastJob === 0)
+      reader.room = isCovered ? Infinity : LARGE_COMMAND_BYTES - (queue?.bytes ?? 0)
+      const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
+      if (Array.isArray(command)) return jobOf(requestOf(command), this.client)
+      const { commandBytesMax } = this.#deps.largeMemory
+      if (command !== null) return jobOf(requestOfSkipped(command, commandBytesMax), this.client)
+      this.#needsInput = !reader.needsRoom
+      // Earlier commands may take long, and the memory would lie idle meanwhile.
+      if (reader.needsRoom && this.#pipeline.inFlight === 0)
+        this.#large.reserveInput(queue === null ? commandBytesMax : QUEUED_BYTES_MAX)
+      return null
     } catch (error) {
       if (!(error instanceof RedisProtocolError)) throw error
       this.#closeAfterAnswers(() => {
@@ -225,6 +248,27 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       })
       return null
     }
+  }
+
+  awaitsInput(): boolean {
+    return (this.#large.lastJob === 0 && this.#nextJob === null) || this.client.queue !== null
+  }
+
+  /** Releases the memory of a large command or transaction, unless it is still arriving or running. */
+  #releaseRoom(): void {
+    const isRunning = this.#pipeline.answered < this.#large.lastJob
+    const isComplete = this.#large.lastJob > 0 && this.client.queue === null
+    if (!isRunning && (this.#socket.destroyed || isComplete)) this.#large.releaseInput()
+  }
+
+  stalled(limit: 'argument_bytes' | 'reply_bytes'): void {
+    const { address, database } = this.client
+    const transfer = limit === 'argument_bytes' ? 'send a large command or transaction' : 'read a large reply'
+    this.#deps.exceeded(
+      { limit, command: '', database },
+      `the client at ${address} took over ${TRANSFER_MS / 1_000} s to ${transfer} while others waited for memory, and was disconnected`,
+    )
+    this.#socket.destroy()
   }
 
   slotOfKey({ request }: Job): number {
@@ -293,24 +337,31 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   send(reply: PortReply): number {
-    const bytes = this.#encoded(reply)
-    this.#replyBytes = bytes.length
-    if (this.#socket.destroyed) return bytes.length
+    const encoded = this.#encoded(reply)
+    const bytes = Array.isArray(encoded)
+      ? encoded.reduce((sum, { length }) => sum + length, 0)
+      : encoded.length
+    this.#replyBytes = bytes
+    if (this.#large.hasRoom) this.#releaseRoom()
+    if (this.#socket.destroyed) return bytes
     const { pushes } = this.subscriber
     pushes.write()
-    this.#replies.add(bytes)
+    if (Array.isArray(encoded)) for (const part of encoded) this.#replies.add(part)
+    else this.#replies.add(encoded)
     pushes.replied(this.#pipeline.answered)
+    if (bytes > LARGE_REPLY_BYTES) void this.#large.holdReply(bytes, this.#replies.drained())
     if (this.#hasQuit) {
       this.#isClosing = true
       this.#end()
       this.#discard()
     }
-    return bytes.length
+    return bytes
   }
 
-  #encoded(reply: PortReply): Buffer {
+  #encoded(reply: PortReply): Buffer | Buffer[] {
     try {
-      return encodeReply(reply, this.client.version)
+      const mayBeLong = Array.isArray(reply) || reply instanceof TranscodedReply
+      return (mayBeLong ? encodeInParts : encodeReply)(reply, this.client.version)
     } catch (error) {
       // This reply could not be sent, so close the connection. Otherwise the client would take the next reply as the answer to this
       // command.

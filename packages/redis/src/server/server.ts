@@ -4,6 +4,7 @@ import type { Cache } from '@quorate/client'
 import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { OpenScans } from '../keyspace/cursors.ts'
+import { LargeMemory } from './large-memory.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type KeyspaceStats, emptyStats } from './server-info.ts'
@@ -19,6 +20,15 @@ export interface RedisServer {
   /** Closes the server, waiting for the commands in flight. Safe to call more than once. */
   close(): Promise<void>
 }
+
+export interface SharedState {
+  readonly largeMemory: LargeMemory
+}
+
+/** `commandBytesMax` is the largest body of a program that the node accepts. */
+export const createSharedState = (commandBytesMax?: number): SharedState => ({
+  largeMemory: new LargeMemory(commandBytesMax),
+})
 
 export interface RedisServerOptions
   extends Omit<TopologyDeps, 'isAway'>, Partial<Pick<TopologyDeps, 'isAway'>> {
@@ -42,6 +52,8 @@ export interface RedisServerOptions
   readonly numbers?: () => KeyspaceStats
   /** The master names that clients may look up to find a server, as with Redis Sentinel. Default: none. */
   readonly masters?: readonly string[]
+  /** Give the same state to all ports of a node. */
+  readonly shared?: SharedState
   /** Enables TLS on this port. */
   readonly tls?: ListenerTls
   /** Called with the server before it starts listening, so that the caller can limit its connections. */
@@ -66,6 +78,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
   const topologies = new TopologyCache({ ownAddress, endpointOf, isAway })
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
+  const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
   const deps = {
     clientPool: new ClientPool(connect),
@@ -83,6 +96,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     }),
     keyMutex: new KeyMutex(),
     cursors: new OpenScans(),
+    ...shared,
     now: () => Date.now(),
     after: (ms: number, run: () => void) => void setTimeout(run, ms).unref(),
     pushWriter: new PushWriter(),

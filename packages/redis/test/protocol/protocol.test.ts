@@ -6,16 +6,20 @@ import { Decoder, RESP_TYPES } from 'ioredis/built/resp/decoder.js'
 import { describe, expect, it } from 'vitest'
 import {
   ARGUMENTS_MAX,
-  COMMAND_BYTES_MAX,
   type CommandLimits,
   CommandReader,
+  LARGE_COMMAND_BYTES,
   unauthenticatedLimits,
 } from '../../src/protocol/command-reader.ts'
 import { encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
 
 /** Pushes the bytes in pieces, and returns the commands and, behind them, the words with which the connection ends. */
-function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimits): (Buffer[] | string)[] {
-  const reader = new CommandReader()
+function read(
+  bytes: Buffer,
+  cuts: readonly number[] = [],
+  limits?: CommandLimits,
+  reader = new CommandReader(),
+): (Buffer[] | string)[] {
   const found: (Buffer[] | string)[] = []
   const places = [
     0,
@@ -26,7 +30,7 @@ function read(bytes: Buffer, cuts: readonly number[] = [], limits?: CommandLimit
     for (const [at, from] of places.entries()) {
       reader.push(Buffer.from(bytes.subarray(from, places[at + 1] ?? from)))
       for (let command = reader.next(limits); command !== null; command = reader.next(limits))
-        found.push(command)
+        found.push(Array.isArray(command) ? command : `skipped ${String(command.name)}`)
     }
   } catch (error) {
     found.push((error as Error).message)
@@ -97,11 +101,11 @@ describe('commands', () => {
     ['*1\r\n$0\r\n\r\n', [['']]],
     ['*a\r\n', ['Protocol error: invalid multibulk length']],
     ['*+1\r\n', ['Protocol error: invalid multibulk length']],
-    [`*${ARGUMENTS_MAX + 1}\r\n`, ['Protocol error: invalid multibulk length']],
+    [`*${2 ** 31}\r\n`, ['Protocol error: invalid multibulk length']],
     ['*1\r\nPING\r\n', ["Protocol error: expected '$', got 'P'"]],
     ['*1\r\n\r\n', ["Protocol error: expected '$', got '?'"]],
     ['*1\r\n$-1\r\n', ['Protocol error: invalid bulk length']],
-    [`*2\r\n$3\r\nget\r\n$${COMMAND_BYTES_MAX}\r\n`, ['Protocol error: invalid bulk length']],
+    [`*2\r\n$3\r\nget\r\n$${2 ** 29 + 1}\r\n`, ['Protocol error: invalid bulk length']],
     ['x'.repeat(70_000), ['Protocol error: too big inline request']],
     [`*${'1'.repeat(70_000)}`, ['Protocol error: too big mbulk count string']],
   ])('the parser reads the inline or malformed input %j as Redis does', (bytes, expected) => {
@@ -114,6 +118,49 @@ describe('commands', () => {
     ['*1\r\n$16385\r\n', ['Protocol error: unauthenticated bulk length']],
   ])('the parser applies stricter limits to an unauthenticated client: %j', (bytes, expected) => {
     expect(read(Buffer.from(bytes), [], unauthenticatedLimits)).toEqual(expected)
+  })
+})
+
+describe('large commands', () => {
+  const written = (...words: (string | Buffer)[]): Buffer =>
+    Buffer.concat([
+      Buffer.from(`*${words.length}\r\n`),
+      ...words.flatMap((word) => [`$${word.length}\r\n`, word, '\r\n'].map((part) => Buffer.from(part))),
+    ])
+
+  it('the parser skips exactly the commands beyond its limit, for any chunking of the bytes', () => {
+    const sizes = fc.array(fc.array(fc.constantFrom(0, 3, 200), { maxLength: 3 }), { maxLength: 4 })
+    fc.assert(
+      fc.property(sizes, fc.array(fc.nat(), { maxLength: 40 }), (commands, at) => {
+        const given = commands.map((one) => [
+          Buffer.from('set'),
+          ...one.map((size) => Buffer.alloc(size, '\r\n$')),
+        ])
+        const bytes = Buffer.concat(given.map((one) => written(...one)))
+        expect(read(bytes, at, undefined, new CommandReader(100))).toEqual(
+          given.map((one) => (one.some(({ length }) => length > 100) ? 'skipped set' : one)),
+        )
+      }),
+    )
+  })
+
+  it('the parser skips a command with too many arguments, and reads the next one', () => {
+    const bytes = `*${ARGUMENTS_MAX + 1}\r\n$3\r\ndel\r\n${'$0\r\n\r\n'.repeat(ARGUMENTS_MAX)}PING\r\n`
+    expect(stringsOf(Buffer.from(bytes))).toEqual(['skipped del', ['PING']])
+  })
+
+  it('the parser reads a large command wherever it is cut, and buffers no part of its argument', () => {
+    const value = Buffer.alloc(LARGE_COMMAND_BYTES, 'abcdefg')
+    const bytes = written('set', 'k', value, 'get')
+    for (const fromEnd of [1, 9, 10, 11, 12, 1_000_000]) {
+      const reader = new CommandReader()
+      reader.push(bytes.subarray(0, -fromEnd))
+      expect(reader.next()).toBe(null)
+      expect(reader.unreadBytes).toBeLessThan(5)
+      reader.push(bytes.subarray(-fromEnd))
+      const [, , argument, last] = reader.next() as Buffer[]
+      expect([argument?.equals(value), String(last), reader.unreadBytes]).toEqual([true, 'get', 0])
+    }
   })
 })
 

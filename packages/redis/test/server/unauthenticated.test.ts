@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { createSharedState } from '../../src/server/server.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 
@@ -38,6 +39,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
   const deps = {
     clientPool,
     pushWriter,
+    ...createSharedState(),
     openShare: unthrottledFlow,
     allowsAnonymous: () => false,
     now: () => 0,

@@ -7,6 +7,7 @@ import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { createSharedState } from '../../src/server/server.ts'
 import { emptyStats } from '../../src/server/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { OpenScans } from '../../src/keyspace/cursors.ts'
@@ -47,6 +48,7 @@ export async function connectFake(
       topologyOf: () => ({ bytesMax: 0 }),
       keyMutex: new KeyMutex(),
       cursors: new OpenScans(),
+      ...createSharedState(),
       hasLevel: () => true,
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),

@@ -4,6 +4,7 @@ import { type Context, newClient } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
 import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import type { PortReply } from '../../src/protocol/reply.ts'
+import { createSharedState } from '../../src/server/server.ts'
 import type { ModelStore } from './model-store.ts'
 
 /** An error is a string that begins with a minus sign and its code. */
@@ -22,6 +23,7 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     client: newClient(1, 'test', 0),
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
     keyMutex: new KeyMutex(),
+    ...createSharedState(),
     server: { isCluster: false },
     hasLevel: () => true,
     now: () => 0,

@@ -1,0 +1,73 @@
+// Writes RESP of unknown length into chunks, so that growing never copies what is already written.
+import { EMPTY_BUFFER } from '@quorate/commands'
+import { UNCOPIED_BYTES_MIN } from './reply.ts'
+
+const CHUNK_BYTES = 262_144
+/** A type byte, ten digits and the end of the line. */
+const HEADER_BYTES_MAX = 13
+/** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
+const SHORT_BYTES = 48
+const [CR, LF, ZERO] = [0x0d, 0x0a, 0x30]
+
+export class ChunkWriter {
+  readonly #parts: Buffer[] = []
+  #chunk: Buffer = EMPTY_BUFFER
+  /** The bytes of `#chunk` from `#from` to `#to` are written, but not yet in `#parts`. */
+  #from = 0
+  #to = 0
+
+  byte(value: number): void {
+    this.#makeRoom(1)
+    this.#chunk[this.#to] = value
+    this.#to += 1
+  }
+
+  endLine(): void {
+    this.byte(CR)
+    this.byte(LF)
+  }
+
+  /** Writes a line such as `*12`. */
+  header(type: number, count: number): void {
+    this.#makeRoom(HEADER_BYTES_MAX)
+    this.byte(type)
+    let digits = 1
+    for (let limit = 10; count >= limit; limit *= 10) digits += 1
+    for (let at = digits - 1, rest = count; at >= 0; at -= 1, rest = Math.floor(rest / 10))
+      this.#chunk[this.#to + at] = ZERO + (rest % 10)
+    this.#to += digits
+    this.endLine()
+  }
+
+  /** Long bytes are not copied, so the caller must not modify `source` afterwards. */
+  bytes(source: Buffer, from: number, length: number): void {
+    if (length >= UNCOPIED_BYTES_MIN) {
+      this.#endPart()
+      this.#parts.push(source.subarray(from, from + length))
+      return
+    }
+    this.#makeRoom(length)
+    const [chunk, to] = [this.#chunk, this.#to]
+    if (length > SHORT_BYTES) source.copy(chunk, to, from, from + length)
+    else for (let at = 0; at < length; at += 1) chunk[to + at] = source[from + at] ?? 0
+    this.#to += length
+  }
+
+  /** Returns all that was written since the last call. */
+  take(): Buffer[] {
+    this.#endPart()
+    return this.#parts.splice(0)
+  }
+
+  #makeRoom(length: number): void {
+    if (this.#to + length <= this.#chunk.length) return
+    this.#endPart()
+    this.#chunk = Buffer.allocUnsafe(CHUNK_BYTES)
+    this.#from = this.#to = 0
+  }
+
+  #endPart(): void {
+    if (this.#to > this.#from) this.#parts.push(this.#chunk.subarray(this.#from, this.#to))
+    this.#from = this.#to
+  }
+}

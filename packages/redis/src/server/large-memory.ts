@@ -1,0 +1,42 @@
+// Bounds the memory of large commands and large replies (docs/internals/redis-port.md, "Large calls").
+import { largeProgramLimits } from '@quorate/protocol'
+import { MemoryBudget } from './memory-budget.ts'
+
+/** How many commands of the greatest size may be in memory at once. */
+const COMMANDS_MAX = 4
+/** How many large programs may be in flight at once. A node runs only one at a time, so more would mostly wait. */
+const CALLS_MAX = 2
+const REPLY_BYTES_PER_BODY_BYTE = largeProgramLimits.replyBytes / largeProgramLimits.bodyBytes
+
+/** A holder of `input` may wait for `output`, but never the other way round, so the two budgets cannot deadlock. */
+export class LargeMemory {
+  /** The size of the largest command that the node accepts. */
+  readonly commandBytesMax: number
+  /** Holds large commands and transactions, from their arrival until their reply. */
+  readonly input: MemoryBudget
+  /** Holds the largest possible reply for each large program in flight, and the large replies that clients have not read. */
+  readonly output: MemoryBudget
+  readonly #replyBytesMax: number
+
+  constructor(commandBytesMax: number = largeProgramLimits.bodyBytes) {
+    this.commandBytesMax = commandBytesMax
+    this.#replyBytesMax = Math.ceil(REPLY_BYTES_PER_BODY_BYTE * commandBytesMax)
+    this.input = new MemoryBudget(COMMANDS_MAX * commandBytesMax)
+    this.output = new MemoryBudget(CALLS_MAX * this.#replyBytesMax)
+  }
+
+  /** Makes a call as soon as there is room for its reply. */
+  async withRoomForReply<Result>(call: () => Promise<Result>): Promise<Result> {
+    let release: (() => void) | undefined
+    await new Promise<void>((resolve) => {
+      const reservation = this.output.reserve(this.#replyBytesMax, resolve)
+      release = () => reservation.release()
+    })
+    try {
+      return await call()
+    } finally {
+      // By the next turn, the connection has charged the reply itself. Until then, the next call would find too much room.
+      setImmediate(() => release?.())
+    }
+  }
+}

@@ -1,0 +1,87 @@
+// Connections of one port without a network, a cluster or timers. The test answers each program itself.
+import type { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Cache } from '@quorate/client'
+import { encodeLimitError, type ErrorReply, type Reply } from '@quorate/commands'
+import type { ProgramResult } from '@quorate/protocol'
+import { expect, onTestFinished } from 'vitest'
+import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
+import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
+import type { Store } from '../../src/keyspace/store.ts'
+import { PushWriter } from '../../src/pubsub/pushes.ts'
+import { ClientPool } from '../../src/server/client-pool.ts'
+import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { createSharedState } from '../../src/server/server.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
+
+export const replied = (...replies: Reply[]): ProgramResult => ({
+  type: 'program',
+  status: 'replied',
+  reply: encodeProgramReply({ type: 'ran', replies, messages: [] }),
+})
+
+export const tooLarge = (error: ErrorReply): ProgramResult => ({
+  type: 'program',
+  status: 'tooLarge',
+  reply: encodeLimitError(error),
+})
+
+export const commandOf = (...words: readonly string[]): string =>
+  `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`
+
+/** Lets the connections do all that they can without the test. They use no timers but `after`. */
+export async function settle(): Promise<void> {
+  for (let turn = 0; turn < 30; turn += 1) await nextTurn()
+}
+
+export function scriptedPort(cache: Partial<Store>, { level = 12, commandBytesMax = 6_000_000 } = {}) {
+  const shared = createSharedState(commandBytesMax)
+  const timers: (() => void)[] = []
+  const exceeded: string[] = []
+  const deps = {
+    ...shared,
+    clientPool: new ClientPool(async () => ({ close: async () => undefined, ...cache }) as Cache),
+    allowsAnonymous: () => true,
+    serverInfoFor: () => ({
+      isCluster: false,
+    }),
+    keyMutex: new KeyMutex(),
+    hasLevel: (wanted: number) => wanted <= level,
+    now: () => 7_000,
+    after: (_: number, run: () => void) => void timers.push(run),
+    pushWriter: new PushWriter(),
+    openShare: unthrottledFlow,
+    missing: () => undefined,
+    exceeded: ({ limit }: { limit: string }) => void exceeded.push(limit),
+    failed: (error: unknown) => expect.unreachable(String(error)),
+  } as unknown as ConnectionDeps
+  /** A client that does not read takes the first write, and never completes it. */
+  const connect = ({ reads = true } = {}) => {
+    let received = ''
+    const socket = new Duplex({
+      read: () => undefined,
+      write: (chunk: Buffer, _, written) => {
+        received += chunk.toString('latin1')
+        if (reads) written()
+      },
+    })
+    Object.assign(socket, { setNoDelay: () => socket, remoteAddress: 'app', remotePort: 1 })
+    const connection = new Connection(socket as Socket, 1, deps)
+    onTestFinished(() => void socket.destroy())
+    /** Resolves with what the port has sent since the last call. */
+    const send = async (...input: readonly string[]): Promise<string> => {
+      for (const bytes of input) socket.push(Buffer.from(bytes, 'latin1'))
+      await settle()
+      const text = received
+      received = ''
+      return text
+    }
+    return { connection, socket, send }
+  }
+  const expireTimers = async (): Promise<void> => {
+    for (const run of timers.splice(0)) run()
+    await settle()
+  }
+  return { connect, exceeded, expireTimers }
+}

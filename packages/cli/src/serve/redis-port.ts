@@ -97,6 +97,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
           }),
       }),
     hasLevel: (level) => node.hasLevel(level),
+    readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
     allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
@@ -133,6 +134,7 @@ const REFRESH_INTERVAL_MS = 100
 /** Returns a function that checks whether the named peer has recently been silent. */
 function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
   /** When peers first became known. A peer that has never made contact is considered silent since this time. */
+  let startedAt = Infinity
   let refreshedAt = -Infinity
   let silent = new Set<string>()
   return (name) => {
@@ -140,6 +142,8 @@ function createPeerDownCheck(node: Pick<QuorateNode, 'measures'>): (name: string
     if (now - refreshedAt >= REFRESH_INTERVAL_MS) {
       refreshedAt = now
       const peers = node.measures()?.peers ?? []
+      if (peers.length > 0) startedAt = Math.min(startedAt, now)
+      const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < PEER_DOWN_MS
       // A node that rejoined with an empty data directory is listed twice for a while, so its name is up if either entry is active.
       const present = new Set(peers.filter(({ heardMsAgo }) => isActive(heardMsAgo)).map((peer) => peer.name))
       silent = new Set(peers.map((peer) => peer.name).filter((one) => !present.has(one)))

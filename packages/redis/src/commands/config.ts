@@ -3,6 +3,7 @@ import { CommandError, DATABASES, keywordOf, MapReply, OK, type Reply } from '@q
 import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
+import { SLOW_ENTRIES_MAX, SLOW_MS } from '../server/slow-log.ts'
 import { evictionPolicyOf } from './info.ts'
 
 const EVENTS = 'notify-keyspace-events'
@@ -12,6 +13,8 @@ const lowerOf = (word: Buffer | undefined): string => keywordOf(word).toLowerCas
 const settings: Readonly<Record<string, (context: Context) => string | Promise<string>>> = {
   databases: () => String(DATABASES),
   'maxmemory-policy': evictionPolicyOf,
+  'slowlog-log-slower-than': () => String(SLOW_MS * 1_000),
+  'slowlog-max-len': () => String(SLOW_ENTRIES_MAX),
   [EVENTS]: async ({ subscriber }) => formatKeyspaceEvents(await subscriber.client.events()),
 }
 

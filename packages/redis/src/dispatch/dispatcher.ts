@@ -16,6 +16,7 @@ import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { ClientPool } from '../server/client-pool.ts'
 import type { ServerInfo } from '../server/server-info.ts'
+import { SLOW_MS, type SlowLog } from '../server/slow-log.ts'
 import { type DirectOwner, startDirect } from './direct.ts'
 import { executeCommand } from './execute-command.ts'
 import { errorReplyOf, failureOf } from './failure-of.ts'
@@ -27,6 +28,7 @@ export interface DispatcherDeps extends Pick<
   'keyMutex' | 'cursors' | 'largeMemory' | 'now' | 'hasLevel'
 > {
   readonly clientPool: ClientPool
+  readonly slowLog: SlowLog
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
   /** Returns the server information that a client with this token is allowed to see. */
@@ -134,6 +136,7 @@ export class Dispatcher implements DirectOwner {
   }
 
   run(job: Job, context: Context): void {
+    job.startedAt = performance.now()
     const end = (reply: PortReply): void => {
       this.finish(job, reply)
       this.proceed()
@@ -142,7 +145,21 @@ export class Dispatcher implements DirectOwner {
     executeCommand(job.request, own).then(end, (error: unknown) => end(this.errorReply(error)))
   }
 
+  /** Ends the job's timing for the slow log. A job that blocks counts only until then. */
+  stopClock(job: Job): void {
+    if (job.startedAt === null) return
+    const durationMs = performance.now() - job.startedAt
+    job.startedAt = null
+    if (durationMs >= SLOW_MS)
+      this.#deps.slowLog.add(job.request, this.#owner.client, {
+        token: this.#token,
+        at: this.#deps.now(),
+        durationMs,
+      })
+  }
+
   finish(job: Job, reply: PortReply): void {
+    if (job.startedAt !== null) this.stopClock(job)
     if (reply instanceof ErrorReply) this.#report(job.request, reply)
     else if (job.request.name === 'exec' && Array.isArray(reply))
       for (const one of reply) if (one instanceof ErrorReply) this.#reportLimit(job.request, one)

@@ -28,6 +28,7 @@ import { queueRoles } from '../commands/queue-roles.ts'
 import { scanCommands } from '../commands/scans.ts'
 import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
+import { slowlogCommands } from '../commands/slowlog.ts'
 import { transactionCommands } from '../commands/transactions.ts'
 import type { Command, CommandExecutor, Commands, Context, Request } from '../context.ts'
 import { introspectionCommands } from '../introspection/command.ts'
@@ -69,6 +70,7 @@ export const commands: Commands = {
   ...pubsubCommands,
   ...introspectionCommands(() => commands),
   ...sentinelCommands,
+  ...slowlogCommands,
   ...transactionCommands(executor),
   ...clusterCommands,
   ...scanCommands,

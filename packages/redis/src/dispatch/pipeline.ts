@@ -55,6 +55,8 @@ export class Job {
   /** The job's cost in the fair queue, or 0 if the job is not charged. */
   cost = 0
   period = 0
+  /** When the job began, for the slow log. A direct command is not timed, because reading the clock would slow it down. */
+  startedAt: number | null = null
 
   constructor(request: Request, key: Job['key'], lane: Lane | null, isProgram = false) {
     this.isProgram = isProgram

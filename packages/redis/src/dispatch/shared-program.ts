@@ -18,6 +18,7 @@ export function startShared(first: Job, context: Context, owner: DirectOwner): b
     owner.finish(first, moved)
     return true
   }
+  first.startedAt = performance.now()
   const jobs = [first]
   const commands: [PreparedCommand, ...PreparedCommand[]] = [command]
   let { bytes } = first.request
@@ -26,6 +27,7 @@ export function startShared(first: Job, context: Context, owner: DirectOwner): b
     const next = bytes > SHARED_BYTES_MAX || job.waitsForOtherSlots ? null : commandOf(job, context)
     if (next === null) break
     job.isStarted = true
+    job.startedAt = first.startedAt
     jobs.push(job)
     commands.push(next)
   }

@@ -28,7 +28,8 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     zrem zpopmin zpopmax bzpopmin bzpopmax zcard zscore zmscore zrank zrevrank zcount zlexcount lpush
     rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen`,
     write: 'function|flush',
-    admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set`,
+    admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set
+    slowlog|get slowlog|len slowlog|reset`,
     pubsub: `pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
     noscript: `role wait subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe multi exec discard
     watch unwatch blpop brpop brpoplpush blmove bzpopmin bzpopmax client|setname client|getname
@@ -39,7 +40,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     command|count command|list command|getkeys command|docs command|info client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set pubsub|channels pubsub|shardchannels pubsub|numsub
-    pubsub|shardnumsub pubsub|numpat pubsub|help`,
+    pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help`,
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
     stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
     skip_slowlog: 'exec',
@@ -60,17 +61,17 @@ export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
     xtrim client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
-    object|encoding object|refcount object|idletime`,
-    'request_policy:all_nodes': 'config|set script|load script|flush',
+    object|encoding object|refcount object|idletime slowlog|get slowlog|len`,
+    'request_policy:all_nodes': 'config|set script|load script|flush slowlog|get slowlog|len slowlog|reset',
     'request_policy:all_shards': `ping info wait keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
     'request_policy:multi_shard': 'del unlink exists touch mget mset msetnx',
     'request_policy:special': 'scan',
     'response_policy:all_succeeded':
-      'ping flushdb flushall mset config|set script|load script|flush function|flush',
+      'ping flushdb flushall mset config|set script|load script|flush function|flush slowlog|reset',
     'response_policy:one_succeeded': 'script|kill',
     'response_policy:agg_logical_and': 'script|exists',
     'response_policy:agg_min': 'wait msetnx',
-    'response_policy:agg_sum': 'dbsize del unlink exists touch',
+    'response_policy:agg_sum': 'dbsize del unlink exists touch slowlog|len',
     'response_policy:special': 'info',
     nondeterministic_output_order: `keys hkeys hvals hgetall smembers sinter sunion sdiff command command|docs command|list command|info
     function|list`,
@@ -128,5 +129,6 @@ export const subcommands: Readonly<Record<string, Readonly<Record<string, number
   object: { encoding: 3, refcount: 3, idletime: 3 },
   pubsub: { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2, help: 2 },
   script: { load: 3, exists: -3, kill: 2, flush: -2 },
+  slowlog: { get: -2, len: 2, reset: 2, help: 2 },
   xinfo: { stream: -3, groups: 3 },
 }

@@ -168,6 +168,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     const job = this.#pipeline.first
     if (job !== null) {
       this.#endInFlow(job)
+      this.#dispatcher.stopClock(job)
     }
     this.#large.releaseInput()
     this.proceed()

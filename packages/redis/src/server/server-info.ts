@@ -1,6 +1,7 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
 import type { TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
+import type { SlowLogView } from './slow-log.ts'
 
 /** Statistics for the whole cluster, as far as this node knows them. */
 export interface KeyspaceStats {
@@ -53,6 +54,7 @@ export interface ServerInfo {
   readonly numbers: () => KeyspaceStats
   /** Returns the connected clients that use the same token as the requesting client. */
   readonly clients: () => readonly ListedClient[]
+  readonly slowLog: SlowLogView
   /** Returns the total number of connected clients. */
   readonly connections: () => number
   /** The master names that clients may look up on this port to get a server address, as with Redis Sentinel. */

@@ -8,6 +8,7 @@ import { LargeMemory } from './large-memory.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type KeyspaceStats, emptyStats } from './server-info.ts'
+import { SlowLog } from './slow-log.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
 import type { SubscriberDeps } from '../pubsub/subscriber.ts'
 import { KeyMutex } from '../keyspace/key-mutex.ts'
@@ -23,11 +24,13 @@ export interface RedisServer {
 
 export interface SharedState {
   readonly largeMemory: LargeMemory
+  readonly slowLog: SlowLog
 }
 
 /** `commandBytesMax` is the largest body of a program that the node accepts. */
 export const createSharedState = (commandBytesMax?: number): SharedState => ({
   largeMemory: new LargeMemory(commandBytesMax),
+  slowLog: new SlowLog(),
 })
 
 export interface RedisServerOptions
@@ -41,6 +44,8 @@ export interface RedisServerOptions
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. By default, no token is required. */
   readonly allowsAnonymous?: () => boolean
+  /** Returns true if the token may read every key, and so the slow commands of other tokens. By default, none may. */
+  readonly readsAllKeys?: (token: string | null) => boolean
   /** Returns true if the cluster is known to have the level. By default, each program asks its leader. */
   readonly hasLevel?: (level: number) => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
@@ -90,6 +95,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       isCluster,
       masters,
       numbers,
+      slowLog: shared.slowLog.viewFor(token, () => options.readsAllKeys?.(token) ?? false),
       port: (server.address() as AddressInfo).port,
       connections: () => connections.size,
       clients: () => [...connections].filter((one) => one.token === token).map(({ listed }) => listed),

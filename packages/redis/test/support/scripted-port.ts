@@ -43,8 +43,9 @@ export function scriptedPort(cache: Partial<Store>, { level = 12, commandBytesMa
     ...shared,
     clientPool: new ClientPool(async () => ({ close: async () => undefined, ...cache }) as Cache),
     allowsAnonymous: () => true,
-    serverInfoFor: () => ({
+    serverInfoFor: (token: string | null) => ({
       isCluster: false,
+      slowLog: shared.slowLog.viewFor(token, () => token === 'reader'),
     }),
     keyMutex: new KeyMutex(),
     hasLevel: (wanted: number) => wanted <= level,

@@ -1,0 +1,64 @@
+// SLOWLOG, with the replies and errors of Redis 7.0.
+import {
+  CommandError,
+  keywordOf,
+  OK,
+  parseInteger,
+  type Reply,
+  StatusReply,
+  unsupported,
+  wrongArgumentCount,
+} from '@quorate/commands'
+import type { Commands, Context } from '../context.ts'
+import type { SlowEntry } from '../server/slow-log.ts'
+
+const DEFAULT_COUNT = 10
+
+const HELP = [
+  'SLOWLOG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
+  'GET [<count>]',
+  `    Lists this node's newest slow commands: ${DEFAULT_COUNT} by default, and all with -1. Each has an id, a Unix time,`,
+  '    a duration in microseconds, its arguments, and the address and name of its client.',
+  'LEN',
+  '    Counts the entries.',
+  'RESET',
+  '    Deletes the entries.',
+  'HELP',
+  '    Prints this help.',
+]
+
+const replyOf = ({ id, at, durationMs, argv, address, name }: SlowEntry): Reply => [
+  id,
+  Math.floor(at / 1_000),
+  Math.round(durationMs * 1_000),
+  argv,
+  address,
+  Buffer.from(name, 'latin1'),
+]
+
+function slowlog([subcommand, ...args]: readonly Buffer[], { server: { slowLog } }: Context): Reply {
+  const word = keywordOf(subcommand)
+  const shown = subcommand?.toString('latin1', 0, 128)
+  if (word === 'GET') {
+    if (args.length > 1)
+      throw new CommandError(
+        `ERR unknown subcommand or wrong number of arguments for '${shown}'. Try SLOWLOG HELP.`,
+      )
+    const count = args[0] === undefined ? DEFAULT_COUNT : parseInteger(args[0])
+    if (count === null || count < -1)
+      throw new CommandError('ERR count should be greater than or equal to -1')
+    return slowLog
+      .entries()
+      .slice(0, count === -1 ? Infinity : count)
+      .map(replyOf)
+  }
+  if (word !== 'LEN' && word !== 'RESET' && word !== 'HELP')
+    return unsupported(`ERR unknown subcommand '${shown}'. Try SLOWLOG HELP.`)
+  if (args.length > 0) throw new CommandError(wrongArgumentCount(`slowlog|${word.toLowerCase()}`))
+  if (word === 'HELP') return HELP.map((line) => new StatusReply(line))
+  if (word === 'LEN') return slowLog.entries().length
+  slowLog.reset()
+  return OK
+}
+
+export const slowlogCommands: Commands = { slowlog: { arguments: [1, Infinity], run: slowlog } }

@@ -1,0 +1,78 @@
+// The slowest recent commands of a node, for SLOWLOG (docs/guide/from-redis.md, "Slow commands").
+import { tokenHash } from '@quorate/protocol'
+import type { ClientState, Request } from '../context.ts'
+
+/** Redis's default is 10 ms, but here every write waits for two disks. */
+export const SLOW_MS = 100
+export const SLOW_ENTRIES_MAX = 128
+/** Redis shortens commands to the same sizes. */
+const ARGUMENTS_MAX = 32
+const ARGUMENT_BYTES_MAX = 128
+
+const REDACTED = Buffer.from('(redacted)')
+
+export interface SlowEntry {
+  readonly id: number
+  /** When the command ended, in wall-clock ms. */
+  readonly at: number
+  readonly durationMs: number
+  readonly argv: readonly Buffer[]
+  readonly address: string
+  readonly name: string
+}
+
+/** The part of the log that one token may see. */
+export interface SlowLogView {
+  /** Returns the newest entry first. */
+  entries(): readonly SlowEntry[]
+  reset(): void
+}
+
+export class SlowLog {
+  /** Oldest first. `owner` is the hash of the client's token. */
+  #entries: (SlowEntry & { readonly owner: string | null })[] = []
+  #nextId = 0
+
+  add(
+    request: Request,
+    { address, name }: Pick<ClientState, 'address' | 'name'>,
+    { token, at, durationMs }: { token: string | null; at: number; durationMs: number },
+  ): void {
+    const shown = { argv: shortened(request), address, name: name.slice(0, ARGUMENT_BYTES_MAX) }
+    this.#entries.push({ id: this.#nextId, at, durationMs, ...shown, owner: ownerOf(token) })
+    this.#nextId += 1
+    if (this.#entries.length > SLOW_ENTRIES_MAX) this.#entries.shift()
+  }
+
+  /** Entries show keys and values, so a token sees only its own, unless `seesAll` returns true. */
+  viewFor(token: string | null, seesAll: () => boolean): SlowLogView {
+    const visibility = (): ((entry: { readonly owner: string | null }) => boolean) => {
+      const own = ownerOf(token)
+      return seesAll() ? () => true : ({ owner }) => owner === own
+    }
+    return {
+      entries: () => this.#entries.filter(visibility()).toReversed(),
+      reset: () => {
+        const isVisible = visibility()
+        this.#entries = this.#entries.filter((entry) => !isVisible(entry))
+      },
+    }
+  }
+}
+
+const ownerOf = (token: string | null): string | null => (token === null ? null : tokenHash(token))
+
+/** Returns copies, because a view would keep a large argument in memory. */
+function shortened({ name, argv, definition }: Request): Buffer[] {
+  // An unknown command, such as MIGRATE or ACL SETUSER, may carry a password too.
+  const hasSecrets = name === 'auth' || name === 'hello' || definition === undefined
+  const kept = argv.slice(0, argv.length > ARGUMENTS_MAX ? ARGUMENTS_MAX - 1 : ARGUMENTS_MAX)
+  const shown = kept.map((word, at) => {
+    if (hasSecrets && at > 0) return REDACTED
+    const more = word.length - ARGUMENT_BYTES_MAX
+    const suffix = Buffer.from(more > 0 ? `... (${more} more bytes)` : '')
+    return Buffer.concat([word.subarray(0, ARGUMENT_BYTES_MAX), suffix])
+  })
+  if (kept.length < argv.length) shown.push(Buffer.from(`... (${argv.length - kept.length} more arguments)`))
+  return shown
+}

@@ -2,7 +2,7 @@
 // format").
 import assert from 'node:assert/strict'
 import { checksum, seedAt } from './checksum.ts'
-import { BLOCK_BYTES } from './limits.ts'
+import { BLOCK_BYTES, KEPT_BUFFER_BYTES_MAX } from './limits.ts'
 import type { ReplicaKey } from './record.ts'
 import {
   HARD_STATE_RECORD_BYTES,
@@ -90,8 +90,8 @@ export class BatchBuilder {
     const hardStates = lastHardStates(records)
     let needed = FIXED_HEADER_BYTES + groups.length * GROUP_BYTES + BLOCK_BYTES * 2
     for (const record of records) needed += recordBytes(record) * (record.kind === 'hardState' ? 2 : 1)
-    if (needed > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(alignToBlock(needed))
-    const out = this.#buffer
+    const out = needed > this.#buffer.length ? Buffer.allocUnsafeSlow(alignToBlock(needed)) : this.#buffer
+    if (out.length <= KEPT_BUFFER_BYTES_MAX) this.#buffer = out
     const offsets = records.map(() => -1)
     const put = (at: number, record: StoredRecord): number =>
       writeRecord(out, at, seedAt(this.#identity.seed, segment, offset + at), record)
@@ -116,17 +116,17 @@ export class BatchBuilder {
     }
     const end = alignToBlock(at)
     out.fill(0, at, end)
-    this.#writeHeader(plan, groups, hardStates.length, sectionBytes)
+    this.#writeHeader(out, plan, groups, hardStates.length, sectionBytes)
     return { bytes: out.subarray(0, end), offsets }
   }
 
   #writeHeader(
+    out: Buffer,
     plan: BatchPlan,
     groups: readonly ReplicaKey[],
     hardStates: number,
     sectionBytes: number,
   ): void {
-    const out = this.#buffer
     out.writeUInt32LE(MAGIC, 0)
     out.writeUInt16LE(FORMAT, 4)
     out.writeUInt16LE(plan.opensSegment ? FLAG_OPENS_SEGMENT : 0, 6)

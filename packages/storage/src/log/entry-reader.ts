@@ -3,6 +3,7 @@ import { intactRecordBytes, readRecord } from './record-codec.ts'
 import { seedAt } from './checksum.ts'
 import { tryRead } from './try-read.ts'
 import type { LogIdentity } from './batch.ts'
+import { KEPT_BUFFER_BYTES_MAX } from './limits.ts'
 import { DamageError } from './log.ts'
 import type { LogEntry } from './record.ts'
 import type { ReplicaLog } from './replica-log.ts'
@@ -32,6 +33,8 @@ export class EntryReader {
     for (let index = from; index <= Math.min(to, replica.lastIndex);) {
       const run = replica.runAt(index)
       if (run === null) return found.length === 0 ? null : found
+      // Do not read a large record only to find that its entry does not fit.
+      if (found.length > 0 && isLarge(run) && bytesMax <= KEPT_BUFFER_BYTES_MAX) return found
       for (const entry of this.entriesOf(replica, run)) {
         if (entry.index < index || entry.index > Math.min(to, run.lastIndex)) continue
         bytes += entry.payload.byteLength
@@ -48,7 +51,7 @@ export class EntryReader {
     if (run.entries !== null) return run.entries
     if (this.#lastRead?.run === run && this.#lastRead.location === run.location) return this.#lastRead.entries
     const entries = this.#readRecord(replica, run)
-    this.#lastRead = { run, location: run.location, entries }
+    if (!isLarge(run)) this.#lastRead = { run, location: run.location, entries }
     return entries
   }
 
@@ -75,3 +78,6 @@ export class EntryReader {
     return record.entries
   }
 }
+
+const isLarge = ({ location }: EntryRun): boolean =>
+  location !== null && location.bytes > KEPT_BUFFER_BYTES_MAX

@@ -21,6 +21,8 @@ export const READ_CHUNK_BYTES: number = 256 * 1024
  * same sync.
  */
 export const BATCH_BYTES_MAX: number = 4 * 1024 * 1024
+/** A buffer that holds more than this is not kept for reuse, because only the rare entry of a large program needs it. */
+export const KEPT_BUFFER_BYTES_MAX: number = 2 * BATCH_BYTES_MAX
 /**
  * The memory budget for cached log entries across all groups. Unwritten entries are kept even if they exceed it.
  *
@@ -47,5 +49,5 @@ export const BALLAST_BYTES: number = 16 * 1024 * 1024
 export const LOW_SPACE_BYTES: number = 1024 * 1024 * 1024
 /** The minimum interval between checks of the free disk space. An extra check is made for each new segment. */
 export const SPACE_CHECK_MS = 1000
-/** Larger records are rejected. In practice, the largest record is a Raft entry of a few MiB. */
+/** Larger records are rejected. In practice, the largest record is the entry of a large program, with up to 56 MiB. */
 export const RECORD_BYTES_MAX: number = 256 * 1024 * 1024

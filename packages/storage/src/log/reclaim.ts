@@ -68,7 +68,8 @@ export function pinningGroups(replicas: Iterable<ReplicaLog>, upTo: number): Pin
  *
  * Normally, a segment is selected only if all its live records fit. But a segment with more than `bytesMax` of them could then never be
  * deleted, so it may also be copied piece by piece. This is allowed only if at most half of the data in the excess segments is live.
- * Copying would gain nothing for a log that is entirely live because a follower is lagging.
+ * Copying would gain nothing for a log that is entirely live because a follower is lagging. A record that exceeds `bytesMax` by itself is
+ * selected alone, under the same condition.
  */
 export function selectRunsToRelocate(
   replicas: Iterable<ReplicaLog>,
@@ -90,6 +91,7 @@ export function selectRunsToRelocate(
     if (!fits && !allowsPartial) break
     for (const holding of runsIn(all, number)) {
       bytesLeft -= holding.run.location?.bytes ?? 0
+      if (bytesLeft < 0 && chosen.length === 0) return [holding]
       if (bytesLeft < 0 || chosen.length === REWRITE_RUNS_MAX) return chosen
       chosen.push(holding)
     }

@@ -15,6 +15,8 @@ export const BATCH_BYTES_MAX = 524_288
  * (docs/internals/sessions.md, "Retries").
  */
 export const ATTEMPTS_PER_DEADLINE = 3
+/** A large program is sent again only after its node has been silent for this many ms. A running node sends keepalives. */
+export const LARGE_PROGRAM_SILENCE_MS = 3_000
 /** The maximum number of consecutive retries without a backoff, for example after a redirect or a closed socket. */
 export const IMMEDIATE_RETRIES_MAX = 3
 /** The range of the random retry backoff, in ms. The jitter keeps clients that failed together from retrying together. */

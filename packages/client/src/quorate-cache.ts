@@ -218,7 +218,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   }
 
   runProgram(program: Program): Promise<ProgramResult | null> {
-    this.#programs ??= new ProgramSender(this.#operations, this.#options.runtime.timers)
+    this.#programs ??= new ProgramSender(this.#operations, this.#options.runtime)
     return this.#programs.run(program)
   }
 

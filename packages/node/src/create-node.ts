@@ -21,6 +21,7 @@ import { LabelPublisher } from './lifecycle/label-publisher.ts'
 import { AccessControl } from './server/access/access.ts'
 import { AuditLog } from './server/access/audit.ts'
 import { TokenUses } from './server/access/token-uses.ts'
+import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import { ClientAcceptor } from './server/native/client-acceptor.ts'
 import { clientService } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedTimers, guardWith } from './lifecycle/guarded-runtime.ts'
@@ -424,6 +425,7 @@ class Node implements QuorateNode {
       fairQueuing: deps.fairQueuing,
       overloads: deps.overloads,
       hot,
+      largeTransfers: new LargeTransferMemory({ ...deps.memorySizes, ...deps.settings }),
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
       access: this.#access,

@@ -39,6 +39,8 @@ export const clientFrameTypes = {
   locks: 0x0e,
   /** MessagePack `[falseHits, falseMisses, unseenMisses]`: corrections of the hit rate since the last such frame; no reply */
   readCorrection: 0x0f,
+  /** part of the body of a large program: see [Fragments](packages/protocol/README.md#fragments) */
+  fragment: 0x10,
 } as const
 
 export const serverFrameTypes = {
@@ -76,6 +78,8 @@ export const serverFrameTypes = {
   progress: 0x2d,
   /** `count u16` (at most 1,000), answers: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x2e,
+  /** part of the reply of a large program: see [Fragments](packages/protocol/README.md#fragments) */
+  fragment: 0x2f,
 } as const
 
 export const peerFrameTypes = {
@@ -149,4 +153,6 @@ export const peerFrameTypes = {
   readRound: 0x5d,
   /** `round pos, setNumber nat, confirms bool`, on the connection of the `readRound` */
   readRoundAnswer: 0x5e,
+  /** part of a log entry: see [Fragments](packages/protocol/README.md#fragments); sent to peers of level 12 */
+  fragment: 0x5f,
 } as const

@@ -61,7 +61,7 @@ export {
   keysOfTransactionDraft,
 } from './section/draft-chunk.ts'
 export { stagedEntryBytes } from './section/slot-sections.ts'
-export { answerBytesMax, decodeAnswer, encodeAnswer } from './answer.ts'
+export { answerBytesMax, decodeAnswer, encodeAnswer, positionZero } from './answer.ts'
 
 // Reads of many keys: pages of a scan, and copies of a shard.
 export type * from './scan.ts'
@@ -106,9 +106,14 @@ export {
 } from './client/server-frame-codec.ts'
 export { GRANTS_MAX } from './client/grants-codec.ts'
 
+// Payloads that are too large for one frame.
+export { FRAGMENT_BYTES } from './fragment/fragment-codec.ts'
+export { FragmentReceiver } from './fragment/fragment-receiver.ts'
+export { FragmentSender } from './fragment/fragment-sender.ts'
+
 // Frames between nodes, and the channels that carry them.
 export type * from './peer-frame.ts'
-export { peerFrameTypes } from './frame-types.ts'
+export { clientFrameTypes, peerFrameTypes, serverFrameTypes } from './frame-types.ts'
 export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
 export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'

@@ -22,6 +22,9 @@ export interface RawClient {
    * Runs a program at its shard's leader, exactly once. Resolves with null, having done nothing, if the cluster's level or a node's release
    * is too old for programs. A writing program with `raisesLevel` or in a pinned database raises the level instead, or rejects with `MIXED_VERSIONS`. The caller
    * must not modify the program's bytes until the promise settles.
+   *
+   * A large program has a timeout of 60 s, and rejects with `MIXED_VERSIONS` instead of resolving with null. The status is never
+   * `replyInRows` or `replyDropped`.
    */
   runProgram(program: Program): Promise<ProgramResult | null>
   /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. */

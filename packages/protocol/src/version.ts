@@ -123,7 +123,8 @@ export const NODE_FEATURES: number =
   FEATURE_WATCHES |
   FEATURE_LOCKS |
   FEATURE_PINNED_IN_PAGES |
-  FEATURE_PROGRAMS
+  FEATURE_PROGRAMS |
+  FEATURE_LARGE_PROGRAMS
 
 /**
  * Returns the newest version that both sides support, given the other side's range. Returns null if there is none, and the caller then

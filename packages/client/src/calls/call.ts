@@ -152,6 +152,11 @@ export abstract class Call implements DraftOwner {
     return false
   }
 
+  /** Called when the attempt in `request` has timed out. Returns true if the call waits for another `attemptMs` instead of retrying. */
+  keepsWaitingFor(_request: Request, _now: number): boolean {
+    return false
+  }
+
   /** Describes the call's keys for an error message, with a leading space. Returns an empty string if the call has no key. */
   target(): string {
     if (this.length === 0) return ''
@@ -194,6 +199,8 @@ export interface Destination {
    * refuses.
    */
   readonly supportsMoves: boolean
+  /** When the node's last frame arrived, in monotonic ms. */
+  readonly lastContactAt: number
   /** Returns the proof of ownership (grant) that the node sent along with a newly opened session, or null. */
   takeGrant(session: SessionId): SessionGrant | null
   /** Ends a request that is no longer needed, and returns its calls. */

@@ -1,9 +1,25 @@
 // The call that runs a program at its shard's leader. It travels alone, because the answers of one request must fit into one frame.
-import { type GroupId, limits, type Outcome, type Program, quotedKey, slotOf } from '@quorate/protocol'
+import {
+  FRAGMENT_BYTES,
+  type GroupId,
+  limits,
+  type Outcome,
+  type Program,
+  quotedKey,
+  slotOf,
+} from '@quorate/protocol'
+import { LARGE_PROGRAM_SILENCE_MS } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
-import { Call } from './call.ts'
+import { Call, type Request } from './call.ts'
 import type { AppliedAnswer, CallResult, Failure } from './outcome.ts'
 import { retryActionFor } from './retry-policy.ts'
+
+const noBytes = new Uint8Array(0)
+const uncheckedRetry: Failure = {
+  code: 'VALUE_TOO_LARGE',
+  message:
+    "the command is too large for the memory of its shard's new leader, but the previous leader may have executed it",
+}
 
 export class ProgramCall extends Call {
   readonly program: Program
@@ -13,7 +29,7 @@ export class ProgramCall extends Call {
   readonly #ended: (result: CallResult) => void
 
   constructor(program: Program, now: number, timeoutMs: number, ended: (result: CallResult) => void) {
-    super('program', now, timeoutMs)
+    super('program', now, program.isLarge === true ? limits.operationTimeoutMsMax : timeoutMs)
     this.program = program
     this.#slot = slotOf(program.key)
     this.#replyKeptUntil = now + limits.sessionIdleMs
@@ -21,8 +37,30 @@ export class ProgramCall extends Call {
     this.isUnbatched = true
   }
 
+  get needsFragments(): boolean {
+    return this.program.isLarge === true && this.program.body.length > FRAGMENT_BYTES
+  }
+
+  /** The body as it appears in the `requests` frame. */
+  get framedBody(): Uint8Array {
+    return this.needsFragments ? noBytes : this.program.body
+  }
+
   get bytes(): number {
-    return this.program.key.length + this.program.body.length
+    return this.program.key.length + this.framedBody.length
+  }
+
+  override get attemptMs(): number {
+    return this.program.isLarge === true ? LARGE_PROGRAM_SILENCE_MS : super.attemptMs
+  }
+
+  /** A second attempt at a running node would only send the body again, and queue behind the first attempt. */
+  override keepsWaitingFor({ state, destination }: Request, now: number): boolean {
+    return (
+      this.program.isLarge === true &&
+      state === 'sent' &&
+      now - destination.lastContactAt < LARGE_PROGRAM_SILENCE_MS
+    )
   }
 
   override get kind(): 'read' | 'write' {
@@ -47,6 +85,9 @@ export class ProgramCall extends Call {
   }
 
   applied(answer: AppliedAnswer, group: GroupId): void {
+    // A leader that lacks the memory for the body answers at position zero, without looking for an earlier attempt.
+    if (this.needsFragments && this.kind === 'write' && this.openAttempts > 1 && answer.position.t === 0)
+      return this.failed(uncheckedRetry, 'unknown')
     this.#ended({ answer, group })
   }
 

@@ -319,6 +319,10 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   wake(call: Call): void {
     if (call.done) return
+    const { now } = this
+    const { request } = call
+    if (request !== null && now < call.deadlineAt && call.keepsWaitingFor(request, now))
+      return this.deadlines.awaitAttempt(call, request, Math.min(now + call.attemptMs, call.deadlineAt))
     if (this.now >= call.deadlineAt && !call.extendDeadline(this.now)) {
       if (call.phase === 'session') call.lastFailure = this.#sessions.failureFor(call) ?? call.lastFailure
       return this.#timeOut(call, this.now)

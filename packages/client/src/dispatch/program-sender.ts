@@ -1,46 +1,97 @@
 // The internal operation `runProgram`, with which the Redis port runs commands and scripts at a shard's leader.
 import assert from 'node:assert/strict'
 import {
+  decodeStoredReplyRequest,
+  encodeStoredReplyRequest,
   type GroupId,
+  largeProgramLimits,
   limits,
+  overloadError,
   pinnedDatabaseOf,
   type Program,
   programLimits,
   type ProgramResult,
+  QuorateError,
 } from '@quorate/protocol'
-import type { Timer, Timers } from '@quorate/runtime'
+import { type Clock, messageOf, type Timer, type Timers } from '@quorate/runtime'
 import { borrowKeyBytes } from '../api/key.ts'
-import { errorOf } from '../calls/failures.ts'
+import { errorOf, isUnavailable } from '../calls/failures.ts'
+import type { ClientRuntime } from '../runtime.ts'
 import type { UserOperations } from './user-operations.ts'
 
 /** A large reply is acknowledged after this long even if the client is idle, because the shard has little space for such replies. */
 const ACKNOWLEDGE_MS = 1_000
 /** How long the client remembers that its token may not write. It avoids trying again, because the node logs each refusal. */
 const READ_ONLY_MS = 10_000
+/** How often a large program runs if its reply is lost each time. It has changed nothing, so the caller can then try again. */
+const RUNS_MAX = 4
+/** The pause before a stored reply is requested again, in ms. */
+const STORED_REPLY_PAUSE_MS = 250
 
 const noBytes = new Uint8Array(0)
 
 export class ProgramSender {
   readonly #operations: UserOperations
   readonly #timers: Timers
+  readonly #clock: Clock
   readonly #acknowledgements = new Map<GroupId, Timer>()
   /** Set while the token is known to lack the right to write. */
   #readOnly: Timer | null = null
   #isClosed = false
 
-  constructor(operations: UserOperations, timers: Timers) {
+  constructor(operations: UserOperations, { timers, clock }: ClientRuntime) {
     this.#operations = operations
     this.#timers = timers
+    this.#clock = clock
   }
 
-  async run(given: Program): Promise<ProgramResult | null> {
-    const { key, body, awaitsReply } = given
+  run(program: Program): Promise<ProgramResult | null> {
+    return program.isLarge === true ? this.#runLarge(program) : this.#send(program)
+  }
+
+  async #runLarge(program: Program): Promise<ProgramResult | null> {
+    for (let runs = 0; runs < RUNS_MAX; runs += 1) {
+      const result = await this.#send(program)
+      if (result?.status === 'replyInRows') return this.#takeStoredReply(program, result.reply)
+      if (result?.status !== 'replyDropped') return result
+    }
+    throw overloadError('slow_client', `the reply of a large command was lost ${RUNS_MAX} times`)
+  }
+
+  /** Reads the reply that the shard keeps in rows, and releases the rows. `body` is the program that reads them. */
+  async #takeStoredReply({ key, awaitsReply }: Program, body: Uint8Array): Promise<ProgramResult> {
+    const keptUntil = this.#clock.monotonicMs() + limits.sessionIdleMs
+    for (;;) {
+      try {
+        const stored = decodeStoredReplyRequest(body)
+        const result = await this.#send({ key, body, isReadOnly: true, isLarge: true })
+        if (stored === null || result?.status !== 'replied') throw new Error('the shard no longer has it')
+        const release = encodeStoredReplyRequest({ action: 'release', id: stored.id })
+        // If the release fails, the rows expire.
+        void this.#operations.program({
+          key: Uint8Array.from(key),
+          body: release,
+          isReadOnly: false,
+          isLarge: true,
+        })
+        return result
+      } catch (error) {
+        const mayRetry = isUnavailable(error) && !this.#isClosed && this.#clock.monotonicMs() < keptUntil
+        if (!mayRetry || awaitsReply?.() !== true) throw unreadReplyError(error)
+      }
+      await new Promise<void>((resolve) => void this.#timers.after(STORED_REPLY_PAUSE_MS, resolve))
+    }
+  }
+
+  async #send(given: Program): Promise<ProgramResult | null> {
+    const { key, body, awaitsReply, isLarge = false } = given
     // This throws KEY_INVALID for a key that could not be encoded.
     borrowKeyBytes(key)
-    if (body.length > programLimits.bodyBytes) return { type: 'program', status: 'tooLarge', reply: noBytes }
+    if (body.length > (isLarge ? largeProgramLimits : programLimits).bodyBytes)
+      return { type: 'program', status: 'tooLarge', reply: noBytes }
     const isReadOnly = given.isReadOnly || this.#readOnly !== null
     const raisesLevel = !isReadOnly && (given.raisesLevel === true || pinnedDatabaseOf(key) !== undefined)
-    const ended = await this.#operations.program({ key, body, isReadOnly, raisesLevel, awaitsReply })
+    const ended = await this.#operations.program({ key, body, isReadOnly, raisesLevel, isLarge, awaitsReply })
     if ('answer' in ended) {
       const { result } = ended.answer
       assert(result.type === 'program', 'the link accepted another result for a program')
@@ -51,11 +102,11 @@ export class ProgramSender {
     const { failure, outcome } = ended
     if (outcome === 'not-done' && failure.code === 'NOT_ALLOWED' && !isReadOnly) {
       // A token that may not write cannot open a session, but its scripts may still read.
-      const result = await this.run({ key, body, isReadOnly: true })
+      const result = await this.#send({ key, body, isReadOnly: true, isLarge })
       if (!this.#isClosed) this.#readOnly ??= this.#timers.after(READ_ONLY_MS, () => (this.#readOnly = null))
       return result
     }
-    if (outcome === 'not-done' && failure.code === 'MIXED_VERSIONS' && !raisesLevel) return null
+    if (outcome === 'not-done' && failure.code === 'MIXED_VERSIONS' && !raisesLevel && !isLarge) return null
     throw errorOf(failure, outcome)
   }
 
@@ -75,4 +126,10 @@ export class ProgramSender {
     })
     this.#acknowledgements.set(group, timer)
   }
+}
+
+function unreadReplyError(cause: unknown): QuorateError {
+  const code = cause instanceof QuorateError ? cause.code : 'TIMEOUT'
+  const message = `the command was executed, but its reply could not be read: ${messageOf(cause)}`
+  return new QuorateError(code, 'unknown', message, { hint: 'do not repeat the command', cause })
 }

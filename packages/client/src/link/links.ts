@@ -12,7 +12,8 @@ import { MapRefresh } from '../route/map-refresh.ts'
 import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { type AttemptEvents, type LinkEvents, NodeLink } from './node-link.ts'
+import type { AttemptEvents } from './attempt-events.ts'
+import { type LinkEvents, NodeLink } from './node-link.ts'
 
 /** The part of `CallDispatcher` that links report to. */
 export interface LinksOwner extends AttemptEvents {

@@ -1,8 +1,6 @@
 // A client's connection to one node. It performs the handshake, sends one frame per event loop turn, and matches replies to requests.
 import {
-  type Answer,
   type ClientReply,
-  type CodeWithReason,
   type ErrorCode,
   type GroupId,
   type ServerFrame,
@@ -20,12 +18,14 @@ import {
   decodeServerFrame,
   encodeClientFrame,
   encodeSection,
+  serverFrameTypes,
 } from '@quorate/protocol'
 import { type Connection, messageOf, type Timer } from '@quorate/runtime'
 import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
-import type { Age, Failure } from '../calls/outcome.ts'
+import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
+import { ProgramCall } from '../calls/program-call.ts'
 import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
@@ -35,6 +35,8 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
+import type { AttemptEvents } from './attempt-events.ts'
+import { FragmentLink } from './fragment-link.ts'
 import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
@@ -43,31 +45,6 @@ import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
-
-/**
- * The callbacks through which a link reports the results of attempts. Each enqueued call is reported once, unless it has already ended or
- * been rerouted.
- */
-export interface AttemptEvents {
-  /** The leader replied. Called before the `answered` callbacks for that reply. */
-  leaderReplied(request: Request, time: LogTime): void
-  /** A replica, not necessarily the leader, replied to stale reads. Called before the `answered` callbacks for that reply. */
-  staleReadReplied(address: string, roundTripMs: number): void
-  /** One call was answered. `age` is given for stale reads only. */
-  answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void
-  /** One call was refused: this attempt has no effect. `time` is the log time that came with the refusal, or null. */
-  refused(
-    call: Call,
-    request: Request,
-    why: CodeWithReason,
-    leader: string | null,
-    time: LogTime | null,
-  ): void
-  /** The attempt may still take effect: either the node reported an unknown outcome, or the connection closed after the frame was sent. */
-  indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void
-  /** The connection ended before the call was sent, so this attempt has no effect. */
-  unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
-}
 
 /** The callbacks through which a link reports its own state and cluster updates. */
 export interface LinkEvents {
@@ -94,6 +71,7 @@ export interface NodeLinkDeps {
   readonly near: NearCache | null
 }
 
+const FRAGMENT = serverFrameTypes.fragment
 const UNANSWERED = 'the node did not answer in time'
 
 export class NodeLink implements Destination {
@@ -115,6 +93,8 @@ export class NodeLink implements Destination {
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #near: NearLink | null
+  /** Null until a large program needs fragments. */
+  #fragments: FragmentLink | null = null
   /** The ids of the near cache leases that the link held when it closed. The next link to the node releases them. */
   formerHolders: readonly number[] = []
   /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
@@ -254,6 +234,7 @@ export class NodeLink implements Destination {
     this.#links.closed(this, { code, ...overload, message: `${this.address}: ${reason}` })
     this.locks.closed(code)
     this.watches.closed(code)
+    this.#fragments?.close()
     this.#connection.close()
   }
 
@@ -282,12 +263,17 @@ export class NodeLink implements Destination {
     this.#readAt = this.lastContactAt
     this.#waitingSince = null
     try {
-      this.#handleFrame(decodeServerFrame(bytes))
+      const frame = bytes[0] === FRAGMENT ? this.#fragmentLink().receive(bytes) : decodeServerFrame(bytes)
+      if (frame !== null) this.#handleFrame(frame)
     } catch (error) {
       // A frame that does not decode, or a map of another cluster, ends the connection. The calls sent on it may still take effect.
       const code = error instanceof QuorateError ? error.code : 'BAD_FRAME'
       this.close(code, messageOf(error))
     }
+  }
+
+  #fragmentLink(): FragmentLink {
+    return (this.#fragments ??= new FragmentLink(this.#connection, this.#runtime.timers))
   }
 
   #handleFrame(frame: ServerFrame): void {
@@ -390,6 +376,7 @@ export class NodeLink implements Destination {
   #flush(now: number): void {
     const mapEpoch = this.#topology.epoch
     const requests = this.#batcher.take().filter(this.#keepIfSupported)
+    let packed = requests
     for (const request of requests) {
       this.#lastRequestId += 1
       if (!this.#supports(FEATURE_RELAXED_READS)) request.how = null
@@ -399,8 +386,13 @@ export class NodeLink implements Destination {
       request.markSent(this.#lastRequestId, now, mapEpoch)
       this.#pending.set(request.id, request)
       this.#waitingSince ??= now
+      const call = request.calls[0]
+      if (!(call instanceof ProgramCall) || !call.needsFragments) continue
+      const head = frameOf([request], mapEpoch, this.#topology, this.#features)
+      this.#fragmentLink().send(request, head, call.program.body)
+      packed = packed.filter((other) => other !== request)
     }
-    for (const frame of packFrames(requests)) {
+    for (const frame of packFrames(packed)) {
       const nearReads = this.#near?.takeUnreportedReads(this.#features)
       this.#connection.send(frameOf(frame, mapEpoch, this.#topology, this.#features, nearReads))
     }
@@ -480,6 +472,7 @@ export class NodeLink implements Destination {
     if (this.#state !== 'closing') this.formerHolders = this.#near?.close() ?? []
     this.#state = 'closed'
     this.#welcomeTimer.cancel()
+    this.#fragments?.close()
     this.#closeReason ||= reason
     this.#links.closed(this, { code: this.#closeCode, message: `${this.address}: ${this.#closeReason}` })
     // End all requests before reporting any, because a notified call may start its next attempt synchronously.

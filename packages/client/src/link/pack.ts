@@ -66,7 +66,7 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   const [first] = calls
   if (first instanceof ProgramCall) {
     const { sequence } = first
-    const { key, body, raisesLevel = false } = first.program
+    const { key, raisesLevel = false, isLarge = false } = first.program
     const attempt = session && {
       session: session.id,
       sequence,
@@ -74,7 +74,7 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       notAfter: notAfter(first),
       settles: isMarked,
     }
-    frame.program(requestId, { group, attempt, key, body, raisesLevel })
+    frame.program(requestId, { group, attempt, key, body: first.framedBody, raisesLevel, isLarge })
   } else if (session !== null) {
     const { id, ackedUpTo } = session
     const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked }

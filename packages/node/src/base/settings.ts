@@ -1,6 +1,6 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
-import { LEVEL, levels, limits } from '@quorate/protocol'
+import { FRAGMENT_BYTES, LEVEL, levels, limits } from '@quorate/protocol'
 
 const MIB = 1_048_576
 const TIMER_MS_MAX = 2_147_483_647
@@ -19,6 +19,11 @@ export interface NodeSettings {
   readonly checkpointMsMax: number
   /** Bytes of rows that a snapshot's sender reads for one chunk. */
   readonly snapshotChunkBytes: number
+  /**
+   * The payload bytes in one `fragment` frame. The reply of a large program travels in fragments if it is longer. A log entry does so if it
+   * exceeds a frame, or if this setting is reduced and the entry is longer.
+   */
+  readonly fragmentBytes: number
   /** Entries between two comparisons of state hashes. */
   readonly stateHashEvery: number
   /** The duration of one scrubber pass over the whole state store, in ms. */
@@ -51,6 +56,7 @@ export const defaultSettings: NodeSettings = {
   checkpointMsMin: 1_000,
   checkpointMsMax: 10_000,
   snapshotChunkBytes: 256 * 1024,
+  fragmentBytes: FRAGMENT_BYTES,
   stateHashEvery: 1_024,
   /** A day. */
   scrubMs: 86_400_000,
@@ -89,6 +95,8 @@ export const fixed = {
    * voter.
    */
   progressTransferMs: 1_800,
+  /** The slowest assumed transfer rate between peers (4 MiB/s). Timeouts are extended by the time that a large frame or entry takes. */
+  slowestPeerBytesPerMs: 4_194,
   /** The number of entries that one eviction removes. Applying it takes about 1 ms. */
   evictEntries: 256,
 } as const
@@ -103,6 +111,12 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
   if (fixed.progressTransferMs !== 3 * limits.electionTimeoutMsMax)
     throw new RangeError('progressTransferMs must equal three election timeouts')
   if (settings.segmentBytes < 64 * 1024) throw new RangeError('segmentBytes must be at least 64 KiB')
+  if (
+    !Number.isInteger(settings.fragmentBytes) ||
+    settings.fragmentBytes < 1 ||
+    settings.fragmentBytes > FRAGMENT_BYTES
+  )
+    throw new RangeError(`fragmentBytes must be an integer between 1 and ${FRAGMENT_BYTES}`)
   if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery must be at least 1')
   // A delay above `TIMER_MS_MAX` overflows the timer, which would then fire immediately.
   if (settings.scrubMs < 1 || settings.scrubMs > TIMER_MS_MAX)

@@ -1,4 +1,4 @@
-// The body of a `program` request: `group u32 | raisesLevel u8 | attempt | key | length u32 | body`.
+// The body of a `program` request: `group u32 | flags u8 | attempt | key | length u32 | body`.
 import assert from 'node:assert/strict'
 import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
@@ -6,16 +6,19 @@ import { programLimits, type ProgramSection } from '../program.ts'
 import { attemptBytes, readAttempt, writeAttempt } from '../section/effects-section.ts'
 import { readKey, writeKey } from '../section/key-codec.ts'
 
+const RAISES_LEVEL = 1
+const LARGE = 2
+
 export const programSectionBytes = ({ attempt, key, body }: ProgramSection): number =>
   11 + attemptBytes(attempt) + key.length + body.length
 
 export function writeProgramSection(
   writer: ByteWriter,
-  { group, raisesLevel, attempt, key, body }: ProgramSection,
+  { group, raisesLevel, isLarge, attempt, key, body }: ProgramSection,
 ): void {
   if (body.length > programLimits.bodyBytes) assert.fail(`program too large: ${body.length} bytes`)
   writer.u32(group, 'group')
-  writer.flag(raisesLevel)
+  writer.u8((raisesLevel ? RAISES_LEVEL : 0) | (isLarge === true ? LARGE : 0), 'flags')
   writeAttempt(writer, attempt)
   writeKey(writer, key)
   writer.u32(body.length, 'program length')
@@ -25,10 +28,17 @@ export function writeProgramSection(
 /** The key and the body are copies, because a program always outlives its frame. */
 export function readProgramSection(reader: ByteReader): ProgramSection {
   const group = reader.u32()
-  const raisesLevel = reader.flag()
+  const flags = reader.flags(RAISES_LEVEL | LARGE)
   const attempt = readAttempt(reader)
   const key = readKey(reader).slice()
   const length = reader.u32()
   if (length > programLimits.bodyBytes) reader.fail('program too large')
-  return { group, raisesLevel, attempt, key, body: reader.pooledCopy(length) }
+  const section = {
+    group,
+    raisesLevel: (flags & RAISES_LEVEL) !== 0,
+    attempt,
+    key,
+    body: reader.pooledCopy(length),
+  }
+  return (flags & LARGE) === 0 ? section : { ...section, isLarge: true }
 }

@@ -15,8 +15,6 @@ import { fixed } from '../../base/settings.ts'
 
 /** A connection is probed after being idle for this long. Any other frame also serves as a probe. */
 export const IDLE_PROBE_MS = 2_000
-/** Slowest assumed transfer rate (4 MiB/s). The silence timeout is extended by the time that a large frame takes at this rate. */
-const SLOWEST_PEER_BYTES_PER_MS = 4_194
 
 /** Interval between connection checks, and between probes while an acknowledgement is outstanding. */
 export const PROBE_MS: number = fixed.probeTicks * limits.heartbeatMs
@@ -100,6 +98,12 @@ export class OutboundChannel {
     this.#connection.send(bytes)
   }
 
+  /** Sends a frame that is already encoded. */
+  sendBytes(frame: Uint8Array): void {
+    this.#sent += frame.length
+    this.#connection.send(frame)
+  }
+
   /** Called when the peer has answered the heartbeat with this sequence number. */
   answered(sequence: number): void {
     while ((this.#idleHeartbeats[0]?.sequence ?? Infinity) <= sequence)
@@ -122,7 +126,7 @@ export class OutboundChannel {
       limits.electionTimeoutMsMax +
       graceMs +
       (this.#idleHeartbeats.length > 0 ? limits.idleHeartbeatMs : 0) +
-      Math.min(waiting, limits.frameBytes) / SLOWEST_PEER_BYTES_PER_MS
+      Math.min(waiting, limits.frameBytes) / fixed.slowestPeerBytesPerMs
     if (this.#silentTicks * PROBE_MS >= timeoutMs) return false
     const hasTraffic = this.#sent > this.#sentAtTick
     const awaitsHeartbeat = this.#idleHeartbeats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS

@@ -1,6 +1,6 @@
 // Accepts client connections, and closes connections that stay idle for too long.
 import { describeOverload, encodeServerFrame } from '@quorate/protocol'
-import type { Connection, Timer, Timers } from '@quorate/runtime'
+import type { Connection, Timer } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
 import { ClientConnection, type ClientConnectionDeps } from './client-connection.ts'
 import { RequestCounts } from '../../observability/request-counts.ts'
@@ -28,7 +28,6 @@ export interface ClientAcceptorDeps extends Omit<
   ClientConnectionDeps,
   'waiterBudget' | 'budget' | 'counts' | 'frames'
 > {
-  readonly timers: Timers
   readonly tokenUses: TokenUses
 }
 

@@ -5,6 +5,7 @@ import {
   type Answer,
   type ClientFrame,
   type ClientReply,
+  clientFrameTypes,
   clientRequestBytes,
   type ClientRequest,
   type CopyFrame,
@@ -17,7 +18,6 @@ import {
   NODE_FEATURES,
   isIncompatibleHello,
   type OverloadReason,
-  transientCopy,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   type Right,
@@ -25,9 +25,8 @@ import {
   type SlotEncoding,
 } from '@quorate/protocol'
 import { type Connection, messageOf } from '@quorate/runtime'
-import { admitWrite } from './admit-write.ts'
 import { CopyRequests } from './copy-requests.ts'
-import { commandAnswersFor } from './fit-answers.ts'
+import { LargeTransfers, type LargeTransfersDeps } from './large-transfers.ts'
 import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
 import type { MapFrames } from './map-frames.ts'
 import { ClientMapState } from './map-pushes.ts'
@@ -37,7 +36,6 @@ import { type Caller, mayRead, mayReadPrefix, haveSameReadAccess } from '../acce
 import type { TokenUses } from '../access/token-uses.ts'
 import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
 import type { ServedShard, Service } from '../service.ts'
-import type { Requester } from '../../base/requests.ts'
 import type { FairQueuing } from '../fairness/fair-queuing.ts'
 import type { Turn } from '../../base/turn.ts'
 import { localOnlyMessage, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
@@ -45,11 +43,12 @@ import { Outbox, type Outgoing } from './outbox.ts'
 import { beginProgram, type ProgramConnection } from './program-requests.ts'
 import type { Responder } from './responder.ts'
 import { SessionOwnership } from './session-ownership.ts'
-import { beginRead, cloneRead, isCount, type ClientRead, timeOf } from './read-request.ts'
+import { beginRead, cloneRead, isCount, type ClientRead } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
+import { beginWrite } from './write-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../observability/request-counts.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
@@ -61,9 +60,10 @@ import { Refusals } from './refusals.ts'
  */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
-type WriteRequest = Extract<ClientRequest, { type: 'write' }>
+const FRAGMENT = clientFrameTypes.fragment
 
-export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
+export interface ClientConnectionDeps
+  extends LargeTransfersDeps, LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
   readonly service: Service
   readonly watches: WatchRequestsDeps['watches']
   readonly turn: Turn
@@ -98,6 +98,8 @@ export class ClientConnection {
   #copies: CopyRequests | null = null
   /** Created when the client sends its first program. Only the Redis port sends programs. */
   #programs: ProgramConnection | null = null
+  /** Null until the client sends a large program. */
+  #large: LargeTransfers | null = null
   /** Null until the client sends a lock request. */
   #locks: LockRequests | null = null
   /** Null until the client uses a near cache. */
@@ -150,6 +152,7 @@ export class ClientConnection {
   receive(bytes: Uint8Array): void {
     if (this.#outbox.isClosed) return
     this.#lastReceivedAt = this.#deps.service.now()
+    if (bytes[0] === FRAGMENT && this.#caller !== null) return this.#fragment(bytes)
     let frame: ClientFrame
     try {
       frame = decodeClientFrame(bytes)
@@ -180,7 +183,7 @@ export class ClientConnection {
         : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
     if (frame.nearReads !== undefined) this.#deps.nearClients.counts.reads += frame.nearReads
     this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#lastReceivedAt)
-    for (const request of frame.requests) this.#request(request)
+    for (const request of frame.requests) this.#request(request, clientRequestBytes(request))
   }
 
   /**
@@ -214,6 +217,7 @@ export class ClientConnection {
   ended(): void {
     this.#outbox.close()
     this.#throttle.close()
+    this.#large?.close()
     this.#locks?.closed()
     this.#copies?.close()
     this.#watches.close()
@@ -336,8 +340,33 @@ export class ClientConnection {
     })
   }
 
-  #request(request: ClientRequest): void {
-    const bytes = clientRequestBytes(request)
+  #fragment(bytes: Uint8Array): void {
+    const fault = this.#largeTransfers().receive(bytes)
+    if (fault !== null) this.#refuse('BAD_FRAME', fault)
+  }
+
+  #largeTransfers(): LargeTransfers {
+    return (this.#large ??= new LargeTransfers(
+      {
+        client: this,
+        wire: this.#connection,
+        outbox: this.#outbox,
+        budget: this.#budget,
+        arrived: (request, bytes) => this.#request(request, bytes),
+        reply: (request, reply) => this.#reply(request, reply),
+        refuse: (request, code) => {
+          if (code === 'WRONG_SHARD') this.#hints?.refused(request.section.group, request)
+          this.#reply(
+            request,
+            this.#refusal(request, code, this.#deps.service.leaderHint(request.section.group)),
+          )
+        },
+      },
+      this.#deps,
+    ))
+  }
+
+  #request(request: ClientRequest, bytes: number): void {
     if (this.#budget.take(bytes)) this.#throttle.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
     else this.#overloaded(request, this.#budget.reasonFor(bytes))
   }
@@ -346,24 +375,23 @@ export class ClientConnection {
   #shed({ request, bytes }: Arrival): void {
     this.#budget.release(bytes)
     // A disconnected client's requests are also dropped this way, but must not be reported as overload.
-    if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
+    if (this.#outbox.isClosed) this.#large?.release(request)
+    else this.#overloaded(request, 'fair_share')
   }
 
   #overloaded(request: ClientRequest, reason: OverloadReason): void {
-    const { requestId } = request
-    this.#reply(kindOf(request), {
-      type: 'refused',
-      requestId,
-      ...this.#refusals.report(reason),
-      leader: null,
-    })
+    this.#reply(request, this.#refusal(request, reason, null))
+  }
+
+  #refusal({ requestId }: ClientRequest, code: Rejection, leader: string | null): ClientReply {
+    return { type: 'refused', requestId, ...this.#refusals.report(code), leader }
   }
 
   /** Dispatches a request to its shard, using the token's current rights, which may have changed while the request was queued. */
   #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
     const caller = this.#caller
     assert(caller !== null, 'a request started on a refused connection')
-    const { requestId, type } = request
+    const { type } = request
     const group = groupOf(request)
     const kind = kindOf(request)
     const reply = (given: ClientReply, wasBlocked = false): void => {
@@ -374,16 +402,11 @@ export class ClientConnection {
           type === 'program' ? kind : type,
           this.#deps.service.now() - arrivedAt,
         )
-      this.#reply(kind, given)
+      this.#reply(request, given, kind)
       if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
     const refused = (code: Rejection): void =>
-      reply({
-        type: 'refused',
-        requestId,
-        ...this.#refusals.report(code),
-        leader: this.#deps.service.leaderHint(group),
-      })
+      reply(this.#refusal(request, code, this.#deps.service.leaderHint(group)))
     const shard = this.#deps.service.shard(group)
     if (shard === null) {
       if (this.#deps.service.isMapped(group)) return refused('NOT_LEADER')
@@ -395,7 +418,15 @@ export class ClientConnection {
       refused('NOT_ALLOWED')
     }
     const end: Responder = { reply, refused, denied }
-    if (request.type === 'write') this.#write(request, caller, shard, end)
+    if (request.type === 'write')
+      beginWrite(request, caller, shard, end, {
+        service: this.#deps.service,
+        hot: this.#deps.hot,
+        sessions: this.#sessions,
+        hints: this.#hints,
+        features: this.#features,
+        nearClient: this.#near?.client ?? null,
+      })
     else if (request.type === 'program') beginProgram(request, caller, shard, end, this.#programConnection())
     else this.#read(request, caller, shard, end)
   }
@@ -411,58 +442,16 @@ export class ClientConnection {
     })
   }
 
-  #write(
-    request: WriteRequest,
-    caller: Caller,
-    shard: ServedShard,
-    { reply, refused, denied }: Responder,
-  ): void {
-    const { requestId, group } = request
-    const section = transientCopy(request.section)
-    const own: WriteRequest = { type: 'write', requestId, group, section }
-    const { leaderTime } = shard
-    const { service } = this.#deps
-    const admission = admitWrite(section, { group, caller, leaderTime, service })
-    if (admission.type === 'refused') return refused(admission.code)
-    if (admission.type === 'denied') return denied()
-    if (admission.type === 'late')
-      return reply({
-        type: 'refused',
-        requestId,
-        code: 'LATE',
-        leader: null,
-        leaderTime: admission.leaderTime,
-      })
-    const { header } = admission
-    // Only the leader checks session ownership. Any other node redirects the client to the leader, which checks it then.
-    if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
-      return refused('SESSION_EXPIRED')
-    if (leaderTime !== null) this.#deps.hot.counts?.changed(section)
-    const requester: Requester = {
-      answers: (whole) => {
-        this.#hints?.answered(group, own, whole)
-        this.#noteOpened(whole, caller)
-        const answers = commandAnswersFor(this.#features, whole)
-        reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers })
-      },
-      refused: (code) => {
-        if (code === 'MOVED') this.#hints?.refused(group, own)
-        refused(code)
-      },
-      open: (code) => reply({ type: 'open', requestId, code, leader: this.#deps.service.leaderHint(group) }),
-    }
-    shard.write(section, header, requester, this.#near?.client ?? null)
-  }
-
-  #noteOpened([answer]: readonly Answer[], caller: Caller): void {
-    if (answer?.type === 'applied' && answer.result.type === 'sessionOpened')
-      this.#sessions.opened(answer.result.session, caller)
-  }
-
-  #reply(kind: RequestKind, reply: ClientReply): void {
-    this.#deps.counts.replied(kind, reply)
+  #reply(request: ClientRequest, reply: ClientReply, kind: RequestKind = kindOf(request)): void {
+    const framed =
+      request.type === 'program' && request.section.isLarge === true
+        ? this.#largeTransfers().answered(request, reply)
+        : reply
+    if (framed === 'slow_client') return this.#overloaded(request, framed)
+    this.#deps.counts.replied(kind, framed ?? reply)
     this.#done += 1
-    this.#queue(reply)
+    if (framed !== null) this.#queue(framed)
+    else this.#deps.turn.at('clients', this.#flush)
   }
 
   readonly #queue = (reply: Outgoing): void => {

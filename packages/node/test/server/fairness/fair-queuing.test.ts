@@ -23,6 +23,7 @@ import { Turn } from '../../../src/base/turn.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { emptyMap as map } from '../../support/empty-map.ts'
+import { largeTransferMemory } from '../../support/large-transfer-memory.ts'
 import { bareNearClients } from '../../support/near-clients.ts'
 import { noWatches, unwatched } from '../../support/no-watches.ts'
 import { OverloadCounts } from '../../../src/base/overloads.ts'
@@ -71,6 +72,7 @@ function openNode() {
     turn,
     timers: time.timers,
     nearClients: bareNearClients(),
+    largeTransfers: largeTransferMemory(),
     watches: noWatches,
     admin: null,
     hot: { counts: null },

@@ -14,6 +14,7 @@ import type { ServedShard } from '../../../src/server/service.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'
 import { emptyMap as map } from '../../support/empty-map.ts'
+import { largeTransferMemory } from '../../support/large-transfer-memory.ts'
 import { bareNearClients } from '../../support/near-clients.ts'
 import { noWatches, unwatched } from '../../support/no-watches.ts'
 import { OverloadCounts } from '../../../src/base/overloads.ts'
@@ -24,6 +25,7 @@ const SILENCE_MS = 500
 function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = new OverloadCounts()) {
   return new ClientAcceptor({
     nearClients: bareNearClients(),
+    largeTransfers: largeTransferMemory(),
     watches: noWatches,
     fairQueuing: bareFairQueuing(),
     timers: time.timers,

@@ -24,6 +24,7 @@ import type { NearCaller } from '../../../src/shard/near/invalidation-barrier.ts
 import { Turn } from '../../../src/base/turn.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'
 import { emptyMap as map } from '../../support/empty-map.ts'
+import { largeTransferMemory } from '../../support/large-transfer-memory.ts'
 import { bareNearClients } from '../../support/near-clients.ts'
 import { noWatches, unwatched } from '../../support/no-watches.ts'
 import { OverloadCounts } from '../../../src/base/overloads.ts'
@@ -91,15 +92,13 @@ function connected(value?: Uint8Array): {
   const sent: Uint8Array[] = []
   const open: (() => void)[] = []
   const endOfTurn: (() => void)[] = []
-  const turn = new Turn(
-    {
-      after: () => ({ cancel: () => {} }),
-      endOfTurn: (callback) => void endOfTurn.push(callback),
-    },
-    (error) => {
-      throw error
-    },
-  )
+  const timers = {
+    after: () => ({ cancel: () => {} }),
+    endOfTurn: (callback: () => void) => void endOfTurn.push(callback),
+  }
+  const turn = new Turn(timers, (error) => {
+    throw error
+  })
   const reported = (what: string): Answer[] => [
     {
       type: 'applied',
@@ -149,6 +148,8 @@ function connected(value?: Uint8Array): {
   }
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
+    largeTransfers: largeTransferMemory(),
+    timers,
     watches: noWatches,
     fairQueuing: bareFairQueuing(),
     turn,

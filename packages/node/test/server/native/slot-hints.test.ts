@@ -22,6 +22,7 @@ import { RequestCounts } from '../../../src/observability/request-counts.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'
 import { emptyMap as map } from '../../support/empty-map.ts'
+import { largeTransferMemory } from '../../support/large-transfer-memory.ts'
 import { bareNearClients } from '../../support/near-clients.ts'
 import { noWatches, unwatched } from '../../support/no-watches.ts'
 import { OverloadCounts } from '../../../src/base/overloads.ts'
@@ -68,6 +69,8 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
   }
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
+    largeTransfers: largeTransferMemory(),
+    timers,
     watches: noWatches,
     fairQueuing: bareFairQueuing(),
     turn: new Turn(timers, (error) => {

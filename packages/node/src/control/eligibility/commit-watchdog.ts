@@ -3,6 +3,7 @@
 import { limits } from '@quorate/protocol'
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'
+import type { NodeReplica } from '../../replication/group/host.ts'
 
 /** A leader that is stuck for this long steps down. This is one election timeout after its attempt to transfer leadership. */
 const STEP_DOWN_MS = 2_400
@@ -24,6 +25,8 @@ interface CommitStall {
   readonly commitIndex: number
   since: number
   transferred: boolean
+  /** The largest `largeAppendMs` during this stall. It is not summed, or resending an entry would hide a stuck leader for ever. */
+  largeAppendMs: number
   /** Each voter's match index halfway through `progressTransferMs`, or null until then. */
   matchIndexesAtHalfTime: ReadonlyMap<number, number> | null
 }
@@ -32,10 +35,12 @@ interface CommitStall {
 export class CommitWatchdog {
   readonly #stuck = new Map<number, CommitStall>()
 
-  /** `isReceivingSnapshot` returns whether a voter is storing a snapshot from this leader. `graceMs` extends each election timeout. */
+  /**
+   * `isReceivingSnapshot` returns whether a voter is storing a snapshot from this leader. `graceMs` extends each election timeout, and
+   * `largeAppendMs` the whole wait.
+   */
   check(
-    group: number,
-    raft: Raft,
+    { group, raft, largeAppendMs }: Pick<NodeReplica, 'group' | 'raft' | 'largeAppendMs'>,
     now: number,
     isReceivingSnapshot: (voter: number) => boolean,
     graceMs: number,
@@ -52,11 +57,13 @@ export class CommitWatchdog {
         commitIndex,
         since: now,
         transferred: false,
+        largeAppendMs,
         matchIndexesAtHalfTime: null,
       })
       return 'wait'
     }
-    const stuckMs = now - known.since - TRANSFER_AFTER_TIMEOUTS * graceMs
+    known.largeAppendMs = Math.max(known.largeAppendMs, largeAppendMs)
+    const stuckMs = now - known.since - known.largeAppendMs - TRANSFER_AFTER_TIMEOUTS * graceMs
     if (2 * stuckMs >= fixed.progressTransferMs) known.matchIndexesAtHalfTime ??= matchIndexesOf(raft)
     const verdict = classifyCommitStall(stuckMs, known.transferred)
     if (verdict === 'wait') return verdict

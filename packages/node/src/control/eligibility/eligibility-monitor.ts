@@ -126,9 +126,7 @@ export class EligibilityMonitor {
     if (this.#disk === 'stepDown') return this.#stepDown(replica, 'disk')
     const isReceivingSnapshot = (voter: number): boolean => sender?.isMakingProgress(voter) ?? false
     const { now, starvation } = this.#deps
-    switch (
-      this.#progress.check(replica.group, replica.raft, now(), isReceivingSnapshot, starvation.graceMs)
-    ) {
+    switch (this.#progress.check(replica, now(), isReceivingSnapshot, starvation.graceMs)) {
       case 'wait':
         return 'tick'
       case 'stepDown':

@@ -40,6 +40,8 @@ export interface NodeReplica extends QuiescibleReplica {
   readonly isLeader: boolean
   /** True if the replica's apply backlog is so large that it should not lead. */
   readonly isBehind: boolean
+  /** The time in ms that an entry in fragments takes at the slowest assumed rate, if one may still be in transit. Otherwise 0. */
+  readonly largeAppendMs: number
   step(input: ReplicaInput): void
   transferTo(voter: number): void
 }

@@ -2,6 +2,7 @@
 import { type EntryPayload, limits } from '@quorate/protocol'
 import type { EntryMeta, Envelope } from '@quorate/raft'
 import { DamageError, type LogEntry } from '@quorate/storage'
+import { fixed } from '../../base/settings.ts'
 import type { NodeReplica, ReplicaHost } from './host.ts'
 
 /** Maximum payload of one append: the frame size minus the frame's headers and the headers of 1,024 entries. */
@@ -13,12 +14,19 @@ interface SendingReplica extends Pick<NodeReplica, 'group' | 'incarnation' | 'co
 }
 
 export class RaftMessageSender {
-  readonly #host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>
+  readonly #host: Pick<ReplicaHost, 'journal' | 'map' | 'peers' | 'now'>
   readonly #replica: SendingReplica
+  /** How long the last entry that exceeded a frame may take to arrive, and when that time is over, in monotonic ms. */
+  #largeAppend: { readonly ms: number; readonly dueAt: number } | null = null
 
-  constructor(host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>, replica: SendingReplica) {
+  constructor(host: Pick<ReplicaHost, 'journal' | 'map' | 'peers' | 'now'>, replica: SendingReplica) {
     this.#host = host
     this.#replica = replica
+  }
+
+  get largeAppendMs(): number {
+    const append = this.#largeAppend
+    return append !== null && this.#host.now() < append.dueAt ? append.ms : 0
   }
 
   /**
@@ -41,6 +49,11 @@ export class RaftMessageSender {
         if (found.length < message.entries.length)
           message = { ...message, entries: message.entries.slice(0, found.length) }
         payloads = found
+        const firstBytes = found[0]?.payload.length ?? 0
+        if (firstBytes > PAYLOAD_BYTES) {
+          const ms = Math.max(this.largeAppendMs, firstBytes / fixed.slowestPeerBytesPerMs)
+          this.#largeAppend = { ms, dueAt: this.#host.now() + ms }
+        }
       }
       const groupMessage = { group, from: incarnation, to, message, payloads }
       this.#host.peers.send(this.#host.map.nodeOf(group, to), {
@@ -51,7 +64,7 @@ export class RaftMessageSender {
   }
 
   /**
-   * Returns as many of the entries as fit in one frame, or null if the log does not hold them. The Raft core cannot enforce the frame
+   * Returns as many of the entries as fit in one frame but at least one, or null if the log does not hold them. The Raft core cannot enforce the frame
    * limit, because it does not know the sizes of entries that were loaded from disk.
    */
   #payloads(metas: readonly EntryMeta[]): LogEntry[] | null {
@@ -75,7 +88,7 @@ export class RaftMessageSender {
   }
 }
 
-/** True if both lists consist of the same single entry. A single entry always fits in a frame. */
+/** True if both lists consist of the same single entry. A single entry can always be sent, if necessary in fragments. */
 function isSameSingleEntry(written: readonly LogEntry[], metas: readonly EntryMeta[]): boolean {
   const [entry, meta] = [written[0], metas[0]]
   return (

@@ -31,6 +31,10 @@ export class AppendQueue {
     return this.#bytes
   }
 
+  has(group: GroupId): boolean {
+    return this.#groups.has(group)
+  }
+
   put(message: GroupMessage): void {
     const { group } = message
     const waiting = this.#groups.get(group) ?? this.#enter(group, [])

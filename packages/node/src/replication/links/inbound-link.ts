@@ -1,5 +1,6 @@
 // The accepting side of a link. Holds one caller's three connections, and tracks the bytes received and processed on each.
 import {
+  BadFrameError,
   type Channel,
   channels,
   encodePeerFrame,
@@ -12,6 +13,7 @@ import {
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
+import { EntryReceiver } from './entry-receiver.ts'
 
 /** Minimum interval between unsolicited reports to the caller of how many bytes have arrived. */
 export const PROGRESS_MS = 200
@@ -20,6 +22,9 @@ const PROGRESS_DONE_BYTES = 4_194_304
 
 /** Appends are marked as done in steps of this size, which is a small part of the credit. */
 const DONE_STEP_BYTES = 65_536
+
+/** Stands for a fragment that completes no entry. */
+const noMessages: PeerFrame = { type: 'messages', messages: [] }
 
 /** The sender of a frame, identified by its data directory and boot number. */
 export interface InboundPeer {
@@ -55,6 +60,7 @@ export class InboundLink {
   readonly number: number
   readonly #deps: InboundLinkDeps
   readonly #inbound = new Map<Channel, InboundChannel>()
+  readonly #entries = new EntryReceiver()
   #syncing = false
   #ended = false
 
@@ -95,13 +101,29 @@ export class InboundLink {
       return this.refuse('BAD_FRAME', 'received more appends than the flow control credit allows')
     this.#arrived(channel, inbound, length)
     if (frame.type === 'readRound') return this.#answerReadRound(inbound, frame)
-    this.#deps.received(frame)
+    if (frame !== noMessages) this.#deps.received(frame)
     if (inbound.received - inbound.done >= DONE_STEP_BYTES) this.#awaitSync(inbound)
     // Report progress without waiting for a probe, which may be queued behind the caller's earlier frames. Two frames need no report:
     // - an idle heartbeat, which gets its own answer
     // - a `load` frame, which is followed by a heartbeat
     const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.idle)
     if (!hasAnswer && this.#deps.now() - inbound.reportedAt >= PROGRESS_MS) this.#sendProgress(inbound)
+  }
+
+  /** Counts a fragment like an append. The last fragment of an entry delivers the append. */
+  fragment(channel: Channel, bytes: Uint8Array): void {
+    if (this.#ended) return
+    if (channel !== 'append' || !this.isEstablished)
+      return this.refuse('BAD_FRAME', `unexpected fragment on the ${channel} connection`)
+    let frame
+    try {
+      frame = this.#entries.receive(bytes)
+    } catch (error) {
+      if (error instanceof BadFrameError) return this.refuse('BAD_FRAME', error.message)
+      throw error
+    }
+    if (frame === 'outOfSequence') this.closed()
+    else this.frame(channel, frame ?? noMessages, bytes.length)
   }
 
   /**

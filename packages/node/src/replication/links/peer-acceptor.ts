@@ -9,6 +9,7 @@ import {
   type MapNode,
   isIncompatibleHello,
   type PeerFrame,
+  peerFrameTypes,
   type PeerHello,
   type PeerRefusal,
   PROTOCOL_VERSION_MAX,
@@ -87,6 +88,8 @@ export class PeerAcceptor {
     return {
       frame: (bytes) => {
         if (link === null && !this.#awaitingHello.has(connection)) return
+        if (link !== null && bytes[0] === peerFrameTypes.fragment)
+          return this.#frame(link.of, link.hello, bytes, bytes.length)
         const { length } = bytes
         const frame = tryDecode(bytes)
         if (frame === null) this.#badFrame(connection, link?.of ?? null, bytes)
@@ -154,18 +157,20 @@ export class PeerAcceptor {
     for (const { link } of this.#known.all()) link?.end()
   }
 
-  #frame(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
+  /** A fragment is passed as bytes, because only its link can decode it. */
+  #frame(link: InboundLink, hello: PeerHello, frame: PeerFrame | Uint8Array, length: number): void {
     const known = this.#known.get(hello.dirId)
     if (known?.link !== link) return
-    if (link.isEstablished && frame.type === 'heartbeat')
+    if (link.isEstablished && 'type' in frame && frame.type === 'heartbeat')
       known.syncedLog = Math.max(known.syncedLog, frame.syncedLog)
     this.#deliver(link, hello, frame, length)
   }
 
   /** Delivers a frame. A protocol violation closes the link instead of crashing this node, and the peer has to reconnect. */
-  #deliver(link: InboundLink, hello: PeerHello, frame: PeerFrame, length: number): void {
+  #deliver(link: InboundLink, hello: PeerHello, frame: PeerFrame | Uint8Array, length: number): void {
     try {
-      link.frame(hello.channel, frame, length)
+      if ('type' in frame) link.frame(hello.channel, frame, length)
+      else link.fragment(hello.channel, frame)
     } catch (error) {
       if (!(error instanceof PeerFault)) throw error
       this.#deps.event({ code: 'peer_fault', peer: hello.dirId, reason: error.message })

@@ -3,6 +3,7 @@ import {
   type Channel,
   channelOf,
   channels,
+  FRAGMENT_BYTES,
   groupMessageBytesMax,
   type GroupMessage,
   limits,
@@ -17,6 +18,7 @@ import type { Network, Random, Timer, Timers } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
 import type { Turn } from '../../base/turn.ts'
 import { AppendQueue } from './append-queue.ts'
+import { LargeAppends } from './large-appends.ts'
 import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
 
 /** Exponential backoff between attempts to reach a peer, doubling from min to max. */
@@ -54,6 +56,8 @@ export interface PeerLinkDeps {
   readonly refused: (code: PeerRefusal, message: string) => void
   readonly readRoundAnswered?: (answer: ReadRoundAnswer) => void
   readonly lost: (reason: string) => void
+  /** Set to send smaller entries in fragments than those that exceed a frame. See `LargeAppendsDeps`. */
+  readonly fragments?: { readonly bytes: number; areAccepted(): boolean }
   /** Called when a dial failed. */
   readonly dialFailed?: (reason: string) => void
 }
@@ -61,6 +65,7 @@ export interface PeerLinkDeps {
 /** The three connections of one dial. `ready` is set once all three have completed the handshake. */
 interface ChannelSet {
   readonly connections: Readonly<Record<Channel, OutboundChannel>>
+  readonly largeAppends: LargeAppends
   ready: boolean
   probes: number
 }
@@ -163,14 +168,16 @@ export class PeerLink {
     if (this.#control.length > 0) sendFrames(control, this.#control.splice(0), CONTROL_BUFFER_BYTES)
     if (this.#messages.length > 0)
       sendFrames(control, inFrames(this.#messages.splice(0)), CONTROL_BUFFER_BYTES)
-    if (this.#appends.length > 0 || this.#waitingAppends.bytes > 0) this.#flushAppends(append)
+    if (this.#appends.length > 0 || this.#waitingAppends.bytes > 0)
+      this.#flushAppends(append, this.#channelSet.largeAppends)
     if (this.#bulk.length > 0) sendFrames(bulk, this.#bulk.splice(0), BULK_BUFFER_BYTES)
   }
 
   /** Sends as many appends as the receiver's credit allows. The rest waits for more credit. */
-  #flushAppends(append: OutboundChannel): void {
+  #flushAppends(append: OutboundChannel, largeAppends: LargeAppends): void {
     const waiting = this.#waitingAppends
-    const messages = this.#appends.splice(0)
+    const messages = this.#appends.splice(0).filter(largeAppends.passes)
+    if (messages.length === 0 && waiting.bytes === 0) return
     const credit = limits.appendCreditBytes - append.unacknowledgedBytes
     if (waiting.bytes === 0 && frameBytesOf(messages) <= Math.min(credit, limits.frameBytes))
       return append.send({ type: 'messages', messages })
@@ -191,7 +198,19 @@ export class PeerLink {
     const hello = this.#deps.hello()
     const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => channelSet)
     const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
-    const channelSet: ChannelSet = { connections, ready: false, probes: 0 }
+    const { timers, turn, fragments } = this.#deps
+    const largeAppends = new LargeAppends({
+      channel: connections.append,
+      timers,
+      fragmentBytes: fragments?.bytes ?? FRAGMENT_BYTES,
+      acceptsFragments: () => fragments?.areAccepted() === true,
+      isWaiting: (group) => this.#waitingAppends.has(group),
+      release: (held) => {
+        this.#appends.unshift(...held)
+        turn.at('peers', this.#flush)
+      },
+    })
+    const channelSet: ChannelSet = { connections, largeAppends, ready: false, probes: 0 }
     this.#channelSet = channelSet
   }
 
@@ -263,6 +282,7 @@ export class PeerLink {
     this.#channelSet = null
     this.#timer?.cancel()
     for (const connection of Object.values(channelSet?.connections ?? {})) connection.close()
+    channelSet?.largeAppends.close()
     this.#control.length = 0
     this.#messages.length = 0
     this.#appends.length = 0

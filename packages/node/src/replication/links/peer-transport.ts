@@ -41,6 +41,7 @@ export interface PeerTransportDeps
     AcceptorDeps,
     MissingPeersDeps,
     Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn' | 'starvation'> {
+  readonly settings: Pick<NodeContext['settings'], 'fragmentBytes'>
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<

@@ -2,6 +2,7 @@
 import {
   type MapNode,
   type HeartbeatAnswer,
+  levels,
   PEER_READ_ROUNDS,
   type PeerHello,
   type PeerRefusal,
@@ -16,6 +17,7 @@ import { PeerAddresses } from './peer-addresses.ts'
 import { uncertifiedName } from './certificate-names.ts'
 
 export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
+  readonly settings: Pick<NodeContext['settings'], 'fragmentBytes'>
   readonly handshake: Pick<PeerHandshake, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
@@ -56,6 +58,10 @@ export class Peer {
       timers,
       random,
       turn,
+      fragments: {
+        bytes: deps.settings.fragmentBytes,
+        areAccepted: () => (acceptor.levelOf(node.dirId, this.link.boot ?? 0) ?? 0) >= levels.largePrograms,
+      },
       hello: () => handshake.hello(node.dirId),
       address: () => this.addressBook.next(),
       verifyPeer: (welcome, certificateNames) =>

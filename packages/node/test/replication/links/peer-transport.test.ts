@@ -18,6 +18,7 @@ import { HeartbeatReceiver } from '../../../src/replication/heartbeat/heartbeat-
 import { HeartbeatSender } from '../../../src/replication/heartbeat/heartbeat-sender.ts'
 import { PeerTransport, type PeerTransportDeps } from '../../../src/replication/links/peer-transport.ts'
 import { ReadRounds } from '../../../src/replication/heartbeat/read-rounds.ts'
+import { defaultSettings } from '../../../src/base/settings.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { VirtualProcess } from '../../support/virtual-process.ts'
 import { A, B, helloOf } from '../../support/link-world.ts'
@@ -51,6 +52,7 @@ class Side {
     this.pairs = new PeerTransport({
       self: dirId,
       boot: 1,
+      settings: defaultSettings,
       peerNetwork: world.hub.networkFor(dirId),
       clock: this.process.clock,
       now: () => this.process.clock.monotonicMs(),

@@ -17,8 +17,8 @@ import {
 } from '@quorate/protocol'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
+import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
-import type { KeyListing } from './scripts/key-listing.ts'
 
 /** Immutable, including the bytes of the value. */
 export interface DraftEntry {

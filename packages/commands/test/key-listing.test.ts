@@ -1,4 +1,5 @@
 // KEYS and SCAN in scripts.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { isLiftedWhenLarge, storedKey } from '../src/index.ts'
@@ -80,17 +81,17 @@ const DELETE_ALL = `
 
 it('a script that scans and deletes asks the host for one listing, with the literal prefix of its pattern', () => {
   const host = hostWith([...range(25), 'other'])
-  const listKeys = vi.spyOn(host.large ?? expect.unreachable(), 'listKeys')
+  const listKeys = vi.spyOn(host.large ?? assert.fail('the host is not large'), 'listKeys')
   expect(host.send('eval', DELETE_ALL, '0')).toEqual([10, 10, 5])
   expect(listKeys.mock.calls).toEqual([[storedKey(16, bytes('job:'))]])
 })
 
 it('a script never sees a listing that the host has guessed and retracted', () => {
   const host = hostWith(range(3))
-  vi.spyOn(host.large ?? expect.unreachable(), 'listKeys').mockReturnValueOnce([])
+  vi.spyOn(host.large ?? assert.fail('the host is not large'), 'listKeys').mockReturnValueOnce([])
   host.waits = {
     beginCommand: vi.fn<() => void>(),
-    retractIfMissing: vi.fn(() => false).mockReturnValueOnce(true),
+    retractIfMissing: vi.fn<() => boolean>(() => false).mockReturnValueOnce(true),
   }
   expect(sorted(call(host, 'keys', '*'))).toEqual(range(3))
 })

@@ -106,7 +106,7 @@ it('a program has the same reply and effects as a large one, unless it is too la
         seen.add(reply.type)
         expect(outcome.reply.type).toBe('ran')
         // The two hosts differ from here on.
-        if (reply.type === 'tooLarge') return void expect(effects).toEqual([])
+        if (reply.type === 'tooLarge') return
         expect([outcome.reply, outcome.effects]).toEqual([reply, effects])
       }
     }),

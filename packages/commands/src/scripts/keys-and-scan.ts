@@ -1,21 +1,18 @@
 // KEYS and SCAN in scripts. They work in pinned databases, because each of those is one slot.
-import { Glob, isDataKind, keyKindOf, limits, type ScannedKey } from '@quorate/protocol'
+import { Glob, isDataKind, keyKindOf, limits } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
-import { hashedKey } from '../collections/dictionary.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { isPinnedDatabase, prefixOf } from '../databases.ts'
 import type { Draft } from '../draft.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { LargeProgramHost } from '../host.ts'
+import { type KeyKind, KeyListing, type ListedKey } from '../key-listing.ts'
 import { limitError, programLimitError } from '../limit-errors.ts'
 import type { Reply } from '../reply.ts'
 import { bufferOf } from '../values.ts'
 
 /** Redis takes 10. Here each script lists the keys anew, so a caller that runs one script for each SCAN needs larger steps. */
 const COUNT_DEFAULT = 1_000
-/** A cursor has 40 bits, so that it survives Lua's conversion of numbers to 14 digits. */
-const HASH_BYTES = 5
-const HASH_SEED = 1
 /** As for KEYS outside a script. */
 const PATTERN_BYTES_MAX = 16_384
 const PATTERN_BYTE_WORK = 0.5
@@ -28,50 +25,6 @@ const needsLargeProgram = limitError(
   'key_listing',
   'ERR KEYS and SCAN in a script need a finalized upgrade; nothing was done',
 )
-
-type KeyKind = ScannedKey['kind']
-
-interface ListedKey {
-  readonly key: Buffer
-  /** The key in Latin-1. */
-  readonly name: string
-  readonly hash: number
-  /** The kind before the program, or null if the program has created the key. */
-  readonly kind: KeyKind | null
-}
-
-/** The keys with one prefix that exist or have existed during a program. */
-export class KeyListing {
-  /** In the order of their hashes, which no other key affects. A cursor is a hash, so it stays valid whatever is deleted. */
-  readonly keys: ListedKey[] = []
-  readonly #names = new Set<string>()
-
-  /** Returns the number of keys that were new. */
-  add(keys: readonly { readonly key: Uint8Array; readonly kind: KeyKind | null }[]): number {
-    const { length } = this.keys
-    for (const { key: bytes, kind } of keys) {
-      const key = bufferOf(bytes)
-      const name = key.toString('latin1')
-      if (this.#names.has(name)) continue
-      this.#names.add(name)
-      this.keys.push({ key, name, kind, hash: hashedKey(HASH_SEED, key).readUIntBE(0, HASH_BYTES) })
-    }
-    if (this.keys.length > length)
-      this.keys.sort((left, right) => left.hash - right.hash || left.key.compare(right.key))
-    return this.keys.length - length
-  }
-
-  /** Returns the number of keys with a smaller hash. */
-  rankOf(hash: number): number {
-    let low = 0
-    for (let high = this.keys.length; low < high;) {
-      const middle = (low + high) >>> 1
-      if ((this.keys[middle]?.hash ?? Infinity) < hash) low = middle + 1
-      else high = middle
-    }
-    return low
-  }
-}
 
 interface Query {
   readonly cursor: number

@@ -452,7 +452,7 @@ export const metricDefinitions: readonly MetricDefinition[] = [
     read: ({ exceededLimits }) =>
       Object.entries(exceededLimits).map(([limit, value]) => ({ labels: { limit }, value })),
   },
-  of(
+  nodeMetric(
     'counter',
     'quorate_large_calls_total',
     'Runs of commands, scripts and values that were too large for the ordinary path',

@@ -10,6 +10,7 @@ import { churn } from './full/churn.ts'
 import { fullCache } from './full/full-cache.ts'
 import { keyCost } from './full/key-cost.ts'
 import { hitRate } from './hit-rate/hit-rate.ts'
+import { largeCalls } from './large/large-calls.ts'
 import { largeSlot } from './large-slot.ts'
 import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
@@ -30,6 +31,7 @@ export const namedRuns: readonly NamedRun[] = [
   keyCost,
   allKeys,
   churn,
+  largeCalls,
   largeSlot,
   limitBenchmark,
   lockBenchmark,

@@ -1,14 +1,12 @@
 // Runs a full cache with times to live for a long time, with a rolling restart in the middle, to show whether anything grows.
 import { randomInt } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
-import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun, count, type NamedRun, optional } from '@quorate/harness'
 import { diskBytes, MIB, settle, withClient } from './cache-servers.ts'
 import { entryBytes, fill, type Operation, skewedMix, writerOf } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
 import { PacedLoad } from './paced-load.ts'
-import { fillingOptions, QuorateNodes, SHARD_BYTES_MIN, type StartOptions } from './quorate-nodes.ts'
+import { containerOptions, fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
 import { ResultTable } from './result-table.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
 
@@ -88,13 +86,6 @@ async function measureBuild(build: NamedBuild, plan: Plan): Promise<string[]> {
       `${build.name}: ${maxBytes / MIB} MiB, values of ${valueBytes} bytes, ${plan.rate} operations a second`,
     )
   }
-}
-
-/** A real cgroup needs rights that a benchmark may lack, so the run only reports the limit to the nodes, and compares their peak with it. */
-function containerOptions(limitBytes: number, directory: string): StartOptions {
-  const preload = path.join(directory, 'container.cjs')
-  writeFileSync(preload, `process.constrainedMemory = () => ${limitBytes}\n`)
-  return { nodeArguments: ['--require', preload] }
 }
 
 /** Runs the load, and adds a row for each minute. Resolves with the most memory that a node took. */

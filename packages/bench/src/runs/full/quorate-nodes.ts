@@ -1,6 +1,7 @@
 // The nodes of one build, as the runs of a large cache start, restart and observe them.
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
@@ -33,6 +34,13 @@ export interface StartOptions {
 
 /** Returns options with which a node keeps all entries in memory, so that the writes of a fill need no look-ups on disk. */
 export const fillingOptions = (maxBytes: number): StartOptions => ({ flags: { memory: 2 * maxBytes } })
+
+/** A real cgroup needs rights that a benchmark may lack, so the run only reports the limit to the nodes, and compares their peak with it. */
+export function containerOptions(limitBytes: number, directory: string): StartOptions {
+  const preload = path.join(directory, 'container.cjs')
+  writeFileSync(preload, `process.constrainedMemory = () => ${limitBytes}\n`)
+  return { nodeArguments: ['--require', preload] }
+}
 
 export class QuorateNodes implements CacheServers {
   readonly #plan: NodesPlan
@@ -117,6 +125,20 @@ export class QuorateNodes implements CacheServers {
         ttl === undefined ? cache.set(key, value) : cache.set(key, value, { ttl }),
       close: () => cache.close(),
     }
+  }
+
+  /** Returns a key that another shard serves than `key`. */
+  async keyOfOtherShard(key: string): Promise<string> {
+    const { connect } = (await import(pathToFileURL(this.#plan.build.client).href)) as typeof Client
+    const shards: (number | null)[] = []
+    const cache = await connect(this.#cluster.endpoints, {
+      timeout: QUERY_TIMEOUT_MS,
+      observer: ({ group }) => shards.push(group),
+    })
+    const others = Array.from({ length: 64 }, (_, at) => `other-${at}`)
+    for (const one of [key, ...others]) await cache.get(one)
+    await cache.close()
+    return others.find((_, at) => shards[at + 1] !== shards[0]) ?? assert.fail('the cluster has one shard')
   }
 
   /** Returns the number of entries on the node that has the most. */

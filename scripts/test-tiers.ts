@@ -88,6 +88,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/shard/node-expiry.test.ts',
   'node/test/shard/node-relaxed-reads.test.ts',
   'node/test/shard/node-scans.test.ts',
+  'node/test/shard/programs/large-programs.test.ts',
   'protocol/test/client/requests-writer.test.ts',
   'protocol/test/hostile-bytes.test.ts',
   'redis/test/commands/command-limits.test.ts',

@@ -2,6 +2,8 @@
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelCheck } from './server/access/level-check.ts'
+import type { ClientAcceptorDeps } from './server/native/client-acceptor.ts'
+import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import type { Service } from './server/service.ts'
 import { slotsMovedWith } from './shard/slots-moved-with.ts'
 import { VersionBumps } from './shard/version-bumps.ts'
@@ -11,6 +13,18 @@ import type { NodeStatus } from './status.ts'
 interface Reports {
   readonly status: () => NodeStatus
   readonly tokenUses: () => NodeStatus['tokens']
+}
+
+/** Returns the components that all native connections share. */
+export function sharedByClients(
+  deps: NodeDeps,
+): Pick<ClientAcceptorDeps, 'nearClients' | 'watches' | 'fairQueuing' | 'overloads' | 'largeTransfers'> {
+  const { nearClients, watches, fairQueuing, overloads, memorySizes, settings } = deps
+  const largeTransfers = new LargeTransferMemory({
+    largeProgramBytes: memorySizes.largeProgramBytes,
+    fragmentBytes: settings.fragmentBytes,
+  })
+  return { nearClients, watches, fairQueuing, overloads, largeTransfers }
 }
 
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {

@@ -21,9 +21,8 @@ import { LabelPublisher } from './lifecycle/label-publisher.ts'
 import { AccessControl } from './server/access/access.ts'
 import { AuditLog } from './server/access/audit.ts'
 import { TokenUses } from './server/access/token-uses.ts'
-import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import { ClientAcceptor } from './server/native/client-acceptor.ts'
-import { clientService } from './client-service.ts'
+import { clientService, sharedByClients } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedTimers, guardWith } from './lifecycle/guarded-runtime.ts'
 import type { BootstrapRecord } from './control/members/controller.ts'
 import { noPlan } from '@quorate/cluster'
@@ -420,12 +419,8 @@ class Node implements QuorateNode {
         tokenUses: () => clients.tokenReport(deps.plan.record.plan.tokens),
       }),
       tokenUses: this.#tokenUses,
-      nearClients: deps.nearClients,
-      watches: deps.watches,
-      fairQueuing: deps.fairQueuing,
-      overloads: deps.overloads,
+      ...sharedByClients(deps),
       hot,
-      largeTransfers: new LargeTransferMemory({ ...deps.memorySizes, ...deps.settings }),
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
       access: this.#access,

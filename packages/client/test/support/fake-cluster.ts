@@ -112,6 +112,8 @@ export interface FakeCluster {
   /** The requests to all nodes, in order. */
   readonly received: { readonly node: string; readonly at: number; readonly request: ReceivedRequest }[]
   script: Script
+  /** Sees each frame first, and returns true if it has handled the frame. */
+  intercept: (bytes: Uint8Array, connection: Connection) => boolean
   /** The features that nodes report in their welcome. */
   features: number
   /** The features of a node that is of another version than the others. */
@@ -161,6 +163,7 @@ export async function createFakeCluster(options: FakeClusterOptions = {}): Promi
     addresses: nodes.map((node) => node.address),
     received: [],
     script: () => 'serve',
+    intercept: () => false,
     features: FEATURE_RELAXED_READS | FEATURE_SCANS | FEATURE_CLUSTER_PLAN,
     featuresOf: new Map(),
     pageEntries: 3,
@@ -229,7 +232,7 @@ async function listen(cluster: FakeCluster, node: FakeNode): Promise<void> {
   await cluster.hub.networkFor(node.name).listen(node.address, (connection) => {
     node.connections.add(connection)
     return {
-      frame: (bytes) => receive(cluster, node, connection, bytes),
+      frame: (bytes) => cluster.intercept(bytes, connection) || receive(cluster, node, connection, bytes),
       closed: () => void node.connections.delete(connection),
     }
   })

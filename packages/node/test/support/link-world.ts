@@ -17,7 +17,7 @@ import {
   type AcceptorDeps,
   PeerAcceptor,
 } from '../../src/replication/links/peer-acceptor.ts'
-import { PeerLink } from '../../src/replication/links/peer-link.ts'
+import { PeerLink, type PeerLinkDeps } from '../../src/replication/links/peer-link.ts'
 import { Turn } from '../../src/base/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
 import { plainBeat } from './plain-beat.ts'
@@ -172,10 +172,11 @@ export class LinkWorld {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
-  link(): PeerLink {
+  link(fragments?: PeerLinkDeps['fragments']): PeerLink {
     const network = this.hub.networkFor('a')
     const { timers } = this.near
     const link = new PeerLink({
+      ...(fragments === undefined ? {} : { fragments }),
       address: () => ADDRESS,
       network: {
         listen: (address, accept) => network.listen(address, accept),

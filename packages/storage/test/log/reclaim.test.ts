@@ -1,6 +1,6 @@
 // The log never deletes an entry that is still needed (A4), and no group can keep all of the log for ever.
 import { expect, test } from 'vitest'
-import { REWRITE_RUNS_MAX } from '../../src/log/limits.ts'
+import { KEPT_BUFFER_BYTES_MAX, REWRITE_RUNS_MAX } from '../../src/log/limits.ts'
 import { selectRunsToRelocate } from '../../src/log/reclaim.ts'
 import { ReplicaLog } from '../../src/log/replica-log.ts'
 import { createRun } from '../../src/log/entry-run.ts'
@@ -104,6 +104,30 @@ test('the few records of a group that cannot compact are copied forward, so the 
     expect(replicaOf(again, 1)?.state).toBe('live')
     expect(logOf(again, 1)).toEqual(expected)
   }
+})
+
+test('a record larger than a segment is read back, copied forward and recovered', async () => {
+  const rig = new Rig()
+  const storage = await rig.open()
+  const { payload } = entry(1, 1, 200_000)
+  const isIntact = ({ log }: Storage): boolean =>
+    Buffer.compare(log.entries(1, 1, 1, 1)?.[0]?.payload ?? Buffer.alloc(0), payload) === 0
+  await rig.put(storage, created(1), entries(1, 1, 1, 1, payload.length), created(2))
+  await churn(rig, storage, 1, 120)
+  expect(storage.log.stats.segments).toBeLessThan(12)
+  expect(isIntact(storage)).toBe(true)
+  rig.world.crash({ powerLoss: true })
+  expect(isIntact(await rig.open())).toBe(true)
+})
+
+test('the log keeps no copy of a very large entry that it has read, and reads it apart from smaller entries', async () => {
+  const rig = new Rig()
+  const storage = await rig.open()
+  await rig.put(storage, created(1), entries(1, 1, 1, 1), entries(1, 2, 2, 1, KEPT_BUFFER_BYTES_MAX))
+  await rig.idle()
+  const [first, second] = [1, 2].map(() => storage.log.entries(1, 2, 2, 1)?.[0]?.payload)
+  expect([first?.length, first === second]).toEqual([KEPT_BUFFER_BYTES_MAX, false])
+  expect(storage.log.entries(1, 1, 2, 1_000)?.length).toBe(1)
 })
 
 test("C6: copying a group's old entries forward does not undo a concurrent truncation or compaction", async () => {

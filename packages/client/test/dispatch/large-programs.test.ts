@@ -1,0 +1,174 @@
+// The client sends large programs in fragments, waits for a running node, and hides stored and dropped replies from its callers.
+import {
+  type ClientReply,
+  clientFrameTypes,
+  COLLECTION_ID_BYTES,
+  decodeClientFrame,
+  decodeStoredReplyRequest,
+  encodeServerFrame,
+  encodeStoredReplyRequest,
+  FEATURE_LARGE_PROGRAMS,
+  FEATURE_PROGRAMS,
+  FRAGMENT_BYTES,
+  FragmentReceiver,
+  FragmentSender,
+  type Program,
+  type ProgramSection,
+  type ProgramStatus,
+  type RawClient,
+  serverFrameTypes,
+} from '@quorate/protocol'
+import type { Connection } from '@quorate/runtime'
+import { expect, it } from 'vitest'
+import { connect } from '../../src/index.ts'
+import { createFakeCluster } from '../support/fake-cluster.ts'
+import { ending, open, refused } from '../support/scripted.ts'
+
+type Response =
+  | Omit<Extract<ClientReply, { type: 'answers' }>, 'requestId'>
+  | ReturnType<typeof refused | typeof open>
+
+const noBytes = new Uint8Array(0)
+const readBack = encodeStoredReplyRequest({ action: 'read', id: new Uint8Array(COLLECTION_ID_BYTES).fill(7) })
+
+function answer(status: ProgramStatus, reply: Uint8Array = noBytes, t = 5_000_000): Response {
+  const result = { type: 'program', status, reply } as const
+  return {
+    type: 'answers',
+    leaderTime: 5_000_000,
+    answers: [{ type: 'applied', position: { epoch: 1, version: 1, t }, result }],
+  }
+}
+
+/** Starts one node, which gives each program the next response as soon as it sees the request. Without a response, it stays silent. */
+async function start(responses: Response[], features = FEATURE_PROGRAMS | FEATURE_LARGE_PROGRAMS) {
+  const cluster = await createFakeCluster({ nodes: 1, shards: 1 })
+  const { time } = cluster
+  cluster.features |= features
+  const seen = { programs: [] as ProgramSection[], bodies: [] as Uint8Array[], requestId: 0 }
+  const respond = (bytes: Uint8Array, connection: Connection): boolean => {
+    const frame = decodeClientFrame(bytes.slice())
+    const request = frame.type === 'requests' ? frame.requests[0] : undefined
+    if (request?.type !== 'program') return false
+    seen.programs.push(request.section)
+    seen.requestId = request.requestId
+    const response = responses.shift()
+    if (response !== undefined) connection.send(repliesFrame({ ...response, requestId: request.requestId }))
+    return true
+  }
+  let current: Connection
+  const receiver = new FragmentReceiver(Infinity, (head) => respond(head, current))
+  cluster.intercept = (bytes, connection) => {
+    current = connection
+    if (bytes[0] !== clientFrameTypes.fragment) return respond(bytes, connection)
+    const outcome = receiver.receive(bytes)
+    if (typeof outcome !== 'string') seen.bodies.push(outcome.payload)
+    return true
+  }
+  const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
+  const run = (change: Partial<Program> = {}) =>
+    (cache as unknown as RawClient).runProgram({
+      key: Uint8Array.of(1),
+      body: Uint8Array.of(9),
+      isReadOnly: false,
+      isLarge: true,
+      ...change,
+    })
+  return { cluster, time, seen, run, connection: () => current }
+}
+
+const repliesFrame = (...replies: ClientReply[]): Uint8Array =>
+  encodeServerFrame({ type: 'replies', mapEpoch: 10, replies })
+
+it('a large body and a large reply travel in fragments, unchanged', async () => {
+  const { time, seen, run, connection } = await start([])
+  const body = Buffer.alloc(5 * FRAGMENT_BYTES + 1, 'a body')
+  const payload = Buffer.alloc(9 * FRAGMENT_BYTES, 'a reply')
+  const running = run({ body })
+  await time.run(100)
+  const head = repliesFrame({ ...answer('replied'), requestId: seen.requestId })
+  const frameType = serverFrameTypes.fragment
+  new FragmentSender({
+    frameType,
+    fragmentBytes: FRAGMENT_BYTES,
+    connection: connection(),
+    timers: time.timers,
+  }).add({ head, payload })
+  const result = await time.until(running)
+  expect([body.equals(seen.bodies[0] ?? noBytes), payload.equals(result?.reply ?? noBytes)]).toEqual([
+    true,
+    true,
+  ])
+})
+
+it('a large program is sent once while its node sends keepalives, and again after the node falls silent', async () => {
+  const { cluster, time, seen, run } = await start([])
+  const running = ending(run())
+  for (let second = 0; second < 40; second += 1) {
+    await time.run(1_000)
+    cluster.send(cluster.node(0), { type: 'replies', mapEpoch: 10, replies: [] })
+  }
+  expect(seen.programs).toHaveLength(1)
+  await time.run(7_000)
+  expect(seen.programs.map(({ attempt }) => attempt?.sequence)).toEqual([1, 1])
+  expect(await time.until(running)).toEqual({ code: 'TIMEOUT', outcome: 'unknown' })
+})
+
+it('a large program is not sent to an older node, and does not take the fallback', async () => {
+  const { time, seen, run } = await start([], FEATURE_PROGRAMS)
+  expect(await time.until(ending(run()))).toEqual({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
+  expect(seen.programs).toEqual([])
+})
+
+it('a program whose reply was dropped runs again under a new name', async () => {
+  const { time, seen, run } = await start([answer('replyDropped'), answer('replied')])
+  expect(await time.until(run())).toMatchObject({ status: 'replied' })
+  expect(seen.programs.map(({ attempt }) => attempt?.sequence)).toEqual([1, 2])
+})
+
+it('a stored reply is read by a read-only program, and then released by a writing program', async () => {
+  const reply = Uint8Array.of(4, 2)
+  const { time, seen, run } = await start([
+    answer('replyInRows', readBack),
+    answer('replied', reply),
+    answer('replied'),
+  ])
+  expect(await time.until(run())).toEqual({ type: 'program', status: 'replied', reply })
+  await time.run(100)
+  expect(
+    seen.programs
+      .slice(1)
+      .map(({ body, attempt, isLarge }) => [
+        decodeStoredReplyRequest(body)?.action,
+        attempt === null,
+        isLarge,
+      ]),
+  ).toEqual([
+    ['read', true, true],
+    ['release', false, true],
+  ])
+})
+
+it('a stored reply that cannot be read fails as executed, unless the caller awaits it until the node answers again', async () => {
+  const responses = [answer('replyInRows', readBack)]
+  const { time, run } = await start(responses)
+  const failure = await time.until(run().catch((error: unknown) => error))
+  expect(failure).toMatchObject({
+    outcome: 'unknown',
+    message: expect.stringContaining('the command was executed'),
+  })
+  const patient = await start(responses)
+  responses.push(answer('replyInRows', readBack))
+  const running = patient.run({ awaitsReply: () => true })
+  await patient.time.run(70_000)
+  responses.push(answer('replied'), answer('replied'))
+  expect(await patient.time.until(running)).toMatchObject({ status: 'replied' })
+})
+
+it('a leader with too little memory for the body cannot say that an earlier attempt did nothing', async () => {
+  const body = new Uint8Array(FRAGMENT_BYTES + 1)
+  const tooLarge = answer('tooLarge', noBytes, 0)
+  const { time, run } = await start([refused('OVERLOADED'), tooLarge, open(), tooLarge])
+  expect(await time.until(run({ body }))).toMatchObject({ status: 'tooLarge' })
+  expect(await time.until(ending(run({ body })))).toEqual({ code: 'VALUE_TOO_LARGE', outcome: 'unknown' })
+})

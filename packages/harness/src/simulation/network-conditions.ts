@@ -1,4 +1,5 @@
 // Simulates network conditions: the delay, loss, duplication and reordering of frames, and the link faults that are active.
+import { peerFrameTypes } from '@quorate/protocol'
 import type { Impairment, Link } from '../lab/network.ts'
 import { homeOf } from './client-home.ts'
 import type { SeededRandom } from './seeded-random.ts'
@@ -119,6 +120,9 @@ export class NetworkConditions {
     // Deliver a handshake without delay, so that no later frame overtakes it.
     if (this.#handshakes.has(frame)) return [0]
     if (!this.isLossy(from, to)) return [this.#delay(from, to)]
+    // Fragments rely on the order of a stream, and a gap ends the link. They keep their order and are rarely lost, or no entry would arrive.
+    if (frame[0] === peerFrameTypes.fragment)
+      return this.#random.chance(this.profile.loss / 100) ? [] : [this.profile.delayMsMean]
     if (this.#isLostToFault(from, to)) return []
     if (this.#random.chance(this.profile.loss)) {
       this.lostOrDuplicated += 1

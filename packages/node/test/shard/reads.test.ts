@@ -56,6 +56,7 @@ describe('read rounds', () => {
     const rounds = new ReadRounds(() => {})
     const seen = new Set<number>()
     for (let count = 0; count < 100; count += 1) {
+      rounds.wait(1)
       const next = rounds.next
       const round = rounds.begin()
       expect(round).toBe(next)

@@ -21,6 +21,9 @@ export const OVERFLOW_ROW = 0xfe
 export const isLargeRow = (value: Value): boolean =>
   value.type === 'bytes' && (value.bytes[0] === CONTINUED_ROW || value.bytes[0] === OVERFLOW_ROW)
 
+/** A codec with this property gets the head of a large value from `get` and `getEntry`. The Redis port reads the pages with its programs. */
+export const KEEPS_LARGE_HEAD: unique symbol = Symbol.for('quorate.keepsLargeHead')
+
 export interface LargeValueHead {
   /** The id in the keys of the pages and of the owner record. */
   readonly id: Uint8Array

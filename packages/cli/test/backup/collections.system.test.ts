@@ -12,7 +12,6 @@ import {
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
-  largeProgramLimits,
   LEVEL,
   levels,
   ownerKey,
@@ -439,9 +438,11 @@ test.each([
 ])(
   'a large $form is readable after a restore and a backup, and the restore raises the level',
   async ({ form, write, read }) => {
-    const hostOf = () =>
-      Object.assign(new MemoryHost(), { large: { limits: largeProgramLimits, listKeys: () => [] } })
-    const [before, after, text] = [hostOf(), hostOf(), ''.padEnd(3 * MIB - 100, 'abcdefg')]
+    const [before, after, text] = [
+      new MemoryHost().enlarge(),
+      new MemoryHost().enlarge(),
+      ''.padEnd(3 * MIB - 100, 'abcdefg'),
+    ]
     before.send(...write, text)
     save([...before.entries].map(([name, { value }]) => saved(bytes(name), value.bytes, false)))
     const target = await startNode(`large-${form}`, levels.programs)

@@ -1,5 +1,5 @@
 // Members near the size limit, and readers that are far behind. A queue must be able to move and read every job that it has accepted.
-import { largeProgramLimits, limits, programLimits, valueLength } from '@quorate/protocol'
+import { limits, programLimits, valueLength } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { MemoryHost } from '../memory-host.ts'
 
@@ -91,11 +91,10 @@ describe('XREAD', () => {
   })
 
   it('an entry that exceeds the reply of an ordinary program is left to a large one, and not held back', () => {
-    const host = Object.assign(new MemoryHost(), {
-      large: { limits: largeProgramLimits, listKeys: () => [] },
-    })
+    const host = new MemoryHost().enlarge()
     fill(host, '{a}', [4_000_000, 1])
     const read = ['XREAD', 'STREAMS', '{a}', '0']
+    expect(host.send(...read).entries[0][1].map(([id]) => String(id))).toEqual(['1-0'])
     expect(Object.assign(host, { large: null }).run([read]).reply.type).toBe('tooLarge')
   })
 

@@ -1,5 +1,11 @@
 // Turns the change of an entry into Redis's keyspace notifications.
-import { type ChannelMessage, isCollectionHead, keyspaceEvents, pinnedDatabaseOf } from '@quorate/protocol'
+import {
+  type ChannelMessage,
+  isCollectionHead,
+  isLargeValueHead,
+  keyspaceEvents,
+  pinnedDatabaseOf,
+} from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
 /** Maps each event to the configuration bit that enables it. */
@@ -31,7 +37,8 @@ function eventsOf(
   if (kind === 'redated') return [deadline === 0 ? 'persist' : 'expire']
   if (!wasThere) events.push('new')
   // The log does not say which command changed a collection, so it has only the generic events.
-  if (value === null || !isCollectionHead(value, 1)) events.push(kind === 'counted' ? 'incrby' : 'set')
+  if (value === null || !isCollectionHead(value, 1) || isLargeValueHead(value, 1))
+    events.push(kind === 'counted' ? 'incrby' : 'set')
   if (deadline !== 0 && deadline !== deadlineBefore) events.push('expire')
   return events
 }

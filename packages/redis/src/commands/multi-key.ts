@@ -13,32 +13,51 @@ import {
   valuesTooLarge,
   wrongArgumentCount,
 } from '@quorate/commands'
+import { slotOf } from '@quorate/protocol'
 import { splitBySlot } from '../cluster/slots.ts'
 import { type Command, type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
 import { errorReplyOf, failureOf, failureOfSome } from '../dispatch/failure-of.ts'
 import { inBatches } from '../keyspace/batches.ts'
-import { clientValueOf, typeOfDecoded } from '../keyspace/codec.ts'
+import { clientValueOf, isDecodedLargeHead, typeOfDecoded } from '../keyspace/codec.ts'
 import { deleteMany, readMany } from '../keyspace/many-keys.ts'
 import { exceedsRow } from '../keyspace/values.ts'
-import { runAsProgram } from '../programs/run-program.ts'
+import { prepareCommand, programOf } from '../programs/prepare.ts'
+import { runAsProgram, runCommands } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 
-async function mget(names: readonly Buffer[], context: Context): Promise<Reply> {
+const mget: CommandHandler = async (names, context, request) => {
   const strings = names.map((): Buffer | null => null)
+  const keys = names.map((name) => keyOf(context, name))
+  const slotsWithLarge = new Set<number>()
   let bytes = 0
-  await readMany(
-    context,
-    names.map((name) => keyOf(context, name)),
-    { withValues: true },
-    (index, value) => {
-      if (typeOfDecoded(value) !== 'string') return
-      const text = toRedisString(value)
-      bytes += text.length
-      if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
-      strings[index] = text
-    },
-  )
+  const keep = (index: number, text: Buffer | null): void => {
+    bytes += (text?.length ?? 0) - (strings[index]?.length ?? 0)
+    if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
+    strings[index] = text
+  }
+  await readMany(context, keys, { withValues: true }, (index, value) => {
+    if (isDecodedLargeHead(value)) slotsWithLarge.add(slotOf(keys[index] ?? EMPTY_BUFFER))
+    else if (typeOfDecoded(value) === 'string') keep(index, toRedisString(value))
+  })
+  if (slotsWithLarge.size === 0) return strings
+  // A program reads all keys of such a slot again, so that they still show one moment.
+  for (const piece of splitBySlot(request, context.client.database)) {
+    if (!slotsWithLarge.has(slotOf(piece.keys[0] ?? EMPTY_BUFFER))) continue
+    for (const [at, text] of (await mgetAsProgram(piece.request, context)).entries())
+      keep(piece.positions?.[at] ?? at, text)
+  }
   return strings
+}
+
+async function mgetAsProgram(request: Request, context: Context): Promise<readonly (Buffer | null)[]> {
+  const command = prepareCommand(request, context.client.database)
+  if (command instanceof ErrorReply) throw new CommandError(command)
+  const [reply] = await runCommands(
+    context,
+    programOf([{ ...command, needsDecoding: true }], context.earlierAnswered),
+  )
+  if (reply instanceof ErrorReply) throw new CommandError(reply)
+  return reply as readonly (Buffer | null)[]
 }
 
 /** Returns how many of the keys exist. A key that is listed twice is counted twice. */

@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/client'
 import { CommandError, OK, overflow } from '@quorate/commands'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
 import { type Context, type Direct, keyOf } from '../context.ts'
-import { exceedsRow, replyOfStored } from '../keyspace/values.ts'
+import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { redirection, validateRequest } from './execute-command.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
@@ -73,6 +73,10 @@ function read(first: Job, key: Buffer, context: Context, cache: RawClient, owner
   }
   cache.getRaw(key).then(
     (value) => {
+      if (value !== null && isLargeString(value)) {
+        runSlowly(jobs, context, owner)
+        return owner.proceed()
+      }
       let reply: PortReply
       try {
         reply = value === null ? null : replyOfStored(value)
@@ -129,14 +133,19 @@ function written(
       owner.finish(job, replyOf(result))
       continue
     }
-    for (const later of jobs.slice(at + 1)) {
-      later.isStarted = false
-      later.mayBeDirect = false
-    }
-    owner.run(job, context)
+    runSlowly(jobs.slice(at), context, owner)
     break
   }
   owner.proceed()
+}
+
+/** Runs the first job through its command's `run` handler. The others wait for their turn, and then do the same. */
+function runSlowly([first, ...others]: readonly Job[], context: Context, owner: DirectOwner): void {
+  for (const later of others) {
+    later.isStarted = false
+    later.mayBeDirect = false
+  }
+  if (first !== undefined) owner.run(first, context)
 }
 
 function replyOf(result: Result | undefined): PortReply {

@@ -1,6 +1,12 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { decodeCollectionHeader, KEEPS_TAG_HEADER, type Value } from '@quorate/protocol'
+import {
+  isLargeValueHead,
+  KEEPS_LARGE_HEAD,
+  KEEPS_TAG_HEADER,
+  redisTypeOf,
+  type Value,
+} from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
 
@@ -11,7 +17,8 @@ class OpaqueBytes extends Uint8Array {}
  * Encodes values as MessagePack, like native clients by default. Bytes that are not valid MessagePack are passed through. JSON text is not
  * mistaken for MessagePack, because it would parse as a small integer with trailing bytes.
  */
-export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true } = {
+export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true; readonly [KEEPS_LARGE_HEAD]: true } = {
+  [KEEPS_LARGE_HEAD]: true,
   [KEEPS_TAG_HEADER]: true,
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),
   decode: (bytes) => {
@@ -29,4 +36,8 @@ export const clientValueOf = (value: Value): unknown =>
 
 /** Returns the Redis type of a value that `redisCodec` has decoded. */
 export const typeOfDecoded = (value: unknown): string =>
-  (value instanceof OpaqueBytes ? decodeCollectionHeader(value)?.type : undefined) ?? 'string'
+  value instanceof OpaqueBytes ? redisTypeOf(value) : 'string'
+
+/** Returns true if `redisCodec` has decoded the head of a large string. */
+export const isDecodedLargeHead = (value: unknown): boolean =>
+  value instanceof OpaqueBytes && isLargeValueHead(value)

@@ -8,12 +8,16 @@ import {
   STRING_BYTES_MAX,
   wrongType,
 } from '@quorate/commands'
-import type { Value } from '@quorate/protocol'
+import { isLargeValueHead, type Value } from '@quorate/protocol'
 import type { Request } from '../context.ts'
 import { encodeBulk, EncodedReply, type PortReply } from '../protocol/reply.ts'
 
 /** `encodeBulk` can skip a header of up to this length. */
 const SKIPPED_BYTES_MAX = 4
+
+/** Returns true for the head of a string whose pages only a program can read. */
+export const isLargeString = (value: Value): boolean =>
+  value.type === 'bytes' && isLargeValueHead(value.bytes)
 
 /** Strings and binary values are copied directly, because even a view of them would take as long as the read itself. */
 export function replyOfStored(value: Value): PortReply {

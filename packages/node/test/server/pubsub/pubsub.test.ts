@@ -1,6 +1,7 @@
 // The bounds of pub/sub in one node. Several nodes are tested in packages/harness/test/end-to-end/pubsub.test.ts.
 import {
   decodePeerFrame,
+  encodeLargeValueHead,
   encodePeerFrame,
   type PeerFrame,
   type ChannelMessage,
@@ -222,6 +223,27 @@ test('a token whose prefix also matches notification channels cannot list the ch
   const all = ['_own', '__keyspace@0__:_own', '__keyspace@0__:secret', '__keyspace@1__:secret']
   expect(all.filter((name) => mayList(caller, Buffer.from(name)))).toEqual(all.slice(0, 2))
   expect(all.filter((name) => mayList(anonymousAdmin, Buffer.from(name)))).toEqual(all)
+})
+
+test('the write of a large string is reported as "set", although its head looks like that of a list', () => {
+  const head = encodeLargeValueHead({
+    id: Buffer.alloc(8),
+    length: 9,
+    pageBytes: 9,
+    pageLength: 9,
+    textAt: 0,
+  })
+  const change = {
+    kind: 'set',
+    key: Buffer.from('k'),
+    value: Uint8Array.of(0, ...head),
+    before: 'value',
+    after: 'value',
+    deadline: 0,
+    deadlineBefore: 0,
+  }
+  const messages = notificationsOf(change as EntryChange, 100, parseKeyspaceEvents('KA') ?? 0)
+  expect(messages.map(({ payload }) => String(payload))).toEqual(['set'])
 })
 
 test.each<[Partial<EntryChange>, string]>([

@@ -1,6 +1,5 @@
 // The slowest recent commands of a node, for SLOWLOG (docs/guide/from-redis.md, "Slow commands").
 import { tokenHash } from '@quorate/protocol'
-import type { ClientState, Request } from '../context.ts'
 
 /** Redis's default is 10 ms, but here every write waits for two disks. */
 export const SLOW_MS = 100
@@ -21,6 +20,14 @@ export interface SlowEntry {
   readonly name: string
 }
 
+interface TimedCommand {
+  /** In lower case. */
+  readonly name: string
+  readonly argv: readonly Buffer[]
+  /** Undefined if the command is unknown. */
+  readonly definition: object | undefined
+}
+
 /** The part of the log that one token may see. */
 export interface SlowLogView {
   /** Returns the newest entry first. */
@@ -34,11 +41,11 @@ export class SlowLog {
   #nextId = 0
 
   add(
-    request: Request,
-    { address, name }: Pick<ClientState, 'address' | 'name'>,
+    command: TimedCommand,
+    { address, name }: Pick<SlowEntry, 'address' | 'name'>,
     { token, at, durationMs }: { token: string | null; at: number; durationMs: number },
   ): void {
-    const shown = { argv: shortened(request), address, name: name.slice(0, ARGUMENT_BYTES_MAX) }
+    const shown = { argv: shortened(command), address, name: name.slice(0, ARGUMENT_BYTES_MAX) }
     this.#entries.push({ id: this.#nextId, at, durationMs, ...shown, owner: ownerOf(token) })
     this.#nextId += 1
     if (this.#entries.length > SLOW_ENTRIES_MAX) this.#entries.shift()
@@ -63,7 +70,7 @@ export class SlowLog {
 const ownerOf = (token: string | null): string | null => (token === null ? null : tokenHash(token))
 
 /** Returns copies, because a view would keep a large argument in memory. */
-function shortened({ name, argv, definition }: Request): Buffer[] {
+function shortened({ name, argv, definition }: TimedCommand): Buffer[] {
   // An unknown command, such as MIGRATE or ACL SETUSER, may carry a password too.
   const hasSecrets = name === 'auth' || name === 'hello' || definition === undefined
   const kept = argv.slice(0, argv.length > ARGUMENTS_MAX ? ARGUMENTS_MAX - 1 : ARGUMENTS_MAX)

@@ -158,8 +158,8 @@ describe('large commands', () => {
       expect(reader.next()).toBe(null)
       expect(reader.unreadBytes).toBeLessThan(5)
       reader.push(bytes.subarray(-fromEnd))
-      const [, , argument, last] = reader.next() as Buffer[]
-      expect([argument?.equals(value), String(last), reader.unreadBytes]).toEqual([true, 'get', 0])
+      const [, , large, last] = reader.next() as Buffer[]
+      expect([large?.equals(value), String(last), reader.unreadBytes]).toEqual([true, 'get', 0])
     }
   })
 })

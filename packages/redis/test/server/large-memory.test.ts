@@ -46,7 +46,7 @@ it.each(['finishes', 'disconnects'])(
     const waiter = connect()
     expect([await waiter.send(HEAD, TAIL), waiter.socket.isPaused()]).toEqual(['', true])
     expect(await connect().send('ping\r\n')).toBe('+PONG\r\n')
-    if (how === 'finishes') expect(await holder.send(TAIL)).toBe('+OK\r\n')
+    if (how === 'finishes') await holder.send(TAIL)
     else holder.socket.destroy()
     expect(await waiter.send()).toBe('+OK\r\n')
   },

@@ -186,27 +186,28 @@ test('a copy of a tagged entry keeps its tags, KEYS hides tag state, and FLUSHAL
 test('a command that fails at a limit is counted under the name of the limit, which is logged once a minute', async () => {
   const logged: NodeEvent[] = []
   const { port, node } = await open({ log: (event) => void logged.push(event) }, {})
-  const manyKeys = `EVAL "for i = 1, 16385 do redis.call('sadd', i, 1) end" 0`
+  const longValue = `EVAL "return redis.call('set', 'a', string.rep('x', 16777217))" 0`
   const answers = await sendCommands(
     dial({ port, host: '127.0.0.1' }),
     'SELECT 16',
     'SADD set one',
-    manyKeys,
-    manyKeys,
+    longValue,
+    longValue,
     'MULTI',
-    'SRANDMEMBER set -600000',
+    'SRANDMEMBER set -4000000',
     'EXEC',
+    `EVAL "return redis.call('hset', 'job', 'data', string.rep('x', 9000000))" 0`,
     `EVAL "return redis.call('hset', 'job', 'data', string.rep('x', 1048576))" 0`,
     `EVAL "return redis.error_reply('ERR (limit: invented)')" 0`,
   )
-  const counts = { keys: 2, command_work: 1, member_bytes: 1 }
-  expect(answers).toContain('uses more than 16384 keys')
+  const counts = { value_bytes: 2, command_work: 1, member_bytes: 1 }
+  expect(answers).toContain('must not exceed 16777216 bytes')
   expect(node.status().exceededLimits).toMatchObject(
     Object.entries(counts).map(([limit, count]) => ({ limit, count, database: 16 })),
   )
   expect(node.measures()?.exceededLimits).toMatchObject({ ...counts, pages: 0 })
   expect(logged.filter(({ code }) => code === 'redis_limit_exceeded')).toMatchObject([
-    { limit: 'keys', command: 'eval', error: expect.stringContaining('16384') },
+    { limit: 'value_bytes', command: 'eval', error: expect.stringContaining('16777216') },
     { limit: 'command_work', command: 'exec' },
     { limit: 'member_bytes', command: 'eval' },
   ])

@@ -5,7 +5,7 @@ import type { FuzzRandom } from './fuzz-random.ts'
 /** A command name and its arguments, as binary (latin1) strings with one character per byte. */
 export type Command = readonly string[]
 
-/** Slightly above the Redis port's size limits for one argument and for one command. */
+/** Slightly above the sizes from which the Redis port treats an argument and a command as large. */
 export const ARGUMENT_BYTES_MAX: number = MIB + 1
 const COMMAND_BYTES_MAX = 4 * MIB + 64
 /** The approximate size of a short argument, including its RESP framing. */

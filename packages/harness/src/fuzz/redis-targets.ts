@@ -83,9 +83,7 @@ function copiesOf(random: FuzzRandom, command: Command, max: number): Command[] 
 function streamOf(random: FuzzRandom, commands: readonly Command[]): Stream {
   const all = [...setUp(random), ...(random.chance(0.4) ? [['multi'], ...commands, ['exec']] : commands)]
   const encoded = all.map(encodeCommand)
-  // Replies cannot be counted after an oversized command, because the port closes the connection.
-  const isCounted =
-    encoded.every(({ length }) => length <= 4 * MIB) && !all.some(([name = '']) => UNCOUNTED.test(name))
+  const isCounted = !all.some(([name = '']) => UNCOUNTED.test(name))
   return { bytes: bytesOf(encoded.join('')), ...(isCounted && { replies: all.length }) }
 }
 

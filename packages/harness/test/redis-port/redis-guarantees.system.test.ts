@@ -5,7 +5,7 @@ import { Redis } from 'ioredis'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { startTestServer, startWithClients } from '../support/redis-test-server.ts'
 
-const TOO_LARGE = 'x'.repeat(1_100_000)
+const TOO_LARGE = 'x'.repeat(16_777_217)
 const server = await startWithClients()
 const { redis, other, cache } = server
 beforeEach(async () => void (await redis.flushall()))
@@ -132,7 +132,7 @@ it('a Redis port that is closing still answers the commands that it has started'
 })
 
 it('a command or transaction that is refused for an oversized key or value changes nothing', async () => {
-  await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('must not exceed 1048571 bytes')
+  await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('must not exceed 16777216 bytes')
   expect(await redis.exists('one')).toBe(0)
   await expect(redis.multi().incr('count').set('other', TOO_LARGE).exec()).rejects.toThrow('EXECABORT')
   expect(await redis.exists('count')).toBe(0)
@@ -143,7 +143,7 @@ it('a command or transaction that is refused for an oversized key or value chang
 
 it('all earlier replies arrive before a protocol error, and after the client has half-closed its socket', async () => {
   expect(await answersTo('SET h 1\r\nGET h\r\n')).toBe('+OK\r\n$1\r\n1\r\n')
-  const long = `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$6000000\r\n${'x'.repeat(6_000_000)}\r\n`
+  const long = `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$600000000\r\n${'x'.repeat(6_000_000)}\r\n`
   expect(await answersTo(`INCR n\r\n${long}INCR n\r\n`)).toMatch(/^:1\r\n-ERR Protocol error: [^\r]*\r\n$/)
   expect(await answersTo('QUIT\r\nINCR n\r\n')).toBe('+OK\r\n')
   expect(await redis.get('n')).toBe('1')

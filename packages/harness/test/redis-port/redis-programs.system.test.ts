@@ -1,4 +1,5 @@
-// Programs through the Redis port of a real node: pinned databases, blocking, and what is too large for a leader.
+// Programs through the Redis port of a real node: pinned databases, blocking, and large calls.
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { afterAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { startWithClients } from '../support/redis-test-server.ts'
@@ -58,15 +59,28 @@ it('a blocking pop over several slots takes the first non-empty key, and otherwi
   expect(await popped).toEqual(['c', ['3', '4']])
 })
 
-it('a script whose reply is too long for the leader falls back for strings, and fails unapplied for a collection', async () => {
+it('a script whose reply is too long for an ordinary program runs once, on strings and on collections', async () => {
   const script = (write: string): string =>
     `redis.call('${write}', KEYS[1], 1) return string.rep(ARGV[1], 5000)`
   const kilobyte = 'x'.repeat(1_000)
   expect(await redis.eval(script('incrby'), 1, 'n', kilobyte)).toHaveLength(5_000_000)
-  await expect(redis.eval(script('rpush'), 1, 'q', kilobyte)).rejects.toThrow(
-    /nothing was done \(limit: reply_bytes\)$/,
+  expect(await redis.eval(script('rpush'), 1, 'q', kilobyte)).toHaveLength(5_000_000)
+  expect([await redis.get('n'), await redis.llen('q')]).toEqual(['1', 1])
+})
+
+it('large commands, transactions and replies pass through the port, and a command beyond the limit leaves its connection open', async () => {
+  const members = Array.from({ length: 40_000 }, (_, at) => String(at).padStart(120, '0'))
+  expect(await queues.sadd('set', members)).toBe(members.length)
+  const value = randomBytes(5_000_000)
+  const replies = await queues.multi().set('value', value).smembers('set').del('set').exec()
+  const [written, read, deleted] = replies?.map(([error, reply]) => error ?? reply) ?? []
+  expect([written, deleted]).toEqual(['OK', 1])
+  expect((read as string[]).toSorted().join() === members.join()).toBe(true)
+  await expect(queues.rpush('list', ...Array.from({ length: 6 }, () => value))).rejects.toThrow(
+    /nothing was done \(limit: argument_bytes\)$/,
   )
-  expect([await redis.get('n'), await redis.exists('q')]).toEqual(['1', 0])
+  expect((await queues.getBuffer('value'))?.equals(value)).toBe(true)
+  expect(await queues.keys('*')).toEqual(['value'])
 })
 
 it('a pipelined EVALSHA finds the script of an earlier EVAL that still waits for its key', async () => {

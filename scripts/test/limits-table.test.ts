@@ -30,13 +30,11 @@ const rows = [
   ['messages that wait', 'node/server/pubsub/broker', 'WAITING_BYTES_MAX'],
   ['messages that a subscriber', 'redis/pubsub/pushes', 'UNREAD_BYTES_MAX'],
   ['unread messages', 'redis/pubsub/pushes', 'PORT_BYTES_MAX'],
-  ['command |', 'redis/protocol/command-reader', 'ARGUMENTS_MAX'],
   ['command before', 'redis/protocol/command-reader', 'arguments bytes'],
   ['inline command', 'redis/protocol/command-reader', 'LINE_BYTES_MAX'],
   ['number of `INCRBYFLOAT`', 'commands/strings/decimal', 'DIGITS_MAX PLACES'],
   ['databases', 'commands/databases', 'DATABASES'],
-  ['reply of', 'commands/reply', 'REPLY_BYTES_MAX'],
-  ['values in the lists', 'commands/reply', 'REPLY_VALUES_MAX'],
+  ['reply of', 'commands/reply', 'REPLY_BYTES_MAX REPLY_VALUES_MAX'],
   ['values that the open', 'redis/programs/transaction-memory', 'HELD_BYTES_MAX'],
   ['`KEYS`, `DBSIZE`', 'redis/multi/plan', 'SPANNED_MAX'],
   ['keys that one connection', 'redis/commands/transactions', 'WATCHED_MAX'],
@@ -46,23 +44,23 @@ const rows = [
   ['operations of one `BITFIELD`', 'commands/strings/bit-fields', 'OPERATIONS_MAX'],
   ['names in', 'redis/commands/info', 'NAMES_MAX'],
   ['names in', 'redis/introspection/command', 'NAMES_MAX'],
-  ['work of one run', 'lua/work-budget', 'limit'],
+  ['work of one run', 'lua/limits', 'work'],
   ['work of a single', 'lua/limits', 'workWithoutYield'],
   ['memory of the scripts', 'lua/limits', 'memoryBytes'],
   ['arguments of one `redis.call`', 'lua/limits', 'commandBytes'],
-  ['values that a script', 'lua/limits', 'replyValues replyDepth'],
+  ['values that a script', 'lua/limits', 'replyDepth'],
   ['scripts that', 'redis/programs/script-cache', 'BYTES_MAX EVALUATED_MAX'],
   [
     '`member_bytes`',
     'commands/collections/limits',
     'MEMBER_BYTES_MAX MEMBER_SLACK_BYTES COMMON_PREFIX_BYTES_MAX',
   ],
-  ['`pages`', 'commands/collections/limits', 'PAGES_READ_MAX'],
+  ['`value_bytes`', 'protocol/limits', 'largeValueBytes'],
+  ['`argument_bytes`', 'redis/protocol/command-reader', 'ARGUMENTS_MAX'],
   ['`argument_bytes`', 'protocol/program', 'bodyBytes'],
-  ['`keys`', 'protocol/program', 'keys'],
-  ['`read_bytes`', 'protocol/program', 'readBytes'],
-  ['`written_bytes`', 'protocol/limits', 'sectionBytes'],
-  ['`reply_bytes`', 'protocol/program', 'replyBytes storedReplyBytes'],
+  ['`keys`', 'protocol/program', 'keys readBytes'],
+  ['`written_bytes`', 'protocol/program', 'entryBytes'],
+  ['`reply_bytes`', 'protocol/program', 'replyBytes'],
   ['cells in', 'cli/files/csv-layout', 'CELLS_MAX'],
   ['value in a file', 'cli/files/json-lines', 'DEPTH_MAX'],
   ['keys that a file', 'cli/files/last-lines', 'REPEATED_BYTES_MAX'],
@@ -78,7 +76,9 @@ test.each(rows)('the row "%s" of the limits table matches the constants in %s', 
   const stated = [...maximum.matchAll(/(\d[\d,]*)(?: ([KMG]iB))?/g)].map(
     ([, digits = '', unit = '']) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1),
   )
-  const code = read(`${source.replace('/', '/src/')}.ts`)
+  const file = read(`${source.replace('/', '/src/')}.ts`)
+  // The table states the limits of large programs, which follow those of ordinary ones under the same names.
+  const code = file.slice(Math.max(0, file.indexOf('const largeProgramLimits')))
   for (const name of names.split(' ')) {
     const [, literal = `no ${name}`] = new RegExp(`\\b${name}(?::| =) (\\d[\\d_]*)`).exec(code) ?? []
     expect(stated).toContain(Number(literal.replaceAll('_', '')))

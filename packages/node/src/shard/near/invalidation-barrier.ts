@@ -178,6 +178,19 @@ export class InvalidationBarrier {
     }
   }
 
+  /** Like `changeOfSlot`, but for a large program without effects. It may have seen any key of the slot, or its expiry, at one moment. */
+  readOfSlot(slot: number, requester: Requester): Requester {
+    const waiting = this.program(null, requester)
+    return {
+      answers: (answers) => {
+        this.#keys.blockSlot(slot, this.#keys.awaitedForSlot(slot, this.#deps.replica.state.clock))
+        waiting.answers(answers)
+      },
+      refused: (code) => waiting.refused(code),
+      open: (code) => waiting.open(code),
+    }
+  }
+
   #writeTo(
     commands: readonly (readonly Uint8Array[])[],
     requester: Requester,
@@ -221,7 +234,8 @@ export class InvalidationBarrier {
    */
   #awaitedFor(keys: readonly Uint8Array[]): Invalidation[] {
     const { clock } = this.#deps.replica.state
-    const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock))
+    const listedSlots = new Set<number>()
+    const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock, listedSlots))
     if (keys.length > 1 && awaited.some(({ length }) => length > 0)) {
       const slots = keys.map((key) => slotOf(key))
       for (const [at, invalidations] of awaited.entries()) {

@@ -95,17 +95,19 @@ export class TrackingTable {
   /**
    * Returns the invalidations that an answer about this key must wait for. An entry expires without any command once the log clock passes
    * its deadline, so this method also invalidates an expired entry before an answer can reveal the expiry.
+   *
+   * The invalidations that block the key's slot are left out if the slot is in `listedSlots`, to which it is then added. Otherwise a large
+   * program would list thousands of them for each of its keys.
    */
-  awaitedFor(key: Uint8Array, clock: number): Invalidation[] {
+  awaitedFor(key: Uint8Array, clock: number, listedSlots: Set<number>): Invalidation[] {
     const known = this.#keys.get(keyName(key))
     if (known !== undefined && hasExpired(known, clock)) this.#invalidate(known)
     const own = known === undefined ? [] : [...known.invalidations]
     if (this.#slotBlockers.size === 0) return own
-    return [
-      ...own,
-      ...(this.#slotBlockers.get(slotOf(key)) ?? []),
-      ...(this.#slotBlockers.get(ALL_SLOTS) ?? []),
-    ]
+    const slot = slotOf(key)
+    if (listedSlots.has(slot)) return own
+    listedSlots.add(slot)
+    return [...own, ...(this.#slotBlockers.get(slot) ?? []), ...(this.#slotBlockers.get(ALL_SLOTS) ?? [])]
   }
 
   /** Like `awaitedFor`, for all keys that a page of this scan could contain. */
@@ -113,6 +115,12 @@ export class TrackingTable {
     this.#invalidateExpired(clock)
     const start = keyName(prefix)
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
+  }
+
+  /** Like `awaitedFor`, for all keys of a slot. */
+  awaitedForSlot(slot: number, clock: number): Invalidation[] {
+    this.#invalidateExpired(clock)
+    return this.#awaitedIn((other) => other === slot, '')
   }
 
   /** Returns all open invalidations. */

@@ -1,8 +1,9 @@
 // The barrier of a leader lets an answer leave only when no near cache contradicts it (rule 28).
 import { limits, slotOf } from '@quorate/protocol'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { NearRequests, type NearRequestsDeps } from '../../../src/server/native/near-requests.ts'
 import type { ReadRequest, Requester } from '../../../src/base/requests.ts'
+import { HeldAnswers } from '../../../src/shard/near/held-answers.ts'
 import { bytesOf, BarrierWorld, Outcome, type TestNear } from '../../support/barrier-world.ts'
 
 const WAIT_MS = limits.nearWaitMs
@@ -367,5 +368,45 @@ describe('slots that leave', () => {
     expect(world.scan('').is).toBe('refused not_ready')
     near.confirm()
     expect(world.scan('').is).toBe('answered')
+  })
+})
+
+describe('large programs', () => {
+  const slot = slotOf(bytesOf('{t}'))
+
+  test('a large read that may reveal an expiry waits until near caches have dropped the key', () => {
+    const { world, near } = remembering()
+    world.entries.set('{t}a', { version: 1, expiresAt: 50 })
+    expect(isGranted(world.read('{t}a', near))).toBe(true)
+    world.state.clock = 50
+    const read = new Outcome()
+    world.barrier.readOfSlot(slot, read).answers([])
+    expect([near.invalidated, read.is]).toEqual([['{t}a'], 'waiting'])
+    near.confirm()
+    expect(read.is).toBe('answered')
+  })
+
+  test('a later write of its slot is not answered before a large read that waits for a near cache', () => {
+    const { world, near } = remembering('{t}a')
+    world.write(['{t}a'])
+    world.barrier.readOfSlot(slot, new Outcome()).answers([])
+    const write = world.write(['{t}b'])
+    expect(write.is).toBe('waiting')
+    near.confirm()
+    expect(write.is).toBe('answered')
+  })
+
+  test('the notifications of a large program do not list the invalidations of its slot once for each key', () => {
+    const keys = Array.from({ length: 100 }, (_, at) => `{t}${at}`)
+    const { world, near } = remembering(...keys)
+    world.barrier.changeOfSlot(slot, new Outcome()).answers([])
+    const hold = vi.spyOn(HeldAnswers.prototype, 'hold')
+    onTestFinished(() => hold.mockRestore())
+    const release = vi.fn<() => void>()
+    world.barrier.pass([keys.map(bytesOf)], { release, abandon: () => {} })
+    expect(hold.mock.calls[0]?.[0].length).toBeLessThanOrEqual(2 * keys.length)
+    expect(release).not.toHaveBeenCalled()
+    near.confirm()
+    expect(release).toHaveBeenCalledOnce()
   })
 })

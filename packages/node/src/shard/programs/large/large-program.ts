@@ -198,7 +198,7 @@ export class LargeProgram {
     const bytes = encodeSection(
       attempt === null ? { kind: 'tick', group } : { kind: 'effects', group, base: run.base, programs },
     )
-    const requester = this.#barrier.program(null, this.#requester)
+    const requester = this.#barrier.readOfSlot(this.#request.slot, this.#requester)
     const whole = (answer: Answer): Answer =>
       answer.type === 'applied' && result !== null ? { ...answer, result } : answer
     this.#propose(run, bytes, {

@@ -246,6 +246,8 @@ export class Evictor {
 
   /** Evicts entries if necessary. Called when log entries are applied, the role changes or a write is refused. */
   maybeEvict(): void {
+    // The later parts of a large log entry may free what its earlier parts have added.
+    if (this.#state.isPartlyApplied) return
     const limit = this.#limit
     const { keys, bytes } = limit === 0 ? noEntries : this.#stats
     this.#state.eviction.setUsage({ keys, bytes, limit, isLeader: this.#replica.isLeader })

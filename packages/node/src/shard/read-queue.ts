@@ -3,10 +3,17 @@
 import type { ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
 
+export interface QueuedRead extends ReadRequest {
+  /** Marks the read without keys that confirms the leadership for renewals of locks. */
+  readonly renewsLocks?: true
+}
+
+const renewsLocks = (read: QueuedRead): boolean => read.renewsLocks === true
+
 interface RoundReads {
   readonly tag: number
   readonly round: number
-  readonly reads: readonly ReadRequest[]
+  reads: readonly ReadRequest[]
   /** The read index, or null until the round is confirmed. */
   index: number | null
 }
@@ -62,6 +69,18 @@ export class ReadQueue {
     }
     this.#count -= ready.length
     return ready
+  }
+
+  /** Removes and returns the confirmed renewals of locks, whatever their read index. */
+  takeRenewals(): ReadRequest[] {
+    const renewals: ReadRequest[] = []
+    for (const waiting of this.#waiting) {
+      if (waiting.index === null) break
+      renewals.push(...waiting.reads.filter(renewsLocks))
+      waiting.reads = waiting.reads.filter((read) => !renewsLocks(read))
+    }
+    this.#count -= renewals.length
+    return renewals
   }
 
   /**
@@ -130,6 +149,13 @@ export class TimedReads {
     const ready = this.#waiting.filter(({ until }) => until <= reached)
     if (ready.length > 0) this.#waiting = this.#waiting.filter(({ until }) => until > reached)
     return ready
+  }
+
+  /** Removes and returns the renewals of locks, whatever their target. */
+  takeRenewals(): ReadRequest[] {
+    const renewals = this.#waiting.map(({ read }) => read).filter(renewsLocks)
+    this.#waiting = this.#waiting.filter(({ read }) => !renewsLocks(read))
+    return renewals
   }
 
   refuseAll(code: Rejection): void {

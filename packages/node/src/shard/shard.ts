@@ -32,7 +32,7 @@ import { admitUnderBackpressure } from './answer-backpressure.ts'
 import type { LargeProgramExecutor } from './programs/large/large-executor.ts'
 import type { ProgramExecutor } from './programs/program-executor.ts'
 import { ShardPrograms } from './programs/shard-programs.ts'
-import { ReadQueue, TimedReads } from './read-queue.ts'
+import { type QueuedRead, ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../replication/group/replica-deps.ts'
 import { ScanQueue } from './scan-queue.ts'
@@ -261,7 +261,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Returns the read wrapped by the invalidation barrier. If this replica cannot accept the read, refuses it and returns null. */
-  #admit(read: ReadRequest, nearRequester: NearCaller | null): ReadRequest | null {
+  #admit(read: QueuedRead, nearRequester: NearCaller | null): ReadRequest | null {
     const { replica } = this
     const barrier = this.#barriers.current
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
@@ -271,7 +271,7 @@ export class Shard implements ReplicaBehaviour {
     else if (waiting >= READS_WAITING_MAX && (read.keys.length > 0 || read.scan !== undefined))
       read.refused('node_requests')
     else if (this.state.goneSlots > 0 && this.#haveMoved(read.keys)) read.refused('MOVED')
-    else return barrier.read(read, nearRequester)
+    else return read.renewsLocks === true ? read : barrier.read(read, nearRequester)
     return null
   }
 
@@ -411,6 +411,11 @@ export class Shard implements ReplicaBehaviour {
   #evaluate(): void {
     if (this.replica.condition !== 'live') return
     if (this.#reads.count + this.#ticks.count + this.#leases.count === 0) return
+    // Nobody has been told of a partly applied entry of this term, so a lock may be renewed before it. A near cache may not, because the
+    // next leader counts from the moment at which it applied the entry itself.
+    if (this.state.isPartlyApplied && this.moving.leads)
+      for (const read of [...this.#leases.takeRenewals(), ...this.#reads.takeRenewals()])
+        this.#begin(read, this.state.clock)
     const ticked = this.#ticks.ready(this.state.clock)
     // Any remaining reads arrived after the tick entry was stamped, so they need another tick.
     if (this.#ticks.count > 0) this.#proposeTick()

@@ -16,6 +16,7 @@ import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReadRequest, Requester } from '../../base/requests.ts'
 import type { LockCounts } from '../../status.ts'
+import type { QueuedRead } from '../read-queue.ts'
 import { type ArbiterTable, LockArbiter } from './lock-arbiter.ts'
 import type { LockReply } from './waiter.ts'
 import type { Rejection } from '../../base/overloads.ts'
@@ -120,7 +121,7 @@ export class LockTable implements ArbiterTable {
         else arbiter.renewAfterRead(token, reply)
       }
     }
-    this.read({ keys: [], answers, refused })
+    this.read({ keys: [], renewsLocks: true, answers, refused })
   }
 
   /**
@@ -197,7 +198,7 @@ export class LockTable implements ArbiterTable {
     return this.#deps.host.now()
   }
 
-  read(read: ReadRequest): void {
+  read(read: QueuedRead): void {
     this.#deps.shard.relaxedRead(read, lease)
   }
 

@@ -1,6 +1,8 @@
 // Large programs in clusters of real nodes. Most tests are a schedule from docs/internals/large-programs.md, "Rules".
 import { encodeStoredReplyRequest, limits } from '@quorate/protocol'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import * as leaderLease from '../../../src/shard/leader-lease.ts'
+import { Shard } from '../../../src/shard/shard.ts'
 import { bytes, increment, outcomeOf, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
@@ -177,4 +179,44 @@ it('a large program lists the keys of its slot that are alive at the time of its
       .join(),
   })
   expect(await large(world, '{t}', list, null)).toBe('{t}a,{t}b')
+})
+
+it.each(['holds', 'has lost'])(
+  'a leader that %s its lease renews locks between the parts of a large program, but no near cache',
+  async (lease) => {
+    const world = await start()
+    const applied = vi.spyOn(Shard.prototype, 'applied')
+    const many = () => ({ effects: times(400, (at) => put(`{t}${at}`, 'v')) })
+    await large(world, '{t}', many)
+    // The rows are on disk now, so each part of the log entry waits for the store.
+    await world.restart()
+    const holdsLease = vi.spyOn(leaderLease, 'holdsLease').mockReturnValue(lease === 'holds')
+    onTestFinished(() => (applied.mockRestore(), holdsLease.mockRestore()))
+    const shard = applied.mock.contexts.findLast(({ isLeader }) => isLeader)
+    const written = world.large('{t}', many)
+    await world.cluster.until('the entry is partly applied', () => shard.state.isPartlyApplied)
+    const wasPartlyApplied = {}
+    const note = (name: string) => () => void (wasPartlyApplied[name] = shard.state.isPartlyApplied)
+    shard.locks.table.renew([], note('locks'))
+    shard.relaxedRead({ keys: [], answers: note('near'), refused: () => {} }, { consistency: 'lease' })
+    await world.wait(written)
+    expect(wasPartlyApplied).toEqual({ locks: true, near: false })
+  },
+)
+
+it('a full shard evicts nothing for a large program that deletes as much as it has written', async () => {
+  const settings = { entryPartEffects: 1, shardBytesMin: 1 }
+  const world = await ProgramWorld.start({ maxBytes: 200_000, settings })
+  const value = 'x'.repeat(2_000)
+  await large(world, '{t}', setAll(value))
+  await world.wait(world.native.set('other', 'x'.repeat(100_000)))
+  const renameAll = () => ({
+    effects: [
+      ...keys.map((key) => put(`{t}.${key.slice(3)}`, value)),
+      ...keys.map((key) => ({ op: 'delete', key: bytes(key) })),
+    ],
+  })
+  expect(await large(world, '{t}', renameAll)).toBe('OK')
+  await world.cluster.run(100)
+  expect([world.shard.evictions, world.shard.keys]).toEqual([0, keys.length + 1])
 })

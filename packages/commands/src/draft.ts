@@ -181,8 +181,8 @@ export class Draft {
   }
 
   /** Returns the version that the key had before the program, or 0. A placeholder has a version too. */
-  versionOf(key: Buffer): number {
-    this.#userRow(key, 'read')
+  versionOf(key: Buffer, access: Access = 'read'): number {
+    this.#userRow(key, access)
     return this.#host.read(key)?.version ?? 0
   }
 

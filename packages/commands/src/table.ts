@@ -13,6 +13,7 @@ import { bitCountCommands } from './strings/bit-counts.ts'
 import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
 import { counterCommands } from './strings/counters.ts'
+import { nativeValueCommands } from './strings/native-values.ts'
 import { stringCommands } from './strings/strings.ts'
 import { lowerCaseOf } from './words.ts'
 
@@ -34,7 +35,7 @@ export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
 )
 
 export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({ ...keyCommands, ...keylessCommands, ...databaseWideCommands }),
+  Object.entries({ ...keyCommands, ...keylessCommands, ...databaseWideCommands, ...nativeValueCommands }),
 )
 
 /** Longer than any command's name. */

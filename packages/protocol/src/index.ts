@@ -230,6 +230,13 @@ export {
   encodeStoredReplyRequest,
   type StoredReplyRequest,
 } from './stored-reply.ts'
+export {
+  decodeLargeValueReply,
+  encodeLargeRead,
+  encodeLargeWrite,
+  type LargeValueReply,
+  largeWriteOutcomes,
+} from './large-value-program.ts'
 export type {
   Effect,
   EffectsSection,

@@ -1,0 +1,61 @@
+// The two commands with which a native client reads and writes a large value. They pass stored bytes through unchanged, and give
+// conditions their native meaning: a placeholder of `getOrSet` is an entry, with a version (docs/internals/collections.md, "Large values").
+import { largeWriteOutcomes } from '@quorate/protocol'
+import { EMPTY_BUFFER, integerOf, syntaxError } from '../arguments.ts'
+import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { draftEntry } from '../draft.ts'
+import type { Reply } from '../reply.ts'
+import { bufferOf } from '../values.ts'
+import { wholeValueOf, writeValue } from './large-value.ts'
+
+/** `GETVALUE key`. The reply is described at `encodeLargeRead`. */
+function getValue([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+  const { draft, host } = context
+  const key = keyOf(context, name)
+  const version = draft.versionOf(key)
+  const entry = draft.getInternal(key)
+  if (entry === null) return [0, 0, host.now, null]
+  const value = wholeValueOf(context, key, entry.value)
+  return [
+    version,
+    entry.expiresAt,
+    host.now,
+    value.type === 'integer' ? value.integer : bufferOf(value.bytes),
+  ]
+}
+
+/** `SETVALUE key bytes condition version ttl mode`. The reply is described at `encodeLargeWrite`. */
+function setValue(args: readonly Buffer[], context: CommandContext): Reply {
+  const [name = EMPTY_BUFFER, bytes = EMPTY_BUFFER, condition, expected, givenTtl, givenMode] = args
+  const { draft, host } = context
+  const key = keyOf(context, name)
+  const [ttl, mode] = [integerOf(givenTtl), String(givenMode)]
+  if (ttl < 0 || !['evictable', 'pinned', 'keep'].includes(mode)) syntaxError()
+  // Like any native write, this one needs no right to read.
+  const before = draft.get(key, 'write')
+  const version = draft.versionOf(key, 'write')
+  if (!conditionHolds(String(condition), integerOf(expected), version))
+    return [before === null ? largeWriteOutcomes.foundNoValue : largeWriteOutcomes.foundValue, version, null]
+  const { expiresAt, pinned } =
+    mode === 'keep' && before !== null
+      ? before
+      : {
+          expiresAt: ttl === 0 ? 0 : Math.min(host.now + ttl, Number.MAX_SAFE_INTEGER),
+          pinned: mode === 'pinned',
+        }
+  // The head must be the last effect, because the client takes the answer's position as the entry's version.
+  writeValue(context, key, draftEntry({ type: 'bytes', bytes }, expiresAt, pinned))
+  return [largeWriteOutcomes.written, version, null]
+}
+
+function conditionHolds(condition: string, expected: number, version: number): boolean {
+  if (condition === 'ifVersion') return version !== 0 && version === expected
+  if (condition === 'ifAbsent') return version === 0
+  if (condition === 'ifPresent') return version !== 0
+  return condition === 'always' || syntaxError()
+}
+
+export const nativeValueCommands: KeyCommands = {
+  getvalue: { keyAt: 0, arguments: [1, 1], isReadOnly: true, run: getValue },
+  setvalue: { keyAt: 0, arguments: [6, 6], run: setValue },
+}

@@ -1,11 +1,11 @@
 // Reads the value for `quorate set KEY -` from standard input, either as Unicode text or as bytes.
 import { isUtf8 } from 'node:buffer'
-import { limits } from '@quorate/protocol'
+import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import type { CliContext } from './context.ts'
 import { UsageError } from './exit-code.ts'
 
 /** Allows for the largest value in UTF-16, which doubles its size, plus a byte-order mark and a line ending. */
-const INPUT_BYTES_MAX = 2 * limits.valueBytes + 8
+const INPUT_BYTES_MAX = 2 * STORED_VALUE_BYTES_MAX + 8
 
 /**
  * Resolves with the text, or with the raw bytes if the input is binary. One trailing newline is stripped, because `get` appends one.
@@ -20,7 +20,7 @@ export async function readInputValue({ input }: Pick<CliContext, 'input'>): Prom
       `quorate set KEY '' stores an empty string`,
     )
   if (bytes.length > INPUT_BYTES_MAX)
-    throw new UsageError(`standard input exceeds the maximum value size of ${limits.valueBytes} bytes`)
+    throw new UsageError(`standard input exceeds the maximum value size of ${STORED_VALUE_BYTES_MAX} bytes`)
   return textOf(bytes)?.replace(/\r?\n$/, '') ?? bytes
 }
 

@@ -1,4 +1,4 @@
-import { limits } from '@quorate/protocol'
+import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { openTerminal } from './support/fake-cache.ts'
 
@@ -28,9 +28,9 @@ test('set KEY - decodes UTF-8 and UTF-16 input as text, and stores other input a
 
 test('set KEY - refuses empty or oversized input, and keeps the old value', async () => {
   expect(await setFrom('')).toMatchObject({ code: 2, value: 'old' })
-  const tooLong = await setFrom(Buffer.alloc(2 * limits.valueBytes + 9, 97))
+  const tooLong = await setFrom(Buffer.alloc(2 * STORED_VALUE_BYTES_MAX + 9, 97))
   expect(tooLong).toMatchObject({ code: 2, value: 'old' })
-  expect(tooLong.err).toContain(String(limits.valueBytes))
+  expect(tooLong.err).toContain(String(STORED_VALUE_BYTES_MAX))
 })
 
 test('set --json can store a single hyphen as a value', async () => {

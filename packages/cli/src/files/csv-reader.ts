@@ -1,6 +1,6 @@
 // Reads the rows of a CSV file as entries. This module and the CSV parser are loaded only for CSV imports.
 import type { CodecName } from '@quorate/client'
-import { limits } from '@quorate/protocol'
+import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'
 import { escapedLineEnds, unescaped, withHexEscapes } from './backslash-escapes.ts'
@@ -242,9 +242,9 @@ class CsvRowParser {
     const { backslashEscapes, quotes } = this.#options
     // Reject oversized cells early, because later steps are slow on them. An escaped byte takes up to four characters, and text may have a
     // leading apostrophe.
-    if (cell.length > (backslashEscapes ? 4 : 1) * limits.valueBytes + 1)
+    if (cell.length > (backslashEscapes ? 4 : 1) * STORED_VALUE_BYTES_MAX + 1)
       throw new InvalidEntryError(
-        `the ${field} is too long: the limit for a value is ${limits.valueBytes} bytes`,
+        `the ${field} is too long: the limit for a value is ${STORED_VALUE_BYTES_MAX} bytes`,
       )
     const isPlainTsv = quotes === false && this.#layout.delimiter === '\t'
     if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)

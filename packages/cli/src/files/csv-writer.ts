@@ -7,7 +7,7 @@ import {
   type CellType,
   parseValueCell,
 } from './csv-cells.ts'
-import { type Format, InvalidEntryError } from './entry.ts'
+import { type Format, InvalidEntryError, VALUE_CHARACTERS_MAX } from './entry.ts'
 import { formatLossless, type ValueSerializer } from './stored-value.ts'
 
 /** Without a byte-order mark, Excel reads the file in the Windows code page. */
@@ -39,9 +39,12 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictC
           'the entry has evict: false, but the export started without an evict column: run the export again',
         )
       const { cell, type } = value.written
+      const written = type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell
+      if (Buffer.byteLength(written) > VALUE_CHARACTERS_MAX)
+        throw new InvalidEntryError('the value has too many quotes for a row of CSV')
       return row(
         inQuotes(escapeTextCell(Buffer.from(key).toString())),
-        type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell,
+        written,
         type,
         // Use ISO 8601, which spreadsheets do not modify. They would round a Unix timestamp in ms.
         expiresAt === undefined ? '' : new Date(expiresAt).toISOString(),

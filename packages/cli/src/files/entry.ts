@@ -1,5 +1,5 @@
 // The parsed content of one line of a JSON lines or CSV file (docs/operations/files.md).
-import { assertKey, encodeKey, limits, QuorateError } from '@quorate/protocol'
+import { assertKey, encodeKey, QuorateError } from '@quorate/protocol'
 
 /** A value in the form that the cluster stores and the `raw` codec returns: an integer, or the bytes produced by a codec. */
 export type StoredValue = number | Uint8Array
@@ -51,8 +51,10 @@ export class InvalidEntryError extends Error {
   }
 }
 
-/** No valid entry needs a longer line, because escapes and base64 expand a stored byte to at most seven characters. */
-export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes
+/** 32 MiB. No entry needs a longer line, because base64 expands the largest value to 22 MiB. */
+export const LINE_CHARACTERS_MAX = 33_554_432
+/** The longest value that an export writes. The rest of the line holds the key, with up to six characters a byte, and a few fields. */
+export const VALUE_CHARACTERS_MAX: number = LINE_CHARACTERS_MAX - 65_536
 
 /** Error messages are truncated, because they may include a path within a value, which can be as long as the line. */
 const REASON_MAX = 400

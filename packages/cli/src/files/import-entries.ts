@@ -227,7 +227,7 @@ export class EntryWriter {
     const { counts, refusals } = this.#deps
     counts[outcome === 'unknown' ? 'unknown' : 'refused'] += 1
     refusals.add(line, key, `${code} (${outcome}): ${message}`, outcome)
-    if (code === 'VALUE_INVALID') return
+    if (code === 'VALUE_INVALID' || code === 'VALUE_TOO_LARGE') return
     this.#failed += 1
     if (this.#failed < FAILED_MAX) return
     const hint =

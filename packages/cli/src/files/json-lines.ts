@@ -5,7 +5,15 @@ import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import { toJson } from '../output.ts'
-import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, InvalidEntryError } from './entry.ts'
+import {
+  type Format,
+  type Line,
+  LINE_CHARACTERS_MAX,
+  quoted,
+  readLine,
+  InvalidEntryError,
+  VALUE_CHARACTERS_MAX,
+} from './entry.ts'
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
@@ -16,6 +24,8 @@ import type { TimeZone } from './time-zone.ts'
 const notation: ValueSerializer<string> = {
   write: toJson,
   read: (json, codec) => {
+    // An import would refuse such a line, so the export writes the stored bytes instead.
+    if (json.length > VALUE_CHARACTERS_MAX || hasMoreElementsThan(json, limits.valueBytes)) return undefined
     const parsed: unknown = JSON.parse(json)
     return isLock(parsed) || isCollectionSummary(parsed) ? undefined : reviveValue(parsed, codec, json)
   },
@@ -88,7 +98,7 @@ export async function* readJsonLines(
 }
 
 /**
- * Each element of a value takes at least one stored byte, which bounds their number. The limit is checked before `JSON.parse`, which would
+ * Enough for any value of 1 MiB, because each element takes at least one stored byte. The limit is checked before `JSON.parse`, which would
  * need gigabytes for millions of elements.
  */
 const ELEMENTS_MAX = limits.valueBytes + 1_000
@@ -144,7 +154,7 @@ function parseLine(
 function parseObject(json: string): object {
   if (hasMoreElementsThan(json, ELEMENTS_MAX))
     throw new InvalidEntryError(
-      `the line has more elements than fit in a value of ${limits.valueBytes} bytes`,
+      `the line has more elements than fit in a value of ${limits.valueBytes} bytes; write a larger value as base64`,
     )
   let parsed: unknown
   try {

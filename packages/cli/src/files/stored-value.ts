@@ -1,7 +1,7 @@
 // Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
 // reproduce the same bytes (decision 43).
 import { type CodecName, resolveCodec } from '@quorate/client'
-import { limits, decodeLockValue, isCollectionHead } from '@quorate/protocol'
+import { decodeLockValue, isCollectionHead, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
 
 export const codecNames = ['msgpack', 'json', 'raw'] as const
@@ -14,8 +14,10 @@ const codecs = { msgpack: resolveCodec('msgpack'), json: resolveCodec('json'), r
 export function encodeStored(value: unknown, codec: CodecName): StoredValue {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return value as number
   const bytes = codecs[codec].encode(value)
-  if (bytes.length > limits.valueBytes)
-    throw new InvalidEntryError(`a value must be at most ${limits.valueBytes} bytes, got ${bytes.length}`)
+  if (bytes.length > STORED_VALUE_BYTES_MAX)
+    throw new InvalidEntryError(
+      `a value must be at most ${STORED_VALUE_BYTES_MAX} bytes, got ${bytes.length}`,
+    )
   return bytes
 }
 

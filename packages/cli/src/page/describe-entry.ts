@@ -3,9 +3,11 @@ import { isUtf8 } from 'node:buffer'
 import type { EntryRow, ShownValue } from '@quorate/page'
 import {
   decodeCollectionHeader,
+  decodeLargeValueHead,
   decodeLimitValue,
   decodeLockValue,
   decodeTaggedValue,
+  isLargeValueHead,
   isPlaceholder,
   type ScannedEntry,
   type Value,
@@ -28,18 +30,18 @@ export function entryRow({ key, value, expiresAt }: ScannedEntry, t: number): En
     isBinary: !isUtf8(name),
     database,
     type: decode(value).type,
-    bytes:
-      value.type === 'integer'
-        ? INTEGER_BYTES
-        : value.bytes.length + (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0),
+    bytes: value.type === 'integer' ? INTEGER_BYTES : sizeOf(value.bytes),
     leftMs: expiresAt === 0 ? null : Math.max(0, expiresAt - t),
   }
 }
 
+const sizeOf = (bytes: Uint8Array): number =>
+  decodeLargeValueHead(bytes)?.length ?? bytes.length + (decodeCollectionHeader(bytes)?.pageBytes ?? 0)
+
 export const tagsOf = (value: Value): readonly string[] =>
   value.type === 'bytes' ? (decodeTaggedValue(value.bytes)?.tags ?? []) : []
 
-/** Returns null for a collection, and for a value that is still being loaded. */
+/** Returns null for a collection, a large value, and a value that is still being loaded. */
 export function shownValue(stored: Value): ShownValue | null {
   const { value } = decode(stored)
   if (value === undefined) return null
@@ -69,6 +71,7 @@ function decode(outer: Value): { readonly type: string; readonly value?: unknown
   if (stored.type === 'integer') return { type: 'number', value: stored.integer }
   const { bytes } = stored
   if (isPlaceholder(bytes)) return { type: 'loading' }
+  if (isLargeValueHead(bytes)) return { type: 'large value' }
   const header = decodeCollectionHeader(bytes)
   if (header !== null) return { type: header.type }
   const lock = decodeLockValue(bytes)

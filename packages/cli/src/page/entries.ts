@@ -3,6 +3,7 @@ import type { EntryDetails, EntryPage, EntryRow } from '@quorate/page'
 import {
   decodeCollectionHeader,
   Glob,
+  isLargeValueHead,
   limits,
   type PageScanner,
   type RawClient,
@@ -100,7 +101,10 @@ export async function openEntry(
   const found = await findEntry(client, call, key)
   if (found === null) return null
   const { entry, t } = found
-  const header = entry.value.type === 'bytes' ? decodeCollectionHeader(entry.value.bytes) : null
+  const header =
+    entry.value.type === 'bytes' && !isLargeValueHead(entry.value.bytes)
+      ? decodeCollectionHeader(entry.value.bytes)
+      : null
   const slot = slotOf(key)
   return {
     ...entryRow(entry, t),

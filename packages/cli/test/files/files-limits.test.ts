@@ -1,5 +1,5 @@
 // A file that is too wide, too long or too deep is refused with its line number, and never exhausts the heap or the stack.
-import { limits } from '@quorate/protocol'
+import { limits, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseValueCell } from '../../src/files/csv-cells.ts'
@@ -59,7 +59,7 @@ test('a line with too much nesting or too many elements gets a short error, and 
 })
 
 test.each([
-  ['line 2, key a: the value is too long', `key,value\na,${'1'.repeat(limits.valueBytes + 2)}\nb,1\n`],
+  ['line 2, key a: the value is too long', `key,value\na,${'1'.repeat(STORED_VALUE_BYTES_MAX + 2)}\nb,1\n`],
   [
     'line 1: the line has more than 16384 fields',
     `{"key":"a","value":1${Array.from({ length: 16_383 }, (_, at) => `,"m${at}":0`).join('')}}\n{"key":"b","value":1}`,

@@ -182,7 +182,7 @@ test('import accepts the output of scan, and reports each invalid line with its 
     '{"key":"","value":1}',
     '{"key":"i","value":{"__proto__":1}}',
     '{"key":"j","value":1,"expiresAt":"2040-02-30T00:00:00Z"}',
-    `{"key":"k","value":"${'x'.repeat(1_048_576)}"}`,
+    `{"key":"k","value":"${'x'.repeat(17_000_000)}"}`,
     '{"Key":"last","VALUE":"12345678901234567890"}',
   ]
   const { code, out, err } = await imported(target, lines.join('\r\n'))

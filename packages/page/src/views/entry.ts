@@ -48,6 +48,7 @@ export function Entry({ query }: { readonly query: Query }): Markup {
     ${data && facts(data)} ${data?.value && valueBlock(data.value)}
     ${data?.members && memberTable(data.members, query)}
     ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
+    ${data?.type === 'large value' && emptyState('Too large to show', 'Read it with quorate get.')}
   </section>`
 }
 

@@ -10,6 +10,7 @@ export type Tier = 'quick' | 'slow'
 export const slowUnitTests: readonly string[] = [
   'bench/test/runs.test.ts',
   'cli/test/files/files-limits.test.ts',
+  'cli/test/files/large-values.test.ts',
   'client/test/dispatch/many-keys.test.ts',
   'client/test/link/hostile-node.test.ts',
   'client/test/route/moving-slots.test.ts',
@@ -110,6 +111,7 @@ export const slowUnitTests: readonly string[] = [
   'storage/test/log/reclaim.test.ts',
   'storage/test/state/memory-state-store.test.ts',
   'storage/test/state/rows.test.ts',
+  'testing/test/large-values.test.ts',
 ]
 
 /** One example of each main promise on real processes. They must need nothing but Node, npm and git. */

@@ -1,5 +1,11 @@
 // Converts a shard's response into the result that the user receives.
-import { decodeCollectionHeader, isPlaceholder, isTaggedValue, type Value } from '@quorate/protocol'
+import {
+  decodeCollectionHeader,
+  decodeLargeValueHead,
+  isPlaceholder,
+  isTaggedValue,
+  type Value,
+} from '@quorate/protocol'
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
@@ -7,6 +13,7 @@ import type { Age, AppliedAnswer } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { withKey } from './api/unreadable.ts'
+import { isLargeHead } from './values/large-value.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class AnswerDecoder {
@@ -55,6 +62,7 @@ export class AnswerDecoder {
     const { result } = answer
     if (result.type === 'lost') {
       const { version, value, valueOmitted } = result
+      if (isLargeHead(value)) return { applied: false, version, value: undefined, valueOmitted: true }
       const seen = value === null ? undefined : this.#decodedOrSummary(value)
       return { applied: false, version, value: seen, ...(valueOmitted ? { valueOmitted } : {}) }
     }
@@ -64,6 +72,9 @@ export class AnswerDecoder {
 
   /** Decodes a value. A decoding error includes the key, because the caller of a scan would not otherwise know which entry failed. */
   valueOf(key: Uint8Array, value: Value): unknown {
+    // Only a watch gets here with a head. The value of that change may be gone, so it cannot be fetched.
+    const head = value.type === 'bytes' ? decodeLargeValueHead(value.bytes) : null
+    if (head !== null) return { quorateLargeValue: head.length }
     try {
       return this.#decodedOrSummary(value)
     } catch (error) {

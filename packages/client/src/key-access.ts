@@ -1,4 +1,5 @@
 // The primitive operations from which `update` and `getOrSet` are built.
+import { QuorateError } from '@quorate/protocol'
 import type { Cache } from './api/cache.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
@@ -9,9 +10,11 @@ import type { KeyState, KeyHandle } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { type AnswerDecoder, withoutValue } from './answer-decoder.ts'
+import { IF_LARGE, type IfLargeOption } from './values/large-value.ts'
 import { placeholder } from './values/placeholder.ts'
 
 const linearizable: ReadBody = { op: 'get', how: null, isNear: false }
+const keepsEntry: IfLargeOption = { [IF_LARGE]: 'keep' }
 
 type Writes = Pick<Cache, 'set' | 'transact' | 'touch'>
 
@@ -48,10 +51,13 @@ export class KeyAccess {
       replace: ({ version }, value, options) =>
         cache.set(key, value, { ...options, ...observerOption, ...ifUnchanged(version) }),
       replaceValue: ({ version }, value, options) =>
-        cache.transact([{ op: 'replace', key, value, ifVersion: version }], {
-          ...options,
-          ...observerOption,
-        }),
+        cache
+          .transact([{ op: 'replace', key, value, ifVersion: version }], { ...options, ...observerOption })
+          .catch((error: unknown) => {
+            if (!(error instanceof QuorateError) || error.code !== 'VALUE_TOO_LARGE') throw error
+            // A transaction takes no large value.
+            return cache.set(key, value, { ...options, ...observerOption, ...keepsEntry, ifVersion: version })
+          }),
       touch: ({ version }, ttl, options) =>
         cache.touch(key, ttl, { ...options, ...observerOption, ifVersion: version }),
       writeLease: async ({ version }, { leaseMs, leaseUntil }, options) => {

@@ -7,6 +7,7 @@ import {
   type ProgramResult,
   type KeyPage,
   type KeyRange,
+  KEEPS_LARGE_HEAD,
   limits,
   type RawClient,
   QuorateError,
@@ -56,6 +57,7 @@ import { checkedTagScope, type InvalidateOptions, NO_TAGS, withTags } from './ap
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
+import { isUncacheable } from './calls/failures.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
@@ -86,7 +88,7 @@ import { isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
-const linearizableRead: ReadBody = { op: 'get', how: null, isNear: false }
+const rowRead: ReadBody = { op: 'get', how: null, isNear: false, keepsHead: true }
 
 export class QuorateCache extends CountingCache implements Cache, RawClient, PageScanner {
   readonly admin: Admin
@@ -99,6 +101,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   readonly #access: KeyAccess
   /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
+  readonly #keepsHead: boolean
   #programs: ProgramSender | null = null
   #closing: Promise<void> | null = null
 
@@ -107,6 +110,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     this.#options = options
     this.#operations = options.operations
     this.#codec = options.codec
+    this.#keepsHead = KEEPS_LARGE_HEAD in options.codec
     const policy = decodePolicyOf(options)
     const decoder = new AnswerDecoder(policy)
     this.#access = new KeyAccess(this, this.#operations, decoder)
@@ -142,7 +146,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
 
   #readBody(options: ReadOptions<Duration>): ReadBody {
     const { consistency, isNear } = this.#options
-    return { op: 'get', how: relaxedReadOf(options, consistency), isNear }
+    return { op: 'get', how: relaxedReadOf(options, consistency), isNear, keepsHead: this.#keepsHead }
   }
 
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
@@ -210,7 +214,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   }
 
   getRaw(key: Uint8Array): Promise<Value | null> {
-    return promiseTry(() => this.#operations.run(key, linearizableRead, none, rawValue))
+    return promiseTry(() => this.#operations.run(key, rowRead, none, rawValue))
   }
 
   writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {
@@ -288,6 +292,12 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
       topology: this.#options.topology,
       fetchPage: async (request) =>
         this.#reads.visiblePage(await this.#operations.page(request, options), options),
+      fetchLarge: (head) =>
+        this.#reads.visibleLarge(head, options).catch((error: unknown) => {
+          if (!isUncacheable(error)) throw error
+          reportUnreadable(withKey(error, head.key), decodedKey(head.key, nameOf) ?? head.key, onUnreadable)
+          return null
+        }),
       toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         try {
           const value = this.#reads.valueOf(key, stored)

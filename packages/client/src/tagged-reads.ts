@@ -31,6 +31,7 @@ import type { FetchedPage } from './scan/scan.ts'
 import { remainingMs, stateReads } from './tags/state-store.ts'
 import { formatMoment, type Freshness, type Prefetched } from './tags/tag-scope.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
+import { isLargeHead } from './values/large-value.ts'
 import { resolveCodec } from './values/value.ts'
 
 /** What one read demands of its entry. */
@@ -162,7 +163,8 @@ export class TaggedReads {
     deadlineAt,
   ) => {
     const { result } = answer
-    if (result.type !== 'lost' || result.value === null) return this.#decoder.conditional(answer)
+    if (result.type !== 'lost' || result.value === null || isLargeHead(result.value))
+      return this.#decoder.conditional(answer)
     if (this.#isVerbatim && (options as ReadOptions<Duration>).tags === undefined)
       return this.#decoder.conditional(answer)
     const tags = this.tagsOf(options as ReadOptions<Duration>)
@@ -176,7 +178,7 @@ export class TaggedReads {
     )
   }
 
-  /** Whether a scan or watch shows the entry, which was read at the log time `t`. */
+  /** Whether a scan or watch shows the entry, which was read at the log time `t`. A head does not show the tags of its value. */
   isVisible(
     { value, expiresAt }: ScannedEntry,
     t: number,
@@ -184,7 +186,7 @@ export class TaggedReads {
   ): boolean | Promise<boolean> {
     const query = this.#defaultQuery
     const tagged = this.#isVerbatim ? null : taggedIn(value)
-    if (tagged === null) return query.tags.length === 0
+    if (tagged === null) return query.tags.length === 0 || isLargeHead(value)
     return this.#check(tagged, query, remainingMs(expiresAt, t), options).then(
       (freshness) => freshness === 'fresh',
     )
@@ -198,6 +200,22 @@ export class TaggedReads {
     if (checks.every((check) => check === true)) return fetched
     const isVisible = await Promise.all(checks.map(async (check) => check))
     return { ...fetched, page: { ...page, entries: page.entries.filter((_, at) => isVisible[at]) } }
+  }
+
+  /** Reads a key whose head a scan has found. Resolves with null unless it still has a visible entry. */
+  async visibleLarge(
+    head: ScannedEntry,
+    options: OperationOptions<Duration>,
+  ): Promise<{ entry: ScannedEntry; t: number } | null> {
+    const { result, position } = await this.#options.operations.run(
+      head.key,
+      stateReads.linearizable,
+      options,
+      (answer) => answer,
+    )
+    if (result.type !== 'entry') return null
+    const entry = { ...head, version: result.version, value: result.value, expiresAt: result.expiresAt }
+    return (await this.isVisible(entry, position.t, options)) ? { entry, t: position.t } : null
   }
 
   /** Decodes the value of a visible entry. */

@@ -91,7 +91,7 @@ test('a session that cannot be read or stored gives express an error with its co
   const store = new QuorateSessionStore(cluster.cache)
   const failure = await new Promise((resolve) => store.get('i'.repeat(1_100), resolve))
   expect(failure).toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })
-  const data = { cookie: new session.Cookie(), visits: 1, much: 'x'.repeat(1_100_000) }
+  const data = { cookie: new session.Cookie(), visits: 1, much: 'x'.repeat(17_000_000) }
   expect(await new Promise((resolve) => store.set('big', data, resolve))).toMatchObject({
     code: 'VALUE_TOO_LARGE',
     outcome: 'not-done',

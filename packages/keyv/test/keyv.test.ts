@@ -421,7 +421,7 @@ test('a refused value throws, and removes the old value of its key', async () =>
   await run(async () => {
     await keyv.set('page', 'price: 10', MINUTE)
     await keyv.set('other', 'stays', MINUTE)
-    const grown = 'price: 20'.padEnd(1_100_000)
+    const grown = 'price: 20'.padEnd(17_000_000)
     await expect(keyv.set('page', grown, MINUTE)).rejects.toMatchObject({ code: 'VALUE_TOO_LARGE' })
     expect(await keyv.get('page')).toBeUndefined()
     expect(await keyv.get('other')).toBe('stays')

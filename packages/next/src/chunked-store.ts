@@ -1,4 +1,4 @@
-// Stores tagged values that may exceed the client's 1 MiB, by compressing and splitting them (docs/internals/tags.md, "Next.js").
+// Stores tagged values that may exceed one row of 1 MiB, by compressing and splitting them (docs/internals/tags.md, "Next.js").
 import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'
@@ -13,7 +13,7 @@ import {
 } from '@quorate/client'
 
 const PLAIN_BYTES_MAX = 64 * 2 ** 10
-/** The size of a chunk. It is half the value size limit, which leaves the other half for tags. */
+/** The size of a chunk. It is half of a row, which leaves the other half for tags. */
 const CHUNK_BYTES = 512 * 2 ** 10
 const COMPRESSED_BYTES_MAX = 16 * 2 ** 20
 /** Chunks are written before their entry, and must not expire before it. */

@@ -94,7 +94,7 @@ export const errorCodes = [
    */
   'VALUE_INVALID',
   /**
-   * The encoded value exceeds 1 MiB, or a transaction exceeds 3 MB.
+   * The encoded value exceeds 16 MiB or a lower limit that the message names, or a transaction exceeds 3 MB or has a value above 1 MiB.
    * @outcome not-done
    * @do Split it, or store a reference.
    */

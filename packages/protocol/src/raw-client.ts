@@ -11,7 +11,7 @@ export interface KeyRange {
 }
 
 export interface RawClient {
-  /** Reads a key linearizably. Resolves with the stored, undecoded value, or with null if `get` would miss. */
+  /** Reads a key linearizably. Resolves with the stored, undecoded value, or with null if `get` would miss. A large value gives its head. */
   getRaw(key: Uint8Array): Promise<Value | null>
   /**
    * Applies commands to one key, in order and in one log entry, and resolves with the result of each. The commands are retried as a unit,

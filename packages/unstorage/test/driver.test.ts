@@ -209,7 +209,7 @@ test(
   'a refused value removes the old value of its key',
   inTime(async () => {
     await storage.setItem('page', 'price: 10')
-    const grown = 'price: 20'.padEnd(1_100_000)
+    const grown = 'price: 20'.padEnd(17_000_000)
     await expect(storage.setItem('page', grown)).rejects.toMatchObject({ code: 'VALUE_TOO_LARGE' })
     expect(await storage.getItem('page')).toBeNull()
   }),

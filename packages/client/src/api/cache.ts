@@ -52,7 +52,7 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /**
    * Writes the value and resolves with its version. The entry expires after `ttl`. Without a `ttl` it stays until it is deleted or evicted,
    * even if the key had a time to live before. Rejects with `VALUE_INVALID` if the codec could not restore the value exactly, and with
-   * `VALUE_TOO_LARGE` above 1 MiB.
+   * `VALUE_TOO_LARGE` above 16 MiB.
    */
   set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /**

@@ -9,7 +9,7 @@ import {
 } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { type Duration, checkedDuration } from './duration.ts'
-import type { OperationOptions, TtlOption } from './options.ts'
+import { checkedFlag, type OperationOptions, type TtlOption } from './options.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
 
 /** Options of `getOrSet`. */
@@ -45,6 +45,11 @@ export interface GetOrSetOptions<Time extends Duration = number>
    * stored for later calls. `close` still aborts it. Default: the loader is aborted when its last caller gives up.
    */
   readonly keepLoading?: Time | undefined
+  /**
+   * Pass `true` to store a value above 1 MiB. Upgrade all readers of the key first, because `getOrSet` in clients up to 0.4.0 rejects at such
+   * a value. Default: the value is returned, but not stored.
+   */
+  readonly allowLarge?: boolean | undefined
 }
 
 /** What a `getOrSet` does while the cluster does not answer. */
@@ -88,6 +93,7 @@ export interface FillTimes {
   readonly staleMs: number
   /** How long a load continues without callers, or 0. */
   readonly keepMs: number
+  readonly allowsLarge: boolean
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
@@ -105,6 +111,7 @@ export function fillTimes(options: GetOrSetOptions<Duration>, timeoutMs: number)
   const keepMs = checkedDuration(options.keepLoading ?? 0, 'keepLoading', 0, FILL_KEEP_MS_MAX)
   const times = {
     keepMs,
+    allowsLarge: checkedFlag(options.allowLarge ?? false, 'allowLarge'),
     timeoutMs,
     leaseMs,
     isRenewed: lease === undefined,

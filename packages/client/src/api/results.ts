@@ -19,7 +19,10 @@ export type ConditionalResult<Value = unknown> =
       readonly version: number
       /** If the condition did not hold: the current value, if the key exists. */
       readonly value: Value | undefined
-      /** True if a retry's saved result omits a large value, or if the entry's tags could not be checked. Read the key to see its value. */
+      /**
+       * True if the stored or the written value is above 1 MiB, if a retry's saved result omits the value, or if the entry's tags could not be
+       * checked. Read the key to see its value.
+       */
       readonly valueOmitted?: true
     }
 

@@ -93,13 +93,19 @@ function wireChange(change: Change<unknown, Duration>, codec: Codec): WireChange
       const set = {
         op: 'set',
         ...common,
-        value: encodeUserValue(change.value, codec),
+        value: encodeUserValue(change.value, codec, limits.valueBytes),
         ttl: ttlOf(change),
       } as const
       return change.evict === false ? { ...set, evict: false } : set
     }
     case 'replace':
-      return { op: 'set', ...common, value: encodeUserValue(change.value, codec), ttl: 0, keeps: true }
+      return {
+        op: 'set',
+        ...common,
+        value: encodeUserValue(change.value, codec, limits.valueBytes),
+        ttl: 0,
+        keeps: true,
+      }
     case 'touch':
       return { op: 'touch', ...common, ttl: checkedTtl(change.ttl) }
     case 'del':

@@ -14,6 +14,12 @@ import type { Failure } from './outcome.ts'
 export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passed' }
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 
+export const aborted = (signal: AbortSignal): Failure => ({
+  code: 'ABORTED',
+  message: 'the operation was aborted',
+  cause: signal.reason,
+})
+
 export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
 
@@ -114,6 +120,7 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ],
   ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
   ['MIXED_VERSIONS', 'a node is too old for this operation: upgrade all nodes'],
+  ['VALUE_TOO_LARGE', 'nothing happened: lift the limit that the message names, or store a smaller value'],
   ['TOO_OLD', 'raise maxAge, or use a linearizable read'],
   [
     'OVERLOADED',

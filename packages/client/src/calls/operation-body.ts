@@ -11,6 +11,8 @@ export interface ReadBody {
   readonly how: RelaxedRead | null
   /** Whether the read uses the client's near cache, if it has one. */
   readonly isNear: boolean
+  /** If true, the read returns the head of a large value instead of fetching the value. */
+  readonly keepsHead?: boolean
 }
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'

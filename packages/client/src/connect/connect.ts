@@ -10,6 +10,7 @@ import { checkedTagScope } from '../api/tags.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
+import { LargeValues } from '../dispatch/large-values.ts'
 import { NearCacheReader } from '../dispatch/near-cache-reader.ts'
 import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
@@ -99,6 +100,7 @@ async function connectTo(
   const memory = near === null ? null : new NearCacheReader(near, runtime)
   const operations = new UserOperations({
     calls,
+    large: new LargeValues(calls, runtime.timers),
     topology,
     events,
     timeoutMs,

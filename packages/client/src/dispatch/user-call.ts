@@ -9,11 +9,14 @@ import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { OperationBody } from '../calls/operation-body.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
+import { isLargeHead } from '../values/large-value.ts'
 import type { BatchQueue } from './batch-queue.ts'
 
 /** Notified when a call ends, before the call's promise settles. */
 export interface CallOwner {
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void
+  /** The call has found the head of a large value. The owner fetches the value, and then ends the call with `finish` or `failed`. */
+  foundHead(call: UserCall, version: number, age: Age): void
   failed(call: UserCall, failure: Failure, outcome: Outcome): void
 }
 
@@ -37,6 +40,8 @@ export class UserCall extends Call {
   bytes = 0
   /** The queue of a call in a batch; null for other calls. */
   queue: BatchQueue<UserCall> | null = null
+  /** Whether the call is a read that fetches a large value after finding its head. */
+  fetchesLarge = false
   readonly options: OperationOptions<Duration>
   readonly promise: Promise<unknown>
   /** Removes the listener from the user's signal; null if there is none. */
@@ -68,6 +73,15 @@ export class UserCall extends Call {
   }
 
   applied(answer: AppliedAnswer, group: GroupId, age: Age): void {
+    const { result } = answer
+    if (!this.fetchesLarge || result.type !== 'entry' || !isLargeHead(result.value))
+      return this.finish(answer, group, age)
+    this.stopListening?.()
+    this.stopListening = null
+    return this.#owner.foundHead(this, result.version, age)
+  }
+
+  finish(answer: AppliedAnswer, group: GroupId, age: Age): void {
     this.stopListening?.()
     this.#owner.applied(this, answer, group, age)
     try {

@@ -14,7 +14,7 @@ import type { Duration } from '../api/duration.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { clientClosed, errorOf } from '../calls/failures.ts'
+import { aborted, clientClosed, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import { isConditional, type ReadBody, type OperationBody, valueBytesOf } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
@@ -27,14 +27,17 @@ import type { KeyScanDeps } from '../scan/key-scan.ts'
 import { PageCall, type ScanPageRequest } from '../scan/page-call.ts'
 import { pageIn, type FetchedPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
+import { isLarge } from '../values/large-value.ts'
 import { isBytes } from '../values/realm.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { CallDispatcher } from './call-dispatcher.ts'
+import type { LargeValues } from './large-values.ts'
 import type { NearCacheReader, NearCacheHit } from './near-cache-reader.ts'
 import { type AnswerMapper, type CallOwner, UserCall } from './user-call.ts'
 
 export interface UserOperationsDeps {
   readonly calls: CallDispatcher
+  readonly large: LargeValues
   readonly topology: Topology
   readonly events: Events
   readonly timeoutMs: number
@@ -55,6 +58,7 @@ export interface Batch {
 
 export class UserOperations implements CallOwner {
   readonly #calls: CallDispatcher
+  readonly #large: LargeValues
   readonly #drafts: Drafts
   readonly #topology: Topology
   readonly #events: Events
@@ -76,6 +80,7 @@ export class UserOperations implements CallOwner {
 
   constructor(options: UserOperationsDeps) {
     this.#calls = options.calls
+    this.#large = options.large
     this.#drafts = options.calls.drafts
     this.#topology = options.topology
     this.#events = options.events
@@ -243,9 +248,16 @@ export class UserOperations implements CallOwner {
     call.slot = slotOf(key)
     call.bytes = bytes
     const group = this.#topology.groupOf(call.slot)
-    this.#drafts.write(call, group, key, body)
+    const isLargeSet = body.op === 'set' && isLarge(body.value)
+    // A large value travels in a program, so its draft only keeps the key for observers.
+    this.#drafts.write(call, group, key, isLargeSet ? { op: 'del', condition: body.condition } : body)
     this.#count += 1
     this.#bytes += bytes
+    if (isLargeSet) {
+      this.#drafts.isolate(call)
+      this.#large.write(call, new Uint8Array(key), body)
+      return call.promise as Promise<T>
+    }
     if (batch === null) this.#calls.start(call, now)
     else this.#enter(call, group, batch)
     if (signal !== undefined && !call.done)
@@ -259,8 +271,9 @@ export class UserOperations implements CallOwner {
     else this.#calls.fail(call, aborted(signal))
   }
 
-  #describeRead(call: UserCall, key: Key, { how, isNear }: ReadBody, now: number): void {
+  #describeRead(call: UserCall, key: Key, { how, isNear, keepsHead }: ReadBody, now: number): void {
     call.how = how
+    call.fetchesLarge = keepsHead !== true
     if (isNear && this.#memory !== null)
       call.near = this.#memory.cache.readOptions(nearName(key), how?.consistency === 'lease', now)
   }
@@ -308,6 +321,11 @@ export class UserOperations implements CallOwner {
     }
     this.#drafts.release(call)
     call.queue?.leave(call)
+  }
+
+  foundHead(call: UserCall, version: number, age: Age): void {
+    this.#drafts.isolate(call)
+    this.#large.read(call, { key: keyOfDraft(call, 'read'), version, age })
   }
 
   failed(call: UserCall, { code }: Failure, outcome: Outcome): void {
@@ -446,8 +464,4 @@ function failedEvent(
   attempts: number,
 ): OperationEvent {
   return { op, key, outcome, code, group: null, position: null, result: null, attempts }
-}
-
-function aborted(signal: AbortSignal): Failure {
-  return { code: 'ABORTED', message: 'the operation was aborted', cause: signal.reason }
 }

@@ -13,6 +13,8 @@ import { leaseUntilIn, UNCACHEABLE } from '../values/placeholder.ts'
 export interface Fence {
   /** Stops any renewals, and resolves with the entry's final version. */
   end(): Promise<Pick<KeyState, 'version'>>
+  /** Stops any renewals, and keeps the entry for at least `ms` if it still exists. Never rejects. */
+  prolong(ms: number): Promise<void>
   /** Deletes the entry. Never rejects. */
   release(): Promise<void>
   /** Deletes the entry if its version changed only because of a `touch` or `persist`. Never rejects. */
@@ -34,6 +36,10 @@ export class UncacheableMarker implements Fence {
 
   async end(): Promise<Pick<KeyState, 'version'>> {
     return { version: this.#version }
+  }
+
+  async prolong(): Promise<void> {
+    // Nothing to do. If the marker expires during the write, the next load has a lease.
   }
 
   async release(): Promise<void> {
@@ -83,6 +89,11 @@ export class FillLease implements Fence {
     return { version: this.#version }
   }
 
+  async prolong(ms: number): Promise<void> {
+    await this.end()
+    await this.#renew(Math.ceil(Math.max(ms, this.#times.leaseMs)))
+  }
+
   /** Releases the lease. Never rejects, because a lease that cannot be released expires anyway. */
   async release(): Promise<void> {
     const { version } = await this.end()
@@ -107,7 +118,7 @@ export class FillLease implements Fence {
   #scheduleRenewal(): void {
     if (this.#isOver) return
     this.#timer = this.#timers.after(this.#times.leaseMs / FILL_RENEWALS, () => {
-      this.#renewal = this.#renew().finally(() => {
+      this.#renewal = this.#renew(this.#times.leaseMs).finally(() => {
         this.#renewal = null
       })
     })
@@ -117,8 +128,7 @@ export class FillLease implements Fence {
    * Renews the lease. Reads the key first to get the current log time, because lease expiry is measured only on the log clock. Never
    * rejects.
    */
-  async #renew(): Promise<void> {
-    const { leaseMs } = this.#times
+  async #renew(leaseMs: number): Promise<void> {
     try {
       // Time out after the lease duration, because a later answer would be useless.
       const seen = await this.#access.read({ timeout: leaseMs })

@@ -10,6 +10,7 @@ import type { KeyState } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
 import { stateReads } from '../tags/state-store.ts'
 import { type CheckOptions, formatMoment, type TagScope, type TagStamp } from '../tags/tag-scope.ts'
+import { IF_LARGE, type IfLargeOption } from '../values/large-value.ts'
 import type { Waiters } from './waiters.ts'
 
 /** The tags of one `getOrSet` call. */
@@ -103,11 +104,12 @@ export class LoadMetadata {
    * waiter would then miss and load in turn. `acceptsStale` also accepts a value that was softly invalidated during its load.
    * @throws QuorateError `VALUE_INVALID`, `not-done`, if the loader's tags or time to live break a limit.
    */
-  async writeOptions(acceptsStale: boolean): Promise<(TtlOption & TagOptions) | null> {
+  async writeOptions(acceptsStale: boolean): Promise<(TtlOption & TagOptions & IfLargeOption) | null> {
     const [tags, ttl, stamp] = [this.#tags, this.#ttl, this.#stamp]
     if (ttl === 0) return null
     if (this.#refusal !== null) throw this.#refusal
-    if (tags.length === 0) return { ttl }
+    const common = this.#deps.times.allowsLarge ? { ttl } : ({ ttl, [IF_LARGE]: 'refuse' } as const)
+    if (tags.length === 0) return common
     if (stamp === null) {
       if (this.#failure === null) this.#deps.waiters.hasUnexpectedTags = true
       else if (!isUnavailable(this.#failure)) this.#deps.events.emit('error', { error: this.#failure })
@@ -116,7 +118,7 @@ export class LoadMetadata {
     const options = this.#checkOptions()
     const freshness = await this.#deps.tags.scope.check(stamp, tags, { ...options, allowStale: acceptsStale })
     if (freshness === 'dead') return null
-    return { ttl, tags, since: formatMoment(stamp), allowStale: options.allowStale }
+    return { ...common, tags, since: formatMoment(stamp), allowStale: options.allowStale }
   }
 
   #checkOptions(): CheckOptions {

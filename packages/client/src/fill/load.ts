@@ -8,6 +8,8 @@ import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
 import type { Codec } from '../values/codec.ts'
+import { isLarge } from '../values/large-value.ts'
+import { encodeUserValue } from '../values/value.ts'
 import { callLoader } from './call-loader.ts'
 import { type Fence, isMarkedUncacheable, FillLease, UncacheableMarker } from './lease.ts'
 import { type FillTags, LoadMetadata } from './load-metadata.ts'
@@ -148,16 +150,19 @@ export class Load<V> implements RunningLoad {
    * value, or null if it has none. Never rejects.
    */
   async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
-    const { access, times } = this.#deps
+    const { access, times, codec } = this.#deps
     try {
       const options = await this.#metadata.writeOptions(false)
       if (options === null) {
         await markUncacheable(access, await fence.end())
         return null
       }
+      const isSlow = times.allowsLarge && isLarge(encodeUserValue(value, codec))
+      // If the lease expired while a large value is on its way, the write would fail at every load.
+      if (isSlow) await fence.prolong(times.timeoutMs)
       const stored = await access.replace(await fence.end(), value, {
         ...options,
-        timeout: times.requestTimeoutMs,
+        timeout: isSlow ? times.timeoutMs : times.requestTimeoutMs,
       })
       if (stored.applied) return { value }
       if (stored.value !== undefined) return { value: stored.value as V }

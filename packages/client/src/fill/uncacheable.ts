@@ -1,4 +1,4 @@
-// Handles loaded values that can never be stored, such as a 1.1 MB string or a class instance. These failures depend on the data, and
+// Handles loaded values that can never be stored, such as a 20 MB string or a class instance. These failures depend on the data, and
 // are not programming errors.
 import { QuorateError } from '@quorate/protocol'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'

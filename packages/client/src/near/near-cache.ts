@@ -16,6 +16,7 @@ import type { NearReadOptions } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { HeapSizeEstimator } from '../values/heap-size.ts'
+import { isLargeHead } from '../values/large-value.ts'
 import { CachedValue } from '../values/cached-value.ts'
 import type { NearLease } from './near-lease.ts'
 
@@ -140,6 +141,8 @@ export class NearCache {
   /** Caches an answer, including a miss, if a later read can use it. Evicts entries that were not recently used to make space. */
   store(name: string, fetched: FetchedAnswer): void {
     const { answer, currentAt, isStale } = fetched
+    // A hit is served without a request, and a head is of no use without one.
+    if (answer.result.type === 'entry' && isLargeHead(answer.result.value)) return this.#drop(name)
     const before = this.#cached.get(name)
     // Never serve `lease` reads from a cached `getOrSet` placeholder. It marks a running load, and its readers need the shard's current log
     // time.

@@ -9,6 +9,7 @@ import {
 } from '@quorate/protocol'
 import { prefixBytes } from '../api/key.ts'
 import type { Topology } from '../route/topology.ts'
+import { isLargeHead } from '../values/large-value.ts'
 import type { ScanPageRequest } from './page-call.ts'
 import { type SlotRange, ScanProgress } from './scan-progress.ts'
 
@@ -30,6 +31,10 @@ export interface ScanSpec<Item> {
   readonly limit: number
   readonly topology: Topology
   readonly fetchPage: (request: ScanPageRequest) => Promise<FetchedPage>
+  /** Reads the entry of a large value again, with that value. Resolves with null if the scan must skip it. */
+  readonly fetchLarge?: (
+    head: ScannedEntry,
+  ) => Promise<{ readonly entry: ScannedEntry; readonly t: number } | null>
   /** Converts an entry read at log time `t` to the item for the user. Returns undefined to skip the entry. */
   readonly toItem: (entry: ScannedEntry, t: number) => Item | undefined
 }
@@ -41,6 +46,7 @@ export async function* scanEntries<Item>({
   limit: entriesMax,
   topology,
   fetchPage,
+  fetchLarge,
   toItem,
 }: ScanSpec<Item>): AsyncGenerator<Item, void, undefined> {
   const progress = ScanProgress.within(prefix, slots)
@@ -54,7 +60,10 @@ export async function* scanEntries<Item>({
     const { page, section, t } = await fetchPage({ prefix, slot, sectionFor })
     progress.advance(section.slots, page.next)
     for (const entry of page.entries) {
-      const item = toItem(entry, t)
+      // Large values are fetched one at a time, because a page can have a thousand heads.
+      const large = isLargeHead(entry.value) ? await fetchLarge?.(entry) : undefined
+      if (large === null) continue
+      const item = toItem(large?.entry ?? entry, large?.t ?? t)
       if (item === undefined) continue
       wanted -= 1
       yield item

@@ -1,5 +1,5 @@
 // Rejects values that would not survive a round trip through the codec, before anything is sent.
-import { MAP_16_FIELDS_MAX, QuorateError, limits } from '@quorate/protocol'
+import { MAP_16_FIELDS_MAX, QuorateError, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { valueInvalid } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype, isPlainDate, isPlainMap, isPlainSet } from './realm.ts'
 
@@ -51,11 +51,11 @@ class PlainDataCheck {
 
   check(value: unknown): void {
     this.#elementCount += 1
-    if (this.#elementCount > limits.valueBytes) {
+    if (this.#elementCount > STORED_VALUE_BYTES_MAX) {
       throw new QuorateError(
         'VALUE_TOO_LARGE',
         'not-done',
-        `a value must be at most ${limits.valueBytes} bytes`,
+        `a value must be at most ${STORED_VALUE_BYTES_MAX} bytes`,
       )
     }
     switch (typeof value) {

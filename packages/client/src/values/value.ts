@@ -2,7 +2,7 @@
 import { messageOf } from '@quorate/runtime'
 import {
   isPlaceholder,
-  limits,
+  STORED_VALUE_BYTES_MAX,
   decodeCollectionHeader,
   decodeLimitValue,
   decodeLockValue,
@@ -79,16 +79,20 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
  * Encodes a value. A safe integer bypasses the codec and is sent as an integer, so that `incr` works after `set(key, 5)`.
  * @throws QuorateError `VALUE_INVALID` or `VALUE_TOO_LARGE`, `not-done`.
  */
-export function encodeUserValue(value: unknown, codec: Codec): Value {
+export function encodeUserValue(
+  value: unknown,
+  codec: Codec,
+  bytesMax: number = STORED_VALUE_BYTES_MAX,
+): Value {
   if (Number.isSafeInteger(value) && !Object.is(value, -0))
     return { type: 'integer', integer: value as number }
   if (value === VACANT) return placeholder(0)
   const encoded = encodedBy(codec, value)
-  if (encoded.byteLength > limits.valueBytes) {
+  if (encoded.byteLength > bytesMax) {
     throw new QuorateError(
       'VALUE_TOO_LARGE',
       'not-done',
-      `a value must be at most ${limits.valueBytes} bytes, got ${encoded.byteLength}`,
+      `a value must be at most ${bytesMax} bytes, got ${encoded.byteLength}`,
       { hint: 'split the value, or store it elsewhere and cache a reference' },
     )
   }

@@ -1,5 +1,5 @@
 // Tags, one rule or race at a time (docs/internals/tags.md).
-import { isTaggedValue, tagStatePrefix } from '@quorate/protocol'
+import { isTaggedValue, STORED_VALUE_BYTES_MAX, tagStatePrefix } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { CommandTrace, LoadContext } from '../../src/index.ts'
 import { commandChannel } from '../../src/observe/tracing.ts'
@@ -290,7 +290,7 @@ test('the raw codec strips the tag header only if the read names tags, and a tag
     await writing
     expect(isTaggedValue(must(await raw.get('a')))).toBe(true)
     expect(await raw.get('a', { tags: [] })).toEqual(Uint8Array.of(7))
-    expect(await ending(raw.set('a', new Uint8Array(2 ** 20), { tags }))).toMatchObject({
+    expect(await ending(raw.set('a', new Uint8Array(STORED_VALUE_BYTES_MAX), { tags }))).toMatchObject({
       code: 'VALUE_TOO_LARGE',
     })
   }))

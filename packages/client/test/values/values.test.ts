@@ -1,6 +1,6 @@
 // A value comes back equal, or is refused before it is sent.
 import { parse } from 'node:querystring'
-import { limits } from '@quorate/protocol'
+import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { QuorateError, connect } from '../../src/index.ts'
@@ -115,12 +115,12 @@ describe('refused values', () => {
     )
   })
 
-  test('a value above 1 MiB fails with VALUE_TOO_LARGE, even if only shared references make it large', () => {
-    expect(codeOf(new Uint8Array(limits.valueBytes), 'raw')).toBe('accepted')
-    expect(codeOf(new Uint8Array(limits.valueBytes + 1), 'raw')).toBe('VALUE_TOO_LARGE')
-    expect(codeOf('x'.repeat(limits.valueBytes), 'msgpack')).toBe('VALUE_TOO_LARGE')
-    let shared: unknown[] = []
-    for (let level = 0; level < 60; level += 1) shared = [shared, shared]
+  test('a value above 16 MiB fails with VALUE_TOO_LARGE, even if only shared references make it large', () => {
+    expect(codeOf(new Uint8Array(STORED_VALUE_BYTES_MAX), 'raw')).toBe('accepted')
+    expect(codeOf(new Uint8Array(STORED_VALUE_BYTES_MAX + 1), 'raw')).toBe('VALUE_TOO_LARGE')
+    expect(codeOf('x'.repeat(STORED_VALUE_BYTES_MAX), 'msgpack')).toBe('VALUE_TOO_LARGE')
+    let shared: unknown = 0
+    for (let level = 0; level < 8; level += 1) shared = Array.from({ length: 1_000 }).fill(shared)
     expect(codeOf(shared, 'msgpack')).toBe('VALUE_TOO_LARGE')
   })
 

@@ -1,0 +1,183 @@
+// Completes the operations on large values, each with one large program (docs/internals/collections.md, "Large values").
+import assert from 'node:assert/strict'
+import {
+  decodeLargeValueReply,
+  encodeLargeRead,
+  encodeLargeWrite,
+  type GroupId,
+  type LargeValueReply,
+  largeWriteOutcomes,
+  limits,
+  type Position,
+  type Result,
+} from '@quorate/protocol'
+import { keyName } from '../api/key.ts'
+import type { SetBody } from '../api/set-body.ts'
+import { aborted, timedOut } from '../calls/failures.ts'
+import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
+import { ProgramCall } from '../calls/program-call.ts'
+import { copyOf } from '../near/near-cache.ts'
+import type { ClientRuntime } from '../runtime.ts'
+import { onAbort } from '../time/abort-listeners.ts'
+import { IF_LARGE, type IfLargeOption } from '../values/large-value.ts'
+import type { CallDispatcher } from './call-dispatcher.ts'
+import type { UserCall } from './user-call.ts'
+
+type Failed = Extract<CallResult, { readonly failure: Failure }>
+
+type Replied = Extract<LargeValueReply, { type: 'fields' }> & {
+  readonly position: Position
+  readonly group: GroupId
+}
+
+/** An ordinary read that has found a head. */
+export interface FoundHead {
+  readonly key: Uint8Array
+  readonly version: number
+  readonly age: Age
+}
+
+/** Ends one read with the result of a shared program. */
+type Reader = (result: CallResult, isLast: boolean) => void
+
+export class LargeValues {
+  readonly #calls: CallDispatcher
+  readonly #timers: ClientRuntime['timers']
+  /**
+   * The readers of each program in flight, by the version and the key of the head that they found. A program may be older than its reader,
+   * but it returns that version or a later state, which was current after the reader had found the head.
+   */
+  readonly #reads = new Map<string, Set<Reader>>()
+
+  constructor(calls: CallDispatcher, timers: ClientRuntime['timers']) {
+    this.#calls = calls
+    this.#timers = timers
+  }
+
+  /** Ends a `set` that was not started. Copies the value at once. */
+  write(call: UserCall, key: Uint8Array, { value, condition, ttl, evict }: SetBody): void {
+    assert(value.type === 'bytes', 'an integer is never large')
+    const { bytes } = value
+    const { signal, [IF_LARGE]: ifLarge } = call.options as UserCall['options'] & IfLargeOption
+    if (ifLarge === 'refuse') return call.failed(needsOption(bytes.length), 'not-done')
+    const mode = ifLarge ?? (evict === false ? 'pinned' : 'evictable')
+    const body = encodeLargeWrite(key, { bytes, condition, ttl, mode })
+    const program = { key, body, isReadOnly: false, isLarge: true, raisesLevel: true }
+    const { length } = bytes
+    const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
+      call.attempts = sent.attempts
+      const ended = lacksLevel(result) ? needsLevel(length) : repliedIn(result)
+      if ('failure' in ended) return call.failed(ended.failure, ended.outcome)
+      const { position, group } = ended
+      return call.finish({ type: 'applied', position, result: writeResultOf(ended) }, group, undefined)
+    })
+    if (signal !== undefined)
+      call.stopListening = onAbort(signal, () => this.#calls.fail(sent, aborted(signal)))
+    this.#start(sent, call.deadlineAt)
+  }
+
+  /** Ends a read with the key's whole value. The key may have changed since the head was read, and may even be missing. */
+  read(call: UserCall, head: FoundHead): void {
+    const { signal } = call.options
+    const name = `${head.version} ${keyName(head.key)}`
+    const running = this.#reads.get(name)
+    const readers = running ?? new Set<Reader>()
+    const leave = (): void => {
+      readers.delete(reader)
+      timer.cancel()
+      stopListening?.()
+    }
+    const fail = (failure: Failure): void => {
+      leave()
+      call.failed(failure, 'not-done')
+    }
+    const reader: Reader = (result, isLast) => {
+      leave()
+      // Only the last reader gets the bytes themselves, because a user may modify them.
+      if ('answer' in result)
+        call.finish(isLast ? result.answer : copyOf(result.answer), result.group, head.age)
+      // The program had the deadline of another read.
+      else if (running !== undefined && !this.#calls.isClosed && this.#calls.now < call.deadlineAt)
+        this.read(call, head)
+      else call.failed(result.failure, 'not-done')
+    }
+    const timer = this.#timers.after(Math.max(0, call.deadlineAt - this.#calls.now), () => fail(timedOut))
+    const stopListening = signal === undefined ? undefined : onAbort(signal, () => fail(aborted(signal)))
+    readers.add(reader)
+    if (running === undefined) this.#fetch(name, head.key, readers, call)
+  }
+
+  #fetch(name: string, key: Uint8Array, readers: Set<Reader>, { deadlineAt, timeoutMs }: UserCall): void {
+    const program = { key, body: encodeLargeRead(key), isReadOnly: true, isLarge: true }
+    this.#reads.set(name, readers)
+    const sent = new ProgramCall(program, this.#calls.now, timeoutMs, (result) => {
+      this.#reads.delete(name)
+      const ended = repliedIn(result)
+      const shared = 'failure' in ended ? ended : { answer: readAnswerOf(ended), group: ended.group }
+      for (const reader of readers) reader(shared, readers.size === 1)
+    })
+    this.#start(sent, deadlineAt)
+  }
+
+  /** A large program has a long deadline of its own, but a write must not take effect after the user's. */
+  #start(sent: ProgramCall, deadlineAt: number): void {
+    sent.deadlineAt = deadlineAt
+    this.#calls.start(sent, this.#calls.now)
+  }
+}
+
+/** The head is the program's last effect, so the position has its version. */
+function writeResultOf({ integers: [outcome, version = 0], position }: Replied): Result {
+  if (outcome === largeWriteOutcomes.written) return { type: 'written', version: position.version }
+  return { type: 'lost', version, value: null, valueOmitted: outcome === largeWriteOutcomes.foundValue }
+}
+
+function readAnswerOf({ integers, value, position }: Replied): AppliedAnswer {
+  const [version = 0, expiresAt = 0, t = position.t] = integers
+  const result: Result = value === null ? { type: 'absent' } : { type: 'entry', version, expiresAt, value }
+  return { type: 'applied', position: { ...position, t }, result }
+}
+
+function repliedIn(ended: CallResult): Replied | Failed {
+  if ('failure' in ended) return ended
+  const { result, position } = ended.answer
+  assert(result.type === 'program', 'the link accepted another result for a program')
+  if (result.status === 'tooLarge') return refusalOf(Buffer.from(result.reply).toString())
+  if (result.status === 'pinnedFull' || result.status === 'databaseFull')
+    return notDone({ code: 'OVERLOADED', message: 'the quota of entries that are never evicted is used up' })
+  try {
+    const reply = decodeLargeValueReply(result.reply)
+    return reply.type === 'error' ? refusalOf(reply.text) : { ...reply, position, group: ended.group }
+  } catch (cause) {
+    const failure: Failure = {
+      code: 'BAD_FRAME',
+      message: 'cannot decode the reply for a large value',
+      cause,
+    }
+    return { failure, outcome: 'unknown' }
+  }
+}
+
+/** Converts a Redis error. Apart from missing rights and damaged rows, the two commands fail only for a value's size. */
+function refusalOf(text: string): Failed {
+  const message = text.replace(/^[A-Z]+ /, '').replace('the command, script or transaction', 'the operation')
+  if (text.startsWith('NOPERM')) return notDone({ code: 'NOT_ALLOWED', message })
+  const isTooLarge = text.startsWith('OOM') || text.includes('(limit: ')
+  return notDone({ code: isTooLarge ? 'VALUE_TOO_LARGE' : 'VALUE_INVALID', message })
+}
+
+const notDone = (failure: Failure): Failed => ({ failure, outcome: 'not-done' })
+
+const lacksLevel = (ended: CallResult): boolean =>
+  'failure' in ended && ended.outcome === 'not-done' && ended.failure.code === 'MIXED_VERSIONS'
+
+const needsLevel = (bytes: number): Failed =>
+  notDone({
+    code: 'VALUE_TOO_LARGE',
+    message: `a value must be at most ${limits.valueBytes} bytes until all nodes are upgraded, got ${bytes}`,
+  })
+
+const needsOption = (bytes: number): Failure => ({
+  code: 'VALUE_TOO_LARGE',
+  message: `it has ${bytes} bytes, and getOrSet stores more than ${limits.valueBytes} only with the option allowLarge`,
+})

@@ -34,6 +34,7 @@ import { NodeDeps } from './lifecycle/node-deps.ts'
 import { NodeAddresses } from './lifecycle/node-address.ts'
 import { memoryShortage, resolveMemorySizes } from './lifecycle/memory-limit.ts'
 import { BrokerClient } from './server/pubsub/broker-client.ts'
+import { recordReplicas } from './observability/record-replicas.ts'
 import { nodeStatus } from './observability/node-status.ts'
 import { type ResolvedNodeOptions, resolveNodeOptions } from './lifecycle/resolve-options.ts'
 import { transferAllLeadership, transferLeadership } from './control/eligibility/leadership-transfer.ts'
@@ -228,6 +229,10 @@ class Node implements QuorateNode {
     return this.#deps?.replicas.get(group)?.shard?.state.slotOwner(slot) ?? null
   }
 
+  isPartlyApplied(): boolean {
+    return [...(this.#deps?.replicas.all() ?? [])].some(({ replica }) => replica.apply.isWithinEntry)
+  }
+
   slotMoves(): readonly SlotMove[] {
     return this.#deps?.slotMoves.moves ?? []
   }
@@ -322,12 +327,7 @@ class Node implements QuorateNode {
   }
 
   async record(group?: number): Promise<readonly string[]> {
-    const { replicas, flight } = this.#running()
-    const hosted = [...replicas.all()].filter((one) => group === undefined || one.replica.group === group)
-    if (hosted.length === 0) throw new RangeError(`no replica of group ${group} is hosted here`)
-    const paths: string[] = []
-    for (const { replica } of hosted) paths.push(await flight.record(replica, 'somebody asked for it'))
-    return paths
+    return recordReplicas(this.#running(), group)
   }
 
   #running(): NodeDeps {

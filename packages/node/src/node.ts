@@ -154,6 +154,8 @@ export interface QuorateNode {
   status(): NodeStatus
   /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. */
   slotOwner(group: number, slot: number): SlotOwner | null
+  /** Returns whether a replica of this node is between two parts of a large log entry. For checkers. */
+  isPartlyApplied(): boolean
   /** Returns the slot moves in progress, as known to this node. For checkers. */
   slotMoves(): readonly SlotMove[]
   /**

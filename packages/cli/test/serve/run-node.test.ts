@@ -45,6 +45,7 @@ function play(node: Partial<QuorateNode>, openHttp?: Port['open']) {
     hotKeys: () => forever,
     measures: () => null,
     slotOwner: () => null,
+    isPartlyApplied: () => false,
     slotMoves: () => [],
     readiness: () => [],
     transferLeadership: () => false,

@@ -38,6 +38,8 @@ export interface NodeSettings {
   readonly retireMs: number
   /** The size at which a page of a collection splits. */
   readonly pageBytes: number
+  /** The size above which a page or a value takes several rows, which only a large program may write. At least 128. */
+  readonly rowBytes: number
   /** A large program's log entry is applied in parts of at most this many effects, one part in each turn. */
   readonly entryPartEffects: number
   /** A large program's reply stays in its session up to this size. */
@@ -66,6 +68,7 @@ export const defaultSettings: NodeSettings = {
   /** Twice the maximum operation timeout. */
   retireMs: 2 * limits.operationTimeoutMsMax,
   pageBytes: 2_048,
+  rowBytes: limits.valueBytes,
   entryPartEffects: 1_024,
   sessionReplyBytes: 256 * 1024,
   largeProgramThread: true,

@@ -10,6 +10,7 @@ import {
 } from '@quorate/commands'
 import {
   type ChannelMessage,
+  limits,
   isCollectionKey,
   type LargeProgramLimits,
   type ProgramEntry,
@@ -41,7 +42,7 @@ export const withoutReply = (status: Exclude<ProgramStatus, 'replied' | 'tooLarg
 /** The entries that earlier programs of the batch have changed, by key name. Null marks a deletion. */
 export type PendingEntries = ReadonlyMap<string, ProgramEntry | null>
 
-export type ProgramSettings = Pick<ProgramHost, 'random' | 'pageBytes' | 'collectionBytesMax'>
+export type ProgramSettings = Pick<ProgramHost, 'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax'>
 
 /** What the runs of one batch share. */
 export interface ViewSource {
@@ -69,6 +70,7 @@ export class ProgramView implements ProgramHost {
   readonly isReadOnly: boolean
   readonly random: () => number
   readonly pageBytes: number
+  readonly rowBytes: number
   readonly collectionBytesMax: number
   readonly large: LargeProgramHost | null
   /** Each key that the run used, once. */
@@ -105,6 +107,7 @@ export class ProgramView implements ProgramHost {
     this.#caller = caller
     this.random = () => (draws[this.#drawn++] ??= settings.random())
     this.pageBytes = settings.pageBytes
+    this.rowBytes = settings.rowBytes ?? limits.valueBytes
     this.collectionBytesMax = settings.collectionBytesMax
     this.#rows = rows
     this.large = large ?? null

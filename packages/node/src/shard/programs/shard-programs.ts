@@ -49,6 +49,7 @@ export class ShardPrograms {
     const settings = (): ProgramSettings => ({
       random: () => host.draw(),
       pageBytes: host.settings.pageBytes,
+      rowBytes: host.settings.rowBytes,
       collectionBytesMax: byteLimitOf(host, replica.state) * COLLECTION_FRACTION || Infinity,
     })
     this.#deps = { ...deps, settings, blocked: new BlockedReads(host) }

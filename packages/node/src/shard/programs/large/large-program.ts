@@ -126,7 +126,7 @@ export class LargeProgram {
   #jobOf({ base, stamp }: Run): LargeJob {
     const { host, replica, large, settings } = this.#deps
     const { slot, body, caller } = this.#request
-    const { pageBytes, entryPartEffects, sessionReplyBytes } = host.settings
+    const { pageBytes, rowBytes, entryPartEffects, sessionReplyBytes } = host.settings
     return {
       group: replica.group,
       slot,
@@ -139,6 +139,7 @@ export class LargeProgram {
       collectionBytesMax: settings().collectionBytesMax,
       mayUseAllKeys: caller.mayUseAllKeys === true,
       pageBytes,
+      rowBytes,
       entryPartEffects,
       sessionReplyBytes,
     }

@@ -11,7 +11,10 @@ import type { NodeSettings } from '../../../base/settings.ts'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import type { ProgramGrowth } from '../../evictor.ts'
 
-export interface LargeJob extends Pick<NodeSettings, 'pageBytes' | 'entryPartEffects' | 'sessionReplyBytes'> {
+export interface LargeJob extends Pick<
+  NodeSettings,
+  'pageBytes' | 'rowBytes' | 'entryPartEffects' | 'sessionReplyBytes'
+> {
   readonly group: GroupId
   readonly slot: number
   /** The applied index of the state that the program reads. */

@@ -46,15 +46,20 @@ export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[
 }
 
 const BARRIER_WAITS_MIN = 20
+const MEMORY_READS_MIN = 5
 
-/** Fails a run that barely exercised its near caches. `barrierWaits` is the number of answers that waited for an invalidation. */
+/**
+ * Fails a run that barely exercised its near caches. `barrierWaits` is the number of answers that waited for an invalidation. Each large
+ * program invalidates its whole slot, so a run with them needs only some reads from memory.
+ */
 export function checkNearFloor(
   { lease, fromMemory }: Pick<RelaxedCounts, 'lease' | 'fromMemory'>,
   barrierWaits: number,
+  hasLargePrograms = false,
 ): Violation[] {
   const shortfalls = [
-    (fromMemory === 0 || 3 * fromMemory < lease) &&
-      `${fromMemory} of ${lease} lease reads came from memory, expected at least a third`,
+    (hasLargePrograms ? fromMemory < MEMORY_READS_MIN : fromMemory === 0 || 3 * fromMemory < lease) &&
+      `${fromMemory} of ${lease} lease reads came from memory, expected at least ${hasLargePrograms ? MEMORY_READS_MIN : 'a third'}`,
     barrierWaits < BARRIER_WAITS_MIN &&
       `${barrierWaits} answers waited for an invalidation, expected at least ${BARRIER_WAITS_MIN}`,
   ]
@@ -65,4 +70,15 @@ export function checkNearFloor(
       message: `near caches were not exercised enough: ${shortfall}`,
       operations: [],
     }))
+}
+
+const TURNS_BETWEEN_PARTS_MIN = 20
+
+/** Fails a run with large programs in which nodes hardly ever had a partly applied log entry. */
+export function checkLargeFloor(turnsBetweenParts: number): Violation[] {
+  if (turnsBetweenParts >= TURNS_BETWEEN_PARTS_MIN) return []
+  const shortfall = `${turnsBetweenParts} turns came between two parts, expected at least ${TURNS_BETWEEN_PARTS_MIN}`
+  return [
+    { checker: 'floor', message: `large programs were not exercised enough: ${shortfall}`, operations: [] },
+  ]
 }

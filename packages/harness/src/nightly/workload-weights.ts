@@ -14,6 +14,8 @@ const whole = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']]
 const brief = whole.map((flags) => ['--time', '20', ...flags])
 /** For workloads that run alone. Their clients hardly pause, so many short runs reach more orders of faults than a few long ones. */
 const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', '2', ...flags])
+/** A third of the seeds of `dense` have large programs already. The last set adds near caches to them. */
+const programs = [...dense, ['--time', '4', '--shards', '2', '--slot-moves', '--near', '--large']]
 
 export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   register: { weight: 1, flagSets: brief },
@@ -28,8 +30,8 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   transfers: { weight: 2, flagSets: whole },
   fills: { weight: 2, flagSets: whole },
   tags: { weight: 30, flagSets: dense },
-  scripts: { weight: 30, flagSets: dense },
-  queues: { weight: 30, flagSets: dense },
+  scripts: { weight: 30, flagSets: programs },
+  queues: { weight: 30, flagSets: programs },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

@@ -19,8 +19,8 @@ export interface SimArguments {
 }
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
-                [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--workload W]
-                [--jobs J] [--twice] [--out DIR]
+                [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large]
+                [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -35,6 +35,8 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --slot-moves      operators open and retire shards, and move slots back and forth (default: off)
   --near            half of the clients read through a near cache and have faults; a run fails if the caches are barely used
                     (default: a quarter of the runs have near caches)
+  --large           the workloads scripts and queues send most programs as large ones, which nodes apply in tiny parts
+                    (default: a third of their runs)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
   --out DIR         directory for the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
@@ -58,6 +60,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       plans: { type: 'boolean', default: false },
       'slot-moves': { type: 'boolean', default: false },
       near: { type: 'boolean', default: false },
+      large: { type: 'boolean', default: false },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
@@ -79,6 +82,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     plans: values.plans,
     slotMoves: values['slot-moves'],
     near: values.near,
+    large: values.large,
     workload: values.workload,
   }
   const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
@@ -98,6 +102,7 @@ export function replayCommand(job: SeedJob): string {
     job.plans && '--plans',
     job.slotMoves && '--slot-moves',
     job.near && '--near',
+    job.large && '--large',
     job.workload !== undefined && `--workload ${job.workload}`,
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')

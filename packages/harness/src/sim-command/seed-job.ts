@@ -8,7 +8,7 @@ import { workloads } from '../workload/workloads.ts'
 /** Options that apply to every seed of a command, and override the seed's random choices. */
 export interface CommonSeedOptions extends Pick<
   RunOptions,
-  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near'
+  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near' | 'large'
 > {
   /** A comma-separated list of workload names and module paths. */
   readonly workload?: string | undefined

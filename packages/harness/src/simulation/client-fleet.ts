@@ -46,6 +46,7 @@ export class ClientFleet {
   /** The violations found by each workload's `judge` once it has finished, by workload name. */
   readonly #verdicts = new Map<string, readonly Violation[]>()
   #evictions: WorkloadContext['evictions']
+  #largeProgramShare = 0
   #started: Promise<unknown> = Promise.resolve()
   #spawned = 0
   #spawnedPinned = 0
@@ -62,7 +63,8 @@ export class ClientFleet {
   }
 
   /** Starts the workloads without waiting for their clients to connect, so that faults also hit clients that are connecting. */
-  start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions']): void {
+  start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions'], largeProgramShare = 0): void {
+    this.#largeProgramShare = largeProgramShare
     this.#evictions = evictions
     const starts = mix.map(
       async (drawn) => [drawn.workload.name, await drawn.workload.start(this.#contextOf(drawn))] as const,
@@ -147,6 +149,7 @@ export class ClientFleet {
     const clientWorld: ClientWorld = {
       spawn: (name, kind) => this.#spawn(name, kind),
       near: this.#near,
+      largeProgramShare: this.#largeProgramShare,
       record: (operation) => {
         history.push(operation)
         if (operation.inPage !== true) this.#answered(operation)
@@ -160,6 +163,7 @@ export class ClientFleet {
       slowdown: SLOWDOWN,
       keepsTime: false,
       evictions: this.#evictions,
+      hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })
         this.#groups.push(group)

@@ -13,6 +13,8 @@ const PLAN_BUDGET_MS_PER_SHARD = 2_000
 /** The time allowed for all requested slot moves to complete. */
 const SLOTS_BUDGET_MS = 120_000
 const CONVERGENCE_BUDGET_MS = 20_000
+/** A reply that its client has not released stays in rows for this long. */
+const STORED_REPLY_MS = 600_000
 /** The interval at which open membership changes are polled and cancelled. */
 const WITHDRAW_AGAIN_MS = 500
 
@@ -60,6 +62,20 @@ export async function waitForSlotMoves(cluster: SimulatedCluster): Promise<void>
     world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${poller.lastReport}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
     world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)
+}
+
+/** Lets the lifetime of stored replies pass. All nodes are paused meanwhile, because ten minutes of heartbeats are slow to simulate. */
+export async function outliveStoredReplies(cluster: SimulatedCluster): Promise<void> {
+  const { world, machines } = cluster
+  world.note('world', `all nodes pause for ${STORED_REPLY_MS} ms`)
+  const processes = machines.map(({ process }) => process)
+  for (const process of processes) process.pause()
+  await world.pass(STORED_REPLY_MS)
+  for (const process of processes) process.resume()
+  if (!(await world.until(() => cluster.served(), RECOVERY_BUDGET_MS)))
+    world.fail(
+      `the cluster is still unavailable ${RECOVERY_BUDGET_MS} ms after a pause: ${cluster.describe()}`,
+    )
 }
 
 /** Waits until the replicas of each group are equal. */

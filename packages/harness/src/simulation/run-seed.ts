@@ -1,7 +1,7 @@
 // Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
 // trace.
 import { Evictions } from '../check/evictions.ts'
-import { checkFloor, checkNearFloor, floorFor } from '../check/floor.ts'
+import { checkFloor, checkLargeFloor, checkNearFloor, floorFor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
 import { checkShardOrder } from '../check/shard-order.ts'
 import type { Violation } from '../check/violation.ts'
@@ -22,7 +22,7 @@ import type { CrashPointCounts } from './crash-points.ts'
 import { installGuards } from './guards.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from './observed-message.ts'
-import { waitForPlan, waitForConvergence, heal, waitForSlotMoves } from './recovery.ts'
+import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlotMoves } from './recovery.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 import { wallMsAt } from './simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
@@ -155,7 +155,7 @@ class SeedRun {
 
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
     const mix = drawWorkloads(world.seed, plan, this.#options)
-    clients.start(mix, evictions)
+    clients.start(mix, evictions, plan.largeProgramShare)
     if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs
     this.#nemesis.start()
@@ -170,6 +170,7 @@ class SeedRun {
 
     if (plan.operatorPauseMsMean !== undefined) await waitForPlan(cluster, plan)
     if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)
+    if (plan.largeProgramShare !== undefined) await outliveStoredReplies(cluster)
     await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
     await waitForConvergence(cluster)
     const tolerated = this.#evictions.operations.filter(({ key }) =>
@@ -208,7 +209,7 @@ class SeedRun {
       evictions: this.#evictions.operations.length,
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
-      tally: this.#clients.tally(),
+      tally: { ...this.#clients.tally(), ...this.#largeTally() },
       relaxed: countRelaxed(called),
       barrierWaits: this.#invariants.barrierWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),
@@ -231,13 +232,34 @@ class SeedRun {
 
   /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */
   #hasDoneEnough(): boolean {
-    return this.#nemesis.total > 0 && this.#clients.lacks().length + this.#checkNearFloor().length === 0
+    const shortfalls = [...this.#clients.lacks(), ...this.#checkNearFloor(), ...this.#checkLargeFloor()]
+    return this.#nemesis.total > 0 && shortfalls.length === 0
+  }
+
+  #betweenParts(what: 'turns' | 'crashes'): number {
+    return this.#cluster.machines.reduce((sum, { betweenParts }) => sum + betweenParts[what], 0)
+  }
+
+  #largeTally(): Tally {
+    if (this.#plan.largeProgramShare === undefined) return {}
+    return {
+      'turns between parts': this.#betweenParts('turns'),
+      'crashes between parts': this.#betweenParts('crashes'),
+    }
+  }
+
+  #checkLargeFloor(): Violation[] {
+    return this.#plan.largeProgramShare === undefined ? [] : checkLargeFloor(this.#betweenParts('turns'))
   }
 
   #checkNearFloor(): Violation[] {
     if (this.#options.near !== true) return []
     const reads = countRelaxed([...this.#clients.histories.values()].flat())
-    return checkNearFloor(reads, this.#invariants.barrierWaits.total)
+    return checkNearFloor(
+      reads,
+      this.#invariants.barrierWaits.total,
+      this.#plan.largeProgramShare !== undefined,
+    )
   }
 
   #checkFloor(): Violation[] {
@@ -260,6 +282,7 @@ class SeedRun {
     return [
       ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
       ...this.#checkNearFloor(),
+      ...this.#checkLargeFloor(),
     ]
   }
 }

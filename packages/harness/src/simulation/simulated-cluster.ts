@@ -12,6 +12,7 @@ export interface ClusterOptions {
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
   readonly memory?: number
+  readonly turnMs?: number
   readonly programSlots?: readonly number[]
   readonly removed: NonNullable<NodeOptions['removed']>
   /** Whether nodes may restart at different addresses. */

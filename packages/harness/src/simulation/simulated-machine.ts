@@ -70,6 +70,7 @@ export interface MachineOptions {
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
   readonly memory?: number
+  readonly turnMs?: number
   readonly removed: NonNullable<NodeOptions['removed']>
 }
 
@@ -91,6 +92,8 @@ export class SimulatedMachine {
   refused = false
   /** The highest sync latency that any fault has set so far, in ms. */
   slowestSyncMs = 0
+  /** The numbers of turns that began, and of crashes that came, between two parts of a large log entry. */
+  readonly betweenParts = { turns: 0, crashes: 0 }
   #syncs = 0
   #wiped = false
   readonly #world: World
@@ -226,7 +229,7 @@ export class SimulatedMachine {
     if (this.running) throw new Error(`${this.name} is already running`)
     const { name } = this
     const world = this.#world
-    const process = new SimulatedProcess(name, world.time)
+    const process = new SimulatedProcess(name, world.time, this.#options.turnMs)
     this.#process = process
     this.#runId += 1
     const { bootstrap, hostOf, shards, settings, memory } = this.#options
@@ -244,7 +247,7 @@ export class SimulatedMachine {
       settings: { initialLevel: levels.plan, ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
-        timers: process.timers,
+        timers: this.#options.turnMs === undefined ? process.timers : this.#countingParts(process.timers),
         random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,
         network: createProcessNetwork(process, world.hub.networkFor(name), world),
@@ -272,6 +275,7 @@ export class SimulatedMachine {
   /** Kills the process (SIGKILL), or cuts the power of the whole machine. */
   crash(powerLoss: boolean): void {
     this.#world.nodeDying?.(this.name)
+    if (this.#isBetweenParts) this.betweenParts.crashes += 1
     this.#world.note(this.name, powerLoss ? 'POWER LOSS' : 'CRASH')
     this.#process.kill()
     this.#started = null
@@ -307,6 +311,21 @@ export class SimulatedMachine {
   /** The node if it has started and is neither dead nor paused, and otherwise null. */
   get #responsiveNode(): QuorateNode | null {
     return this.#process.alive && !this.#process.paused ? this.#started : null
+  }
+
+  get #isBetweenParts(): boolean {
+    return this.#started?.isPartlyApplied() === true
+  }
+
+  #countingParts(timers: Timers): Timers {
+    return {
+      ...timers,
+      endOfTurn: (callback) =>
+        timers.endOfTurn(() => {
+          if (this.#isBetweenParts) this.betweenParts.turns += 1
+          callback()
+        }),
+    }
   }
 
   #callNode<Answer>(

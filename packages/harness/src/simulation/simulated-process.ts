@@ -32,7 +32,8 @@ export class SimulatedProcess implements EventOwner {
   #anchorMs: number
   #localAnchorMs = 0
 
-  constructor(name: string, time: VirtualTime) {
+  /** With `turnMs`, a turn of the event loop takes that long, so that frames and faults come between the turns of one piece of work. */
+  constructor(name: string, time: VirtualTime, turnMs = 0) {
     this.name = name
     this.#time = time
     this.#anchorMs = time.nowMs
@@ -43,7 +44,7 @@ export class SimulatedProcess implements EventOwner {
     this.timers = {
       after: (delayMs, callback) => this.schedule(delayMs / this.#rate, 'timer', callback),
       // Runs after everything that is ready at this instant, as `setImmediate` does after one poll.
-      endOfTurn: (callback) => void this.schedule(0, 'turn', callback),
+      endOfTurn: (callback) => void this.schedule(turnMs, 'turn', callback),
     }
   }
 

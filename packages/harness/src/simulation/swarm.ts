@@ -27,6 +27,10 @@ export interface RunPlan {
   readonly memory?: number
   /** The slots in which programs run. Absent if there are none. */
   readonly programSlots?: readonly number[]
+  /** The fraction of programs that are sent as large ones. Absent if there are none. */
+  readonly largeProgramShare?: number
+  /** The duration of a turn of a node's event loop, in ms. Absent if turns take no time. */
+  readonly turnMs?: number
   /** The mean time between operator requests, in ms. Absent if the run has no operators. */
   readonly operatorPauseMsMean?: number
   /** The mean time between changes to shards or slot ownership, in ms. Absent if the run has no slot moves. */
@@ -51,6 +55,8 @@ export interface RunOverrides {
   readonly slotMoves?: boolean | undefined
   /** If true, half of the clients read through a near cache, and the run fails if the caches are barely exercised. */
   readonly near?: boolean | undefined
+  /** If true, most programs are large. It has no effect without a workload that runs programs. */
+  readonly large?: boolean | undefined
   /**
    * Workloads to run in addition to the randomly chosen ones. Eviction is only enabled if all of them can check histories with evictions.
    */
@@ -104,6 +110,18 @@ export const EXTENDED_MS = 10_000
 const PAGE_BYTES = [96, 128, 256]
 /** The memory limits to choose from. With a limit of 1 byte, every row must be fetched again after each checkpoint. */
 const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]
+
+/** This part of the runs with programs has no large ones, unless `large` is set. */
+const ORDINARY_PROBABILITY = 2 / 3
+const LARGE_PROGRAM_SHARES = [0.5, 0.7, 0.9]
+/** With the first size no reply fits into its session. With the others, the reply of one number does. */
+const SESSION_REPLY_BYTES = [4, 24, 24]
+const FRAGMENT_BYTES = [64, 256, 4_096]
+/** Less than the longest element of a queue, whose page then continues in overflow rows. */
+const ROW_BYTES = 160
+const TURN_MS = [0.05, 0.5] as const
+/** The room in a shard's size limit for the group of keys, and for replies that nobody releases. */
+const LARGE_EXTRA_SHARD_BYTES = 4_000
 
 /** Without programs, this part of the runs has little memory. With `cache`, all have. */
 const LITTLE_MEMORY_PROBABILITY = 1 / 3
@@ -202,7 +220,8 @@ function withMemory(plan: RunPlan, seed: number, { cache = false }: RunOverrides
 }
 
 /** Returns the plan with tiny pages and little memory, if a requested workload runs programs. */
-function withPrograms(plan: RunPlan, seed: number, { workloads: requested = [] }: RunOverrides): RunPlan {
+function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): RunPlan {
+  const { workloads: requested = [] } = overrides
   const programSlots = [...new Set(requested.flatMap(({ simulated }) => simulated?.programSlots ?? []))]
   if (programSlots.length === 0) return plan
   const random = new SeededRandom(seed, 'programs')
@@ -216,7 +235,26 @@ function withPrograms(plan: RunPlan, seed: number, { workloads: requested = [] }
   }
   // Programs run at the leader alone, so more nodes would only slow the run.
   const spares = Math.min(1, plan.spares + plan.nodes - 3)
-  return { ...plan, nodes: 3, spares, settings, memory: random.pick(MEMORY_BYTES), programSlots }
+  const drawn = { ...plan, nodes: 3, spares, settings, memory: random.pick(MEMORY_BYTES), programSlots }
+  const isOrdinary = random.chance(ORDINARY_PROBABILITY) && overrides.large !== true
+  return isOrdinary ? drawn : withLargePrograms(drawn, random)
+}
+
+/** Returns the plan with such tiny bounds that a program of a few keys is applied in parts, and keeps its reply in rows. */
+function withLargePrograms(plan: RunPlan, random: SeededRandom): RunPlan {
+  return {
+    ...plan,
+    settings: {
+      ...plan.settings,
+      entryPartEffects: random.wholeBetween(1, 3),
+      sessionReplyBytes: random.pick(SESSION_REPLY_BYTES),
+      fragmentBytes: random.pick(FRAGMENT_BYTES),
+      ...(random.chance(0.5) ? { rowBytes: ROW_BYTES } : {}),
+    },
+    maxBytes: plan.maxBytes === 0 ? 0 : plan.maxBytes + plan.shards * LARGE_EXTRA_SHARD_BYTES,
+    largeProgramShare: random.pick(LARGE_PROGRAM_SHARES),
+    turnMs: random.between(...TURN_MS),
+  }
 }
 
 /** Returns the plan with slot moves enabled. */

@@ -52,6 +52,8 @@ export interface ClientWorld {
   spawn(name: string, kind: ClientKind): ClientProcess
   /** Missing in a run without near caches. */
   readonly near?: NearCacheHosts | undefined
+  /** The fraction of programs that are sent as large ones. Default 0. */
+  readonly largeProgramShare?: number
   record(operation: Operation): void
   /** Called immediately with the error when a step rejects. The step's worker has already stopped. */
   failed(error: unknown): void
@@ -227,6 +229,7 @@ export class ClientGroup implements Clients {
       name,
       client: client.connection,
       isNear: client.process.isNear,
+      largeProgramShare: this.#world.largeProgramShare ?? 0,
       host: client.process.host,
       clock: client.process.clock,
       random: client.process.random,

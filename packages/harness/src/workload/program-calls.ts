@@ -35,7 +35,7 @@ const THINK_MS = 250
 const FINAL_ATTEMPTS = 10
 const FINAL_RETRY_MS = 200
 
-const storedKey = (database: number, key: string): Buffer =>
+export const storedKey = (database: number, key: string): Buffer =>
   Buffer.concat([
     pinnedDatabases.find(({ number }) => number === database)?.prefix ?? Buffer.alloc(0),
     Buffer.from(key),
@@ -75,16 +75,19 @@ export const evalOf = (script: string, keys: Argv, args: Argv = []): Argv => [
  * the operation is `ok`. Rejects on an error reply that a correct store would not give.
  */
 export async function callProgram(
-  { client, run }: Worker,
+  { client, run, random, largeProgramShare }: Worker,
   spec: OperationSpec,
   call: ProgramCall,
 ): Promise<{ readonly operation: Operation; readonly reply: Reply | undefined }> {
+  const isLarge = largeProgramShare > 0 && random.chance(largeProgramShare)
   let reply: Reply | undefined
   const operation = await run(spec, async (): Promise<Outcome> => {
     try {
-      const replies = repliesOf(
-        await (cacheOf(client) as unknown as RawClient).runProgram(programOf(spec.key, call)),
-      )
+      const cache = cacheOf(client) as unknown as RawClient
+      const program = programOf(spec.key, call)
+      let replies = repliesOf(await cache.runProgram({ ...program, isLarge }))
+      if (replies === 'tooLarge' && largeProgramShare > 0 && !isLarge)
+        replies = repliesOf(await cache.runProgram({ ...program, isLarge: true }))
       if (typeof replies === 'string') return unanswered('fail', replies)
       reply = replies.at(-1)
       const seen = { value: typeof reply === 'number' ? reply : null, version: null }
@@ -134,9 +137,12 @@ function programOf(
 /** Returns the replies, or the reason why the program changed nothing. */
 function repliesOf(result: ProgramResult | null): readonly Reply[] | string {
   if (result === null) return 'LEVEL_TOO_LOW'
+  if (result.status === 'replyInRows' || result.status === 'replyDropped')
+    throw new Error(`the client did not hide the status ${result.status}`)
   if (result.status !== 'replied') return result.status
   const reply = decodeProgramReply(result.reply)
   if (reply.type === 'watchFailed') return 'WATCH'
+  if (reply.type === 'tooLarge') return 'tooLarge'
   if (reply.type !== 'ran') throw new Error(`a program did not run: ${JSON.stringify(reply)}`)
   const error = reply.replies.find((one) => one instanceof ErrorReply)
   if (error === undefined) return reply.replies

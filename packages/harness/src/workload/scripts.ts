@@ -1,7 +1,9 @@
 // Scripts and transactions on few hot keys, mixed with native writes and near caches (docs/contributing/testing.md, "Programs").
 import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
+import { checkLeaks } from './hidden-rows.ts'
 import { groupBy, type Operation } from './history.ts'
+import { KeyGroup } from './key-group.ts'
 import {
   callProgram,
   evalOf,
@@ -14,7 +16,7 @@ import {
   stringsIn,
 } from './program-calls.ts'
 import type { Step, Worker } from './worker.ts'
-import { requireCoverage, withEvictions, type Workload } from './workload.ts'
+import { requireCoverage, withEvictions, type Load, type Workload, type WorkloadContext } from './workload.ts'
 
 /** Clients switch to new counters this often, so that no key's history has too many unknown outcomes to check. */
 const ROTATION_MS = 10_000
@@ -57,19 +59,44 @@ export const scripts: Workload = {
     const step: Step = (worker) => steps.step(worker, worker.random.pick(keys()))
     const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts: { keys } })
     const counted = (): Operation[] => clients.history.filter(isCounter)
+    const group = context.hasLargePrograms === true ? await startKeyGroup(context) : null
     return {
-      stop: () => clients.stop(),
+      stop: async () => void (await Promise.all([clients.stop(), group?.stop()])),
       judge: async () => {
         await clients.once(async ({ run }) => {
           for (const key of new Set(counted().map((one) => one.key))) await run({ f: 'get', key })
         })
         const history = withEvictions(counted(), context).map(withoutPosition)
-        return [...steps.violations, ...checkLinearizable(groupBy(history, ({ key }) => key))]
+        const counters = checkLinearizable(groupBy(history, ({ key }) => key))
+        return [...steps.violations, ...counters, ...((await group?.judge()) ?? [])]
       },
-      lacks: () => requireCoverage(steps.tally['scripts answered'] > 0, 'scripts', 'no script was answered'),
-      tally: () => steps.tally,
+      lacks: (during) => [
+        ...requireCoverage(steps.tally['scripts answered'] > 0, 'scripts', 'no script was answered'),
+        ...(group?.lacks(during) ?? []),
+      ],
+      tally: () => ({ ...steps.tally, ...group?.tally() }),
     }
   },
+}
+
+async function startKeyGroup(context: WorkloadContext): Promise<Required<Load>> {
+  const group = new KeyGroup()
+  const pace = { ...paceOf(context), workers: 1 }
+  const [clients, watchers] = await Promise.all([
+    context.repeat('group', (worker) => group.step(worker), { ...pace, bursts: { keys: () => group.keys } }),
+    context.repeat('group-watcher', (worker) => group.watch(worker), { ...pace, count: 1 }),
+  ])
+  return {
+    stop: async () => void (await Promise.all([clients.stop(), watchers.stop()])),
+    judge: () =>
+      clients.once(async (worker) => [
+        ...(await group.judge(worker, clients.history)),
+        ...(await checkLeaks(worker)),
+      ]),
+    lacks: () =>
+      requireCoverage(group.tally['groups incremented'] !== 0, 'scripts', 'the group was never incremented'),
+    tally: () => group.tally,
+  }
 }
 
 /**

@@ -42,6 +42,8 @@ export interface Worker {
   readonly client: WorkloadClient
   /** True if the client has a near cache. Its reads are then lease reads by default. */
   readonly isNear: boolean
+  /** The fraction of its programs that the worker sends as large ones. */
+  readonly largeProgramShare: number
   /** The host through which client faults are injected. Null unless the client has a near cache or the workload set `hasHosts`. */
   readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */

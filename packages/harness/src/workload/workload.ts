@@ -58,6 +58,8 @@ export interface WorkloadContext {
   readonly keepsTime: boolean
   /** The store's evictions so far, across all workloads. Absent if the store has no size limit. */
   readonly evictions?: readonly Operation[] | undefined
+  /** True in a simulated run in which most programs are large. Default false. */
+  readonly hasLargePrograms?: boolean
   /** Connects clients, and lets each of them repeat `step` until they are stopped. */
   repeat(name: string, step: Step, options?: ClientsOptions): Promise<Clients>
   /** Connects a client whose operations are not recorded. The caller must close it. */

@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { checkFloor, floorFor, runFloor, type RunSize } from '../../src/check/floor.ts'
+import {
+  checkFloor,
+  checkLargeFloor,
+  checkNearFloor,
+  floorFor,
+  runFloor,
+  type RunSize,
+} from '../../src/check/floor.ts'
 
 /** What a run has to reach, as docs/contributing/testing.md says it. */
 const enough: RunSize = {
@@ -24,4 +31,11 @@ describe('the minimum size of a run', () => {
       `the run did too little: ${name} is ${little[name]}, expected at least ${enough[name]}`,
     ])
   })
+})
+
+it('a run with large programs needs 20 turns between parts, and with near caches 5 reads from memory', () => {
+  expect([19, 20].map((turns) => checkLargeFloor(turns).length)).toEqual([1, 0])
+  expect([4, 5].map((fromMemory) => checkNearFloor({ lease: 300, fromMemory }, 20, true).length)).toEqual([
+    1, 0,
+  ])
 })

@@ -20,6 +20,8 @@ const time = ['--time', `${seconds}`]
 /** They begin at seed 2, which draws four workloads. The nightly tier sets SIM_TWICE=3. */
 const seedsRunTwice = Number(process.env['SIM_TWICE'] ?? 1)
 
+const large = { seconds: 4, shards: 2, large: true, workload: 'scripts,queues' }
+
 /** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
 const orders: readonly SeedJob[] = [
   { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
@@ -30,6 +32,8 @@ const orders: readonly SeedJob[] = [
   { seed: 576 },
   { seed: 6, seconds },
   { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
+  { seed: 4, ...large, slotMoves: true, near: true },
+  { seed: 10, ...large, slotMoves: true },
 ]
 const results = new Map<number, SeedResult>()
 
@@ -77,6 +81,12 @@ it('a custom workload for real processes runs unchanged in the simulator', () =>
 it('near caches and locks keep every guarantee while their clients are paused', () => {
   expect(resultOf(1001).barrierWaits).toBeGreaterThanOrEqual(20)
   expect(resultOf(1001).workloads['locks']).toBeGreaterThan(0)
+})
+
+it('in two seeds with large programs, nobody sees half a program, no job is lost and no reply stays in rows', () => {
+  const [first, second] = [resultOf(4).tally, resultOf(10).tally]
+  for (const name of ['turns between parts', 'groups scanned', 'groups watched', 'queue elements popped'])
+    expect((first[name] ?? 0) + (second[name] ?? 0), name).toBeGreaterThan(0)
 })
 
 it('two seeds keep every guarantee while slots move and shards are added and removed', () => {

@@ -1,0 +1,187 @@
+// The part of the workload `scripts` that shows half a program. Each write increments all keys of a group, and clients read them in every
+// way that there is (docs/contributing/testing.md, "Large programs").
+import type { Cache, OperationEvent } from '@quorate/client'
+import { QuorateError, slotOf } from '@quorate/protocol'
+import { checkGenerations } from '../check/generations.ts'
+import { type Violation, violationsOf } from '../check/violation.ts'
+import { cacheOf } from './cache-of.ts'
+import type { Operation, Seen } from './history.ts'
+import { callProgram, evalOf, PINNED_DATABASE, storedKey, stringsIn, untilAnswered } from './program-calls.ts'
+import type { Worker } from './worker.ts'
+import type { Tally } from './workload.ts'
+
+const violation = violationsOf('generations')
+
+/** The keys are in a pinned database, so that none of them is evicted. */
+const NAME = 'group-'
+const NAMES = Array.from({ length: 10 }, (_, at) => `${NAME}${at}`)
+const PREFIX = storedKey(PINNED_DATABASE, NAME).toString()
+const SLOT = slotOf(Buffer.from(PREFIX))
+const KEYS = NAMES.map((_, at) => `${PREFIX}${at}`)
+/** The key that a program changes last, and the key that it changes first. */
+const ENDS = [`${PREFIX}${NAMES.length - 1}`, `${PREFIX}0`]
+/** A program is applied within milliseconds, so readers repeat their read this often, with these pauses. */
+const REPEATS = 4
+const REPEAT_MS_MAX = 4
+const WATCH_MS_MAX = 2_000
+
+const forAllKeys = (call: string): string =>
+  `local found = {} for at, key in ipairs(KEYS) do found[at] = ${call} end return found`
+const INCREMENT = forAllKeys(`redis.call('INCR', key)`)
+const READ = forAllKeys(`tonumber(redis.call('GET', key) or 0)`)
+
+export class KeyGroup {
+  /** The keys as a native client names them. */
+  readonly keys: readonly string[] = KEYS
+  readonly #violations: Violation[] = []
+  /** The generation in the reply of each answered program. */
+  readonly #generations = new Map<Operation, number>()
+  readonly #counts = { 'groups incremented': 0, 'groups scanned': 0, 'groups watched': 0 }
+
+  get tally(): Tally {
+    return this.#counts
+  }
+
+  /** Increments the group, and reads it meanwhile. */
+  async step(worker: Worker): Promise<void> {
+    await Promise.all([this.#callProgram(worker, 'incr'), this.#readRepeatedly(worker)])
+  }
+
+  /** Watches the group for a while. Between gaps, the watch must deliver whole generations, and leave none out. */
+  async watch(worker: Worker): Promise<void> {
+    const { client, clock, random } = worker
+    const ending = new AbortController()
+    void clock.sleep(random.between(0, WATCH_MS_MAX)).then(() => ending.abort())
+    let next: { generation: number; at: number } | null = null
+    for await (const event of cacheOf(client).watch({ prefix: PREFIX }, { signal: ending.signal })) {
+      if (event.type === 'gap' || event.type === 'current') {
+        next = null
+        continue
+      }
+      const generation = event.type === 'set' ? Number(event.value) : 0
+      next ??= { generation, at: 0 }
+      if (generation !== next.generation || event.key !== KEYS[next.at]) {
+        const expected = `key ${next.at} of generation ${next.generation}`
+        const delivered = `key ${KEYS.indexOf(event.key)} of generation ${generation}`
+        return void this.#violations.push(violation(`a watch delivered ${delivered} instead of ${expected}`))
+      }
+      if (next.at === 0) await this.#checkCommitted(worker, generation)
+      next.at += 1
+      if (next.at < KEYS.length) continue
+      next = { generation: generation + 1, at: 0 }
+      this.#counts['groups watched'] += 1
+    }
+  }
+
+  /** Reads the group a last time, and checks its operations in the history. */
+  async judge(worker: Worker, history: readonly Operation[]): Promise<Violation[]> {
+    await untilAnswered(worker, () => this.#callProgram(worker, 'get'))
+    const operations = history
+      .filter(({ key }) => key === NAME || KEYS.includes(key))
+      .map((operation) => {
+        const value = this.#generations.get(operation)
+        return value === undefined ? operation : { ...operation, seen: { value, version: null } }
+      })
+    return [...this.#violations, ...checkGenerations(operations)]
+  }
+
+  async #readRepeatedly(worker: Worker): Promise<void> {
+    const { clock, random, run } = worker
+    const read = random.pick<() => Promise<unknown>>([
+      () => Promise.all(ENDS.map((key) => run({ f: 'get', key }))),
+      () => Promise.all(ENDS.map((key) => run({ f: 'get', key, how: 'lease' }))),
+      () => Promise.all(ENDS.map((key) => run({ f: 'get', key, how: 'stale' }))),
+      () => unlessUnavailable(worker, (cache) => this.#getMany(worker, cache)),
+      () => unlessUnavailable(worker, (cache) => this.#scan(worker, cache)),
+      () => this.#callProgram(worker, 'get'),
+    ])
+    for (let left = REPEATS; left > 0; left -= 1) {
+      await clock.sleep(random.between(0, REPEAT_MS_MAX))
+      await read()
+    }
+  }
+
+  /** Resolves with the generation, or with undefined if the program was not answered. */
+  async #callProgram(worker: Worker, f: 'get' | 'incr'): Promise<number | undefined> {
+    const { operation, reply } = await callProgram(
+      worker,
+      { f, key: NAME },
+      {
+        database: PINNED_DATABASE,
+        commands: [evalOf(f === 'get' ? READ : INCREMENT, NAMES)],
+        // A program that may write but changes nothing has its own way to a large reply.
+        isReadOnly: f === 'get' && worker.random.chance(0.5),
+      },
+    )
+    if (reply === undefined) return undefined
+    const generations = stringsIn(reply).map(Number)
+    this.#checkWhole('a program', generations, operation)
+    const [generation = 0] = generations
+    this.#generations.set(operation, generation)
+    if (f === 'incr') this.#counts['groups incremented'] += 1
+    return generation
+  }
+
+  /** The result is no snapshot, so each key is a read of its own. */
+  async #getMany(worker: Worker, cache: Cache): Promise<void> {
+    const callMs = worker.clock.nowMs()
+    const values = await cache.getMany<number>(KEYS)
+    for (const key of KEYS)
+      worker.record(readOf(worker, key, { value: values.get(key) ?? null, version: null }, callMs))
+  }
+
+  async #scan(worker: Worker, cache: Cache): Promise<void> {
+    const callMs = worker.clock.nowMs()
+    let pages = 0
+    const observer = ({ result }: OperationEvent): void => void (pages += result?.type === 'page' ? 1 : 0)
+    const reads: Operation[] = []
+    for await (const { key, value, version } of cache.scan(PREFIX, { slots: [SLOT, SLOT], observer }))
+      reads.push(readOf(worker, key, { value: Number(value), version }, callMs))
+    for (const read of reads) worker.record(read)
+    // Only a page shows one moment.
+    if (pages > 1 || reads.length === 0) return
+    const generations = reads.map(({ seen }) => Number(seen?.value))
+    this.#checkWhole('a scan', generations)
+    this.#counts['groups scanned'] += 1
+  }
+
+  /** A watch has delivered the first change of the generation, so a read must find the last one. */
+  async #checkCommitted({ run }: Worker, generation: number): Promise<void> {
+    const read = await run({ f: 'get', key: ENDS[0] ?? '' })
+    if (read.type === 'ok' && Number(read.seen?.value) < generation)
+      this.#violations.push(violation(`a read missed generation ${generation} after a watch had it`, read))
+  }
+
+  #checkWhole(reader: string, generations: readonly number[], ...operations: Operation[]): void {
+    if (generations.length === KEYS.length && new Set(generations).size === 1) return
+    this.#violations.push(violation(`${reader} saw the generations ${generations.join()}`, ...operations))
+  }
+}
+
+async function unlessUnavailable({ client }: Worker, read: (cache: Cache) => Promise<void>): Promise<void> {
+  try {
+    await read(cacheOf(client))
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error
+  }
+}
+
+/** Returns the read of one key by a call that has read several. */
+function readOf({ name, clock }: Worker, key: string, seen: Seen, callMs: number): Operation {
+  return {
+    process: name,
+    type: 'ok',
+    f: 'get',
+    key,
+    argument: null,
+    expectedVersion: null,
+    applied: false,
+    seen,
+    callMs,
+    returnMs: clock.nowMs(),
+    position: null,
+    inPage: true,
+    shard: null,
+    error: null,
+  }
+}

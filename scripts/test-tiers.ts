@@ -93,6 +93,7 @@ export const slowUnitTests: readonly string[] = [
   'protocol/test/client/requests-writer.test.ts',
   'protocol/test/hostile-bytes.test.ts',
   'redis/test/commands/command-limits.test.ts',
+  'redis/test/commands/large-strings.test.ts',
   'state-machine/test/deadlines/deadlines.test.ts',
   'state-machine/test/entries/entry-table.test.ts',
   'state-machine/test/entries/hot-entries.test.ts',

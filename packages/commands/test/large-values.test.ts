@@ -6,16 +6,14 @@ import {
   isCollectionKey,
   isOwnerKey,
   keyKindOf,
-  largeProgramLimits,
   limits,
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { bytes, MemoryHost } from './memory-host.ts'
 
-const large = { limits: largeProgramLimits, listKeys: () => [] }
 const hostWith = (settings: object = {}): MemoryHost =>
-  Object.assign(new MemoryHost(), { rowBytes: 128, large }, settings)
+  Object.assign(new MemoryHost().enlarge(), { rowBytes: 128 }, settings)
 const storedAt = (host: MemoryHost, name: string): Uint8Array => host.entries.get(name).value.bytes
 const pagesOf = (host: MemoryHost): string[] =>
   [...host.entries.keys()].filter((name) => isCollectionKey(bytes(name)) && !isOwnerKey(bytes(name)))

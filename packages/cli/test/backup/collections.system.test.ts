@@ -23,7 +23,7 @@ import {
   writeCollectionHeader,
 } from '@quorate/protocol'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { bytes, MemoryHost } from '../../../commands/test/memory-host.ts'
+import { MemoryHost } from '../../../commands/test/memory-host.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
@@ -444,7 +444,9 @@ test.each([
       ''.padEnd(3 * MIB - 100, 'abcdefg'),
     ]
     before.send(...write, text)
-    save([...before.entries].map(([name, { value }]) => saved(bytes(name), value.bytes, false)))
+    save(
+      [...before.entries].map(([name, { value }]) => saved(Buffer.from(name, 'latin1'), value.bytes, false)),
+    )
     const target = await startNode(`large-${form}`, levels.programs)
     onTestFinished(() => target.stop())
     const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')

@@ -64,7 +64,8 @@ export function readLargeRange(
   const { id, length, pageLength } = head
   const parts: Buffer[] = []
   let isIntact = isOwner(host, key, id)
-  for (let number = Math.floor(from / pageLength); from < to && number * pageLength < to; number += 1) {
+  const endNumber = from < to ? Math.ceil(to / pageLength) : 0
+  for (let number = Math.floor(from / pageLength); number < endNumber; number += 1) {
     const start = number * pageLength
     const page = host.readInternal(pageKey(host.slot, id, number))?.subarray(PAGE_MARK.length)
     if (page?.length !== Math.min(pageLength, length - start)) isIntact = false
@@ -78,15 +79,6 @@ export function readLargeRange(
 export function wholeValueOf(context: CommandContext, key: Buffer, value: Value): Value {
   const head = largeHeadOf(value)
   return head === null ? value : { type: 'bytes', bytes: readLargeRange(context, key, head, 0, head.length) }
-}
-
-/**
- * Works like `draft.get`, but returns the whole of a large value. For a collection it returns the head.
- * @throws TooLarge, or CommandError if a page is missing.
- */
-export function readValue(context: CommandContext, key: Buffer): DraftEntry | null {
-  const entry = context.draft.get(key)
-  return entry && { ...entry, value: wholeValueOf(context, key, entry.value) }
 }
 
 /**
@@ -123,7 +115,8 @@ export function writeValue(context: CommandContext, key: Buffer, entry: DraftEnt
     if (replaced === null) draft.setInternal(bufferOf(row), internalEntry(page, pinned))
     else putIfChanged(context, row, page, pinned)
   }
-  for (let number = count; replaced !== null && number < pageCountOf(replaced); number += 1)
+  const countBefore = replaced === null ? 0 : pageCountOf(replaced)
+  for (let number = count; number < countBefore; number += 1)
     draft.setInternal(bufferOf(pageKey(host.slot, id, number)), null)
   const textAt = plainStringOf(value) === null ? 0 : headerBytesOf(value.bytes)
   const bytes = encodeLargeValueHead({ id, length, pageBytes, pageLength, textAt })

@@ -7,7 +7,6 @@ import {
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
-  largeProgramLimits,
   ownerKey,
   type ProgramEntry,
   writeCollectionHeader,
@@ -30,8 +29,6 @@ const rowsOf = (host: MemoryHost) =>
   [...host.entries].map(([name, entry]) => ({ name, key: bytes(name), value: valueOf(entry) }))
 const hostWith = (settings: Partial<MemoryHost> = {}): MemoryHost =>
   Object.assign(new MemoryHost(), { pageBytes: 64 }, settings)
-
-const large = { limits: largeProgramLimits, listKeys: () => [] }
 
 /** Fails unless each head counts its pages exactly, and each page has an owner record. Returns the pages that no head uses. */
 function checkRows(host: MemoryHost): number {
@@ -95,7 +92,7 @@ it('the page size does not affect any reply, and every page belongs to a head', 
 })
 
 describe('overflow rows', () => {
-  const tinyRows = (): MemoryHost => hostWith({ rowBytes: 128, large })
+  const tinyRows = (): MemoryHost => hostWith({ rowBytes: 128 }).enlarge()
   const member = 'x'.repeat(500)
 
   it('the row size does not affect any reply, and every overflow row belongs to a head', () => {
@@ -315,7 +312,7 @@ describe('limits', () => {
   }
 
   it('members of the maximum size are stored, and larger members are refused', () => {
-    const host = hostWith({ pageBytes: 2_048, large })
+    const host = hostWith({ pageBytes: 2_048 }).enlarge()
     for (const index of range(9)) expect(host.send('ZADD', '{a}z', '0', index.padStart(262_144, 'x'))).toBe(1)
     expectRefusal(host, ['ZADD', '{a}z', '0', 'y'.repeat(8_500_000)], '(limit: member_bytes)')
     expect(host.send('HSET', '{a}h', 'small', '1', 'large', 'x'.repeat(8_388_608))).toBe(2)

@@ -44,6 +44,21 @@ it('SETNX, INCR, EXISTS, SCAN and DEL see a large string as one existing string'
   expect(await ask('DEL k other', 'GET k')).toEqual([':1', '$-1'])
 })
 
+it('the collector frees the rows of a large string and of a large member that were overwritten', async () => {
+  const { cluster, open } = await startNodes(['a'])
+  const { ask } = await open()
+  const push = `EVAL "return redis.call('rpush', KEYS[1], string.rep('x', ${LENGTH}))" 1 list`
+  const rows = () =>
+    cluster
+      .leader()
+      ?.node.status()
+      .shards.find(({ group }) => group === 1)?.keys
+  expect(await ask(`SETRANGE k ${LENGTH - 1} x`, push)).toEqual([`:${LENGTH}`, ':1'])
+  expect(rows()).toBe(8)
+  await ask('SET k small', 'SET list small')
+  await cluster.until('only the two strings are left', () => rows() === 2)
+})
+
 it('the port reads only the head of a large string with the native client', async () => {
   const { cluster, open } = await startNodes(['a'])
   const { ask, cache } = await open()

@@ -34,7 +34,7 @@ export interface LargeProgramHost {
   readonly limits: LargeProgramLimits
   /**
    * Returns the slot's live keys that start with `prefix` and that the token may read, as they were before the program. Like `read`, it may
-   * guess that there are none, and it counts as a missing row for `waits`.
+   * guess that there are none.
    */
   listKeys(prefix: Uint8Array): readonly Pick<ScannedKey, 'key' | 'kind'>[]
 }

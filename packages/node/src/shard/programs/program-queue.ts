@@ -83,6 +83,8 @@ export class ProgramQueue {
 
   addLarge(program: LargeProgram): void {
     assert(this.#large === null, 'two large programs hold the worker')
+    // A step of a slot move may already be queued, and must not wait for the run.
+    if (this.isEmpty) this.#deps.replica.proposeAll()
     this.#large = program
     this.maybeStart()
   }

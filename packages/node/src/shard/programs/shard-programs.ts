@@ -88,9 +88,12 @@ export class ShardPrograms {
       open: (code) => (release(), attempt === null ? requester.refused('NOT_LEADER') : requester.open(code)),
     })
     this.#waitingLarge.add(program)
+    const deadline = host.now() + limits.operationTimeoutMsMax
     const release = large.acquire(() => {
       this.#waitingLarge.delete(program)
-      this.#queue.addLarge(program)
+      // A read-only program has no `notAfter`, and would otherwise hold its shard for a client that has long given up.
+      if (host.now() > deadline) program.refuse('not_ready')
+      else this.#queue.addLarge(program)
     })
   }
 

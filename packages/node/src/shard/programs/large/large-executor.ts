@@ -1,6 +1,6 @@
 // Shares a node's one worker among the large programs of all its shards. One program at a time bounds their memory.
 import { type LargeProgramLimits, largeProgramLimits, limits, programLimits } from '@quorate/protocol'
-import type { Timer } from '@quorate/runtime'
+import { asError, type ProcessMemory, type Timer } from '@quorate/runtime'
 import type { NodeContext } from '../../../base/context.ts'
 import type { MemorySizes } from '../../../replication/group/memory-sizes.ts'
 import type { ToWorker } from './messages.ts'
@@ -11,11 +11,16 @@ const IDLE_MS = 5_000
 /** The worker's heap at the highest limits (768 MiB). A million members take about a third of it. */
 const HEAP_BYTES = 805_306_368
 
+/** In a container, the process's memory is checked this often while a job runs. */
+const MEMORY_CHECK_MS = 10
+/** This much of a container (48 MiB) stays free beside a job, for what the job allocates between two checks and for its log entry. */
+const RESERVE_BYTES = 50_331_648
+
 export interface LargeExecutorDeps extends Pick<NodeContext, 'settings' | 'timers'> {
   readonly memorySizes: Pick<MemorySizes, 'largeProgramBytes'>
   readonly storage: { readonly sizes: { readonly dirtyBytesMax: number } }
   /** Null in a runtime that is simulated. */
-  readonly processMemory: object | null
+  readonly processMemory: Pick<ProcessMemory, 'containerBytes' | 'usedBytes'> | null
 }
 
 export class LargeProgramExecutor {
@@ -30,7 +35,10 @@ export class LargeProgramExecutor {
   #worker: ProgramWorker | null = null
   /** Set while the worker runs a job. */
   #listener: WorkerListener | null = null
-  #idleTimer: Timer | null = null
+  /** Checks the memory while a job runs, and otherwise ends the idle worker. */
+  #timer: Timer | null = null
+  /** The size of the bodies and rows that the worker has received. */
+  #sentBytes = 0
 
   constructor(deps: LargeExecutorDeps) {
     this.#deps = deps
@@ -60,27 +68,58 @@ export class LargeProgramExecutor {
   /** Starts a job. Only the holder of the permit may call this and the next three methods. */
   begin(message: Extract<ToWorker, { type: 'run' }>, listener: WorkerListener): void {
     this.runs += 1
-    this.#idleTimer?.cancel()
+    this.#timer?.cancel()
     this.#listener = listener
-    this.#worker ??= this.#start()
+    try {
+      this.#worker ??= this.#start()
+    } catch (error) {
+      // The process may lack the right or the resources for a thread. That must fail the program, and not the node.
+      this.#timer = this.#deps.timers.after(0, () => this.#fail(asError(error)))
+      return
+    }
+    this.#sentBytes += message.job.body.length
     this.#worker.send(message)
+    this.#watchMemory()
   }
 
   send(message: ToWorker): void {
+    if (message.type === 'rows') this.#sentBytes += message.packed.length
     this.#worker?.send(message)
   }
 
   /** Called when the job has ended by itself. */
   finished(): void {
     this.#listener = null
-    this.#idleTimer = this.#deps.timers.after(IDLE_MS, () => this.terminate())
+    this.#timer?.cancel()
+    // The garbage of a large job would count against the next one until the worker's heap is collected.
+    if (this.#sentBytes > this.limits.bodyBytes) this.terminate()
+    else this.#timer = this.#deps.timers.after(IDLE_MS, () => this.terminate())
   }
 
   /** Ends the worker, which is the only way to interrupt a command. The next job starts another. */
   terminate(): void {
-    this.#idleTimer?.cancel()
+    this.#timer?.cancel()
     this.#worker?.terminate()
     this.#worker = this.#listener = null
+    this.#sentBytes = 0
+  }
+
+  /** Ends the job before the kernel would end the node. The heap's limit covers neither buffers nor Lua, nor what the node uses itself. */
+  #watchMemory(): void {
+    const { processMemory, timers } = this.#deps
+    const containerBytes = processMemory?.containerBytes ?? null
+    if (processMemory === null || containerBytes === null) return
+    this.#timer = timers.after(MEMORY_CHECK_MS, () => {
+      const reserve = Math.max(RESERVE_BYTES, 2 * this.limits.entryBytes)
+      if (processMemory.usedBytes() <= containerBytes - reserve) return this.#watchMemory()
+      this.#fail(Object.assign(new Error('the container is full'), { code: 'ERR_WORKER_OUT_OF_MEMORY' }))
+    })
+  }
+
+  #fail(error: Error): void {
+    const running = this.#listener
+    this.terminate()
+    running?.failed(error)
   }
 
   /** The call is deferred, so that a program never starts inside the callback of another. */
@@ -93,11 +132,7 @@ export class LargeProgramExecutor {
     const { settings, processMemory, timers } = this.#deps
     const listener: WorkerListener = {
       received: (message) => this.#listener?.received(message),
-      failed: (error) => {
-        const running = this.#listener
-        this.terminate()
-        running?.failed(error)
-      },
+      failed: (error) => this.#fail(error),
     }
     return settings.largeProgramThread && processMemory !== null
       ? startThread(HEAP_BYTES * this.#scale, listener)

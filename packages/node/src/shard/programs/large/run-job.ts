@@ -107,7 +107,8 @@ export class JobRun {
     if (reply.length > limits.replyBytes) return this.#tooLarge('reply_bytes', reply.length)
     if (changes.length === 0) return { type: 'unchanged', result: replied(reply) }
     const { shrinks, ...growth } = growthOf(slot, changes, removesFirst)
-    if (growth.bytes - (isPinnedDatabaseSlot(slot) ? growth.pinnedBytes : 0) > collectionBytesMax)
+    // Outside the pinned databases, the rows of a reply take the shard's room too, until they are released.
+    if (growth.bytes + (isPinnedDatabaseSlot(slot) ? -growth.pinnedBytes : reply.length) > collectionBytesMax)
       return { type: 'unchanged', result: replied(shardTooSmall(collectionBytesMax)) }
     const { rows, result } =
       reply.length <= sessionReplyBytes

@@ -1,0 +1,50 @@
+import { largeProgramLimits } from '@quorate/protocol'
+import { VirtualTime } from '@quorate/runtime'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { defaultSettings } from '../../../src/base/settings.ts'
+import { JobServer } from '../../../src/shard/programs/large/job-server.ts'
+import { LargeProgramExecutor } from '../../../src/shard/programs/large/large-executor.ts'
+
+const MIB = 2 ** 20
+
+function executorWith({
+  largeProgramBytes = largeProgramLimits.bodyBytes,
+  dirtyBytesMax = 256 * MIB,
+  usedBytes = () => 0,
+}) {
+  const time = new VirtualTime()
+  const executor = new LargeProgramExecutor({
+    settings: { ...defaultSettings, largeProgramThread: false },
+    timers: time.timers,
+    memorySizes: { largeProgramBytes },
+    storage: { sizes: { dirtyBytesMax } },
+    processMemory: { containerBytes: 512 * MIB, usedBytes },
+  })
+  return { time, executor }
+}
+
+it('the limits of large programs shrink with the memory, and the log entry also with the disk', () => {
+  expect(executorWith({}).executor.limits).toEqual(largeProgramLimits)
+  expect(executorWith({ largeProgramBytes: 6 * MIB }).executor.limits).toMatchObject({
+    replyBytes: 18 * MIB,
+    entryBytes: 14 * MIB,
+  })
+  expect(executorWith({ dirtyBytesMax: 6 * MIB }).executor.limits.entryBytes).toBe(6 * MIB)
+})
+
+it('a job is ended when its container is nearly full', async () => {
+  const spy = vi.spyOn(JobServer.prototype, 'handle').mockReturnValue({ type: 'rows', names: [] })
+  onTestFinished(() => spy.mockRestore())
+  let usedBytes = 300 * MIB
+  const { time, executor } = executorWith({ largeProgramBytes: 6 * MIB, usedBytes: () => usedBytes })
+  const failures: unknown[] = []
+  executor.begin(
+    { type: 'run', job: { body: new Uint8Array(1) } },
+    { received: () => {}, failed: ({ code }) => failures.push(code) },
+  )
+  await time.run(1_000)
+  expect(failures).toEqual([])
+  usedBytes = 470 * MIB
+  await time.run(20)
+  expect(failures).toEqual(['ERR_WORKER_OUT_OF_MEMORY'])
+})

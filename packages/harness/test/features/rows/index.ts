@@ -2,6 +2,7 @@
 import type { Row } from '../row.ts'
 import { adapters } from './adapters.ts'
 import { entries } from './entries.ts'
+import { largeValues } from './large-values.ts'
 import { locks } from './locks.ts'
 import { nextJs } from './next.ts'
 import { recipes } from './recipes.ts'
@@ -16,4 +17,5 @@ export const rows: readonly Row[] = [
   ...nextJs,
   ...recipes,
   ...redis,
+  ...largeValues,
 ]

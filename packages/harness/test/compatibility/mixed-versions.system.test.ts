@@ -33,6 +33,9 @@ async function gatherLeaders(leader: string): Promise<void> {
   })
 }
 
+const clusterLevels = async (): Promise<unknown[]> =>
+  (await cluster.statuses()).map(({ level }) => level?.cluster)
+
 /** Returns a client of the node's database 16, which waits for the node while it restarts. */
 function redisOf(name: string): Redis {
   const redis = new Redis(`redis://${cluster.machine(name).address('redis').listen}/16`, {
@@ -142,8 +145,6 @@ test('the first collection raises the level, and the last release and this build
   const [today, last] = [redisOf('n1'), redisOf('n3')]
   // Each push fills several pages.
   const elements = Array.from({ length: 100 }, (_, index) => `${index}`.padStart(60, '.'))
-  const clusterLevels = async (): Promise<unknown[]> =>
-    (await cluster.statuses()).map(({ level }) => level?.cluster)
   expect(await clusterLevels()).not.toContain(levels.programs)
   await today.rpush('jobs', ...elements)
   await expect
@@ -170,6 +171,21 @@ test('the first collection raises the level, and the last release and this build
     await cache.invalidate('leader')
     expect(await cache.limit('shared', { max: 2, window: '1h' })).toMatchObject({ remaining: 1 - round })
   }
+}, 180_000)
+
+test('a large write is refused while a node runs release fe3f977b, whichever node leads, and raises the level after its upgrade', async () => {
+  const redis = redisOf('n1')
+  const push = (): Promise<number> => redis.rpush('results', Buffer.alloc(2 ** 21))
+  for (const leader of ['n3', 'n1']) {
+    await gatherLeaders(leader)
+    await expect(push()).rejects.toThrow(/upgrade/)
+  }
+  expect(await clusterLevels()).toEqual(Array(3).fill(levels.programs))
+
+  await restart(launcher)
+  await cluster.waitUntilServed(TIMEOUT_MS)
+  await expect.poll(() => push().catch(() => null), { timeout: TIMEOUT_MS }).toBe(1)
+  await expect.poll(clusterLevels, { timeout: TIMEOUT_MS }).toEqual(Array(3).fill(levels.largePrograms))
 }, 180_000)
 
 test('an upgraded node cannot join nodes of release 507e88b, and rejoins them after a downgrade', async () => {

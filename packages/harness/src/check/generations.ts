@@ -7,6 +7,7 @@ import { type Violation, violationsOf } from './violation.ts'
 const violation = violationsOf('generations')
 
 const generationOf = ({ seen }: Operation): number => Number(seen?.value ?? 0)
+const versionOf = ({ seen }: Operation): number => seen?.version ?? 0
 const returnMsOf = ({ returnMs }: Operation): number => returnMs ?? Infinity
 
 /** Takes the increments of the group and the reads of its keys. Returns at most one violation of each rule. */
@@ -58,7 +59,6 @@ function checkOrder(operations: readonly Operation[]): Violation[] {
  * follower has answered from half a log entry. The reads must be of one slot epoch.
  */
 function checkPositions(reads: readonly Positioned[]): Violation[] {
-  const versionOf = ({ seen }: Operation): number => seen?.version ?? 0
   const spans = [...groupBy(reads, generationOf).values()].map((same) => {
     const sorted = same.toSorted((left, right) => versionOf(left) - versionOf(right))
     return { first: sorted[0], last: sorted.at(-1) }

@@ -23,6 +23,8 @@ const ENDS = [`${PREFIX}${NAMES.length - 1}`, `${PREFIX}0`]
 /** A program is applied within milliseconds, so readers repeat their read this often, with these pauses. */
 const REPEATS = 4
 const REPEAT_MS_MAX = 4
+/** Other reads wait for the commit index anyway, so stale reads are the most likely to meet a partly applied entry. */
+const STALE_READS_MAX = 40
 const WATCH_MS_MAX = 2_000
 
 const forAllKeys = (call: string): string =>
@@ -44,7 +46,8 @@ export class KeyGroup {
 
   /** Increments the group, and reads it meanwhile. */
   async step(worker: Worker): Promise<void> {
-    await Promise.all([this.#callProgram(worker, 'incr'), this.#readRepeatedly(worker)])
+    const increment = this.#callProgram(worker, 'incr')
+    await Promise.all([increment, this.#readRepeatedly(worker), readStaleDuring(worker, increment)])
   }
 
   /** Watches the group for a while. Between gaps, the watch must deliver whole generations, and leave none out. */
@@ -90,7 +93,6 @@ export class KeyGroup {
     const read = random.pick<() => Promise<unknown>>([
       () => Promise.all(ENDS.map((key) => run({ f: 'get', key }))),
       () => Promise.all(ENDS.map((key) => run({ f: 'get', key, how: 'lease' }))),
-      () => Promise.all(ENDS.map((key) => run({ f: 'get', key, how: 'stale' }))),
       () => unlessUnavailable(worker, (cache) => this.#getMany(worker, cache)),
       () => unlessUnavailable(worker, (cache) => this.#scan(worker, cache)),
       () => this.#callProgram(worker, 'get'),
@@ -155,6 +157,17 @@ export class KeyGroup {
   #checkWhole(reader: string, generations: readonly number[], ...operations: Operation[]): void {
     if (generations.length === KEYS.length && new Set(generations).size === 1) return
     this.#violations.push(violation(`${reader} saw the generations ${generations.join()}`, ...operations))
+  }
+}
+
+/** Reads until shortly after the increment has ended, because followers apply it later than the leader. */
+async function readStaleDuring({ clock, random, run }: Worker, increment: Promise<unknown>): Promise<void> {
+  let left = STALE_READS_MAX
+  const ended = (): void => void (left = Math.min(left, REPEATS))
+  increment.then(ended, ended)
+  for (; left > 0; left -= 1) {
+    await clock.sleep(random.between(0, REPEAT_MS_MAX))
+    await Promise.all(ENDS.map((key) => run({ f: 'get', key, how: 'stale' })))
   }
 }
 

@@ -50,7 +50,20 @@ export type Level = (typeof levels)[keyof typeof levels]
  * The data directory format that each plan level requires. A level that adds anything to logs needs a new format, so that a downgraded node
  * refuses to open its directory instead of skipping log entries.
  */
-const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4, 10: 5, 11: 6, 12: 7 } as const
+const formatsByLevel = {
+  1: null,
+  2: null,
+  3: 2,
+  4: 2,
+  5: 3,
+  6: 4,
+  7: 4,
+  8: 4,
+  9: 4,
+  10: 5,
+  11: 6,
+  12: 7,
+} as const
 
 /** Returns null if the level needs no particular format. */
 export function directoryFormatOf(level: number): (typeof formatsByLevel)[Level] {

@@ -115,7 +115,7 @@ export class NodeDeps implements NodeContext {
   readonly starvation: StarvationDetector
   readonly nodes: NodeViews
   readonly clocks: ClockMonitor
-  readonly idleness: IdleDetector
+  readonly idleness: IdleDetector = new IdleDetector()
   readonly rounds: ReadRounds
   readonly handshake: PeerHandshake
   readonly eligibility: EligibilityMonitor
@@ -189,7 +189,6 @@ export class NodeDeps implements NodeContext {
     this.starvation = new StarvationDetector(this)
     this.nodes = new NodeViews(this)
     this.clocks = new ClockMonitor(this.clock)
-    this.idleness = new IdleDetector()
     this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beginReadRoundIfDue))
     this.handshake = new PeerHandshake(this)
     this.eligibility = new EligibilityMonitor(this)

@@ -52,9 +52,13 @@ export class Backlog {
     }
     const worker = new this.#bullmq.Worker('backlog', async () => {}, options)
     let left = jobs
-    await new Promise<void>((resolve, reject) => {
-      worker.on('completed', () => --left === 0 && resolve()).on('error', reject)
-    }).finally(() => worker.close())
+    try {
+      await new Promise<void>((resolve, reject) => {
+        worker.on('completed', () => --left === 0 && resolve()).on('error', reject)
+      })
+    } finally {
+      await worker.close()
+    }
   }
 
   drain(): Promise<void> {

@@ -6,7 +6,7 @@ import { type ChannelMessage, type ProgramEntry, programLimits, type ScannedKey 
 import { isExpired, keyFromName, keyName } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import { READ_AHEAD_KEYS_MIN } from '../fetch-rows.ts'
-import type { Access, LargeJob, ListedName, Querying } from './messages.ts'
+import type { Access, LargeJob, ListedName, QueryAnswer, Querying } from './messages.ts'
 import { unpackRows } from './packed-rows.ts'
 
 /** The leader looks up this many keys in a few milliseconds. */
@@ -141,10 +141,10 @@ export class RemoteShard implements ProgramCaller {
   *#list(prefix: string): Querying<number> {
     const listed: ListedName[] = []
     for (let after: string | null = ''; after !== null && this.exceeded === null;) {
-      const answer = yield { type: 'keys', prefix, after } as const
+      const answer: QueryAnswer = yield { type: 'keys', prefix, after }
       assert(answer.type === 'keys', 'the leader answered another query')
       listed.push(...answer.keys)
-      after = answer.after as string | null
+      after = answer.after
       this.#listedKeys += answer.keys.length
       if (this.#listedKeys > LISTED_KEYS_FACTOR * this.#job.limits.keys) this.exceeded = 'keys'
     }

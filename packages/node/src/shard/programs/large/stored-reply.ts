@@ -49,6 +49,10 @@ export function replyRows(
   ]
 }
 
+function outcome(reply: Uint8Array, effects: readonly Effect[] = []): ProgramOutcome {
+  return { reply, effects, removesFirst: true, work: 0 }
+}
+
 /** Runs the program that reads or releases a reply. */
 export function runStoredReplyRequest(
   { action, id }: StoredReplyRequest,
@@ -56,12 +60,6 @@ export function runStoredReplyRequest(
   caller: Pick<ProgramCaller, 'may'>,
 ): ProgramOutcome {
   const { slot } = host
-  const outcome = (reply: Uint8Array, effects: readonly Effect[] = []): ProgramOutcome => ({
-    reply,
-    effects,
-    removesFirst: true,
-    work: 0,
-  })
   const bytesAt = (key: Uint8Array): Buffer | null => {
     const value = host.read(key)?.value
     return value?.type === 'bytes'

@@ -129,6 +129,18 @@ describe('overflow rows', () => {
     )
   })
 
+  it('a page that needs more overflow rows leaves those of other pages alone', () => {
+    const host = tinyRows()
+    const members = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(500))
+    host.send('RPUSH', '{a}', ...members)
+    for (const [at, old] of members.entries()) {
+      members[at] = old.repeat(3)
+      host.send('LSET', '{a}', String(at), members[at])
+      expect(host.send('LRANGE', '{a}', '0', '-1')).toEqual(members)
+    }
+    expect(checkRows(host)).toBe(0)
+  })
+
   it('a continued page names its overflow rows, and each row begins with a mark', () => {
     const host = tinyRows()
     host.send('RPUSH', '{a}', 'x'.repeat(130))

@@ -100,8 +100,8 @@ export class ProgramWorld {
     await this.connect()
   }
 
-  wait<T>(promise: Promise<T>): Promise<T> {
-    return this.cluster.wait(promise)
+  wait<T>(promise: Promise<T>, budgetMs?: number): Promise<T> {
+    return this.cluster.wait(promise, budgetMs)
   }
 
   get shard() {

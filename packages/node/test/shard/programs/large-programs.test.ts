@@ -57,6 +57,28 @@ it('no read, scan or program sees half of a large program', async () => {
   await world.cluster.converged()
 })
 
+it('a read-only program that has waited for the disk does not run between the parts of a large program', async () => {
+  const world = await start()
+  const applied = vi.spyOn(Shard.prototype, 'applied')
+  onTestFinished(() => applied.mockRestore())
+  const many = (count: number) => () => ({ effects: times(count, (at) => put(`{t}${at}`, 'v')) })
+  await large(world, '{t}', many(400))
+  await world.restart()
+  const { state } = applied.mock.contexts.findLast(({ isLeader }) => isLeader)
+  const wasPartlyApplied: boolean[] = []
+  // Each run asks for another row that is on disk.
+  const reader = world.readOnly('{t}', (host) => {
+    const runs = wasPartlyApplied.push(state.isPartlyApplied)
+    return { reply: read(host, `{t}${300 + Math.min(runs, 60)}`) ?? '' }
+  })
+  const written = world.large('{t}', many(100))
+  await world.cluster.until('the entry is partly applied', () => state.isPartlyApplied)
+  expect(wasPartlyApplied.length).toBeLessThan(60)
+  expect(await world.wait(reader)).toBe('v')
+  await world.wait(written)
+  expect(wasPartlyApplied).not.toContain(true)
+})
+
 it('a checkpoint never holds half of a large program', async () => {
   const world = await start({ checkpointMsMin: 2, checkpointMsMax: 2 })
   await large(world, '{t}', setAll('old'))
@@ -101,10 +123,11 @@ it('a write that arrives during a large program is applied after it, and keeps i
   expect(valueIn(await world.wait(world.native.get('n')))).toBe('lock')
 })
 
-it('a large program that outlasts its deadline changes nothing', async () => {
+it('a large program is ended at its deadline, and changes nothing', async () => {
   const world = await start()
   const notAfter = world.client.notAfter() - 30_000 + 100
-  expect(await large(world, 'n', slow(increment('n'), 500), { notAfter })).toBe('refused OVERLOADED')
+  const refused = world.large('n', slow(increment('n'), 5_000), { notAfter })
+  expect(outcomeOf(await world.wait(refused, 1_000))).toBe('refused OVERLOADED')
   expect(valueIn(await world.wait(world.native.get('n')))).toBeNull()
   expect(await large(world, 'n', increment('n'))).toBe('1')
 })

@@ -25,6 +25,11 @@ export interface ReadRequest {
   readonly refused: (code: Rejection) => void
 }
 
+export interface QueuedRead extends ReadRequest {
+  /** Marks the read without keys that confirms the leadership for renewals of locks. */
+  readonly renewsLocks?: true
+}
+
 export interface ProgramRequest {
   /** The key by which the client chose the shard, and its slot. */
   readonly key: Uint8Array

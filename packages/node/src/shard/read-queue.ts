@@ -1,12 +1,7 @@
 // Queues the pending reads of one group. Linearizable reads wait for their read round and then for apply (docs/internals/node.md,
 // "Read rounds"). Other reads wait only for apply or for the log clock.
-import type { ReadRequest } from '../base/requests.ts'
+import type { QueuedRead, ReadRequest } from '../base/requests.ts'
 import type { Rejection } from '../base/overloads.ts'
-
-export interface QueuedRead extends ReadRequest {
-  /** Marks the read without keys that confirms the leadership for renewals of locks. */
-  readonly renewsLocks?: true
-}
 
 const renewsLocks = (read: QueuedRead): boolean => read.renewsLocks === true
 

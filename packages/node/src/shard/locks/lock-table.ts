@@ -14,9 +14,8 @@ import type { Timer, Timers } from '@quorate/runtime'
 import { keyName, type LockChange, keyFromName, type ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
-import type { ReadRequest, Requester } from '../../base/requests.ts'
+import type { QueuedRead, Requester } from '../../base/requests.ts'
 import type { LockCounts } from '../../status.ts'
-import type { QueuedRead } from '../read-queue.ts'
 import { type ArbiterTable, LockArbiter } from './lock-arbiter.ts'
 import type { LockReply } from './waiter.ts'
 import type { Rejection } from '../../base/overloads.ts'
@@ -38,7 +37,7 @@ const lease: RelaxedRead = { consistency: 'lease' }
 export interface LockedShard {
   readonly replica: Replica<ShardState>
   write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
-  relaxedRead(read: ReadRequest, how: RelaxedRead): void
+  relaxedRead(read: QueuedRead, how: RelaxedRead): void
   /** Returns false if a lock whose key and value total `bytes` fits in neither the lock reserve nor the quota for pinned entries. */
   hasCapacityForLock(bytes: number): boolean
 }

@@ -54,8 +54,6 @@ function checkOrder(operations: readonly Operation[]): Violation[] {
   return []
 }
 
-const versionOf = ({ seen }: Operation): number => seen?.version ?? 0
-
 /**
  * Finds a read whose position lies between two changes of one program. Stale reads have no order in time, so only this rule shows that a
  * follower has answered from half a log entry. The reads must be of one slot epoch.

@@ -11,24 +11,19 @@ import {
   serverFrameTypes,
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { OverloadCounts } from '../../../src/base/overloads.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { anonymousAdmin } from '../../../src/server/access/access.ts'
 import { TokenUses } from '../../../src/server/access/token-uses.ts'
 import { ClientAcceptor } from '../../../src/server/native/client-acceptor.ts'
-import { beginProgram } from '../../../src/server/native/program-requests.ts'
-import type { Service } from '../../../src/server/service.ts'
+import type { ServedShard, Service } from '../../../src/server/service.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'
 import { emptyMap as map } from '../../support/empty-map.ts'
 import { fragmentsOf } from '../../support/fragments.ts'
 import { largeTransferMemory } from '../../support/large-transfer-memory.ts'
 import { bareNearClients } from '../../support/near-clients.ts'
 import { noWatches } from '../../support/no-watches.ts'
-
-vi.mock('../../../src/server/native/program-requests.ts', () => ({
-  beginProgram: vi.fn<typeof beginProgram>(),
-}))
 
 /** The largest body. The node has room for two, and a connection for three times as many bytes of replies. */
 const BODY_BYTES = 1_000
@@ -58,18 +53,23 @@ function startNode() {
   const time = new VirtualTime()
   const memory = largeTransferMemory(BODY_BYTES, 100)
   const running: { readonly body: Uint8Array; answer(replyBytes: number): void }[] = []
-  vi.mocked(beginProgram).mockImplementation(({ requestId, section }, _caller, _shard, end) => {
+  const runLargeProgram: ServedShard['runLargeProgram'] = ({ body }, _attempt, requester) => {
     const answer = (bytes: number): void => {
       const result = { type: 'program', status: 'replied', reply: patterned(bytes) } as const
-      const answers = [{ type: 'applied', position: { epoch: 1, version: 1, t: 1 }, result } as const]
-      end.reply({ type: 'answers', requestId, leaderTime: 1, answers })
+      requester.answers([{ type: 'applied', position: { epoch: 1, version: 1, t: 1 }, result }])
     }
-    running.push({ body: section.body, answer })
-  })
+    running.push({ body, answer })
+  }
   const service = {
     identity: () => ({ name: 'n1', boot: 1, clusterId: map.clusterId }),
     map: () => map,
-    shard: (group: number) => ({ isLeader: group === 1, leaderTime: group === 1 ? 1 : null }),
+    shard: (group: number) => ({
+      isLeader: group === 1,
+      leaderTime: group === 1 ? 1 : null,
+      runLargeProgram,
+    }),
+    levelRefusal: () => null,
+    hasLevel: () => true,
     leaderHint: () => null,
     now: () => time.nowMs,
   }

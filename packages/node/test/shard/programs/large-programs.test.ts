@@ -1,7 +1,6 @@
 // Large programs in clusters of real nodes. Most tests are a schedule from docs/internals/large-programs.md, "Rules".
 import { encodeStoredReplyRequest, limits } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import * as leaderLease from '../../../src/shard/leader-lease.ts'
 import { Shard } from '../../../src/shard/shard.ts'
 import { bytes, increment, outcomeOf, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
@@ -213,15 +212,20 @@ it.each(['holds', 'has lost'])(
     await large(world, '{t}', many)
     // The rows are on disk now, so each part of the log entry waits for the store.
     await world.restart()
-    const holdsLease = vi.spyOn(leaderLease, 'holdsLease').mockReturnValue(lease === 'holds')
-    onTestFinished(() => (applied.mockRestore(), holdsLease.mockRestore()))
+    onTestFinished(() => applied.mockRestore())
     const shard = applied.mock.contexts.findLast(({ isLeader }) => isLeader)
+    const { raft } = shard.replica
+    const confirmedSentAt = vi
+      .spyOn(raft, 'confirmedSentAt')
+      .mockReturnValue(lease === 'holds' ? Infinity : null)
+    vi.spyOn(raft, 'leaseUntil').mockReturnValue(Infinity)
     const written = world.large('{t}', many)
     await world.cluster.until('the entry is partly applied', () => shard.state.isPartlyApplied)
     const wasPartlyApplied = {}
     const note = (name: string) => () => void (wasPartlyApplied[name] = shard.state.isPartlyApplied)
     shard.locks.table.renew([], note('locks'))
     shard.relaxedRead({ keys: [], answers: note('near'), refused: () => {} }, { consistency: 'lease' })
+    expect(confirmedSentAt).toHaveBeenCalled()
     await world.wait(written)
     expect(wasPartlyApplied).toEqual({ locks: true, near: false })
   },

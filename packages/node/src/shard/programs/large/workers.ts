@@ -28,8 +28,7 @@ export function startThread(heapBytes: number, listener: WorkerListener): Progra
   worker.on('error', (error) => isTerminated || listener.failed(asError(error)))
   worker.unref()
   return {
-    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- This is no window.
-    send: (message) => worker.postMessage(message),
+    send: (message) => worker.postMessage(message, []),
     terminate: () => {
       isTerminated = true
       void worker.terminate()

@@ -72,12 +72,12 @@ export function checkNearFloor(
     }))
 }
 
-const TURNS_BETWEEN_PARTS_MIN = 20
+const PARTIAL_APPLY_TURNS_MIN = 20
 
 /** Fails a run with large programs in which nodes hardly ever had a partly applied log entry. */
-export function checkLargeFloor(turnsBetweenParts: number): Violation[] {
-  if (turnsBetweenParts >= TURNS_BETWEEN_PARTS_MIN) return []
-  const shortfall = `${turnsBetweenParts} turns came between two parts, expected at least ${TURNS_BETWEEN_PARTS_MIN}`
+export function checkLargeProgramFloor(turns: number): Violation[] {
+  if (turns >= PARTIAL_APPLY_TURNS_MIN) return []
+  const shortfall = `${turns} event loop turns found a log entry partly applied, expected at least ${PARTIAL_APPLY_TURNS_MIN}`
   return [
     { checker: 'floor', message: `large programs were not exercised enough: ${shortfall}`, operations: [] },
   ]

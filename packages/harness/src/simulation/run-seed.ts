@@ -1,7 +1,7 @@
 // Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
 // trace.
 import { Evictions } from '../check/evictions.ts'
-import { checkFloor, checkLargeFloor, checkNearFloor, floorFor } from '../check/floor.ts'
+import { checkFloor, checkLargeProgramFloor, checkNearFloor, floorFor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
 import { checkShardOrder } from '../check/shard-order.ts'
 import type { Violation } from '../check/violation.ts'
@@ -232,24 +232,30 @@ class SeedRun {
 
   /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */
   #hasDoneEnough(): boolean {
-    const shortfalls = [...this.#clients.lacks(), ...this.#checkNearFloor(), ...this.#checkLargeFloor()]
+    const shortfalls = [
+      ...this.#clients.lacks(),
+      ...this.#checkNearFloor(),
+      ...this.#checkLargeProgramFloor(),
+    ]
     return this.#nemesis.total > 0 && shortfalls.length === 0
   }
 
-  #betweenParts(what: 'turns' | 'crashes'): number {
-    return this.#cluster.machines.reduce((sum, { betweenParts }) => sum + betweenParts[what], 0)
+  #duringPartialApply(what: 'turns' | 'crashes'): number {
+    return this.#cluster.machines.reduce((sum, { duringPartialApply }) => sum + duringPartialApply[what], 0)
   }
 
   #largeTally(): Tally {
     if (this.#plan.largeProgramShare === undefined) return {}
     return {
-      'turns between parts': this.#betweenParts('turns'),
-      'crashes between parts': this.#betweenParts('crashes'),
+      'turns during partial apply': this.#duringPartialApply('turns'),
+      'crashes during partial apply': this.#duringPartialApply('crashes'),
     }
   }
 
-  #checkLargeFloor(): Violation[] {
-    return this.#plan.largeProgramShare === undefined ? [] : checkLargeFloor(this.#betweenParts('turns'))
+  #checkLargeProgramFloor(): Violation[] {
+    return this.#plan.largeProgramShare === undefined
+      ? []
+      : checkLargeProgramFloor(this.#duringPartialApply('turns'))
   }
 
   #checkNearFloor(): Violation[] {
@@ -282,7 +288,7 @@ class SeedRun {
     return [
       ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
       ...this.#checkNearFloor(),
-      ...this.#checkLargeFloor(),
+      ...this.#checkLargeProgramFloor(),
     ]
   }
 }

@@ -93,7 +93,7 @@ export class SimulatedMachine {
   /** The highest sync latency that any fault has set so far, in ms. */
   slowestSyncMs = 0
   /** The numbers of turns that began, and of crashes that came, between two parts of a large log entry. */
-  readonly betweenParts = { turns: 0, crashes: 0 }
+  readonly duringPartialApply = { turns: 0, crashes: 0 }
   #syncs = 0
   #wiped = false
   readonly #world: World
@@ -247,7 +247,7 @@ export class SimulatedMachine {
       settings: { initialLevel: levels.plan, ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
-        timers: this.#options.turnMs === undefined ? process.timers : this.#countingParts(process.timers),
+        timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),
         random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,
         network: createProcessNetwork(process, world.hub.networkFor(name), world),
@@ -275,7 +275,7 @@ export class SimulatedMachine {
   /** Kills the process (SIGKILL), or cuts the power of the whole machine. */
   crash(powerLoss: boolean): void {
     this.#world.nodeDying?.(this.name)
-    if (this.#isBetweenParts) this.betweenParts.crashes += 1
+    if (this.#isPartlyApplied) this.duringPartialApply.crashes += 1
     this.#world.note(this.name, powerLoss ? 'POWER LOSS' : 'CRASH')
     this.#process.kill()
     this.#started = null
@@ -313,16 +313,16 @@ export class SimulatedMachine {
     return this.#process.alive && !this.#process.paused ? this.#started : null
   }
 
-  get #isBetweenParts(): boolean {
+  get #isPartlyApplied(): boolean {
     return this.#started?.isPartlyApplied() === true
   }
 
-  #countingParts(timers: Timers): Timers {
+  #countingTurns(timers: Timers): Timers {
     return {
       ...timers,
       endOfTurn: (callback) =>
         timers.endOfTurn(() => {
-          if (this.#isBetweenParts) this.betweenParts.turns += 1
+          if (this.#isPartlyApplied) this.duringPartialApply.turns += 1
           callback()
         }),
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import {
   checkFloor,
-  checkLargeFloor,
+  checkLargeProgramFloor,
   checkNearFloor,
   floorFor,
   runFloor,
@@ -33,8 +33,8 @@ describe('the minimum size of a run', () => {
   })
 })
 
-it('a run with large programs needs 20 turns between parts, and with near caches 5 reads from memory', () => {
-  expect([19, 20].map((turns) => checkLargeFloor(turns).length)).toEqual([1, 0])
+it('a run with large programs needs 20 turns during partial apply, and with near caches 5 reads from memory', () => {
+  expect([19, 20].map((turns) => checkLargeProgramFloor(turns).length)).toEqual([1, 0])
   expect([4, 5].map((fromMemory) => checkNearFloor({ lease: 300, fromMemory }, 20, true).length)).toEqual([
     1, 0,
   ])

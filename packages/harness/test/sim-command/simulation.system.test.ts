@@ -85,7 +85,12 @@ it('near caches and locks keep every guarantee while their clients are paused', 
 
 it('in two seeds with large programs, nobody sees half a program, no job is lost and no reply stays in rows', () => {
   const [first, second] = [resultOf(4).tally, resultOf(10).tally]
-  for (const name of ['turns between parts', 'groups scanned', 'groups watched', 'queue elements popped'])
+  for (const name of [
+    'turns during partial apply',
+    'groups scanned',
+    'groups watched',
+    'queue elements popped',
+  ])
     expect((first[name] ?? 0) + (second[name] ?? 0), name).toBeGreaterThan(0)
 })
 

@@ -29,7 +29,7 @@ export class ProgramCall extends Call {
   readonly #ended: (result: CallResult) => void
 
   constructor(program: Program, now: number, timeoutMs: number, ended: (result: CallResult) => void) {
-    super('program', now, program.isLarge === true ? limits.operationTimeoutMsMax : timeoutMs)
+    super('program', now, timeoutMs)
     this.program = program
     this.#slot = slotOf(program.key)
     this.#replyKeptUntil = now + limits.sessionIdleMs

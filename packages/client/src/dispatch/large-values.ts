@@ -119,7 +119,7 @@ export class LargeValues {
     this.#start(sent, deadlineAt)
   }
 
-  /** A large program has a long deadline of its own, but a write must not take effect after the user's. */
+  /** The user's timeout began before the program, and a write must not take effect after it. */
   #start(sent: ProgramCall, deadlineAt: number): void {
     sent.deadlineAt = deadlineAt
     this.#calls.start(sent, this.#calls.now)

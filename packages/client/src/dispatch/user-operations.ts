@@ -8,6 +8,7 @@ import {
   type Outcome,
   type Program,
   keyOfDraft,
+  limits,
   slotOf,
 } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
@@ -417,7 +418,8 @@ export class UserOperations implements CallOwner {
     this.#bytes += bytes
     return new Promise((resolve) => {
       const { now } = this.#calls
-      const call = new ProgramCall(program, now, this.#timeoutMs, (result) => {
+      const timeoutMs = program.isLarge === true ? limits.operationTimeoutMsMax : this.#timeoutMs
+      const call = new ProgramCall(program, now, timeoutMs, (result) => {
         this.#bytes -= bytes
         this.#operationEnded()
         resolve(result)

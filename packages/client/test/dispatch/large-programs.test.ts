@@ -74,7 +74,7 @@ async function start(responses: Response[], features = FEATURE_PROGRAMS | FEATUR
       isLarge: true,
       ...change,
     })
-  return { cluster, time, seen, run, connection: () => current }
+  return { cluster, cache, time, seen, run, connection: () => current }
 }
 
 const repliesFrame = (...replies: ClientReply[]): Uint8Array =>
@@ -171,4 +171,19 @@ it('a leader with too little memory for the body cannot say that an earlier atte
   const { time, run } = await start([refused('OVERLOADED'), tooLarge, open(), tooLarge])
   expect(await time.until(run({ body }))).toMatchObject({ status: 'tooLarge' })
   expect(await time.until(ending(run({ body })))).toEqual({ code: 'VALUE_TOO_LARGE', outcome: 'unknown' })
+})
+
+const largeValue = new Uint8Array(1_100_000)
+
+it('a large set with a short timeout does not make other calls report a long outage', async () => {
+  const { cluster, cache, time } = await start([])
+  await time.until(cache.set('key', 1))
+  await time.run(70_000)
+  cluster.script = () => 'silent'
+  const timedOut = await time.until(ending(cache.set('key', largeValue, { timeout: 100 })))
+  expect(timedOut).toEqual({ code: 'TIMEOUT', outcome: 'unknown' })
+  const reading = ending(cache.get('key'))
+  await time.run(200)
+  cluster.script = () => 'serve'
+  expect(await time.until(reading)).toEqual({ ok: 1 })
 })

@@ -13,7 +13,7 @@ import {
 } from '@quorate/protocol'
 import { keyName } from '../api/key.ts'
 import type { SetBody } from '../api/set-body.ts'
-import { aborted, timedOut } from '../calls/failures.ts'
+import { aborted, explain, timedOut } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import { copyOf } from '../near/near-cache.ts'
@@ -40,14 +40,20 @@ export interface FoundHead {
 /** Ends one read with the result of a shared program. */
 type Reader = (result: CallResult, isLast: boolean) => void
 
+/** A program in flight, and the reads that wait for it. */
+interface SharedRead {
+  readonly sent: ProgramCall
+  readonly readers: Set<Reader>
+}
+
 export class LargeValues {
   readonly #calls: CallDispatcher
   readonly #timers: ClientRuntime['timers']
   /**
-   * The readers of each program in flight, by the version and the key of the head that they found. A program may be older than its reader,
+   * The programs in flight, by the version and the key of the head that their readers found. A program may be older than its reader,
    * but it returns that version or a later state, which was current after the reader had found the head.
    */
-  readonly #reads = new Map<string, Set<Reader>>()
+  readonly #reads = new Map<string, SharedRead>()
 
   constructor(calls: CallDispatcher, timers: ClientRuntime['timers']) {
     this.#calls = calls
@@ -81,7 +87,7 @@ export class LargeValues {
     const { signal } = call.options
     const name = `${head.version} ${keyName(head.key)}`
     const running = this.#reads.get(name)
-    const readers = running ?? new Set<Reader>()
+    const { sent, readers } = running ?? this.#share(name, head.key, call.timeoutMs)
     const leave = (): void => {
       readers.delete(reader)
       timer.cancel()
@@ -93,30 +99,35 @@ export class LargeValues {
     }
     const reader: Reader = (result, isLast) => {
       leave()
+      const { now, isClosed } = this.#calls
       // Only the last reader gets the bytes themselves, because a user may modify them.
       if ('answer' in result)
         call.finish(isLast ? result.answer : copyOf(result.answer), result.group, head.age)
-      // The program had the deadline of another read.
-      else if (running !== undefined && !this.#calls.isClosed && this.#calls.now < call.deadlineAt)
-        this.read(call, head)
+      // The program has ended at the earlier deadline of another read. Any other failure would only repeat.
+      else if (!isClosed && sent.deadlineAt <= now && now < call.deadlineAt) this.read(call, head)
       else call.failed(result.failure, 'not-done')
     }
-    const timer = this.#timers.after(Math.max(0, call.deadlineAt - this.#calls.now), () => fail(timedOut))
+    const timer = this.#timers.after(Math.max(0, call.deadlineAt - this.#calls.now), () =>
+      fail(explain(timedOut, sent.lastFailure, 'not-done')),
+    )
     const stopListening = signal === undefined ? undefined : onAbort(signal, () => fail(aborted(signal)))
     readers.add(reader)
-    if (running === undefined) this.#fetch(name, head.key, readers, call)
+    if (running === undefined) this.#start(sent, call.deadlineAt)
   }
 
-  #fetch(name: string, key: Uint8Array, readers: Set<Reader>, { deadlineAt, timeoutMs }: UserCall): void {
+  /** Registers a program that reads the key, without starting it. */
+  #share(name: string, key: Uint8Array, timeoutMs: number): SharedRead {
     const program = { key, body: encodeLargeRead(key), isReadOnly: true, isLarge: true }
-    this.#reads.set(name, readers)
+    const readers = new Set<Reader>()
     const sent = new ProgramCall(program, this.#calls.now, timeoutMs, (result) => {
       this.#reads.delete(name)
       const ended = repliedIn(result)
       const shared = 'failure' in ended ? ended : { answer: readAnswerOf(ended), group: ended.group }
       for (const reader of readers) reader(shared, readers.size === 1)
     })
-    this.#start(sent, deadlineAt)
+    const read = { sent, readers }
+    this.#reads.set(name, read)
+    return read
   }
 
   /** The user's timeout began before the program, and a write must not take effect after it. */

@@ -5,6 +5,7 @@ import {
   COLLECTION_ID_BYTES,
   decodeClientFrame,
   decodeStoredReplyRequest,
+  encodeLargeValueHead,
   encodeServerFrame,
   encodeStoredReplyRequest,
   FEATURE_LARGE_PROGRAMS,
@@ -186,4 +187,36 @@ it('a large set with a short timeout does not make other calls report a long out
   await time.run(200)
   cluster.script = () => 'serve'
   expect(await time.until(reading)).toEqual({ ok: 1 })
+})
+
+/** Starts a node whose key has the head of a large value. */
+async function startWithHead(responses: Response[]) {
+  const started = await start(responses)
+  const id = new Uint8Array(COLLECTION_ID_BYTES)
+  const bytes = encodeLargeValueHead({ id, length: 2e6, pageBytes: 2e6, pageLength: 1e6, textAt: 0 })
+  started.cluster.group(1).entries.set('key', { version: 1, value: { type: 'bytes', bytes } })
+  return started
+}
+
+it('a final refusal of a large read fails all of its readers without another program', async () => {
+  const tooLarge = answer('tooLarge', Buffer.from('OOM the node has too little memory'))
+  const { cache, time, seen } = await startWithHead([tooLarge, tooLarge, tooLarge])
+  const ended = await time.until(Promise.all([1, 2, 3].map(() => ending(cache.get('key')))))
+  expect(ended).toEqual([1, 2, 3].map(() => ({ code: 'VALUE_TOO_LARGE', outcome: 'not-done' })))
+  expect(seen.programs).toHaveLength(1)
+})
+
+it('each reader of a large value waits until its own deadline, and reports why the node refused', async () => {
+  const { cluster, cache, time } = await startWithHead(
+    Array.from({ length: 100 }, () => refused('OVERLOADED')),
+  )
+  const { clock } = cluster.runtime
+  const startedAt = clock.monotonicMs()
+  const ended = [1_000, 500, 2_000].map(async (timeout) => ({
+    ...(await ending(cache.get('key', { timeout }))),
+    isOnTime: Math.abs(clock.monotonicMs() - startedAt - timeout) < 100,
+  }))
+  expect(await time.until(Promise.all(ended))).toEqual(
+    ended.map(() => ({ code: 'OVERLOADED', outcome: 'not-done', isOnTime: true })),
+  )
 })

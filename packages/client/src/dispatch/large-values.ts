@@ -60,12 +60,19 @@ export class LargeValues {
     this.#timers = timers
   }
 
-  /** Ends a `set` that was not started. Copies the value at once. */
-  write(call: UserCall, key: Uint8Array, { value, condition, ttl, evict }: SetBody): void {
+  /** Returns the program that ends the `set` once it is started, or null if the `set` has already failed. Copies the value at once. */
+  prepareWrite(
+    call: UserCall,
+    key: Uint8Array,
+    { value, condition, ttl, evict }: SetBody,
+  ): ProgramCall | null {
     assert(value.type === 'bytes', 'an integer is never large')
     const { bytes } = value
-    const { signal, [IF_LARGE]: ifLarge } = call.options as UserCall['options'] & IfLargeOption
-    if (ifLarge === 'refuse') return call.failed(needsOption(bytes.length), 'not-done')
+    const { [IF_LARGE]: ifLarge } = call.options as UserCall['options'] & IfLargeOption
+    if (ifLarge === 'refuse') {
+      call.failed(needsOption(bytes.length), 'not-done')
+      return null
+    }
     const mode = ifLarge ?? (evict === false ? 'pinned' : 'evictable')
     const body = encodeLargeWrite(key, { bytes, condition, ttl, mode })
     const program = { key, body, isReadOnly: false, isLarge: true, raisesLevel: true }
@@ -77,9 +84,7 @@ export class LargeValues {
       const { position, group } = ended
       return call.finish({ type: 'applied', position, result: writeResultOf(ended) }, group, undefined)
     })
-    if (signal !== undefined)
-      call.stopListening = onAbort(signal, () => this.#calls.fail(sent, aborted(signal)))
-    this.#start(sent, call.deadlineAt)
+    return sent
   }
 
   /** Ends a read with the key's whole value. The key may have changed since the head was read, and may even be missing. */
@@ -112,7 +117,7 @@ export class LargeValues {
     )
     const stopListening = signal === undefined ? undefined : onAbort(signal, () => fail(aborted(signal)))
     readers.add(reader)
-    if (running === undefined) this.#start(sent, call.deadlineAt)
+    if (running === undefined) this.start(sent, call)
   }
 
   /** Registers a program that reads the key, without starting it. */
@@ -130,8 +135,8 @@ export class LargeValues {
     return read
   }
 
-  /** The user's timeout began before the program, and a write must not take effect after it. */
-  #start(sent: ProgramCall, deadlineAt: number): void {
+  /** Starts a program with the call's deadline, because the user's timeout began before the program. */
+  start(sent: ProgramCall, { deadlineAt }: UserCall): void {
     sent.deadlineAt = deadlineAt
     this.#calls.start(sent, this.#calls.now)
   }

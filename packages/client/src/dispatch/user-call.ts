@@ -7,6 +7,7 @@ import { Call } from '../calls/call.ts'
 import { errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { OperationBody } from '../calls/operation-body.ts'
+import type { ProgramCall } from '../calls/program-call.ts'
 import type { Topology } from '../route/topology.ts'
 import type { CachedValue } from '../values/cached-value.ts'
 import { isLargeHead } from '../values/large-value.ts'
@@ -40,6 +41,8 @@ export class UserCall extends Call {
   bytes = 0
   /** The queue of a call in a batch; null for other calls. */
   queue: BatchQueue<UserCall> | null = null
+  /** The program that is sent instead of a `set` of a large value, and that ends the call; null for other calls. */
+  program: ProgramCall | null = null
   /** Whether the call is a read that fetches a large value after finding its head. */
   fetchesLarge = false
   readonly options: OperationOptions<Duration>

@@ -14,6 +14,7 @@ import {
 import type { Duration } from '../api/duration.ts'
 import { keyBytes, borrowKeyBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
+import type { Call } from '../calls/call.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { aborted, clientClosed, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, CallResult, Failure } from '../calls/outcome.ts'
@@ -256,18 +257,23 @@ export class UserOperations implements CallOwner {
     this.#bytes += bytes
     if (isLargeSet) {
       this.#drafts.isolate(call)
-      this.#large.write(call, new Uint8Array(key), body)
-      return call.promise as Promise<T>
+      call.program = this.#large.prepareWrite(call, new Uint8Array(key), body)
+      if (call.program === null) return call.promise as Promise<T>
     }
-    if (batch === null) this.#calls.start(call, now)
+    if (batch === null) this.#send(call, now)
     else this.#enter(call, group, batch)
-    if (signal !== undefined && !call.done)
-      call.stopListening = onAbort(signal, () => this.#abort(call, signal))
+    if (signal !== undefined && !sentFor(call).done)
+      call.stopListening = onAbort(signal, () => this.#abort(sentFor(call), signal))
     // The cast is safe because the promise resolves with the return value of `map`.
     return call.promise as Promise<T>
   }
 
-  #abort(call: UserCall, signal: AbortSignal): void {
+  #send(call: UserCall, now: number): void {
+    if (call.program === null) this.#calls.start(call, now)
+    else this.#large.start(call.program, call)
+  }
+
+  #abort(call: Call, signal: AbortSignal): void {
     if (signal.reason === ABORT_IF_REFUSED && call.openAttempts > 0) call.endsIfOverloaded = true
     else this.#calls.fail(call, aborted(signal))
   }
@@ -283,7 +289,7 @@ export class UserOperations implements CallOwner {
     const { queues } = batch
     if (batch.isNew) this.#newBatches.push(batch)
     batch.isNew = false
-    if (queues === null) return this.#calls.start(call, this.#calls.now)
+    if (queues === null) return this.#send(call, this.#calls.now)
     const queue = queues.get(group) ?? new BatchQueue(this.#begin)
     queues.set(group, queue)
     call.queue = queue
@@ -306,8 +312,8 @@ export class UserOperations implements CallOwner {
   }
 
   readonly #begin = (call: UserCall): void => {
-    if (this.#closed) this.#calls.fail(call, clientClosed)
-    else this.#calls.start(call, this.#calls.now)
+    if (this.#closed) this.#calls.fail(sentFor(call), clientClosed)
+    else this.#send(call, this.#calls.now)
   }
 
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
@@ -457,6 +463,9 @@ export class UserOperations implements CallOwner {
     }
   }
 }
+
+/** Returns the call that the dispatcher handles for this operation. */
+const sentFor = (call: UserCall): Call => call.program ?? call
 
 function failedEvent(
   op: OperationEvent['op'],

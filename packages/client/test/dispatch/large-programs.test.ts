@@ -220,3 +220,20 @@ it('each reader of a large value waits until its own deadline, and reports why t
     ended.map(() => ({ code: 'OVERLOADED', outcome: 'not-done', isOnTime: true })),
   )
 })
+
+it.each(['a timeout', 'an abort', 'a close'])(
+  'setMany sends a shard one large value at a time, so %s leaves only one outcome unknown',
+  async (end) => {
+    const { cache, time, seen } = await start([])
+    const controller = new AbortController()
+    const entries = ['a', 'b', 'c'].map((key) => [key, largeValue] as const)
+    const writing = cache.setMany(entries, { timeout: 1_000, signal: controller.signal })
+    await time.run(500)
+    if (end === 'an abort') controller.abort()
+    if (end === 'a close') await time.until(cache.close())
+    expect([...(await time.until(writing)).values()]).toMatchObject(
+      ['unknown', 'not-done', 'not-done'].map((outcome) => ({ outcome })),
+    )
+    expect(seen.programs).toHaveLength(1)
+  },
+)

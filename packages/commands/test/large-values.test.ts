@@ -10,6 +10,7 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { commandsLike, type Placeholders } from './command-arbitrary.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
 const hostWith = (settings: object = {}): MemoryHost =>
@@ -35,7 +36,7 @@ function checkRows(host: MemoryHost): void {
 }
 
 it('the row size does not affect the reply of any string command, and each head counts its pages', () => {
-  const parts: Record<string, fc.Arbitrary<string>> = {
+  const placeholders: Placeholders = {
     key: fc.constantFrom('{a}1', '{a}2'),
     text: fc
       .tuple(fc.constantFrom('abc', '\u00ff\u0000', '17'), fc.nat(600))
@@ -50,10 +51,8 @@ it('the row size does not affect the reply of any string command, and each head 
     'GETRANGE key signed signed|SETBIT key bit 1|GETBIT key bit|BITCOUNT key|BITPOS key 0|BITOP XOR key key key|INCR key',
     'BITFIELD key INCRBY u8 bit 3|TYPE key|OBJECT ENCODING key|RENAME key key|COPY key key REPLACE|DEL key|PEXPIRE key 700',
     'PTTL key|HGET key f|SUNION key|ZUNION 1 key|XLEN key',
-  ].flatMap((line) => line.split('|'))
-  const command = fc.oneof(
-    ...commands.map((line) => fc.tuple(...line.split(' ').map((word) => parts[word] ?? fc.constant(word)))),
-  )
+  ]
+  const command = commandsLike(commands, placeholders)
   fc.assert(
     fc.property(fc.array(command, { minLength: 80, maxLength: 100 }), (steps) => {
       const [paged, flat] = [hostWith(), new MemoryHost()]

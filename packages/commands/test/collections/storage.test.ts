@@ -13,6 +13,7 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
 
 const range = (length: number, from = 0): string[] =>
@@ -56,7 +57,7 @@ function checkRows(host: MemoryHost): number {
 it('the page size does not affect any reply, and every page belongs to a head', () => {
   const name = fc.nat(59).map((number) => `m${number}`)
   const number = fc.integer({ min: -20, max: 20 }).map(String)
-  const parts: Record<string, fc.Arbitrary<string | string[]>> = {
+  const placeholders: Placeholders = {
     name,
     number,
     names: fc.array(name, { minLength: 1, maxLength: 30, size: 'max' }),
@@ -69,10 +70,8 @@ it('the page size does not affect any reply, and every page belongs to a head', 
     'SMOVE s t name|SINTERCARD 2 s t|ZADD z CH pairs|ZREM z names|ZRANK z name|ZREMRANGEBYSCORE z number number|ZRANGE z 0 -1',
     'ZPOPMIN z 3|ZMSCORE z names|LPUSH l names|RPUSH l names|LREM l number name|LTRIM l number number|RPOPLPUSH l l|LPOS l name',
     'LRANGE l 0 -1|RENAMENX l k|LPOP k 40|XADD x * pairs|XTRIM x MAXLEN 2|XRANGE x - +',
-  ].flatMap((line) => line.split('|'))
-  const command = fc.oneof(
-    ...commands.map((line) => fc.tuple(...line.split(' ').map((word) => parts[word] ?? fc.constant(word)))),
-  )
+  ]
+  const command = commandsLike(commands, placeholders)
   fc.assert(
     fc.property(
       fc.array(fc.tuple(command, fc.constantFrom(64, 64, 200)), { minLength: 100, maxLength: 150 }),
@@ -81,7 +80,7 @@ it('the page size does not affect any reply, and every page belongs to a head', 
         const flat = hostWith({ database: 16, pageBytes: 1_000_000 })
         for (const [words, pageBytes] of steps) {
           paged.pageBytes = pageBytes
-          expect(paged.send(...words.flat())).toEqual(flat.send(...words.flat()))
+          expect(paged.send(...words)).toEqual(flat.send(...words))
         }
         expect(checkRows(paged)).toBe(0)
         expect([...paged.entries.values()].every(({ pinned }) => pinned)).toBe(true)
@@ -97,7 +96,7 @@ describe('overflow rows', () => {
 
   it('the row size does not affect any reply, and every overflow row belongs to a head', () => {
     const text = fc.tuple(fc.nat(5), fc.constantFrom(1, 120, 125, 243, 244, 245, 600))
-    const parts: Record<string, fc.Arbitrary<string>> = {
+    const placeholders: Placeholders = {
       text: text.map(([number, length]) => String(number).padEnd(length, 'abc')),
       number: fc.integer({ min: -3, max: 3 }).map(String),
     }
@@ -105,10 +104,8 @@ describe('overflow rows', () => {
       'HSET h number text|HDEL h number|HGET h number|SADD s text text|SREM s text|SISMEMBER s text|ZADD z number text',
       'ZREM z text|ZRANGE z 0 -1|ZPOPMIN z|LPUSH l text|RPUSH l text text|LSET l number text|LREM l 0 text|RPOPLPUSH l l',
       'LRANGE l 0 -1|LPOP l 2|XADD x * text text|XTRIM x MAXLEN 2|XRANGE x - +',
-    ].flatMap((line) => line.split('|'))
-    const command = fc.oneof(
-      ...commands.map((line) => fc.tuple(...line.split(' ').map((word) => parts[word] ?? fc.constant(word)))),
-    )
+    ]
+    const command = commandsLike(commands, placeholders)
     fc.assert(
       fc.property(
         fc.array(fc.tuple(command, fc.constantFrom(128, 128, 300, 5_000)), { minLength: 80, maxLength: 100 }),

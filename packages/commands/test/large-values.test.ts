@@ -94,6 +94,7 @@ it('a string of 16 MiB is stored, and a longer one is refused for good', () => {
   expect(host.send('SETRANGE', '{a}', last, 'z')).toBe(limits.largeValueBytes)
   expect(host.send('GETRANGE', '{a}', '-2', '-1')).toBe('\0z')
   expect(host.send('APPEND', '{a}', '!')).toContain('(limit: value_bytes)')
+  expect(host.send('SETRANGE', '{a}', last, 'zz')).toContain('(limit: value_bytes)')
   checkRows(host)
 })
 

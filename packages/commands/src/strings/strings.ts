@@ -4,6 +4,7 @@ import { EMPTY_BUFFER, keywordOf, offsetOf, oneOf, parseOptions } from '../argum
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
 import { futureTtlOf, type Unit, units } from '../keys/ttl.ts'
+import { limitError } from '../limit-errors.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
 import {
   isString,
@@ -128,7 +129,9 @@ function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[
   if (from < 0) throw new CommandError('ERR offset is out of range')
   if (part.length === 0) return text
   if (from + part.length > limits.largeValueBytes)
-    throw new CommandError(`ERR string exceeds maximum allowed size (${limits.largeValueBytes} bytes)`)
+    throw new CommandError(
+      limitError('value_bytes', `ERR string exceeds maximum allowed size (${limits.largeValueBytes} bytes)`),
+    )
   const next = Buffer.alloc(Math.max(text.length, from + part.length))
   text.copy(next)
   part.copy(next, from)

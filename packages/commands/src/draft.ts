@@ -148,7 +148,7 @@ export class Draft {
     return this.#foundBytes + this.#writtenBytesPeak + ENTRY_BYTES * this.#listedKeys
   }
 
-  /** What the host has listed for KEYS and SCAN, by the prefix in Latin-1. */
+  /** The listings of KEYS and SCAN, by their prefixes in Latin-1. */
   get listings(): ReadonlyMap<string, KeyListing> {
     return this.#listings
   }

@@ -123,7 +123,8 @@ export interface ReplicatedState {
    *
    * - `rows`: the value for each key that `prefetch` returned, in order (undefined = no row).
    * - `needsAnswers` (default true): if false, the caller ignores the answers, so they need not be built.
-   * - `reportsChanges` (default false): if true, a shard fills in its `changes`.
+   * - `reportsChanges` (default false): if true, a shard fills in its `changes`. For a log entry in parts, only the first call's
+   *   value counts, so a listener that starts between two parts misses that entry, and must read the state after it.
    *
    * An invalid command is refused and does not throw. An exception means that an invariant is broken, and stops this replica but never the
    * node.

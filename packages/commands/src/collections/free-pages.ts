@@ -23,7 +23,7 @@ export function freePages(host: CollectionHost, key: Buffer): void {
     readAll(numbers, (number) => pages.deleteRow(number))
     pages.save()
   } catch (error) {
-    // A damaged collection must stay deletable.
+    // A damaged collection must stay deletable. The head of a large value is unreadable too, so the collector frees its pages.
     if (error !== UNREADABLE_PAGE) throw error
   }
 }

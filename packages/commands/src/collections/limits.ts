@@ -10,9 +10,9 @@ import { largeValuesMax } from '../reply.ts'
  * prefix of two members, and an inner page with three separators must still fit into one value.
  */
 export const COMMON_PREFIX_BYTES_MAX = 262_144
-/** 8 MiB. */
+/** The size of the largest member (8 MiB). */
 const MEMBER_BYTES_MAX = 8_388_608
-/** What a page may hold beside the largest member: field names, a score or id, and lengths (64 KiB). */
+/** The room in a page beside the largest member, for field names, a score or id, and lengths (64 KiB). */
 const MEMBER_SLACK_BYTES = 65_536
 /** The pages that one command of an ordinary program may read. The leader keeps them in memory together. */
 const PAGES_READ_MAX = 4_096

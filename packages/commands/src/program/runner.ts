@@ -37,7 +37,7 @@ export class ProgramRunner {
     }
   }
 
-  /** Runs a program in the fallback. No shard waits for it, so it is `tooLarge` only for what a large program alone can do. Exceptions of the host propagate. */
+  /** Runs a program in the fallback. No shard waits for it, so it is `tooLarge` only if a single command needs a large program. Exceptions of the host propagate. */
   runAtPort(body: ProgramBody, host: ProgramHost): Generator<void, ProgramOutcome<ProgramReply>> {
     return new ProgramExecution(this.#deps, body, host, 'port').run()
   }

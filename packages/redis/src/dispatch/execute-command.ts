@@ -32,10 +32,10 @@ import { slowlogCommands } from '../commands/slowlog.ts'
 import { transactionCommands } from '../commands/transactions.ts'
 import type { Command, CommandExecutor, Commands, Context, Request } from '../context.ts'
 import { introspectionCommands } from '../introspection/command.ts'
+import { exceedsRow } from '../keyspace/values.ts'
 import { tooManyArgumentBytes } from '../programs/leader.ts'
 import { runAsProgram } from '../programs/run-program.ts'
 import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.ts'
-import { exceedsRow } from '../keyspace/values.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import { errorReplyOf, isIndeterminate } from './failure-of.ts'
 
@@ -193,6 +193,7 @@ export function validateRequest(request: Request): ErrorReply | null {
   if (definition.refusal !== undefined) return definition.refusal
   // The node checks the size of published messages.
   if (bytes > STRING_BYTES_MAX && definition.pubsub !== 'publish') {
+    if (definition.script === 'source' && (args[0]?.length ?? 0) > STRING_BYTES_MAX) return scriptTooLarge
     if (args.some(({ length }) => length > limits.largeValueBytes)) return valueTooLarge
     if (!definition.fitsProgram && exceedsRow(request)) return argumentTooLarge
   }
@@ -203,6 +204,11 @@ export function validateRequest(request: Request): ErrorReply | null {
 /** The port keeps some arguments of its own commands, such as a client's name, so they stay small. */
 const argumentTooLarge = new ErrorReply(
   `ERR an argument of this command must not exceed ${STRING_BYTES_MAX} bytes (limit: value_bytes)`,
+)
+
+/** The port hashes and compiles a script in one step, and would stall its node for a longer one. */
+const scriptTooLarge = new ErrorReply(
+  `ERR the text of a script must not exceed ${STRING_BYTES_MAX} bytes; pass data as arguments (limit: value_bytes)`,
 )
 
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes

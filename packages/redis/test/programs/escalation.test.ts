@@ -121,3 +121,13 @@ it.each([['set k %'], ['set k % nx'], ['setnx k %'], ['setex k 9 %'], ['mset k %
     expect([await send(command), calls()]).toEqual(['+OK\r\n', ['large write 1']])
   },
 )
+
+it('the port refuses the text of a script above 1 MiB before it compiles it, and names the limit', async () => {
+  const { send, calls, exceeded } = open(() => replied(5))
+  const reply = await send(commandOf('eval', `return 1 --${'x'.repeat(1_048_576)}`, '1', 'a'))
+  expect([reply, calls(), exceeded]).toEqual([
+    '-ERR the text of a script must not exceed 1048571 bytes; pass data as arguments (limit: value_bytes)\r\n',
+    [],
+    ['value_bytes'],
+  ])
+})

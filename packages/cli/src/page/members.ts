@@ -16,8 +16,13 @@ import type { CollectionHeader, CollectionType, RawClient } from '@quorate/proto
 import { databaseOf } from './databases.ts'
 import { bytesText } from './describe-entry.ts'
 
-/** The page sizes to try, in order. A smaller size is used if the members do not fit into one reply. */
-const PAGE_SIZES = [50, 8, 1]
+/** The reads to try, until the members fit into one reply. A large program comes last, because the writes of its shard wait for it. */
+const ATTEMPTS = [
+  { count: 50, isLarge: false },
+  { count: 8, isLarge: false },
+  { count: 1, isLarge: false },
+  { count: 1, isLarge: true },
+]
 const CELL_LENGTH_MAX = 1000
 
 interface Range {
@@ -98,7 +103,7 @@ export async function readMembers(
   const { columns, command, page } = readers[type]
   const database = databaseOf(key)
   const name = Buffer.from(key.subarray(prefixOf(database).length))
-  for (const count of PAGE_SIZES) {
+  for (const { count, isLarge } of ATTEMPTS) {
     const range = { from, count, length }
     const argv = command(range)
       .map((word) => Buffer.from(String(word)))
@@ -107,6 +112,7 @@ export async function readMembers(
       key,
       body: encodeProgram({ commands: [{ database, argv }] }),
       isReadOnly: true,
+      isLarge,
     })
     if (result === null) throw new Error('the cluster is too old to read collections')
     const outcome = result.status === 'replied' ? decodeProgramReply(result.reply) : null

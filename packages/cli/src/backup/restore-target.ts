@@ -15,14 +15,14 @@ import {
   type ShardMap,
   slotOf,
 } from '@quorate/protocol'
-import { listNodes } from '../cluster-status.ts'
+import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { listDatabases } from '../pinned-databases.ts'
 import { sizeOf } from './format.ts'
-import { needsPrograms, pageBytesOf } from './saved-collections.ts'
+import { LargeRowFinder, needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
 
 /** Space that stays free in a database, because a leader admits the rewrite of an owner record as if the record were new. */
@@ -47,22 +47,32 @@ function restoredSizeOf(entry: CopiedEntry): number {
 export class RedisContent {
   needsPrograms = false
   hasPages = false
+  /** True if a selected key has a large value or a large member. */
+  hasLargeRows = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
+  readonly #largeRows = new LargeRowFinder()
 
   /** `entry` must not be a page or an owner record, because a head accounts for those. */
   add(entry: CopiedEntry): void {
     if (!needsPrograms(entry)) return
     this.needsPrograms = true
     this.hasPages ||= pageBytesOf(entry) > 0
+    this.hasLargeRows ||= this.#largeRows.addHead(entry)
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
       this.databaseBytes.set(database, (this.databaseBytes.get(database) ?? 0) + restoredSizeOf(entry))
+  }
+
+  /** `row` is a page or an owner record, whether or not its head is selected. */
+  addRow(row: CopiedEntry): void {
+    this.hasLargeRows ||= this.#largeRows.addRow(row)
   }
 
   /** A database is one slot, so it is in only one complete part. */
   addPart(part: RedisContent): void {
     this.needsPrograms ||= part.needsPrograms
     this.hasPages ||= part.hasPages
+    this.hasLargeRows ||= part.hasLargeRows
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -86,13 +96,7 @@ export interface TargetDeps {
 /** @throws if the cluster's level is too low, or a database would not fit. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
   const { cache, call, bytesMax } = deps
-  if (content.needsPrograms && featureLevelsOf(listNodes(await cache.status(call))).current < levels.programs)
-    throw new QuorateError(
-      'MIXED_VERSIONS',
-      'not-done',
-      `the backup has Redis collections or databases 16 to 31, which need level ${levels.programs}: nothing was restored`,
-      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
-    )
+  if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)), content)
   const quota = bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
@@ -109,6 +113,27 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
     )
   }
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
+}
+
+function checkLevel(nodes: readonly ListedNode[], { hasLargeRows }: RedisContent): void {
+  if (featureLevelsOf(nodes).current < levels.programs)
+    throw new QuorateError(
+      'MIXED_VERSIONS',
+      'not-done',
+      `the backup has Redis collections or databases 16 to 31, which need level ${levels.programs}: nothing was restored`,
+      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
+    )
+  // The first large row raises the level by itself, which only an older node that is running prevents.
+  const older = nodes
+    .filter((node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < levels.largePrograms)
+    .map(({ id }) => id)
+  if (hasLargeRows && older.length > 0)
+    throw new QuorateError(
+      'MIXED_VERSIONS',
+      'not-done',
+      `the backup has values or members above 1 MiB, for which ${older.join(', ')} must be upgraded first: nothing was restored`,
+      { hint: 'upgrade all nodes, or leave these keys out with --except' },
+    )
 }
 
 /** Returns a size limit at which a database of this size is at most 80 % full. */

@@ -1,6 +1,9 @@
-import { pinnedDatabases } from '@quorate/protocol'
+import { encodeValue, levels, pinnedDatabases } from '@quorate/protocol'
 import { expect, it } from 'vitest'
+import { MemoryHost } from '../../../commands/test/memory-host.ts'
+import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { inspectTarget, RedisContent } from '../../src/backup/restore-target.ts'
+import { selectionOf } from '../../src/backup/selection.ts'
 
 const MIB = 2 ** 20
 
@@ -37,4 +40,40 @@ it('a restore counts the other data of a database, unless the cluster is still f
   content.databaseBytes.set(pinnedDatabases[0], 10 * MIB)
   await expect(inspectTarget(clusterWith(12, 5), content)).rejects.toThrow('holds 5.2 MB of other data')
   expect((await inspectTarget(clusterWith(12, 5, 1), content)).occupied.size).toBe(0)
+})
+
+/** Checks a backup of a small hash and the key `{a}large` against a cluster at level 11, whose nodes support the given levels. */
+async function inspectLarge(write: readonly string[], supported: readonly number[], except: string[] = []) {
+  const host = new MemoryHost().enlarge()
+  host.send('HSET', '{a}small', 'one', 'x'.repeat(5_000), 'two', 'x'.repeat(5_000))
+  host.send(...write, 'x'.repeat(MIB + 1_000))
+  const entries = [...host.entries]
+    .map(([name, entry]) => ({ ...entry, key: Buffer.from(name, 'latin1'), value: encodeValue(entry.value) }))
+    .toSorted((one, other) => Buffer.compare(one.key, other.key))
+  const items = () => [
+    { type: 'header', header: {} },
+    { type: 'part', part: { lastVersion: 0, clock: 0 } },
+    { type: 'entries', entries },
+    { type: 'partEnd' },
+  ]
+  const select = selectionOf({ except })
+  const { content } = await checkBackup({ items }, select)
+  const status = async () =>
+    supported.map((level, at) => ({
+      status: { id: `n${at + 1}`, shards: [], level: { cluster: levels.programs, supported: level } },
+    }))
+  return inspectTarget({ cache: { status }, select, bytesMax: 0 }, content)
+}
+
+it.each([
+  ['value', ['SET', '{a}large']],
+  ['member', ['HSET', '{a}large', 'field']],
+])('a restore of a large %s writes nothing while a node is too old for it', async (_, write) => {
+  await expect(inspectLarge(write, [12, 11, 12])).rejects.toMatchObject({
+    code: 'MIXED_VERSIONS',
+    message: expect.stringContaining('n2 must be upgraded first: nothing was restored'),
+  })
+  await expect(inspectLarge(write, [11])).rejects.toThrow('n1 must be upgraded')
+  await expect(inspectLarge(write, [12, 12, 12])).resolves.toBeDefined()
+  await expect(inspectLarge(write, [12, 11, 12], ['{a}large'])).resolves.toBeDefined()
 })

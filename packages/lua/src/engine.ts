@@ -14,8 +14,13 @@ const REPLACEMENT_WORK = 3_000
 /** Runs Redis scripts. It loads nothing before the first script. */
 export class LuaEngine {
   readonly #idle: LuaInterpreter[] = []
-  readonly #memoryUse: MemoryUse = { bytes: 0 }
+  readonly #memoryUse: MemoryUse
   #runs = 0
+
+  /** `hasRoom` is asked before a script's memory grows. If it returns false, the script fails. */
+  constructor(hasRoom: (bytes: number) => boolean = () => true) {
+    this.#memoryUse = { bytes: 0, hasRoom }
+  }
 
   /** Compiles a script. Returns the error as Redis words it, or `null`. */
   check(sha: string, source: Buffer): string | null {

@@ -113,3 +113,16 @@ it('two engines spend the same work on the same script', () => {
   expect(first?.yields).toBeGreaterThan(0)
   expect(first).toEqual(second)
 })
+
+it('a script fails if the process has no room for its memory, and works once there is room', () => {
+  let hasRoom = false
+  const engine = new LuaEngine(() => hasRoom)
+  const script = `${MEBIBYTE} local t = {} for i = 1, 20 do t[i] = s .. i end return #t`
+  expect(finish(engine.run(callOf(script)))).toMatchObject({
+    limit: 'script_memory',
+    reply: errorWith('give the node more memory'),
+  })
+  expect(finish(engine.run(callOf('return 1'))).reply).toBe(1)
+  hasRoom = true
+  expect(finish(engine.run(callOf(script))).reply).toBe(20)
+})

@@ -1,6 +1,7 @@
 // The package's entry point. `openRedisServer` lets Redis clients use a cluster.
 export type { Connect } from './server/client-pool.ts'
 export { redisCodec } from './keyspace/codec.ts'
+export { guardScriptMemory } from './programs/script-cache.ts'
 export {
   createSharedState,
   openRedisServer,

@@ -26,7 +26,7 @@ export {
   type Network,
   NetworkError,
 } from './network.ts'
-export type { ProcessMemory } from './process-memory.ts'
+export { hasRoomInContainer, type ProcessMemory } from './process-memory.ts'
 export type { Random } from './random.ts'
 export type { PemSource, TlsOptions } from './tls-options.ts'
 export { createRealClock } from './real/clock.ts'

@@ -15,3 +15,19 @@ export interface ProcessMemory {
   /** Schedules a garbage collection. Unless it `isNeeded`, that happens only if it is expected to take at most 20 ms. */
   collect(isNeeded?: boolean): void
 }
+
+/** This much of a container (32 MiB) stays free for what the process allocates meanwhile. */
+const RESERVE_BYTES = 33_554_432
+
+/** Returns false if the process would come close to its container's limit by allocating `bytes`, even after a garbage collection. */
+export function hasRoomInContainer(
+  memory: Pick<ProcessMemory, 'containerBytes' | 'usedBytes' | 'collect'>,
+  bytes: number,
+): boolean {
+  const { containerBytes } = memory
+  if (containerBytes === null) return true
+  const fits = (): boolean => memory.usedBytes() + bytes + RESERVE_BYTES <= containerBytes
+  if (fits()) return true
+  memory.collect(true)
+  return fits()
+}

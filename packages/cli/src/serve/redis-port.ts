@@ -3,6 +3,7 @@ import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
   createSharedState,
+  guardScriptMemory,
   type KeyspaceStats,
   openRedisServer,
   redisCodec,
@@ -10,7 +11,7 @@ import {
   type RedisServerOptions,
   type SharedState,
 } from '@quorate/redis'
-import { messageOf, openSockets } from '@quorate/runtime'
+import { createRealProcessMemory, hasRoomInContainer, messageOf, openSockets } from '@quorate/runtime'
 import { Credentials, onceForEach } from '@quorate/transport'
 import { connectInternalClient } from './internal-client.ts'
 import type { ServeFlags } from './options.ts'
@@ -73,6 +74,8 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     isOptional,
     failed: (from: string, reason: string) => refused(JSON.stringify({ from, reason })),
   }
+  const memory = createRealProcessMemory()
+  guardScriptMemory((bytes) => hasRoomInContainer(memory, bytes))
   const shared = sharedStates.get(node) ?? createSharedState(node.largeProgramBytes)
   sharedStates.set(node, shared)
   return openRedisServer({

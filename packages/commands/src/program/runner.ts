@@ -13,7 +13,12 @@ const BODY_BYTES_PER_WORK = 128
 
 /** Both ways to run a program yield after about every 5 ms of work, and while they wait for rows. To abandon a run, call the generator's `return`. */
 export class ProgramRunner {
-  readonly #deps = { engine: new LuaEngine(), scripts: new ScriptLru(SCRIPTS_BYTES_MAX) };
+  readonly #deps: { readonly engine: LuaEngine; readonly scripts: ScriptLru }
+
+  /** For `hasRoom`, see `LuaEngine`. */
+  constructor(hasRoom?: (bytes: number) => boolean) {
+    this.#deps = { engine: new LuaEngine(hasRoom), scripts: new ScriptLru(SCRIPTS_BYTES_MAX) }
+  }
 
   /** Runs a program at a leader. It never throws, because no body and no stored value may stop a node. */
   *run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {

@@ -33,6 +33,8 @@ const LONGJMP = new Error('Lua raised an error outside a protected call')
 /** The bytes by which the instances of one engine have grown. Never above `scriptLimits.memoryBytes`. */
 export interface MemoryUse {
   bytes: number
+  /** Returns false if the process could be killed for growing by this much. */
+  readonly hasRoom: (bytes: number) => boolean
 }
 
 /** A "text" is a JavaScript string with one character for each byte of a Lua string. */
@@ -286,6 +288,11 @@ export class LuaInstance {
         `${who} more than ${scriptLimits.memoryBytes} bytes of memory`,
       )
     }
+    if (!memoryUse.hasRoom(bytes))
+      throw new ScriptLimitError(
+        'script_memory',
+        'it needs more memory than its node has for it; work on less at a time, or give the node more memory',
+      )
     this.api.memory.grow(bytes / PAGE_BYTES)
     memoryUse.bytes += bytes
     this.grownBytes += bytes

@@ -1,5 +1,6 @@
 // Builds and holds the components of a running node. Each component receives this object, and declares in its own file which members it
 // uses (docs/internals/node.md, "Dependencies").
+import { ProgramRunner } from '@quorate/commands'
 import {
   directoryFormatOf,
   type DirId,
@@ -8,7 +9,17 @@ import {
   type MapNode,
   type ShardMap,
 } from '@quorate/protocol'
-import type { Clock, Disk, CpuLoad, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
+import {
+  type Clock,
+  type CpuLoad,
+  type Disk,
+  hasRoomInContainer,
+  type Network,
+  type ProcessMemory,
+  type Random,
+  type Runtime,
+  type Timers,
+} from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../replication/checkpoint/checkpointer.ts'
 import { SpaceReclaimer } from '../replication/checkpoint/space-reclaimer.ts'
@@ -204,7 +215,7 @@ export class NodeDeps implements NodeContext {
     this.flight = new FlightRecorder(this)
     this.nearClients = new NearClients(this)
     this.watches = new Watches(this)
-    this.programs = new ProgramExecutor(this.turn)
+    this.programs = new ProgramExecutor(this.turn, runnerWithin(this.processMemory))
     this.largePrograms = new LargeProgramExecutor(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
@@ -367,3 +378,6 @@ export class NodeDeps implements NodeContext {
     }
   }
 }
+
+const runnerWithin = (memory: ProcessMemory | null): ProgramRunner =>
+  new ProgramRunner((bytes) => memory === null || hasRoomInContainer(memory, bytes))

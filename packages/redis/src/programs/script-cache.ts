@@ -16,8 +16,15 @@ const EVALUATED_MAX = 1_000
 /** 32 MiB for each of the two kinds. Beyond that, the least recently used scripts are evicted. */
 const BYTES_MAX = 33_554_432
 
+let processHasRoom: ((bytes: number) => boolean) | undefined
+
+/** Makes the scripts that the ports of this process run themselves ask `hasRoom` before their memory grows. */
+export function guardScriptMemory(hasRoom: (bytes: number) => boolean): void {
+  processHasRoom = hasRoom
+}
+
 /** Compiles new scripts, and runs the fallback. All ports of a process share it, and thereby its limit on Lua's memory. */
-export const portRunner: ProgramRunner = new ProgramRunner()
+export const portRunner: ProgramRunner = new ProgramRunner((bytes) => processHasRoom?.(bytes) ?? true)
 
 /** Invariant: every cached script compiles. */
 class ScriptCache {

@@ -1,6 +1,6 @@
 // The ways in which a command fails.
-import { limits } from '@quorate/protocol'
-import { limitError } from './limit-errors.ts'
+import { type LargeProgramLimits, limits } from '@quorate/protocol'
+import { limitError, memoryAdvice } from './limit-errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX, REPLY_VALUES_MAX } from './reply.ts'
 
 /** Ends a command, and undoes its writes. A script can catch it. */
@@ -66,8 +66,11 @@ export const repliesTooLarge: ErrorReply = limitError(
   'reply_bytes',
   `ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`,
 )
-export const tooManyValues = (valuesMax: number): ErrorReply =>
-  limitError('reply_bytes', `ERR the replies exceed ${valuesMax} values in total`)
+export const tooManyValues = (valuesMax: number, large?: LargeProgramLimits): ErrorReply =>
+  limitError(
+    'reply_bytes',
+    `ERR the replies exceed ${valuesMax} values in total${large === undefined ? '' : `; ask for fewer${memoryAdvice('reply_bytes', large)}`}`,
+  )
 export const tooManyReplies: ErrorReply = tooManyValues(REPLY_VALUES_MAX)
 export const noScript: ErrorReply = new ErrorReply('NOSCRIPT No matching script. Please use EVAL.')
 

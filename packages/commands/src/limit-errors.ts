@@ -77,11 +77,16 @@ const largeLimitFields: Readonly<Partial<Record<ProgramLimit, keyof LargeProgram
   reply_bytes: 'replyBytes',
 }
 
-/** Pass `large` if the program ran as a large one. */
-export function programLimitError(limit: ProgramLimit, amount = 0, large?: LargeProgramLimits): ErrorReply {
+/** Returns the end of a sentence that recommends more memory, or nothing if that would not raise the limit. */
+export function memoryAdvice(limit: ProgramLimit, large: LargeProgramLimits | undefined): string {
   const field = largeLimitFields[limit]
   const isLowered = large !== undefined && field !== undefined && large[field] < largeProgramLimits[field]
-  const advice = isLowered ? ', or give the node more memory (2 GiB for the highest limits)' : ''
+  return isLowered ? ', or give the node more memory (2 GiB for the highest limits)' : ''
+}
+
+/** Pass `large` if the program ran as a large one. */
+export function programLimitError(limit: ProgramLimit, amount = 0, large?: LargeProgramLimits): ErrorReply {
+  const advice = memoryAdvice(limit, large)
   return limitError(
     limit,
     `ERR the command, script or transaction ${programLimitTexts[limit](amount, large)}${advice}; nothing was done`,

@@ -72,6 +72,13 @@ it('the error of a large program recommends more memory only if that raises the 
   expect(programLimitError('keys').text).not.toContain('memory')
 })
 
+it('a command with too many members for a small node recommends more memory', () => {
+  const host = hostWithLongList().enlarge({ replyBytes: 1_000 })
+  host.send('hset', '{a}hash', 'field', 'value')
+  const { replies } = host.run([['hrandfield', '{a}hash', '-2000000']])
+  expect(replies).toEqual([expect.stringContaining('more memory (2 GiB')])
+})
+
 it('only a limit that a large program lifts is worth a second run', () => {
   const errors = [programLimitError('keys'), programLimitError('pattern_work'), new ErrorReply('ERR no name')]
   expect(errors.map(isLiftedWhenLarge)).toEqual([true, false, false])

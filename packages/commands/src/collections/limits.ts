@@ -1,7 +1,7 @@
 // The limits of collections, and their errors (docs/operations/limits.md, "Limits of Redis commands").
 import { type LargeProgramLimits, limits } from '@quorate/protocol'
 import { CommandError, TooLarge } from '../errors.ts'
-import { limitError, programLimitError } from '../limit-errors.ts'
+import { limitError, memoryAdvice, programLimitError } from '../limit-errors.ts'
 import { LARGE_WORK_MAX } from '../program/work-limit.ts'
 import { largeValuesMax } from '../reply.ts'
 
@@ -80,7 +80,10 @@ export function checkMembersHeld(members: number, large: LargeProgramLimits): vo
   const membersMax = largeValuesMax(large)
   if (members > membersMax)
     throw new TooLarge(
-      limitError('command_work', `ERR one command may work on at most ${membersMax} members: ${ADVICE}`),
+      limitError(
+        'command_work',
+        `ERR one command may work on at most ${membersMax} members: ${ADVICE}${memoryAdvice('reply_bytes', large)}`,
+      ),
     )
 }
 
@@ -93,7 +96,7 @@ export function checkCollectionSize(bytes: number, bytesMax: number): void {
       limitError(
         'collection_bytes',
         `OOM a collection may take at most ${Math.floor(bytesMax)} bytes, half of its shard's size limit: ` +
-          'raise the limit, or use one of the databases 16 to 31',
+          'raise --max-bytes, or use one of the databases 16 to 31',
       ),
     )
 }

@@ -157,7 +157,7 @@ export class ProgramExecution {
     const large = this.#large
     if (bytes > (large ?? programLimits).replyBytes) return programLimitError('reply_bytes', bytes, large)
     const valuesMax = large === undefined ? REPLY_VALUES_MAX : largeValuesMax(large)
-    if (values > valuesMax) return tooManyValues(valuesMax)
+    if (values > valuesMax) return tooManyValues(valuesMax, large)
     const workMax = large === undefined ? scriptLimits.work : LARGE_WORK_MAX
     return isTransaction && commands.length > 1 && this.#earlierWork + this.#budget.spent > workMax
       ? programLimitError('transaction_work', workMax / 1_000)

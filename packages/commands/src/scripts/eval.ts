@@ -12,7 +12,7 @@ import {
 } from '../command.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
 import type { ProgramHost, RowWaits } from '../host.ts'
-import { limitError } from '../limit-errors.ts'
+import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from '../program/row-waits.ts'
 import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
@@ -105,7 +105,12 @@ export function* runScript(
   if (!result.failed) return reply
   const text = reply instanceof ErrorReply ? reply.text : 'ERR the script failed'
   if (result.limit === undefined) throw new CommandError(text)
-  const error = limitError(result.limit, text)
+  // In a large program, the only blocking limit is the number of values in the reply.
+  const advice =
+    large !== null && result.isBlockingLimit === true
+      ? `; return fewer${memoryAdvice('reply_bytes', large.limits)}`
+      : ''
+  const error = limitError(result.limit, text + advice)
   const isLifted =
     largeWorkLimit !== null &&
     (result.limit === 'script_work' ? largeWorkLimit() > budget.limit : result.isBlockingLimit === true)

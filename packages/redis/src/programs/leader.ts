@@ -40,6 +40,8 @@ export async function runAtLeader(
   const bytes = programBytes(body)
   if (!isLarge && bytes > programLimits.bodyBytes)
     return { type: 'tooLarge', error: programLimitError('argument_bytes', bytes) }
+  if (!isLarge && program.commands.some(setsTooManyKeys))
+    return { type: 'tooLarge', error: programLimitError('keys') }
   // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
   const awaitsReply = program.commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined
   const result = await context.cache.runProgram({
@@ -102,6 +104,13 @@ const withUpgradeAdvice = ({ error: { text } }: Refusal): Refusal => ({
     text.replace(/(?:; nothing was done)?(?: \(limit: \w+\))?$/, '; a finalized upgrade lifts this limit$&'),
   ),
 })
+
+/** The leader would find this out only after the whole command, which cannot yield and may take longer than the election timeout. */
+function setsTooManyKeys({ argv, keys }: PreparedCommand): boolean {
+  if (keys.length <= programLimits.keys || argv[0]?.toString('latin1').toLowerCase() !== 'mset') return false
+  const distinct = new Set<string>()
+  return keys.some((key) => distinct.add(key.toString('latin1')).size > programLimits.keys)
+}
 
 /** Queues take jobs with scripts too, as Sidekiq takes its scheduled ones. They live in pinned databases, where other scripts are rare. */
 const mayPop = ({ isPop, script, isReadOnly, database }: PreparedCommand): boolean =>

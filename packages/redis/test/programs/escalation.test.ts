@@ -1,7 +1,7 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
 import { decodeProgram, ErrorReply, OK, programLimitError } from '@quorate/commands'
-import type { Program, ProgramResult } from '@quorate/protocol'
+import { type Program, programLimits, type ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { Store } from '../../src/keyspace/store.ts'
 import { ModelStore } from '../support/model-store.ts'
@@ -39,6 +39,25 @@ it('a refused command runs as a large program, and does not count as an exceeded
   const { send, calls, exceeded } = open(() => replied(5))
   expect(await send('append a x\r\n')).toBe(':5\r\n')
   expect([calls(), exceeded]).toEqual([['ordinary write 1', 'large write 1'], []])
+})
+
+it.each([
+  [
+    'more keys than an ordinary program may create goes straight to',
+    programLimits.keys + 1,
+    ['large write 1'],
+  ],
+  [
+    'that many arguments but fewer keys is tried before',
+    programLimits.keys,
+    ['ordinary write 1', 'large write 1'],
+  ],
+])('an MSET with %s the worker', async (_, distinct, expected) => {
+  const { send, calls } = open(() => replied(OK))
+  const pairs = Array.from({ length: programLimits.keys + 1 }, (__, at) => [`k${at % distinct}`, 'x'])
+  await send('select 16\r\n')
+  expect(await send(commandOf('mset', ...pairs.flat()))).toBe('+OK\r\n')
+  expect(calls()).toEqual(expected)
 })
 
 it('below level 12, a write that the fallback can run does not raise the level', async () => {

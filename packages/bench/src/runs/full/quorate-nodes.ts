@@ -146,6 +146,19 @@ export class QuorateNodes implements CacheServers {
     return highestTotal(await this.#statuses(), 'keys')
   }
 
+  /** Returns figures of which every write to an entry changes at least one. */
+  async contents(): Promise<{ keys: number; bytes: number; versions: number }> {
+    const statuses = await this.#statuses()
+    const shards = statuses.flatMap((status) => status.shards).filter(({ group }) => group > 0)
+    // Followers may lag, so each shard is represented by the replica that has applied the most.
+    const latest = new Map(
+      shards.toSorted((a, b) => a.appliedIndex - b.appliedIndex).map((shard) => [shard.group, shard]),
+    )
+    const total = (figure: 'keys' | 'bytes' | 'lastVersion'): number =>
+      sum(Array.from(latest.values(), (shard) => shard[figure]))
+    return { keys: total('keys'), bytes: total('bytes'), versions: total('lastVersion') }
+  }
+
   async counters(): Promise<CacheCounters> {
     const statuses = await this.#statuses()
     const metrics = (await Promise.all(this.machines.map(metricsOf))).join('\n')

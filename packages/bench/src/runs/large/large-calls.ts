@@ -17,63 +17,87 @@ import { thisBuild } from '../../quorate/build.ts'
 import { redisPackages, syncedRedis } from '../../systems/redis.ts'
 import { type CacheClient, MIB, withClient } from '../full/cache-servers.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
-import { containerOptions, QuorateNodes } from '../full/quorate-nodes.ts'
+import { QuorateNodes } from '../full/quorate-nodes.ts'
 import { ResultTable } from '../full/result-table.ts'
+import { callsBeyondLimits } from './beyond-limits.ts'
+import { inContainer } from './container.ts'
+import { checkRefusals } from './refusals.ts'
 import { type Step, type StepContext, steps } from './steps.ts'
 
 const HEADER = ['step', 'ms', 'Redis ms', 'other shard max ms', 'peak MiB', 'elections', 'remark']
 const DATABASE = 16
 const PROBE_PAUSE_MS = 10
+const ALL_BEYOND = 'beyond'
+const NAMES = [...Object.keys(steps), ALL_BEYOND, ...Object.keys(callsBeyondLimits)]
 
 type JobSizes = Pick<StepContext, 'jobs' | 'jobBytes'>
 
+interface MeasureOptions extends JobSizes {
+  readonly restart: boolean
+  readonly container: number | undefined
+}
+
 export const largeCalls: NamedRun = checkRun({
   name: 'large-calls',
-  about: 'measure large writes, large replies and the removal of a backlog of jobs, beside Redis',
+  about:
+    'measure large writes, large replies and the removal of a backlog of jobs beside Redis, and exceed each limit',
   flags: {
-    only: text('comma-separated steps', Object.keys(steps).join()),
+    only: text('comma-separated steps', [...Object.keys(steps), ALL_BEYOND].join()),
     jobs: count('jobs in the backlog', 40_000),
     jobBytes: count('size of each job', 100),
     restart: toggle('restart the nodes before each call'),
     container: optional(count('memory limit of each node in MiB; the run fails if a node exceeds it', 512)),
   },
   packages: redisPackages,
-  check: async ({ only, restart, container, ...sizes }, directory) => {
-    const chosen = only.split(',').map((name) => ({ name, step: stepNamed(name) }))
-    const nodes = await QuorateNodes.open({ build: thisBuild(), directory, nodes: 3, maxBytes: 4_096 * MIB })
-    const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
-    const options = container === undefined ? {} : containerOptions(container * MIB, directory)
-    const table = new ResultTable(HEADER)
-    const failures: string[] = []
-    try {
-      await nodes.start(options)
-      for (const { name, step } of chosen) {
-        const redisMs = await inEmptyDatabase(redis.endpoints[0] ?? '', 1, sizes, async (context) => {
-          await step.prepare?.(context)
-          return (await timed(step, context)).ms
-        })
-        await inEmptyDatabase(nodes.redisAddress, DATABASE, sizes, async (context) => {
-          await step.prepare?.(context)
-          if (restart) await nodes.stop().then(() => nodes.start(options))
-          const { ms, remark, otherMs, peakBytes, elections } = await observe(nodes, step, context)
-          table.add(name, ms, redisMs, otherMs, peakBytes / MIB, elections, remark)
-          if (Number.isNaN(ms)) failures.push(`${name}: ${remark}`)
-          if (peakBytes > (container ?? Infinity) * MIB)
-            failures.push(`${name}: a node exceeded its memory limit`)
-        })
-      }
-    } finally {
-      await Promise.all([nodes.end(), redis.kill()])
-    }
-    table.print('three nodes, --max-bytes 4GiB')
-    return failures
+  check: async ({ only, ...options }, directory) => {
+    const names = only.split(',')
+    const unknown = names.find((name) => !NAMES.includes(name))
+    if (unknown !== undefined)
+      throw new HarnessUsageError(`--only: "${unknown}" is none of ${NAMES.join(', ')}`)
+    const chosen = Object.entries(steps).filter(([name]) => names.includes(name))
+    const beyond = Object.entries(callsBeyondLimits).filter(
+      ([name]) => names.includes(name) || names.includes(ALL_BEYOND),
+    )
+    return [
+      ...(chosen.length === 0 ? [] : await measure(chosen, options, directory)),
+      ...(beyond.length === 0 ? [] : await checkRefusals(beyond, options.container, directory)),
+    ]
   },
 })
 
-function stepNamed(name: string): Step {
-  const step = steps[name]
-  if (step !== undefined) return step
-  throw new HarnessUsageError(`--only: "${name}" is none of ${Object.keys(steps).join(', ')}`)
+/** Returns the failures. */
+async function measure(
+  chosen: readonly (readonly [name: string, step: Step])[],
+  { restart, container, ...sizes }: MeasureOptions,
+  directory: string,
+): Promise<string[]> {
+  const nodes = await QuorateNodes.open({ build: thisBuild(), directory, nodes: 3, maxBytes: 4_096 * MIB })
+  const redis = await startServers(syncedRedis, 1, path.join(directory, 'redis'))
+  const options = inContainer(container, directory)
+  const table = new ResultTable(HEADER)
+  const failures: string[] = []
+  try {
+    await nodes.start(options)
+    for (const [name, step] of chosen) {
+      const redisMs = await inEmptyDatabase(redis.endpoints[0] ?? '', 1, sizes, async (context) => {
+        await step.prepare?.(context)
+        return (await timed(step, context)).ms
+      })
+      await inEmptyDatabase(nodes.redisAddress, DATABASE, sizes, async (context) => {
+        await step.prepare?.(context)
+        if (restart) await nodes.stop().then(() => nodes.start(options))
+        const { ms, remark, otherMs, peakBytes, elections } = await observe(nodes, step, context)
+        table.add(name, ms, redisMs, otherMs, peakBytes / MIB, elections, remark)
+        if (Number.isNaN(ms)) failures.push(`${name}: ${remark}`)
+        if (peakBytes > (container ?? Infinity) * MIB)
+          failures.push(`${name}: a node exceeded its memory limit`)
+      })
+    }
+  } finally {
+    await Promise.all([nodes.end(), redis.kill()])
+  }
+  table.print('three nodes, --max-bytes 4GiB')
+  return failures
 }
 
 async function inEmptyDatabase<Result>(

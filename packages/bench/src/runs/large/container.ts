@@ -1,0 +1,25 @@
+// Starts nodes as if each had a container of its own.
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { MIB } from '../full/cache-servers.ts'
+import { containerOptions, type StartOptions } from '../full/quorate-nodes.ts'
+
+/**
+ * In a real container, V8 limits its heap to half of the memory, and collects garbage sooner. Without that limit, the garbage of large calls
+ * would exceed the container, and a full heap would go unnoticed.
+ */
+export function inContainer(mebibytes: number | undefined, directory: string): StartOptions {
+  if (mebibytes === undefined) return {}
+  const { nodeArguments = [] } = containerOptions(mebibytes * MIB, directory)
+  // The flag would also override the limit of the worker's heap, so it is reset once the main heap exists.
+  const preload = path.join(directory, 'heap.cjs')
+  writeFileSync(preload, `require('node:v8').setFlagsFromString('--max-old-space-size=0')\n`)
+  return {
+    nodeArguments: [
+      ...nodeArguments,
+      `--max-old-space-size=${Math.floor(mebibytes / 2)}`,
+      '--require',
+      preload,
+    ],
+  }
+}

@@ -103,11 +103,11 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     })
   }
 
-  /** False once the replica no longer serves, even if its core still believes that it leads. */
   get largeAppendMs(): number {
     return this.#sender.largeAppendMs
   }
 
+  /** False once the replica no longer serves, even if its core still believes that it leads. */
   get isLeader(): boolean {
     return this.condition === 'live' && !this.#closed && this.raft.role === 'leader'
   }

@@ -78,6 +78,15 @@ it('a read-only program that has waited for the disk does not run between the pa
   expect(wasPartlyApplied).not.toContain(true)
 })
 
+it('a read-only large program reports the epoch and version of the write that it has read', async () => {
+  const world = await start()
+  const [written] = (await world.wait(world.large('{t}', setAll('v')))).answers
+  const reader = (host) => ({ reply: read(host, keys[0]) })
+  const [{ position }] = (await world.wait(world.large('{t}', reader, null))).answers
+  expect(written.position.epoch).toBeGreaterThan(0)
+  expect(position).toMatchObject({ epoch: written.position.epoch, version: written.position.version })
+})
+
 it('a checkpoint never holds half of a large program', async () => {
   const world = await start({ checkpointMsMin: 2, checkpointMsMax: 2 })
   await large(world, '{t}', setAll('old'))

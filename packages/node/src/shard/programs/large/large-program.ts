@@ -200,8 +200,12 @@ export class LargeProgram {
       attempt === null ? { kind: 'tick', group } : { kind: 'effects', group, base: run.base, programs },
     )
     const requester = this.#barrier.readOfSlot(this.#request.slot, this.#requester)
+    // A tick belongs to no slot, so its position has no epoch.
+    const { epoch } = replica.state.slotOwner(this.#request.slot)
     const whole = (answer: Answer): Answer =>
-      answer.type === 'applied' && result !== null ? { ...answer, result } : answer
+      answer.type === 'applied' && result !== null
+        ? { ...answer, position: { ...answer.position, epoch }, result }
+        : answer
     this.#propose(run, bytes, {
       answers: (answers) => requester.answers(answers.map(whole)),
       refused: (code) => requester.refused(code),

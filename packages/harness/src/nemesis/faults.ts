@@ -4,6 +4,7 @@ import { away } from './away.ts'
 import { clientCrash } from './client-crash.ts'
 import { clock, leaderClock } from './clocks.ts'
 import { crashAtStep } from './crash-at-step.ts'
+import { crashBetweenParts } from './crash-between-parts.ts'
 import { crash, crashAll, crashAtBoundary, crashThenPowerLoss, powerLoss, powerLossAll } from './crashes.ts'
 import { bitRot, oldCopy, wipe } from './directories.ts'
 import { diskError, diskFull, disksFull, diskSlow } from './disks.ts'
@@ -27,6 +28,7 @@ export const faults: readonly Fault[] = [
   powerLossAll,
   crashThenPowerLoss,
   crashAtStep,
+  crashBetweenParts,
   relocate,
   away,
   pause,

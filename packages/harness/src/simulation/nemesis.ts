@@ -18,6 +18,8 @@ const ACTIVE_MAX = 2
 
 /** Mean time between two attempts to kill a leader at some step of a move. */
 const STEP_PAUSE_MS_MEAN = 5_000
+/** Mean time between two attempts to kill a node that has partly applied a log entry. */
+const PARTS_PAUSE_MS_MEAN = 1_200
 
 /**
  * The minimum gap between two clock faults. A leader keeps using a node's last clock reading for an election timeout, even if the node has
@@ -121,6 +123,8 @@ export class Nemesis {
       )
     if (clientFaultPauseMsMean !== undefined)
       attempts.push(...this.#drawAttempts('clients', CLIENT_FAULT_KINDS, clientFaultPauseMsMean))
+    if (this.#plan.largeProgramShare !== undefined)
+      attempts.push(...this.#drawAttempts('parts', ['crash-between-parts'], PARTS_PAUSE_MS_MEAN))
     // An attempt's position selects its random stream, so those that only an extended run reaches come last.
     const isExtra = ({ atMs }: Attempt): number => Number(atMs >= this.#plan.durationMs)
     return attempts.toSorted((one, other) => isExtra(one) - isExtra(other))

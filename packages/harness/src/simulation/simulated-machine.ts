@@ -94,6 +94,8 @@ export class SimulatedMachine {
   slowestSyncMs = 0
   /** The numbers of turns that began, and of crashes that came, between two parts of a large log entry. */
   readonly duringPartialApply = { turns: 0, crashes: 0 }
+  /** Called at the start of each such turn. If it crashes the node, the turn does not run. */
+  onPartlyApplied: (() => void) | null = null
   #syncs = 0
   #wiped = false
   readonly #world: World
@@ -322,8 +324,11 @@ export class SimulatedMachine {
       ...timers,
       endOfTurn: (callback) =>
         timers.endOfTurn(() => {
-          if (this.#isPartlyApplied) this.duringPartialApply.turns += 1
-          callback()
+          if (this.#isPartlyApplied) {
+            this.duringPartialApply.turns += 1
+            this.onPartlyApplied?.()
+          }
+          if (this.#process.alive) callback()
         }),
     }
   }

@@ -87,6 +87,7 @@ it('in two seeds with large programs, nobody sees half a program, no job is lost
   const [first, second] = [resultOf(4).tally, resultOf(10).tally]
   for (const name of [
     'turns during partial apply',
+    'crashes during partial apply',
     'groups scanned',
     'groups watched',
     'queue elements popped',

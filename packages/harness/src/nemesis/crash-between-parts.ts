@@ -1,0 +1,33 @@
+// Kills a node between two parts of a large log entry. That state lasts only milliseconds, so random crashes would rarely hit it.
+import { flag, nodeArguments } from '../schedule/argument.ts'
+import { type Fault, virtualFault } from './fault.ts'
+import { claimOne } from './victims.ts'
+
+export const crashBetweenParts: Fault = virtualFault({
+  name: 'crash-between-parts',
+  about: 'a node crashes as soon as it has applied a part of a large log entry',
+  family: 'crash',
+  isOnRequest: true,
+  arguments: { ...nodeArguments, power: flag },
+  draw: (context) => {
+    const { random } = context
+    const node = claimOne(context)
+    return node === null ? null : { node, power: random.chance(0.5), for: random.wholeBetween(500, 1_500) }
+  },
+  strike: ({ cluster }, { node, power }) => {
+    const machine = cluster.machine(node)
+    let hasCrashed = false
+    machine.onPartlyApplied = () => {
+      machine.onPartlyApplied = null
+      hasCrashed = true
+      machine.crash(power)
+    }
+    return {
+      proof: () => (hasCrashed ? `${node} crashed` : null),
+      heal: () => {
+        machine.onPartlyApplied = null
+        if (hasCrashed) cluster.restartNode(node)
+      },
+    }
+  },
+})

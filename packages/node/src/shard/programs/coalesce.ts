@@ -5,6 +5,7 @@ import {
   EFFECTS_HEADER_BYTES,
   isCollectionHead,
   isCollectionKey,
+  isLargeValueHead,
   isOwnerKey,
   limits,
   type LoggedEffect,
@@ -74,5 +75,6 @@ function isRewrite(effect: Effect, before: ProgramEntry, includesHeads: boolean)
   return includesHeads && isHead(before) && isHead(effect)
 }
 
+/** The head of a large value does not count, because each change of it is a `set`. */
 const isHead = ({ value }: Pick<ProgramEntry, 'value'>): boolean =>
-  value.type === 'bytes' && isCollectionHead(value.bytes)
+  value.type === 'bytes' && isCollectionHead(value.bytes) && !isLargeValueHead(value.bytes)

@@ -1,5 +1,6 @@
 // A batch of programs against a real state machine: what the leader decides must be what apply does.
 import {
+  encodeLargeValueHead,
   encodeSection,
   limits,
   ownerKey,
@@ -239,4 +240,15 @@ it('rewrites of a page are not coalesced if the resulting splices would not fit 
   const counts = ({ programs }) => programs.map(({ effects }) => effects.length)
   expect(counts(plan(1, ...edits))).toEqual([0, 1])
   expect(counts(plan(1, ...edits, filler))).toEqual([1, 1, 3])
+})
+
+it('rewrites of a large value are not coalesced, because watchers must see each of them', () => {
+  const { plan, run } = shard()
+  const write = (length: number) => {
+    const head = encodeLargeValueHead({ id, length, pageBytes: length, pageLength: 524_288, textAt: 0 })
+    return { body: () => ({ effects: [put('n', head)] }) }
+  }
+  run(1, write(2_000_000))
+  const { programs } = plan(1, write(2_000_001), write(2_000_002))
+  expect(programs.map(({ effects }) => effects.length)).toEqual([1, 1])
 })

@@ -51,14 +51,14 @@ function tests(name: string, project: string, file: string, environment: Record<
 
 /** Returns the jobs that give each workload as many seeds as its weight. Each round continues the seeds of the previous round. */
 export function seedJobs(seed: number, round: number, out: string): Job[] {
-  return workloads.flatMap(({ name: workload, overloads }, index): Job[] => {
+  return workloads.flatMap(({ name: workload, whyNotSimulated }, index): Job[] => {
     const row = workloadWeights[workload]
     if (row === undefined) throw new Error(`the workload ${workload} has no row in workload-weights.ts`)
     const name = `seeds:${workload}`
     const first = seed + index * SEEDS_PER_WORKLOAD + round * row.weight
     const last = first + row.weight - 1
     const flags = ['--workload', workload, ...(row.flagSets[round % row.flagSets.length] ?? [])]
-    if (overloads !== true) {
+    if (whyNotSimulated === undefined) {
       const args = ['--seeds', `${first}..${last}`, ...flags, '--jobs', '2', '--out', out]
       return [{ name, script: 'sim', args, seeds: { workload, first, last } }]
     }

@@ -35,7 +35,8 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },
-  // Only real processes can be overloaded, so these are flags of `quorate-harness run`.
+  // These two need real processes, so they have flags of `quorate-harness run`.
+  'large-calls': { weight: 1, flagSets: [['--nemesis', 'crash,partition,members,slots', '--near']] },
   overload: {
     weight: 1,
     flagSets: [

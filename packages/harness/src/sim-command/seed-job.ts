@@ -39,8 +39,7 @@ export async function runSeedJob(
 /** Resolves a list of workloads. Rejects if a workload is unknown or cannot be simulated. */
 export async function findWorkloads(list = ''): Promise<Workload[]> {
   const found = await resolvePlugins('workload', list, workloads)
-  const overloading = found.find(({ overloads }) => overloads === true)
-  if (overloading !== undefined)
-    throw new Error(`${overloading.name} needs real processes: work takes no time on a simulated node`)
+  for (const { name, whyNotSimulated } of found)
+    if (whyNotSimulated !== undefined) throw new Error(`${name} needs real processes: ${whyNotSimulated}`)
   return found
 }

@@ -158,7 +158,8 @@ export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrid
     .filter(({ name, simulated }) =>
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
-    .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
+    .filter((workload) => workload.whyNotSimulated === undefined)
+    .filter((workload) => plan.maxBytes === 0 || judgesEvictions(workload))
   // Workloads with programs make their own native calls.
   const always = plan.programSlots === undefined ? [combined] : []
   // Workloads are identified by name, so a requested module replaces a randomly picked workload of the same name.

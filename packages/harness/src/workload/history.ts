@@ -135,3 +135,19 @@ export function groupBy<One, Name>(
   }
   return groups
 }
+
+/** Returns the read of one key by a call that has read several. */
+export function readInPage(
+  read: Pick<Operation, 'process' | 'key' | 'seen' | 'callMs' | 'returnMs' | 'position' | 'shard'>,
+): Operation {
+  return {
+    ...read,
+    type: 'ok',
+    f: 'get',
+    argument: null,
+    expectedVersion: null,
+    applied: false,
+    inPage: true,
+    error: null,
+  }
+}

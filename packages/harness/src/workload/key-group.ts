@@ -1,14 +1,15 @@
-// The part of the workload `scripts` that shows half a program. Each write increments all keys of a group, and clients read them in every
+// The part of the workloads `scripts` and `large-calls` that shows half a program. Each write increments all keys of a group, and clients read them in every
 // way that there is (docs/contributing/testing.md, "Large programs").
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, slotOf } from '@quorate/protocol'
 import { checkGenerations } from '../check/generations.ts'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Operation, Seen } from './history.ts'
+import type { ClientsOptions } from './clients.ts'
+import { type Operation, readInPage, type Seen } from './history.ts'
 import { callProgram, evalOf, PINNED_DATABASE, storedKey, stringsIn, untilAnswered } from './program-calls.ts'
 import type { Worker } from './worker.ts'
-import type { Tally } from './workload.ts'
+import { type Load, requireCoverage, type Tally, type WorkloadContext } from './workload.ts'
 
 const violation = violationsOf('generations')
 
@@ -29,8 +30,46 @@ const WATCH_MS_MAX = 2_000
 
 const forAllKeys = (call: string): string =>
   `local found = {} for at, key in ipairs(KEYS) do found[at] = ${call} end return found`
-const INCREMENT = forAllKeys(`redis.call('INCR', key)`)
 const READ = forAllKeys(`tonumber(redis.call('GET', key) or 0)`)
+
+/** What an increment adds for each key of the group, to be large by the real limits. */
+interface Bulk {
+  /** The number of other keys that it writes, and the size of each. */
+  readonly keys: number
+  readonly valueBytes: number
+  /** The number of spaces before the generation in the reply. */
+  readonly replyBytes: number
+}
+
+const incrementWith = (bulk?: Bulk): string =>
+  bulk === undefined
+    ? forAllKeys(`redis.call('INCR', key)`)
+    : forAllKeys(`string.rep(' ', ${bulk.replyBytes}) .. redis.call('INCR', key)
+        for other = 1, ${bulk.keys} do redis.call('SET', 'bulk-' .. at .. '-' .. other, string.rep('.', ${bulk.valueBytes})) end`)
+
+/** Starts clients that increment, read and watch the group. `check` runs after the final read. */
+export async function startKeyGroup(
+  context: WorkloadContext,
+  group: KeyGroup,
+  pace: ClientsOptions,
+  check?: (worker: Worker) => Promise<Violation[]>,
+): Promise<Required<Load>> {
+  const [clients, watchers] = await Promise.all([
+    context.repeat('group', (worker) => group.step(worker), { ...pace, bursts: { keys: () => group.keys } }),
+    context.repeat('group-watcher', (worker) => group.watch(worker), { ...pace, count: 1 }),
+  ])
+  return {
+    stop: async () => void (await Promise.all([clients.stop(), watchers.stop()])),
+    judge: () =>
+      clients.once(async (worker) => [
+        ...(await group.judge(worker, clients.history)),
+        ...((await check?.(worker)) ?? []),
+      ]),
+    lacks: () =>
+      requireCoverage(group.tally['groups incremented'] !== 0, 'groups', 'the group was never incremented'),
+    tally: () => group.tally,
+  }
+}
 
 export class KeyGroup {
   /** The keys as a native client names them. */
@@ -39,6 +78,12 @@ export class KeyGroup {
   /** The generation in the reply of each answered program. */
   readonly #generations = new Map<Operation, number>()
   readonly #counts = { 'groups incremented': 0, 'groups scanned': 0, 'groups watched': 0 }
+
+  readonly #bulk: Bulk | undefined
+
+  constructor(bulk?: Bulk) {
+    this.#bulk = bulk
+  }
 
   get tally(): Tally {
     return this.#counts
@@ -110,7 +155,8 @@ export class KeyGroup {
       { f, key: NAME },
       {
         database: PINNED_DATABASE,
-        commands: [evalOf(f === 'get' ? READ : INCREMENT, NAMES)],
+        commands: [evalOf(f === 'get' ? READ : incrementWith(this.#bulk), NAMES)],
+        isLarge: f === 'incr' && this.#bulk !== undefined,
         // A program that may write but changes nothing has its own way to a large reply.
         isReadOnly: f === 'get' && worker.random.chance(0.5),
       },
@@ -179,22 +225,14 @@ async function unlessUnavailable({ client }: Worker, read: (cache: Cache) => Pro
   }
 }
 
-/** Returns the read of one key by a call that has read several. */
 function readOf({ name, clock }: Worker, key: string, seen: Seen, callMs: number): Operation {
-  return {
+  return readInPage({
     process: name,
-    type: 'ok',
-    f: 'get',
     key,
-    argument: null,
-    expectedVersion: null,
-    applied: false,
     seen,
     callMs,
     returnMs: clock.nowMs(),
     position: null,
-    inPage: true,
     shard: null,
-    error: null,
-  }
+  })
 }

@@ -3,12 +3,12 @@ import { crc16 } from '@quorate/protocol'
 import type { Outcome, WorkloadClient } from './worker.ts'
 
 const SEPARATOR = '|'
-/** Allocated once to keep the clients cheap. They run on the same machine as the store, which should be the bottleneck. */
-const PADDING = '.'.repeat(1_000_000)
 const LONG_ONE_IN = 12
 
 export class LongValues {
   readonly #lengthOf: (name: string) => number
+  /** Kept between calls, so that the clients stay cheap. They run on the same machine as the store, which should be the bottleneck. */
+  #padding = ''
 
   /** `lengthOf` returns the length of the value for a name, or 0 to use the name itself as the value. */
   constructor(lengthOf: (name: string) => number) {
@@ -46,7 +46,8 @@ export class LongValues {
   #valueOf(name: string): string {
     const length = this.#lengthOf(name)
     if (length === 0) return name
+    if (this.#padding.length < length) this.#padding = '.'.repeat(length)
     // The name appears at both ends, so that a value spliced from two different values is detected.
-    return `${name}${SEPARATOR}${PADDING.slice(0, length - 2 * (name.length + SEPARATOR.length))}${SEPARATOR}${name}`
+    return `${name}${SEPARATOR}${this.#padding.slice(0, length - 2 * (name.length + SEPARATOR.length))}${SEPARATOR}${name}`
   }
 }

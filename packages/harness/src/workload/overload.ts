@@ -37,6 +37,7 @@ export const overload: Workload = {
     'more clients than can be served at once: some are throttled or refused, and the cluster stays stable',
   needs: ['quorate'],
   overloads: true,
+  whyNotSimulated: 'work takes no time on a simulated node',
   start: async (context) => {
     const leading = await spreadLeaders(context)
     const load = await startKeyed(context, 'overload', shape, {

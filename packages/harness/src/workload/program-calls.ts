@@ -21,6 +21,8 @@ export interface ProgramCall {
   readonly commands: readonly Argv[]
   readonly database?: number
   readonly isReadOnly?: boolean
+  /** If true, the program is always sent as a large one. */
+  readonly isLarge?: boolean
   /** Nothing runs unless the operation's key has this version. */
   readonly watchedVersion?: number
 }
@@ -79,14 +81,14 @@ export async function callProgram(
   spec: OperationSpec,
   call: ProgramCall,
 ): Promise<{ readonly operation: Operation; readonly reply: Reply | undefined }> {
-  const isLarge = largeProgramShare > 0 && random.chance(largeProgramShare)
+  const isLarge = call.isLarge === true || (largeProgramShare > 0 && random.chance(largeProgramShare))
   let reply: Reply | undefined
   const operation = await run(spec, async (): Promise<Outcome> => {
     try {
       const cache = cacheOf(client) as unknown as RawClient
       const program = programOf(spec.key, call)
       let replies = repliesOf(await cache.runProgram({ ...program, isLarge }))
-      if (replies === 'tooLarge' && largeProgramShare > 0 && !isLarge)
+      if (replies === 'tooLarge' && !isLarge)
         replies = repliesOf(await cache.runProgram({ ...program, isLarge: true }))
       if (typeof replies === 'string') return unanswered('fail', replies)
       reply = replies.at(-1)

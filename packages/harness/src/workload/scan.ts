@@ -3,7 +3,7 @@ import type { OperationEvent, Scanned } from '@quorate/client'
 import { QuorateError, type ScanCursor, slotOf } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
 import type { Clients } from './clients.ts'
-import type { Operation } from './history.ts'
+import { type Operation, readInPage } from './history.ts'
 import { type KeyedLoad, partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from './plan.ts'
 import type { Step, Worker } from './worker.ts'
@@ -104,21 +104,7 @@ function readOf(
   { event: { position, group }, callMs, returnMs }: ShownPage,
 ): Operation {
   const { value = null, version = null, expiresAt } = entry ?? {}
-  return {
-    process,
-    type: 'ok',
-    f: 'get',
-    key,
-    argument: null,
-    expectedVersion: null,
-    applied: false,
-    seen: { value: value as string | number | null, version },
-    ...(expiresAt === undefined ? {} : { expiresAt }),
-    callMs,
-    returnMs,
-    position,
-    inPage: true,
-    shard: group,
-    error: null,
-  }
+  const seen = { value: value as string | number | null, version }
+  const read = readInPage({ process, key, seen, callMs, returnMs, position, shard: group })
+  return expiresAt === undefined ? read : { ...read, expiresAt }
 }

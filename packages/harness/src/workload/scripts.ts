@@ -3,7 +3,7 @@ import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'
 import { groupBy, type Operation } from './history.ts'
-import { KeyGroup } from './key-group.ts'
+import { KeyGroup, startKeyGroup } from './key-group.ts'
 import {
   callProgram,
   evalOf,
@@ -59,7 +59,7 @@ export const scripts: Workload = {
     const step: Step = (worker) => steps.step(worker, worker.random.pick(keys()))
     const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts: { keys } })
     const counted = (): Operation[] => clients.history.filter(isCounter)
-    const group = context.hasLargePrograms === true ? await startKeyGroup(context) : null
+    const group = context.hasLargePrograms === true ? await startLargePrograms(context) : null
     return {
       stop: async () => void (await Promise.all([clients.stop(), group?.stop()])),
       judge: async () => {
@@ -79,24 +79,9 @@ export const scripts: Workload = {
   },
 }
 
-async function startKeyGroup(context: WorkloadContext): Promise<Required<Load>> {
-  const group = new KeyGroup()
-  const pace = { ...paceOf(context), workers: 1 }
-  const [clients, watchers] = await Promise.all([
-    context.repeat('group', (worker) => group.step(worker), { ...pace, bursts: { keys: () => group.keys } }),
-    context.repeat('group-watcher', (worker) => group.watch(worker), { ...pace, count: 1 }),
-  ])
-  return {
-    stop: async () => void (await Promise.all([clients.stop(), watchers.stop()])),
-    judge: () =>
-      clients.once(async (worker) => [
-        ...(await group.judge(worker, clients.history)),
-        ...(await checkLeaks(worker)),
-      ]),
-    lacks: () =>
-      requireCoverage(group.tally['groups incremented'] !== 0, 'scripts', 'the group was never incremented'),
-    tally: () => group.tally,
-  }
+/** Starts the group of keys. No row of a stored reply may remain at the end. */
+function startLargePrograms(context: WorkloadContext): Promise<Required<Load>> {
+  return startKeyGroup(context, new KeyGroup(), { ...paceOf(context), workers: 1 }, checkLeaks)
 }
 
 /**

@@ -14,8 +14,10 @@ export interface Workload {
   readonly about: string
   /** The store features that the workload requires. Default: none beyond get, set and del. */
   readonly needs?: readonly Feature[]
-  /** Set if the load is so high that operations time out even without a fault. Only real processes can be overloaded. */
+  /** Set if the load is so high that operations time out even without a fault. */
   readonly overloads?: true
+  /** The reason why the workload needs real processes. Absent if the simulator can run it. */
+  readonly whyNotSimulated?: string
   /**
    * Set if operations time out faster than an election completes, so that outcomes may be unknown even though a majority is always
    * available.

@@ -4,6 +4,7 @@ import { combined } from './combined.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
+import { largeCalls } from './large-calls.ts'
 import { limits } from './limits.ts'
 import { locks } from './locks.ts'
 import { overload } from './overload.ts'
@@ -70,6 +71,7 @@ export const workloads: readonly Workload[] = [
   locks,
   watch,
   large,
+  largeCalls,
   overload,
   keyedWorkload(
     { name: 'mixed', about: 'all kinds of operations on many keys', needs: ['versions', 'counters'] },

@@ -154,10 +154,10 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
   return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
-/** The memory store has no tags, programs or rate limits, so other files in this folder run those workloads on a simulated cluster. */
+/** The memory store has no tags, programs or rate limits, so other files run those workloads on a simulated or real cluster. */
 const names = workloads
   .map(({ name }) => name)
-  .filter((name) => !['tags', 'scripts', 'queues', 'limits'].includes(name))
+  .filter((name) => !['tags', 'scripts', 'queues', 'limits', 'large-calls'].includes(name))
 
 it('each workload has a test with a broken store', () => {
   expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))

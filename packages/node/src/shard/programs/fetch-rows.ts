@@ -5,8 +5,10 @@ import { keyName, type ProgramRows, type ShardState } from '@quorate/state-machi
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 
-/** The sizes of rows are unknown until they arrive, so this many are read at a time. */
-const ROWS_PER_READ = 128
+/** The sizes of rows are unknown until they arrive, and each may have 1 MiB. So the first read is short. */
+const ROWS_PER_READ = { first: 32, max: 128 }
+/** Later reads aim at this size (8 MiB), because the rows of one read are decoded in one turn. */
+const READ_BYTES = 8_388_608
 /** With fewer keys, reading pages in advance would save at most a few fetches, and the program may not need the pages at all. */
 export const READ_AHEAD_KEYS_MIN = 8
 /** Pages are read in advance up to this total (16 MiB), which leaves room for the rows that the program does use. */
@@ -39,13 +41,16 @@ async function fetchAll(
   const { group, generation, state } = replica
   const bytesMax = rows.fetchedBytes + programLimits.readBytes
   const existing: Uint8Array[] = []
-  for (let at = 0; at < keys.length; at += ROWS_PER_READ) {
+  for (let [at, count] = [0, ROWS_PER_READ.first]; at < keys.length;) {
     if (rows.fetchedBytes > bytesMax) return null
-    const some = keys.slice(at, at + ROWS_PER_READ)
+    const some = keys.slice(at, at + count)
     const found = await store.getMany(group, generation, rows.rowKeys(some))
     if (replica.condition !== 'live' || replica.state !== state) return null
     rows.complete(some, found)
     existing.push(...some.filter((_, index) => found[index] !== undefined))
+    at += count
+    const largest = found.reduce((most, row) => Math.max(most, row?.length ?? 0), 1)
+    count = Math.min(ROWS_PER_READ.max, Math.ceil(READ_BYTES / largest))
   }
   return existing
 }

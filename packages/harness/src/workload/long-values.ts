@@ -37,7 +37,8 @@ export class LongValues {
   shortened<Answer extends Pick<Outcome, 'seen'>>(answer: Answer): Answer {
     const { seen } = answer
     if (typeof seen?.value !== 'string') return answer
-    const [name = ''] = seen.value.split(SEPARATOR, 1)
+    // The name is copied, because V8 would keep the whole value in memory for as long as the history holds a slice of it.
+    const name = Buffer.from(seen.value.split(SEPARATOR, 1).join()).toString()
     const value =
       this.#valueOf(name) === seen.value ? name : `damaged: ${seen.value.length} characters of ${name}`
     return { ...answer, seen: { ...seen, value } }

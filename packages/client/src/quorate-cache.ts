@@ -25,7 +25,7 @@ import { CountingCache } from './api/counting.ts'
 import type { Duration } from './api/duration.ts'
 import { warnOfIgnoredTags } from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
-import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
+import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import {
@@ -44,8 +44,6 @@ import {
   type UnconditionalSetOptions,
   type UpdateOptions,
   checkedFlag,
-  checkedLimit,
-  checkedSlots,
   checkedTimeout,
 } from './api/options.ts'
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
@@ -57,11 +55,10 @@ import { checkedTagScope, type InvalidateOptions, NO_TAGS, withTags } from './ap
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
-import { isUncacheable } from './calls/failures.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
-import { failureOfKey, runMany, writeMany } from './dispatch/run-many.ts'
+import { writeMany } from './dispatch/run-many.ts'
 import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
@@ -69,21 +66,21 @@ import type { AnswerMapper } from './dispatch/user-call.ts'
 import { ProgramSender } from './dispatch/program-sender.ts'
 import { writeInOrder } from './dispatch/write-in-order.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
+import { delMany, getMany } from './many-keys.ts'
 import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import { ReadThrough } from './read-through.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
-import { scanEntries, scanPage } from './scan/scan.ts'
+import { scanPage } from './scan/scan.ts'
+import { scanValues } from './scan-values.ts'
 import { TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
-import { isBytes } from './values/realm.ts'
-import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
-import { existed, expiryOf, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
+import { existed, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
 import { isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
@@ -230,26 +227,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     keys: Iterable<K>,
     options: GetManyOptions<Duration> = {},
   ): Promise<Map<K, V>> {
-    const wanted = [...new Set(keys)]
-    // Validate the options and all keys before starting any read.
+    // Validate the options before starting any read.
     this.#readBody(options)
     this.#reads.tagsOf(options)
-    const onUnreadable = checkedOnUnreadable(options)
-    for (const key of wanted) keyBytes(key)
-    const values = await runMany(this.#operations, wanted, {
-      start: (key) => this.get<V>(key, options),
-      recover: (error, key) => {
-        if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID') throw error
-        reportUnreadable(withKey(error, key), key, onUnreadable)
-        return undefined
-      },
-    })
-    const hits = new Map<K, V>()
-    for (const [index, key] of wanted.entries()) {
-      const value = values[index]
-      if (value !== undefined) hits.set(key, value)
-    }
-    return hits
+    return getMany(this.#operations, keys, options, (key) => this.get<V>(key, options))
   }
 
   async setMany<K extends Key = string>(
@@ -282,39 +263,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     prefix: Key = '',
     options: ScanOptions<Duration> = {},
   ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
-    checkedTimeout(options.timeout, this.#options.timeoutMs)
-    const onUnreadable = checkedOnUnreadable(options)
-    const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
-    return scanEntries({
-      prefix: prefixBytes(prefix),
-      limit: checkedLimit(options.limit),
-      slots: checkedSlots(options.slots),
-      topology: this.#options.topology,
-      fetchPage: async (request) =>
-        this.#reads.visiblePage(await this.#operations.page(request, options), options),
-      fetchLarge: (head) =>
-        this.#reads.visibleLarge(head, options).catch((error: unknown) => {
-          if (!isUncacheable(error)) throw error
-          reportUnreadable(withKey(error, head.key), decodedKey(head.key, nameOf) ?? head.key, onUnreadable)
-          return null
-        }),
-      toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
-        try {
-          const value = this.#reads.valueOf(key, stored)
-          if (value === undefined) return undefined
-          return {
-            key: nameOf(key),
-            value,
-            version,
-            ...expiryOf(expiresAt, t),
-            ...(pinned && { evict: false }),
-          }
-        } catch (error) {
-          reportUnreadable(error, decodedKey(key, nameOf) ?? key, onUnreadable)
-          return undefined
-        }
-      },
-    })
+    return scanValues(this.#options, this.#reads, prefix, options)
   }
 
   scanKeys(range: KeyRange, limit: number = limits.scanEntries): AsyncGenerator<KeyPage> {
@@ -341,17 +290,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean | QuorateError>> {
-    const { timeout, signal, observer } = options
-    const each = {
-      ...(timeout === undefined ? {} : { timeout: checkedTimeout(timeout, this.#options.timeoutMs) }),
-      ...(signal === undefined ? {} : { signal }),
-      ...(observer === undefined ? {} : { observer }),
-    }
-    const results = await runMany<K, [K, boolean | QuorateError]>(this.#operations, [...new Set(keys)], {
-      start: async (key) => [key, await this.del(key, each)],
-      recover: (error, key) => [key, failureOfKey(error)],
-    })
-    return new Map(results)
+    return delMany(this.#options, keys, options, (key, each) => this.del(key, each))
   }
 
   async update<V = unknown>(

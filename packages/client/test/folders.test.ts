@@ -29,6 +29,8 @@ const folders = [
   'tagged-reads.ts',
   'tagged-writes.ts',
   'read-through.ts',
+  'many-keys.ts',
+  'scan-values.ts',
   'quorate-cache.ts',
   'connect',
   'index.ts',

@@ -1,0 +1,54 @@
+// Implements `getMany` and `delMany`, which run one operation per key within one timeout.
+import { QuorateError } from '@quorate/protocol'
+import type { Duration } from './api/duration.ts'
+import { keyBytes } from './api/key.ts'
+import { checkedTimeout, type GetManyOptions, type Key, type OperationOptions } from './api/options.ts'
+import { checkedOnUnreadable, reportUnreadable, withKey } from './api/unreadable.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { failureOfKey, runMany } from './dispatch/run-many.ts'
+import type { UserOperations } from './dispatch/user-operations.ts'
+
+export async function getMany<V, K extends Key>(
+  operations: UserOperations,
+  keys: Iterable<K>,
+  options: GetManyOptions<Duration>,
+  get: (key: K) => Promise<V | undefined>,
+): Promise<Map<K, V>> {
+  const wanted = [...new Set(keys)]
+  const onUnreadable = checkedOnUnreadable(options)
+  // Validate all keys before starting any read.
+  for (const key of wanted) keyBytes(key)
+  const values = await runMany(operations, wanted, {
+    start: get,
+    recover: (error, key) => {
+      if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID') throw error
+      reportUnreadable(withKey(error, key), key, onUnreadable)
+      return undefined
+    },
+  })
+  const hits = new Map<K, V>()
+  for (const [index, key] of wanted.entries()) {
+    const value = values[index]
+    if (value !== undefined) hits.set(key, value)
+  }
+  return hits
+}
+
+export async function delMany<K extends Key>(
+  { operations, timeoutMs }: QuorateCacheOptions,
+  keys: Iterable<K>,
+  options: OperationOptions<Duration>,
+  del: (key: K, options: OperationOptions<Duration>) => Promise<boolean>,
+): Promise<Map<K, boolean | QuorateError>> {
+  const { timeout, signal, observer } = options
+  const each = {
+    ...(timeout === undefined ? {} : { timeout: checkedTimeout(timeout, timeoutMs) }),
+    ...(signal === undefined ? {} : { signal }),
+    ...(observer === undefined ? {} : { observer }),
+  }
+  const results = await runMany<K, [K, boolean | QuorateError]>(operations, [...new Set(keys)], {
+    start: async (key) => [key, await del(key, each)],
+    recover: (error, key) => [key, failureOfKey(error)],
+  })
+  return new Map(results)
+}

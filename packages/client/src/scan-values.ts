@@ -1,0 +1,53 @@
+// Implements `scan`: hides the entries that a read would miss, fetches large values, and decodes (docs/guide/consistency.md, "Scans").
+import { expiryOf } from './answer-decoder.ts'
+import type { Duration } from './api/duration.ts'
+import { keyText, prefixBytes } from './api/key.ts'
+import { checkedLimit, checkedSlots, checkedTimeout, type Key, type ScanOptions } from './api/options.ts'
+import type { Scanned } from './api/results.ts'
+import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { isUncacheable } from './calls/failures.ts'
+import { scanEntries } from './scan/scan.ts'
+import type { TaggedReads } from './tagged-reads.ts'
+import { isBytes } from './values/realm.ts'
+
+/** @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID`, before the iteration begins. */
+export function scanValues(
+  { operations, topology, timeoutMs }: QuorateCacheOptions,
+  reads: TaggedReads,
+  prefix: Key,
+  options: ScanOptions<Duration>,
+): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
+  checkedTimeout(options.timeout, timeoutMs)
+  const onUnreadable = checkedOnUnreadable(options)
+  const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
+  return scanEntries({
+    prefix: prefixBytes(prefix),
+    limit: checkedLimit(options.limit),
+    slots: checkedSlots(options.slots),
+    topology,
+    fetchPage: async (request) => reads.visiblePage(await operations.page(request, options), options),
+    fetchLarge: (head) =>
+      reads.visibleLarge(head, options).catch((error: unknown) => {
+        if (!isUncacheable(error)) throw error
+        reportUnreadable(withKey(error, head.key), decodedKey(head.key, nameOf) ?? head.key, onUnreadable)
+        return null
+      }),
+    toItem: ({ key, version, value: stored, expiresAt, pinned }, t) => {
+      try {
+        const value = reads.valueOf(key, stored)
+        if (value === undefined) return undefined
+        return {
+          key: nameOf(key),
+          value,
+          version,
+          ...expiryOf(expiresAt, t),
+          ...(pinned && { evict: false }),
+        }
+      } catch (error) {
+        reportUnreadable(error, decodedKey(key, nameOf) ?? key, onUnreadable)
+        return undefined
+      }
+    },
+  })
+}

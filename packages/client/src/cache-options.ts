@@ -1,6 +1,6 @@
 // The dependencies and settings of a `QuorateCache`. A keyspace may have its own settings, but uses the same dependencies.
 import type { Admin } from './api/admin.ts'
-import type { Consistency } from './api/options.ts'
+import type { Consistency, RetryInvalidations } from './api/options.ts'
 import type { DeadlineScopes } from './compound/deadline-scope.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
@@ -12,6 +12,7 @@ import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
 import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
+import type { InvalidationRetries } from './tags/invalidation-retries.ts'
 import type { TagScope } from './tags/tag-scope.ts'
 import type { BytesAs } from './values/buffers.ts'
 import type { Codec } from './values/codec.ts'
@@ -39,6 +40,8 @@ export interface QuorateCacheOptions {
   readonly isFrozen: boolean
   readonly memory: NearCacheReader | null
   readonly tagScope: TagScope
+  readonly retries: InvalidationRetries
+  readonly retryInvalidations: RetryInvalidations
   /** The tags of a keyspace; undefined without that option. */
   readonly tags: readonly string[] | undefined
   readonly timeoutMs: number

@@ -26,6 +26,7 @@ export type {
   OperationEvent,
   OperationOptions,
   ReadOptions,
+  RetryInvalidations,
   ScanOptions,
   SetManyOptions,
   SetOptions,

@@ -179,6 +179,12 @@ export const TAG_SCOPE_BYTES_MAX = 512
 export const TAG_PLAIN_BYTES_MAX = 256
 /** Each tag takes up to three of a transaction's 1,000 changes. */
 export const TAGS_PER_TRANSACTION = 300
+/** The most tags that wait in one queue of `retryInvalidations`. The limit bounds memory during a long outage. */
+export const PENDING_TAGS_MAX = 10_000
+/** The longest pause before a failed invalidation is repeated, in ms. Other clients read old values until it arrives. */
+export const INVALIDATION_RETRY_MS = 250
+/** How many tags the message about lost invalidations names. Its `cause` has all of them. */
+export const LOST_TAGS_SHOWN = 10
 /** The shortest time to live of tag state, so that it outlasts a load, and short-lived entries do not extend it all the time. */
 export const TAG_STATE_TTL_MS_MIN = 600_000
 /** How long a client stops writing tag state after its token was refused. */

@@ -51,7 +51,13 @@ import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import { promiseTry } from './api/promise-try.ts'
 import { setBody } from './api/set-body.ts'
-import { checkedTagScope, type InvalidateOptions, NO_TAGS, withTags } from './api/tags.ts'
+import {
+  checkedRetryInvalidations,
+  checkedTagScope,
+  type InvalidateOptions,
+  NO_TAGS,
+  withTags,
+} from './api/tags.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
@@ -334,6 +340,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     checkedPrefix(prefix)
     const { codec, bytes, consistency, near = true, frozen = false, tags, tagScope } = options
     const ttl = ttlOf(options) || undefined
+    const inherited = this.#options.retryInvalidations
+    // The entries of another scope may lack the client's overflow tag.
+    const isSameScope = tagScope === undefined || tagScope === this.#options.tagScope.name
     const own = {
       codec: codec === undefined ? this.#codec : resolveCodec(codec),
       bytes: checkedBytes(bytes, this.#options.bytes),
@@ -345,6 +354,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
         tagScope === undefined
           ? this.#options.tagScope
           : new TagScope(checkedTagScope(tagScope), this.#options),
+      retryInvalidations: checkedRetryInvalidations(
+        options.retryInvalidations,
+        isSameScope ? inherited : inherited !== false,
+      ),
     }
     const isSame = Object.entries(own).every(
       ([name, value]) => this.#options[name as keyof typeof own] === value,
@@ -378,7 +391,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   }
 
   invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
-    return this.#options.tagScope.invalidateAll(options)
+    return this.#tagged.invalidateAll(options)
   }
 
   moment(options: OperationOptions<Duration> = none): Promise<Moment> {
@@ -395,12 +408,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
 
   async close({ timeout }: CloseOptions<Duration> = none): Promise<void> {
     if (timeout !== undefined && this.#closing === null) {
-      const { scopes, runtime } = this.#options
-      await waitUntilIdle(
-        [this.#operations, scopes],
-        runtime.timers,
-        checkedTimeout(timeout, this.#options.timeoutMs),
-      )
+      const { scopes, retries, runtime, timeoutMs } = this.#options
+      const maxMs = checkedTimeout(timeout, timeoutMs)
+      retries.retryNow()
+      await waitUntilIdle([this.#operations, scopes, retries], runtime.timers, maxMs)
     }
     this.#closing ??= this.#close()
     return this.#closing
@@ -413,6 +424,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     this.#options.scopes.close()
     await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])
     await this.#options.calls.close()
+    this.#options.retries.close()
     this.#options.events.emit('close', { type: 'close' })
   }
 

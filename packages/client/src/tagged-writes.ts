@@ -22,6 +22,7 @@ import type { QuorateCacheOptions } from './cache-options.ts'
 import type { DeadlineScope } from './compound/deadline-scope.ts'
 import { failureOfKey, writeMany } from './dispatch/run-many.ts'
 import type { TaggedReads } from './tagged-reads.ts'
+import { EVERY_TAG } from './tags/pending-invalidations.ts'
 import { formatMoment, parseMoment, type TagStamp } from './tags/tag-scope.ts'
 import { encodeUserValue, resolveCodec } from './values/value.ts'
 
@@ -122,8 +123,16 @@ export class TaggedWrites {
       )
     const { stale = false, ...rest } = options
     checkedFlag(stale, 'stale')
-    return this.#withDeadline(options, (deadline) =>
-      this.#options.tagScope.invalidate(list, stale, rest, deadline),
+    const { tagScope, retries, retryInvalidations } = this.#options
+    return retries.run(tagScope, retryInvalidations, { tags: list, kind: stale ? 'soft' : 'hard' }, () =>
+      this.#withDeadline(options, (deadline) => tagScope.invalidate(list, stale, rest, deadline)),
+    )
+  }
+
+  invalidateAll(options: OperationOptions<Duration>): Promise<void> {
+    const { tagScope, retries, retryInvalidations } = this.#options
+    return retries.run(tagScope, retryInvalidations, { tags: [EVERY_TAG], kind: 'hard' }, () =>
+      tagScope.invalidateAll(options),
     )
   }
 

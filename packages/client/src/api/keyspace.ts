@@ -15,6 +15,7 @@ import type {
   Key,
   OperationOptions,
   ReadOptions,
+  RetryInvalidations,
   ScanOptions,
   SetManyOptions,
   SetOptions,
@@ -54,6 +55,11 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   readonly tags?: readonly string[] | undefined
   /** A key prefix that holds a separate set of tags. The keyspace's prefix is not added to it. Default: the client's setting. */
   readonly tagScope?: string | undefined
+  /**
+   * Keeps and repeats the keyspace's failed invalidations. All of this client's reads in the same `tagScope` obey them. Default: the
+   * client's setting, but without its `overflowTag` in another scope.
+   */
+  readonly retryInvalidations?: RetryInvalidations | undefined
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */

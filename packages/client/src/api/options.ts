@@ -23,6 +23,14 @@ export type Key = string | Uint8Array
 /** The consistency level of a read: see {@link ReadOptions.consistency}. */
 export type Consistency = 'linearizable' | 'lease' | 'stale'
 
+/** The option `retryInvalidations` of `connect` and `keyspace`. */
+export type RetryInvalidations =
+  | boolean
+  | {
+      /** A tag that every entry has. If more than 10,000 tags wait, the client invalidates this tag instead of all tags of the scope. */
+      readonly overflowTag: string
+    }
+
 /** Options of {@link connect}. */
 export interface ConnectOptions<Time extends Duration = number> {
   /** Source of time, randomness and network. Default: this machine's clock and event loop, over WebSocket. */
@@ -54,6 +62,11 @@ export interface ConnectOptions<Time extends Duration = number> {
   readonly nearCacheBytes?: number
   /** A key prefix that holds a separate set of tags. If your token has a prefix, pass that prefix. Default: empty. */
   readonly tagScope?: string | undefined
+  /**
+   * Keeps a failed `invalidate` or `invalidateAll`, and repeats it until it arrives. Meanwhile this client's reads treat the tags as
+   * invalidated. The call still rejects. Default `false`.
+   */
+  readonly retryInvalidations?: RetryInvalidations | undefined
   /** The consistency of reads, `linearizable` by default. `update` always reads linearizably, and `getOrSet` never uses stale reads. */
   readonly consistency?: Consistency | undefined
   /** Called at the end of every operation, before its promise settles. It must not throw. */
@@ -63,8 +76,8 @@ export interface ConnectOptions<Time extends Duration = number> {
 /** Options of {@link Cache.close}. */
 export interface CloseOptions<Time extends Duration = number> {
   /**
-   * How long to wait for running operations, in ms, up to 60,000. Operations that start meanwhile also run. Default: all operations end at
-   * once, each with its outcome.
+   * How long to wait for running operations, in ms, up to 60,000. Operations that start meanwhile also run, and so do the retries of
+   * `retryInvalidations`. Default: all operations end at once, each with its outcome.
    */
   readonly timeout?: Time | undefined
 }

@@ -2,7 +2,7 @@
 import { ENTRY_TAGS_MAX, TAG_LENGTH_MAX, TAG_SCOPE_BYTES_MAX } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
-import type { Moment, OperationOptions } from './options.ts'
+import type { Moment, OperationOptions, RetryInvalidations } from './options.ts'
 
 /** Options of `invalidate`. */
 export interface InvalidateOptions<Time extends Duration = number> extends OperationOptions<Time> {
@@ -14,7 +14,8 @@ export interface InvalidateOptions<Time extends Duration = number> extends Opera
 export interface Tagging {
   /**
    * Invalidates every entry that has one of the tags. A read that begins after the promise has resolved returns no such value whose load
-   * began before the call. Call it after your database has committed. If it rejects, call it again; a duplicate only causes misses.
+   * began before the call. Call it after your database has committed. If it rejects, call it again, or let
+   * `retryInvalidations` do so; a duplicate only causes misses.
    */
   invalidate(tags: string | readonly string[], options?: InvalidateOptions<Duration>): Promise<void>
   /** Invalidates every tag of the scope, for example after `quorate recover`. It is not atomic, and `timeout` applies to each step. */
@@ -52,6 +53,20 @@ export function withTags(known: readonly string[], added: readonly string[] | un
   const all = known.length === 0 && checked.length <= 1 ? checked : [...new Set([...known, ...checked])]
   if (all.length <= ENTRY_TAGS_MAX) return all
   throw argumentInvalid(`an entry may have at most ${ENTRY_TAGS_MAX} tags, got ${all.length}`)
+}
+
+/** Returns a copy of the option. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedRetryInvalidations(
+  option: RetryInvalidations | undefined,
+  otherwise: RetryInvalidations,
+): RetryInvalidations {
+  if (option === undefined) return otherwise
+  if (typeof option === 'boolean') return option
+  const overflowTag: unknown = (option as Partial<typeof option> | null)?.overflowTag
+  if (typeof overflowTag !== 'string')
+    throw argumentInvalid('retryInvalidations must be true, false or { overflowTag: string }')
+  checkedTags([overflowTag])
+  return { overflowTag }
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */

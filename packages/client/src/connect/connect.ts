@@ -6,7 +6,7 @@ import type { Cache } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
-import { checkedTagScope } from '../api/tags.ts'
+import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
 import { DeadlineScopes } from '../compound/deadline-scope.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
 import { CallDispatcher } from '../dispatch/call-dispatcher.ts'
@@ -21,6 +21,7 @@ import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
 import { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { InvalidationRetries } from '../tags/invalidation-retries.ts'
 import { TagScope } from '../tags/tag-scope.ts'
 import { stallTolerantTimers } from '../time/stall-tolerant-timers.ts'
 import { checkedBytes } from '../values/buffers.ts'
@@ -83,6 +84,7 @@ async function connectTo(
   const bytes = checkedBytes(options.bytes, 'uint8array')
   const consistency = checkedConsistency(options.consistency, 'linearizable')
   const tagScope = checkedTagScope(options.tagScope)
+  const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, false)
   const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network } = given
@@ -111,6 +113,7 @@ async function connectTo(
   const holder = options.runtime === undefined ? processName() : ''
   const scopes = new DeadlineScopes(runtime)
   const waiters = new Waiters(runtime)
+  const retries = new InvalidationRetries({ runtime, scopes, events, timeoutMs })
   return new QuorateCache({
     runtime,
     calls,
@@ -130,7 +133,9 @@ async function connectTo(
     isNear: true,
     isFrozen: false,
     memory,
-    tagScope: new TagScope(tagScope, { runtime, operations, topology, memory }),
+    tagScope: new TagScope(tagScope, { runtime, operations, topology, memory, retries }),
+    retries,
+    retryInvalidations,
     tags: undefined,
     timeoutMs,
   })

@@ -37,6 +37,12 @@ export class Events {
     })
   }
 
+  /** Emits an error that must not go unnoticed. Without a listener, it becomes a process warning with this code. */
+  emitOrWarn(error: QuorateError, code: string): void {
+    if ((this.#listeners.get('error')?.size ?? 0) > 0) this.emit('error', { error })
+    else process.emitWarning(error.message, { code, detail: error.hint })
+  }
+
   emit<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {
     publish(type, event)
     const listeners = this.#listeners.get(type)

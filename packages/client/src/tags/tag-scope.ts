@@ -8,6 +8,8 @@ import type { ReadBody } from '../calls/operation-body.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { TAGS_PER_TRANSACTION } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
+import type { InvalidationRetries } from './invalidation-retries.ts'
+import type { InvalidationKind } from './pending-invalidations.ts'
 import { StateKeys } from './state-keys.ts'
 import { type LookupOptions, NEW_HEAD, StateLookups, type Validity } from './state-lookups.ts'
 import { StateStore, type StateStoreDeps } from './state-store.ts'
@@ -27,16 +29,22 @@ export interface CheckOptions extends LookupOptions {
   readonly prefetched?: Prefetched | undefined
 }
 
+export interface TagScopeDeps extends StateStoreDeps {
+  readonly retries: InvalidationRetries
+}
+
 export class TagScope {
-  readonly #name: string
+  readonly name: string
+  readonly #retries: InvalidationRetries
   readonly #topology: Topology
   readonly #keys: StateKeys
   readonly #store: StateStore
   readonly #lookups: StateLookups
   #knownOrigin: string | null = null
 
-  constructor(name: string, deps: StateStoreDeps) {
-    this.#name = name
+  constructor(name: string, deps: TagScopeDeps) {
+    this.name = name
+    this.#retries = deps.retries
     this.#topology = deps.topology
     this.#keys = new StateKeys(name)
     this.#store = new StateStore(deps)
@@ -48,7 +56,7 @@ export class TagScope {
     if (this.#knownOrigin !== null) return this.#knownOrigin
     const { clusterId } = this.#topology
     if (clusterId === null) return ''
-    this.#knownOrigin = createHash('sha256').update(`${clusterId}\0${this.#name}`).digest('hex').slice(0, 16)
+    this.#knownOrigin = createHash('sha256').update(`${clusterId}\0${this.name}`).digest('hex').slice(0, 16)
     return this.#knownOrigin
   }
 
@@ -70,7 +78,9 @@ export class TagScope {
   }
 
   prefetch(tags: readonly string[], options: LookupOptions): Prefetched {
-    const prefetched = new Map(tags.map((tag) => [tag, this.#lookup('tag', tag, options)]))
+    // Skip pending tags. Their state could be read before the retry arrives, and be used after the tag has stopped being pending.
+    const settled = this.#retries.isIdle ? tags : tags.filter((tag) => this.#pendingKind(tag) === null)
+    const prefetched = new Map(settled.map((tag) => [tag, this.#lookup('tag', tag, options)]))
     // Avoid unhandled rejections, because a read that misses does not need the results.
     for (const lookup of prefetched.values()) lookup.catch(() => undefined)
     return prefetched
@@ -79,6 +89,7 @@ export class TagScope {
   /** Whether the near cache alone proves that the tags are valid since the stamp, and that their state needs no extension. */
   isFreshInMemory({ origin, moment }: TagStamp, tags: readonly string[], ttlMs: number): boolean {
     for (const tag of tags) {
+      if (this.#pendingKind(tag) !== null) return false
       const state = this.#store.peek(this.#keys.tag(tag))
       if (state === null || state.validSince === null || state.validSince > moment) return false
       if (state.ttlMs < ttlMs && !this.#store.isReadOnly) return false
@@ -93,11 +104,17 @@ export class TagScope {
   ): Promise<Freshness> {
     if (origin !== this.origin) return 'dead'
     const checkTag = async (tag: string): Promise<Freshness> => {
-      const early = await options.prefetched?.get(tag)
-      const state =
-        early !== undefined && early.ttlMs >= options.ttlMs ? early : await this.#lookup('tag', tag, options)
-      if (state.validSince <= moment) return 'fresh'
-      if (!options.allowStale) return 'dead'
+      // Ask before the lookups, because a retry that arrives during them would be in neither the queue nor their answers.
+      const pending = this.#pendingKind(tag)
+      if (pending === null) {
+        const early = await options.prefetched?.get(tag)
+        const state =
+          early !== undefined && early.ttlMs >= options.ttlMs
+            ? early
+            : await this.#lookup('tag', tag, options)
+        if (state.validSince <= moment) return 'fresh'
+      }
+      if (pending === 'hard' || !options.allowStale) return 'dead'
       return (await this.#lookup('hard', tag, options)).validSince <= moment ? 'stale' : 'dead'
     }
     const all = await Promise.all(tags.map(checkTag))
@@ -135,6 +152,10 @@ export class TagScope {
     } catch (error) {
       throw partlyDone(error)
     }
+  }
+
+  #pendingKind(tag: string): InvalidationKind | null {
+    return this.#retries.pendingKind(this.name, tag)
   }
 
   #lookup(kind: 'tag' | 'hard', tag: string, options: LookupOptions): Promise<Validity> {

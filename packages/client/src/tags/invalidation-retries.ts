@@ -1,0 +1,232 @@
+// Implements `retryInvalidations`: keeps a client's failed invalidations, and repeats them until the cluster confirms them
+// (docs/internals/tags.md, "Failed invalidations").
+import { QuorateError } from '@quorate/protocol'
+import { messageOf, type Timer } from '@quorate/runtime'
+import type { Duration } from '../api/duration.ts'
+import type { OperationOptions, RetryInvalidations } from '../api/options.ts'
+import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
+import { INVALIDATION_RETRY_MS, LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../limits.ts'
+import type { Events } from '../observe/events.ts'
+import type { ClientRuntime } from '../runtime.ts'
+import {
+  EVERY_TAG,
+  type Invalidation,
+  type InvalidationKind,
+  PendingInvalidations,
+} from './pending-invalidations.ts'
+
+export interface InvalidationRetriesDeps {
+  readonly runtime: Pick<ClientRuntime, 'timers' | 'random'>
+  readonly scopes: DeadlineScopes
+  readonly events: Events
+  /** The timeout of each retry, in ms. */
+  readonly timeoutMs: number
+}
+
+/** The part of `TagScope` that sends invalidations. */
+export interface InvalidationTarget {
+  readonly name: string
+  invalidate(
+    tags: readonly string[],
+    isSoft: boolean,
+    options: OperationOptions<Duration>,
+    deadline: DeadlineScope,
+  ): Promise<void>
+  invalidateAll(options: OperationOptions<Duration>): Promise<void>
+}
+
+/** Invariant: while the client is open and tags are waiting, either `timer` is set or `isRetrying` is true. */
+interface Queue {
+  readonly scope: InvalidationTarget
+  readonly overflowTag: string
+  readonly pending: PendingInvalidations
+  /** Keeps the process alive until `close`, as the client's connections do. Otherwise an outage would let it exit with tags waiting. */
+  timer: Timer | null
+  isRetrying: boolean
+  hasReportedRefusal: boolean
+}
+
+export class InvalidationRetries {
+  /** Called when the last pending invalidation has ended. */
+  onIdle: (() => void) | null = null
+  readonly #deps: InvalidationRetriesDeps
+  /**
+   * The queues that are not empty, by the name of their scope. A scope has one for each `overflowTag`, because the overflow tag of one
+   * keyspace does not end the entries of another.
+   */
+  readonly #queues = new Map<string, Queue[]>()
+  #isClosed = false
+
+  constructor(deps: InvalidationRetriesDeps) {
+    this.#deps = deps
+  }
+
+  get isIdle(): boolean {
+    return this.#queues.size === 0
+  }
+
+  /** Returns the strongest kind of invalidation that is pending for the tag, or null. */
+  pendingKind(scope: string, tag: string): InvalidationKind | null {
+    const queues = this.#queues.get(scope)
+    if (queues === undefined) return null
+    if (queues.some(({ pending }) => pending.has(tag, 'hard'))) return 'hard'
+    return queues.some(({ pending }) => pending.has(tag, 'soft')) ? 'soft' : null
+  }
+
+  /** Runs the first attempt of an invalidation and settles as it does. With the option, the invalidation is pending from now on. */
+  run(
+    scope: InvalidationTarget,
+    option: RetryInvalidations,
+    invalidation: Invalidation,
+    send: () => Promise<void>,
+  ): Promise<void> {
+    if (option === false || this.#isClosed || invalidation.tags.length === 0) return send()
+    const queue = this.#queueOf(scope, option === true ? EVERY_TAG : option.overflowTag)
+    return this.#attempt(queue, invalidation, send, mayPass)
+  }
+
+  /** Cuts the pauses before the next retries short. */
+  retryNow(): void {
+    for (const queue of [...this.#queues.values()].flat()) if (queue.timer !== null) void this.#retry(queue)
+  }
+
+  /** Stops all retries, and reports the invalidations that are still pending. Call it after the client's last operation has ended. */
+  close(): void {
+    this.#isClosed = true
+    const queues = [...this.#queues.values()].flat()
+    this.#queues.clear()
+    for (const { scope, pending, timer } of queues) {
+      timer?.cancel()
+      this.#deps.events.emitOrWarn(lostError(scope.name, pending.tags), 'QUORATE_INVALIDATION_LOST')
+    }
+  }
+
+  #queueOf(scope: InvalidationTarget, overflowTag: string): Queue {
+    const queues = this.#queues.get(scope.name) ?? []
+    const known = queues.find((queue) => queue.overflowTag === overflowTag)
+    if (known !== undefined) return known
+    const pending = new PendingInvalidations(overflowTag)
+    const queue = { scope, overflowTag, pending, timer: null, isRetrying: false, hasReportedRefusal: false }
+    this.#queues.set(scope.name, [...queues, queue])
+    return queue
+  }
+
+  async #attempt(
+    queue: Queue,
+    invalidation: Invalidation,
+    send: () => Promise<void>,
+    isKept: (error: unknown) => boolean,
+  ): Promise<void> {
+    queue.pending.begin(invalidation)
+    try {
+      await send()
+    } catch (error) {
+      if (isKept(error) && !this.#isClosed) this.#keep(queue, invalidation)
+      throw error
+    } finally {
+      queue.pending.end(invalidation)
+      if (queue.pending.isEmpty) this.#remove(queue)
+    }
+  }
+
+  #keep(queue: Queue, invalidation: Invalidation): void {
+    const { scope, pending } = queue
+    const wasEveryTagPending = pending.has(EVERY_TAG, 'hard')
+    pending.keep(invalidation)
+    this.#schedule(queue)
+    if (!wasEveryTagPending && pending.has(EVERY_TAG, 'hard'))
+      this.#deps.events.emitOrWarn(overflowError(scope.name), 'QUORATE_INVALIDATION_OVERFLOW')
+  }
+
+  #remove(queue: Queue): void {
+    const { name } = queue.scope
+    const others = this.#queues.get(name)?.filter((other) => other !== queue) ?? []
+    if (others.length > 0) this.#queues.set(name, others)
+    else this.#queues.delete(name)
+    if (this.isIdle) this.onIdle?.()
+  }
+
+  #schedule(queue: Queue): void {
+    if (queue.timer !== null || queue.isRetrying || this.#isClosed) return
+    const { timers, random } = this.#deps.runtime
+    // The pause is random, so that the clients of a recovering cluster do not all retry at once.
+    const pauseMs = (INVALIDATION_RETRY_MS * (1 + random.next())) / 2
+    queue.timer = timers.after(pauseMs, () => void this.#retry(queue))
+  }
+
+  /** Sends the waiting tags until none is left or a request fails. Never rejects. */
+  async #retry(queue: Queue): Promise<void> {
+    queue.timer?.cancel()
+    queue.timer = null
+    queue.isRetrying = true
+    try {
+      for (;;) {
+        const next = queue.pending.takeNext()
+        if (next === null) break
+        // Keep the tags after any error, because no caller is left who could repeat them.
+        await this.#attempt(
+          queue,
+          next,
+          () => this.#send(queue.scope, next),
+          () => true,
+        )
+      }
+      queue.isRetrying = false
+    } catch (error) {
+      queue.isRetrying = false
+      this.#schedule(queue)
+      if (mayPass(error) || queue.hasReportedRefusal) return
+      queue.hasReportedRefusal = true
+      this.#deps.events.emitOrWarn(refusedError(queue.scope.name, error), 'QUORATE_INVALIDATION_REFUSED')
+    }
+  }
+
+  #send(scope: InvalidationTarget, { tags, kind }: Invalidation): Promise<void> {
+    if (tags[0] === EVERY_TAG) return scope.invalidateAll({})
+    const { scopes, timeoutMs } = this.#deps
+    return scopes.run({ timeoutMs, signal: undefined, isBackground: true }, (deadline) =>
+      scope.invalidate(tags, kind === 'soft', {}, deadline),
+    )
+  }
+}
+
+/** Whether the same call could succeed later. An aborted call counts too, because the caller's data has changed all the same. */
+const mayPass = (error: unknown): boolean =>
+  error instanceof QuorateError && error.code !== 'ARGUMENT_INVALID' && error.code !== 'NOT_ALLOWED'
+
+const scopeText = (name: string): string =>
+  name === '' ? 'the default tag scope' : `the tag scope ${JSON.stringify(name)}`
+
+function lostError(tagScope: string, tags: readonly string[]): QuorateError {
+  const isEveryTag = tags.includes(EVERY_TAG)
+  const shown = tags
+    .slice(0, LOST_TAGS_SHOWN)
+    .map((tag) => JSON.stringify(tag))
+    .join(', ')
+  const more = tags.length > LOST_TAGS_SHOWN ? ` and ${tags.length - LOST_TAGS_SHOWN} more` : ''
+  const lost = `${isEveryTag ? 'all tags' : shown + more} in ${scopeText(tagScope)}`
+  return new QuorateError('CLOSED', 'unknown', `the client was closed before it could invalidate ${lost}`, {
+    cause: { tagScope, tags: isEveryTag ? null : tags },
+    hint: 'other clients may read old values: invalidate again when the cluster is back; close({ timeout }) waits for the retries',
+  })
+}
+
+function overflowError(tagScope: string): QuorateError {
+  const message = `more than ${PENDING_TAGS_MAX} tags of ${scopeText(tagScope)} wait for their invalidation, so the client will invalidate all its tags`
+  return new QuorateError('OVERLOADED', 'not-done', message, {
+    hint: 'until then this client misses every tagged entry of the scope; to invalidate one tag instead, set retryInvalidations.overflowTag',
+  })
+}
+
+function refusedError(tagScope: string, cause: unknown): QuorateError {
+  const message = `cannot repeat a failed invalidation in ${scopeText(tagScope)}: ${messageOf(cause)}`
+  return new QuorateError(
+    cause instanceof QuorateError ? cause.code : 'ARGUMENT_INVALID',
+    'not-done',
+    message,
+    {
+      cause,
+      hint: 'the client keeps trying, and other clients may read old values meanwhile: check that the token may write the scope',
+    },
+  )
+}

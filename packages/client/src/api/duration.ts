@@ -14,10 +14,10 @@ const DURATION = /^(\d{1,20})(?:\.(\d{1,30}))?(ms|s|m|h|d)$/
 
 /**
  * Converts a duration to milliseconds. A number is returned as it is, and text is rounded up to whole milliseconds. The caller checks the
- * range. `name` is the option's name, for the error.
+ * range. Any string is accepted and checked, so it may come from the environment. `name` is the option's name, for the error.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export function durationMs(duration: Duration, name: string): number {
+export function durationMs(duration: number | string, name: string): number {
   return typeof duration === 'number' ? duration : parse(duration, name)
 }
 

@@ -1,14 +1,21 @@
 // Warns of options that belong to other cache libraries. They are not errors, because programs that pass them must keep working.
 
-/** Maps the options of node-redis, Upstash, Deno KV, Workers KV, node-cache, lru-cache and cachified to their counterparts here. */
+/** Maps the options of node-redis, Upstash, Deno KV, Workers KV, node-cache, lru-cache, cachified and Bentocache to those here. */
 const counterparts = new Map(
   Object.entries({
     ifAbsent: ['nx', 'NX'],
     ifPresent: ['xx', 'XX'],
     ttl: 'ex EX px PX exat EXAT pxat PXAT expiration expirationTtl expireIn stdTTL maxAge TTL'.split(' '),
-    staleWhileRevalidate: ['swr'],
+    staleWhileRevalidate: ['swr', 'grace'],
+    timeout: ['hardTimeout', 'lockTimeout'],
+    whenAway: ['suppressL2Errors'],
   }).flatMap(([own, names]) => names.map((name) => [name, own] as const)),
 )
+
+/** The options of Bentocache that change what a call does, and have no counterpart. */
+const unsupported = new Set(['forceFresh', 'graceBackoff', 'onFactoryError', 'skipL2Write'])
+
+const timeOptions = new Set(['ttl', 'staleWhileRevalidate', 'timeout'])
 
 /** The mistakes that this process has reported: at most the names above, three operations, and the types that are not objects. */
 const reported = new Set<string>()
@@ -24,10 +31,12 @@ export function warnOfForeignOptions(options: unknown): void {
   }
   const given = options as Readonly<Record<string, unknown>>
   for (const name in given) {
+    if (unsupported.has(name) && given[name] !== undefined)
+      warnOnce(name, `Quorate ignores the option "${name}", and has none like it`)
     const own = counterparts.get(name)
     // An object with both names is meant for several libraries, or for reads too.
     if (own === undefined || given[name] === undefined || given[own] !== undefined) continue
-    const unit = own.startsWith('if') ? '' : ", in ms or as in '10m'"
+    const unit = timeOptions.has(own) ? ", in ms or as in '10m'" : ''
     warnOnce(name, `Quorate ignores the option "${name}": use "${own}"${unit}`)
   }
 }

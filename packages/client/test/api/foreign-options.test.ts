@@ -15,6 +15,12 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['"ex": use "ttl"', (cache) => cache.keyspace('k', { ttl: '1h' }).set('ey', 1, { ex: 1 } as never)],
   ['"PX": use "ttl"', (cache) => cache.incr('key', 1, { PX: 1 } as never)],
   ['"stdTTL": use "ttl"', (cache) => cache.keyspace('k', { stdTTL: 1 } as never).get('ey')],
+  [
+    '"grace": use "staleWhileRevalidate"',
+    (cache) => cache.getOrSet('key', () => 1, { grace: '1h' } as never),
+  ],
+  ['"hardTimeout": use "timeout"', (cache) => cache.getOrSet('key', () => 1, { hardTimeout: '1s' } as never)],
+  ['"forceFresh", and has none', (cache) => cache.getOrSet('key', () => 1, { forceFresh: true } as never)],
   ['"tags" in incr', (cache) => cache.incr('key', 1, { tags: ['a'] } as never)],
   ['"tags" in update', (cache) => cache.keyspace('k').update('ey', () => 1, { tags: ['a'] } as never)],
   [

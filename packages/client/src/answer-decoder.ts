@@ -28,6 +28,8 @@ export class AnswerDecoder {
   readonly value = ({ result }: AppliedAnswer, _age: Age, cached?: CachedValue): unknown =>
     result.type === 'entry' ? this.#decoded(result.value, cached) : undefined
 
+  readonly exists = (answer: AppliedAnswer): boolean => rawValue(answer) !== null
+
   readonly entry = (
     { result, position }: AppliedAnswer,
     age: Age,

@@ -1,4 +1,5 @@
 // Implements the public `Cache` interface: turns keys and values into calls, and answers into results.
+import assert from 'node:assert/strict'
 import {
   type Change as WireChange,
   type CommandBody,
@@ -63,6 +64,7 @@ import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
+import { clearKeys } from './clear-keys.ts'
 import { KeyAccess } from './key-access.ts'
 import { writeMany } from './dispatch/run-many.ts'
 import { updateKey } from './compound/update.ts'
@@ -80,7 +82,7 @@ import { ReadThrough } from './read-through.ts'
 import { countKeys, scanKeys } from './scan/key-scan.ts'
 import { scanPage } from './scan/scan.ts'
 import { scanValues } from './scan-values.ts'
-import { TaggedReads } from './tagged-reads.ts'
+import { type ReadKind, TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
 import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
@@ -137,11 +139,22 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     return promiseTry(() => this.#read(key, options, 'entry') as Promise<Entry<V> | undefined>)
   }
 
-  #read(key: Key, options: GetEntryOptions<Duration>, kind: 'value' | 'entry'): Promise<unknown> {
-    const body = options === none ? this.#defaultRead : this.#readBody(options)
+  has(key: Key, options: ReadOptions<Duration> = none): Promise<boolean> {
+    return promiseTry(() => {
+      const body = { ...this.#readBody(options), isHeaderRead: true }
+      return this.#read(key, options, 'exists', body) as Promise<boolean>
+    })
+  }
+
+  #read(
+    key: Key,
+    options: GetEntryOptions<Duration>,
+    kind: ReadKind,
+    body: ReadBody = options === none ? this.#defaultRead : this.#readBody(options),
+  ): Promise<unknown> {
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
-    const map = kind === 'value' ? this.#reads.value : this.#reads.entry
+    const map = this.#reads[kind]
     return (
       this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
@@ -272,9 +285,16 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     return scanValues(this.#options, this.#reads, prefix, options)
   }
 
-  scanKeys(range: KeyRange, limit: number = limits.scanEntries): AsyncGenerator<KeyPage> {
+  scanKeys(
+    range: KeyRange,
+    limit: number = limits.scanEntries,
+    { timeout, signal }: Parameters<RawClient['scanKeys']>[2] = {},
+  ): AsyncGenerator<KeyPage> {
     const { topology } = this.#options
-    return scanKeys(range, limit, { topology, fetch: (page) => this.#operations.keyPage(page) })
+    return scanKeys(range, limit, {
+      topology,
+      fetch: (page) => this.#operations.keyPage(page, timeout, signal),
+    })
   }
 
   countKeys(range: KeyRange, timeout?: number): ReturnType<RawClient['countKeys']> {
@@ -364,6 +384,12 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     )
     const cache = isSame ? this : new QuorateCache({ ...this.#options, ...own })
     return new PrefixedCache<V>(cache, cache.#tagged.commands, prefix, ttl)
+  }
+
+  /** Only a keyspace offers this, so that no call can empty the whole cluster by mistake. */
+  async clearPrefix(prefix: Uint8Array, options: OperationOptions<Duration> = none): Promise<number> {
+    assert(prefix.length > 0, 'a keyspace has an empty prefix')
+    return clearKeys(this, prefix, options, checkedTimeout(options.timeout, this.#options.timeoutMs))
   }
 
   async health(options: OperationOptions<Duration> = {}): Promise<Health> {

@@ -34,6 +34,9 @@ import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { isLargeHead } from './values/large-value.ts'
 import { resolveCodec } from './values/value.ts'
 
+/** The result of a read: that of `get`, `has` or `getEntry`. */
+export type ReadKind = 'value' | 'exists' | 'entry'
+
 /** What one read demands of its entry. */
 export interface TagQuery {
   /** Tags to check besides the entry's own. If there are any, an untagged entry is a miss, because it has no moment. */
@@ -46,13 +49,14 @@ export interface TagQuery {
 
 /** How one kind of read presents its result. */
 interface ResultShape<T> {
-  readonly decoder: 'value' | 'entry' | 'seen'
+  readonly decoder: 'value' | 'exists' | 'entry' | 'seen'
   readonly hit: (decoded: T, tagged: TaggedValue, freshness: Freshness) => T
   readonly miss: (answer: AppliedAnswer) => T
 }
 
 const shapes = {
   value: { decoder: 'value', hit: (value) => value, miss: () => undefined } satisfies ResultShape<unknown>,
+  exists: { decoder: 'exists', hit: (exists) => exists, miss: () => false } satisfies ResultShape<boolean>,
   entry: {
     decoder: 'entry',
     hit: (entry, tagged, freshness) =>
@@ -77,6 +81,7 @@ const shapes = {
 export class TaggedReads {
   /** The mappers of reads that name no tags. They return a promise if the check needs the network. */
   readonly value: AnswerMapper<unknown>
+  readonly exists: AnswerMapper<unknown>
   readonly entry: AnswerMapper<unknown>
   readonly #options: QuorateCacheOptions
   readonly #decoder: AnswerDecoder
@@ -95,6 +100,7 @@ export class TaggedReads {
       options.tags === undefined &&
       (options.codec === resolveCodec('raw') || KEEPS_TAG_HEADER in options.codec)
     this.value = this.#isVerbatim ? decoder.value : this.#mapper(shapes.value, this.#defaultQuery)
+    this.exists = this.#isVerbatim ? decoder.exists : this.#mapper(shapes.exists, this.#defaultQuery)
     this.entry = this.#isVerbatim ? decoder.entry : this.#mapper(shapes.entry, this.#defaultQuery)
   }
 
@@ -104,12 +110,7 @@ export class TaggedReads {
   }
 
   /** Runs a read that names tags or accepts a stale entry. The named tags are looked up in the same round trip as the entry. */
-  read(
-    kind: 'value' | 'entry',
-    key: Key,
-    body: ReadBody,
-    options: GetEntryOptions<Duration>,
-  ): Promise<unknown> {
+  read(kind: ReadKind, key: Key, body: ReadBody, options: GetEntryOptions<Duration>): Promise<unknown> {
     const { operations, tagScope, timeoutMs } = this.#options
     const allowStale =
       kind === 'entry' && checkedFlag(options.allowStale ?? false, 'allowStale') && mayServeStale()

@@ -29,6 +29,7 @@ const folders = [
   'tagged-reads.ts',
   'tagged-writes.ts',
   'read-through.ts',
+  'clear-keys.ts',
   'many-keys.ts',
   'scan-values.ts',
   'quorate-cache.ts',

@@ -111,6 +111,8 @@ export type ClientRequest =
       readonly section: ReadSection
       readonly how?: RelaxedRead
       readonly near?: NearRead
+      /** Asks for `valueHeaderOf` each value. Requires a node with `FEATURE_HEADER_READS`, and excludes `near`. */
+      readonly isHeaderRead?: true
     }
   /** Requires a node with `FEATURE_SCANS`. Answered by one `page`, or as `section.returns` asks. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }

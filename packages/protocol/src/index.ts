@@ -25,6 +25,7 @@ export { assertKey, borrowKey, encodeKey, quotedKey } from './key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export * from './companion-keys.ts'
 export * from './tags.ts'
+export { valueHeaderOf } from './value-header.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
 export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength } from './value.ts'
 export { ABORT_IF_REFUSED } from './abort-if-refused.ts'
@@ -190,6 +191,7 @@ export {
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   FEATURE_LARGE_PROGRAMS,
+  FEATURE_HEADER_READS,
 } from './version.ts'
 export {
   encodeLockValue,
@@ -232,6 +234,7 @@ export {
 } from './stored-reply.ts'
 export {
   decodeLargeValueReply,
+  encodeLargeHeaderRead,
   encodeLargeRead,
   encodeLargeWrite,
   type LargeValueReply,

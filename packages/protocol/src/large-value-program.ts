@@ -25,6 +25,10 @@ export type LargeValueReply =
 /** The reply has the version, the deadline, the log clock, and the value. A missing key has version 0. */
 export const encodeLargeRead = (key: Uint8Array): Uint8Array => encodeCommand(['getvalue', key])
 
+/** The reply is that of `encodeLargeRead`, with `valueHeaderOf` the value. */
+export const encodeLargeHeaderRead = (key: Uint8Array): Uint8Array =>
+  encodeCommand(['getvalue', key, 'header'])
+
 /**
  * The reply has an index of `largeWriteOutcomes`, the version that the condition found, and no value. The result is a copy, so the caller
  * may reuse its arrays.

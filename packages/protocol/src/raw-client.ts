@@ -1,4 +1,4 @@
-// The low-level client methods that only the Redis port uses (docs/internals/redis-port.md, "Order").
+// The low-level client methods that the Redis port and the command line use (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
@@ -27,8 +27,12 @@ export interface RawClient {
    * `replyInRows` or `replyDropped`.
    */
   runProgram(program: Program): Promise<ProgramResult | null>
-  /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. */
-  scanKeys(range: KeyRange, limit?: number): AsyncGenerator<KeyPage>
+  /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. `timeout` applies to each request. */
+  scanKeys(
+    range: KeyRange,
+    limit?: number,
+    options?: { readonly timeout?: number; readonly signal?: AbortSignal | undefined },
+  ): AsyncGenerator<KeyPage>
   /**
    * Counts the data keys of the databases whose keys all begin with the prefix, and omits empty databases. Resolves with null if a shard is
    * still counting its stored keys, and rejects with `MIXED_VERSIONS` if a node is too old. `timeout` applies to each request.

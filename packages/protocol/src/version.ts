@@ -106,6 +106,11 @@ export const FEATURE_KEY_SCANS = 33_554_432
  * @sender node
  */
 export const FEATURE_LARGE_PROGRAMS = 67_108_864
+/**
+ * The node serves header reads.
+ * @sender node
+ */
+export const FEATURE_HEADER_READS = 134_217_728
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -124,7 +129,8 @@ export const NODE_FEATURES: number =
   FEATURE_LOCKS |
   FEATURE_PINNED_IN_PAGES |
   FEATURE_PROGRAMS |
-  FEATURE_LARGE_PROGRAMS
+  FEATURE_LARGE_PROGRAMS |
+  FEATURE_HEADER_READS
 
 /**
  * Returns the newest version that both sides support, given the other side's range. Returns null if there is none, and the caller then

@@ -7,7 +7,6 @@ import {
   type Entry,
   isWriteRefused,
   type Keyspace,
-  QuorateError,
 } from '@quorate/client'
 import type { Driver, StorageMeta, StorageValue, TransactionOptions } from 'unstorage'
 
@@ -19,8 +18,6 @@ export interface QuorateDriverOptions<Time extends Duration = number> {
   readonly ttl?: Time
 }
 
-/** The number of keys that `clear` deletes per batch. */
-const CLEAR_BATCH_SIZE = 1_000
 /** The number of items that `setItems` writes concurrently. A client allows only 100,000 operations in flight. */
 const WRITE_BATCH_SIZE = 2_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
@@ -58,7 +55,7 @@ export function quorateDriver(
       ...(ttl === undefined ? {} : { ttl: hasUnit(ttl) ? durationMs(ttl, 'ttl') / 1000 : ttl }),
     },
     getInstance: () => cache,
-    hasItem: async (key) => (await items.getEntry(key)) !== undefined,
+    hasItem: (key) => items.has(key),
     getItem: async (key) => (await items.get(key)) ?? null,
     getItems: async (wanted) => {
       const hits = await items.getMany(wanted.map(({ key }) => key))
@@ -87,22 +84,12 @@ export function quorateDriver(
       return keys
     },
     clear: async (prefix?: string) => {
-      let keys: string[] = []
-      for await (const key of keysBelow(items, prefix)) {
-        keys.push(key)
-        if (keys.length < CLEAR_BATCH_SIZE) continue
-        await deleteAll(items, keys)
-        keys = []
-      }
-      await deleteAll(items, keys)
+      await cache.keyspace(items.prefix + baseOf(prefix)).clear()
     },
   }
 }
 
-/**
- * Yields the keys under a prefix, except held locks. If `clear` deleted a lock, the next waiter would start while the holder is still
- * working.
- */
+/** Yields the keys under a prefix, except held locks, which are not items. */
 async function* keysBelow(items: Keyspace<StorageValue>, prefix?: string): AsyncGenerator<string> {
   for await (const { key, value } of items.scan(baseOf(prefix)))
     if (typeof value !== 'object' || value === null || !('quorateLock' in value)) yield key
@@ -142,10 +129,6 @@ function metaOf(entry: Entry<StorageValue> | undefined): StorageMeta | null {
   const { version, expiresAt, ttl } = entry
   if (expiresAt === undefined || ttl === undefined) return { version }
   return { version, expires: new Date(expiresAt), ttl: Math.round(ttl / 1000) }
-}
-
-async function deleteAll(items: Keyspace<StorageValue>, keys: readonly string[]): Promise<void> {
-  for (const result of (await items.delMany(keys)).values()) if (result instanceof QuorateError) throw result
 }
 
 /** Throws the first failure, if any. It takes settled results so that no operation is still running when the error is thrown. */

@@ -1,6 +1,5 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
-import { isDecodedLock, KEEPS_TAG_HEADER, QuorateError } from '@quorate/protocol'
-import { anyCodec } from '../any-codec.ts'
+import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -16,9 +15,6 @@ interface DelFlags extends ClientOptions, ConfirmOptions {
 }
 
 const DELETE_BATCH_SIZE = 1_000
-
-/** With this codec, a scan also finds tagged entries that are invalidated or belong to another scope. */
-const codec = { ...anyCodec, [KEEPS_TAG_HEADER]: true }
 
 export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
@@ -113,10 +109,12 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       await printOne(context, options, { record, table: `deleted ${count}\n`, name: null })
     return count > 0 ? exitCodes.done : exitCodes.notFound
   }
-  return withCache(context, options, work, { codec })
+  return withCache(context, options, work)
 }
 
 /**
+ * Lists keys without their values, so it also finds tagged entries that are invalidated or belong to another scope.
+ *
  * Skips held locks and tallies them in `kept`. Deleting a held lock would let the next waiter acquire it while the holder is still working.
  */
 async function* scanKeyBatches(
@@ -125,16 +123,25 @@ async function* scanKeyBatches(
   call: CallOptions,
   kept: { locks: number },
 ): AsyncGenerator<Uint8Array[]> {
-  let keys: Uint8Array[] = []
-  for await (const { key, value } of cache.scan(Buffer.from(prefix), call)) {
-    if (isDecodedLock(value)) kept.locks += 1
-    else keys.push(key)
-    if (keys.length < DELETE_BATCH_SIZE) continue
+  const range = { prefix: Buffer.from(prefix), slots: [{ first: 0, last: limits.slots - 1 }] }
+  for await (const page of keyLister(cache).scanKeys(range, DELETE_BATCH_SIZE, call)) {
+    const keys: Uint8Array[] = []
+    for (const { key, kind } of page.keys)
+      if (isDataKind(kind) || (kind === 'lock' && (await isOnceRecord(cache, key, call)))) keys.push(key)
+      else if (kind === 'lock') kept.locks += 1
     yield keys
-    keys = []
   }
-  yield keys
 }
+
+/** A key scan reports the record of `quorate lock --once` as a lock. Nobody holds that record, so it is deleted like any entry. */
+async function isOnceRecord(cache: Cache, key: Uint8Array, call: CallOptions): Promise<boolean> {
+  const name = Buffer.from(key).toString()
+  const entry = name.endsWith(':once') ? await cache.getEntry(name, call) : undefined
+  return entry !== undefined && !isDecodedLock(entry.value)
+}
+
+/** Every client that `connect` returns has the low-level methods, although its public type hides them. */
+const keyLister = (cache: Cache): Pick<RawClient, 'scanKeys'> => cache as Cache & RawClient
 
 /** Resolves with the keys that existed. If any delete fails, throws the first error after all have finished. */
 async function deleteBatch(

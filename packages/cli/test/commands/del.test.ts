@@ -31,6 +31,15 @@ test('del --prefix keeps held locks, and explains how to force a release', async
   expect(keysOf(terminal)).toEqual(['other', 'user:import'])
 })
 
+test('del --prefix deletes the record of lock --once, but not a held lock with such a name', async () => {
+  const terminal = withUsers()
+  const lock = { quorateLock: '0'.repeat(32), ttl: 15_000, holder: 'web-1' }
+  terminal.cache.entries.set('user:held:once', { value: lock, version: 1 })
+  terminal.cache.entries.set('user:job:once', { value: { startedAt: 1, keptMs: 1 }, version: 2 })
+  expect((await terminal.type('del', '--prefix', 'user:')).out).toBe('deleted 4\n')
+  expect(keysOf(terminal)).toEqual(['other', 'user:held:once'])
+})
+
 test('del takes several keys, and reports the keys that existed', async () => {
   const terminal = withUsers()
   const { code, out } = await terminal.type('del', "user:it's", 'none', 'user:2', '-o', 'name')

@@ -1,7 +1,7 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
 import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { QuorateError } from '@quorate/protocol'
+import { isDecodedLock, type KeyPage, type KeyRange, QuorateError } from '@quorate/protocol'
 import type {
   Cache,
   CacheEntry,
@@ -100,6 +100,20 @@ export class FakeCache implements Cache {
     const found = [...this.entries].filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
     for (const [key, { value, version, expiresAt }] of found.slice(0, limit))
       yield { key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'), value, version, expiresAt }
+  }
+  async *scanKeys({ prefix }: KeyRange): AsyncGenerator<KeyPage> {
+    this.failIfConfigured()
+    const keys = [...this.entries]
+      .filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
+      .map(([key, { value, expiresAt }]) => {
+        const isLock = isDecodedLock(value) || key.endsWith(':once')
+        return {
+          key: Buffer.from(key),
+          kind: isLock ? 'lock' : 'string',
+          isExpiring: expiresAt !== undefined,
+        } as const
+      })
+    yield { keys, examined: keys.length, next: null }
   }
   watch: Cache['watch'] = () => {
     throw new Error('nothing can be watched here')

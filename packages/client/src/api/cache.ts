@@ -50,6 +50,11 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
   getEntry<Value = unknown>(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined>
   /**
+   * Resolves with true if `get` would find a value, without fetching or decoding that value. An expired or invalidated entry is missing,
+   * and so is a key that `getOrSet` is still loading.
+   */
+  has(key: Key, options?: ReadOptions<Duration>): Promise<boolean>
+  /**
    * Writes the value and resolves with its version. The entry expires after `ttl`. Without a `ttl` it stays until it is deleted or evicted,
    * even if the key had a time to live before. Rejects with `VALUE_INVALID` if the codec could not restore the value exactly, and with
    * `VALUE_TOO_LARGE` above 16 MiB.

@@ -70,6 +70,8 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
   get(key: Key, options?: ReadOptions<Duration>): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
   getEntry(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined>
+  /** Resolves with true if `get` would find a value, without fetching that value. See {@link Cache.has}. */
+  has(key: Key, options?: ReadOptions<Duration>): Promise<boolean>
   /** Writes the value and resolves with its version. Uses the keyspace's `ttl` unless the call specifies its own. */
   set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
   /** Writes the value if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
@@ -110,6 +112,12 @@ export interface Keyspace<Value> extends Counting, Locking, Tagging {
     keys: Iterable<K>,
     options?: OperationOptions<Duration>,
   ): Promise<Map<K, boolean | QuorateError>>
+  /**
+   * Deletes all entries of the keyspace without fetching their values, and resolves with their number. It is not atomic: an entry that is
+   * written meanwhile may stay. Running loads are not stored, rate limits start over, and held locks stay. `timeout` applies to each step.
+   * If the call rejects with the outcome `unknown`, some entries may be gone; repeat it (docs/guide/client.md, "Clearing a keyspace").
+   */
+  clear(options?: OperationOptions<Duration>): Promise<number>
   /** Replaces the value with the result of `change`, and retries if another client wrote first. See {@link Cache.update}. */
   update(
     key: Key,

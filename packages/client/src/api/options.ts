@@ -158,7 +158,7 @@ export interface OperationEvent {
   readonly group: GroupId | null
   /** `epoch`, `version` and `t`, which order the operations on a key; null unless the outcome is `ok`. */
   readonly position: Position | null
-  /** The result as the node sent it; null unless the outcome is `ok`. */
+  /** The result as the node sent it; null unless the outcome is `ok`. `has` appears as a `get` whose value may lack the user's bytes. */
   readonly result: Result | null
   /** How many attempts the client sent. */
   readonly attempts: number

@@ -38,7 +38,7 @@ export function checkedPrefix(prefix: string): void {
 type DataCache = Omit<
   Cache,
   'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | symbol
->
+> & { clearPrefix(prefix: Uint8Array, options?: OperationOptions<Duration>): Promise<number> }
 
 export class PrefixedCache<Value> extends CountingCache implements Keyspace<Value> {
   readonly prefix: string
@@ -61,6 +61,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   async getEntry(key: Key, options?: GetEntryOptions<Duration>): Promise<Entry<Value> | undefined> {
     return this.#cache.getEntry<Value>(this.#key(key), options)
+  }
+
+  has(key: Key, options?: ReadOptions<Duration>): Promise<boolean> {
+    return this.#cache.has(this.#key(key), options)
   }
 
   set(key: Key, value: Value, options?: UnconditionalSetOptions<Duration>): Promise<Written>
@@ -129,6 +133,10 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   ): Promise<Map<K, boolean | QuorateError>> {
     const named = this.#named(keys)
     return this.#byCallerKey(named, await this.#cache.delMany<Key>(named.keys(), options))
+  }
+
+  clear(options?: OperationOptions<Duration>): Promise<number> {
+    return this.#cache.clearPrefix(this.#prefixBytes, options)
   }
 
   async update(

@@ -60,6 +60,8 @@ export abstract class Call implements DraftOwner {
   how: RelaxedRead | null = null
   /** Null for writes, and for reads that do not use a near cache. */
   near: NearReadOptions | null = null
+  /** Whether the call is a read that needs only the header of the value. Invariant: `near` is then null. */
+  isHeaderRead = false
   chunk: DraftChunk = NO_DRAFT.chunk
   offset = 0
   length = 0

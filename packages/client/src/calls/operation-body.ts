@@ -13,6 +13,8 @@ export interface ReadBody {
   readonly isNear: boolean
   /** If true, the read returns the head of a large value instead of fetching the value. */
   readonly keepsHead?: boolean
+  /** If true, the answer may have only the header of the value. Such an answer must never enter the near cache. */
+  readonly isHeaderRead?: boolean
 }
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import {
   decodeLargeValueReply,
+  encodeLargeHeaderRead,
   encodeLargeRead,
   encodeLargeWrite,
   type GroupId,
@@ -87,12 +88,12 @@ export class LargeValues {
     return sent
   }
 
-  /** Ends a read with the key's whole value. The key may have changed since the head was read, and may even be missing. */
+  /** Ends a read with the key's whole value, or with that value's header. The key may have changed since the head was read, and may even be missing. */
   read(call: UserCall, head: FoundHead): void {
     const { signal } = call.options
-    const name = `${head.version} ${keyName(head.key)}`
+    const name = `${call.isHeaderRead ? 'header' : 'value'} ${head.version} ${keyName(head.key)}`
     const running = this.#reads.get(name)
-    const { sent, readers } = running ?? this.#share(name, head.key, call.timeoutMs)
+    const { sent, readers } = running ?? this.#share(name, head.key, call)
     const leave = (): void => {
       readers.delete(reader)
       timer.cancel()
@@ -121,8 +122,9 @@ export class LargeValues {
   }
 
   /** Registers a program that reads the key, without starting it. */
-  #share(name: string, key: Uint8Array, timeoutMs: number): SharedRead {
-    const program = { key, body: encodeLargeRead(key), isReadOnly: true, isLarge: true }
+  #share(name: string, key: Uint8Array, { timeoutMs, isHeaderRead }: UserCall): SharedRead {
+    const body = isHeaderRead ? encodeLargeHeaderRead(key) : encodeLargeRead(key)
+    const program = { key, body, isReadOnly: true, isLarge: true }
     const readers = new Set<Reader>()
     const sent = new ProgramCall(program, this.#calls.now, timeoutMs, (result) => {
       this.#reads.delete(name)

@@ -278,10 +278,16 @@ export class UserOperations implements CallOwner {
     else this.#calls.fail(call, aborted(signal))
   }
 
-  #describeRead(call: UserCall, key: Key, { how, isNear, keepsHead }: ReadBody, now: number): void {
+  #describeRead(
+    call: UserCall,
+    key: Key,
+    { how, isNear, keepsHead, isHeaderRead }: ReadBody,
+    now: number,
+  ): void {
     call.how = how
     call.fetchesLarge = keepsHead !== true
-    if (isNear && this.#memory !== null)
+    if (isHeaderRead === true) call.isHeaderRead = true
+    else if (isNear && this.#memory !== null)
       call.near = this.#memory.cache.readOptions(nearName(key), how?.consistency === 'lease', now)
   }
 
@@ -389,15 +395,16 @@ export class UserOperations implements CallOwner {
     return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
-  /** Fetches one page of keys or counts. Observers and traces do not see it, because only the Redis port asks for such pages. */
+  /** Fetches one page of keys or counts. Observers and traces do not see it, because their events describe entries. */
   async keyPage(
     request: ScanPageRequest,
     timeoutMs: number = this.#timeoutMs,
+    signal?: AbortSignal,
   ): ReturnType<KeyScanDeps['fetch']> {
-    const refusal = this.#refusal(0, false)
+    const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
     if (refusal !== null) throw errorOf(refusal, 'not-done')
     const call = new PageCall(request, this.#calls.now, timeoutMs)
-    const end = await this.#endOf(call, undefined)
+    const end = await this.#endOf(call, signal)
     if ('failure' in end) throw errorOf(end.failure, end.outcome)
     const { result } = end.answer
     assert(call.accepts(result), 'the link accepted another result for a scan')

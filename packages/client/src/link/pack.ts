@@ -1,5 +1,6 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
+  FEATURE_HEADER_READS,
   FEATURE_KEY_SCANS,
   KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
@@ -86,6 +87,8 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     const section = first.sectionFor(group)
     const { returns: _, ...plain } = section
     frame.scan(requestId, (features & FEATURE_KEY_SCANS) === 0 ? plain : section)
+  } else if (first?.isHeaderRead === true && (features & FEATURE_HEADER_READS) !== 0) {
+    frame.headerKeys(requestId, group, calls, how)
   } else if (request.near === null) {
     frame.keys(requestId, group, calls, how)
   } else {

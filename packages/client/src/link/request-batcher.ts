@@ -60,6 +60,7 @@ function kindOf(call: Call, group: GroupId, settles: boolean): Session | GroupId
       : session
   }
   const kind = how === null ? group : readKindOf(group, how)
+  if (call.isHeaderRead) return `${kind} header`
   return near === null ? kind : `${kind} near ${near.remembers}`
 }
 

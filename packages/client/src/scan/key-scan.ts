@@ -1,4 +1,4 @@
-// Lists and counts keys without fetching their values, for the Redis port (docs/internals/redis-port.md, "Whole databases").
+// Lists and counts keys without fetching their values, for `clear` and the Redis port (docs/internals/redis-port.md, "Whole databases").
 import assert from 'node:assert/strict'
 import {
   type CountPage,

@@ -1,27 +1,43 @@
 // The two commands with which a native client reads and writes a large value. They pass stored bytes through unchanged, and give
 // conditions their native meaning: a placeholder of `getOrSet` is an entry, with a version (docs/internals/collections.md, "Large values").
-import { largeWriteOutcomes } from '@quorate/protocol'
+import {
+  decodeTaggedValue,
+  isTaggedValue,
+  largeWriteOutcomes,
+  type Value,
+  valueHeaderOf,
+} from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import type { Reply } from '../reply.ts'
 import { bufferOf } from '../values.ts'
-import { wholeValueOf, writeValue } from './large-value.ts'
+import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from './large-value.ts'
 
-/** `GETVALUE key`. The reply is described at `encodeLargeRead`. */
-function getValue([name = EMPTY_BUFFER]: readonly Buffer[], context: CommandContext): Reply {
+/** `GETVALUE key [header]`. The reply is described at `encodeLargeRead`. */
+function getValue([name = EMPTY_BUFFER, part]: readonly Buffer[], context: CommandContext): Reply {
   const { draft, host } = context
+  if (part !== undefined && String(part) !== 'header') syntaxError()
   const key = keyOf(context, name)
   const version = draft.versionOf(key)
   const entry = draft.getInternal(key)
   if (entry === null) return [0, 0, host.now, null]
-  const value = wholeValueOf(context, key, entry.value)
+  const value = (part === undefined ? wholeValueOf : headerOf)(context, key, entry.value)
   return [
     version,
     entry.expiresAt,
     host.now,
     value.type === 'integer' ? value.integer : bufferOf(value.bytes),
   ]
+}
+
+/** Reads only the first page of a large value, unless its tags go on beyond that page. */
+function headerOf(context: CommandContext, key: Buffer, stored: Value): Value {
+  const head = largeHeadOf(stored)
+  if (head === null) return valueHeaderOf(stored)
+  const bytes = readLargeRange(context, key, head, 0, Math.min(head.pageLength, head.length))
+  const isCut = isTaggedValue(bytes) && decodeTaggedValue(bytes) === null
+  return valueHeaderOf(isCut ? wholeValueOf(context, key, stored) : { type: 'bytes', bytes })
 }
 
 /** `SETVALUE key bytes condition version ttl mode`. The reply is described at `encodeLargeWrite`. */
@@ -56,6 +72,6 @@ function conditionHolds(condition: string, expected: number, version: number): b
 }
 
 export const nativeValueCommands: KeyCommands = {
-  getvalue: { keyAt: 0, arguments: [1, 1], isReadOnly: true, run: getValue },
+  getvalue: { keyAt: 0, arguments: [1, 2], isReadOnly: true, run: getValue },
   setvalue: { keyAt: 0, arguments: [6, 6], run: setValue },
 }

@@ -32,6 +32,7 @@ export const NEAR_READ = 5
 export const PROGRAM = 6
 const KEY_SCAN = 7
 const KEY_COUNT = 8
+export const HEADER_READ = 9
 /** The size of one version in a near cache's read request, which ends with the client's cached version of each key. */
 export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
@@ -145,7 +146,8 @@ export function clientRequestBytes(request: ClientRequest): number {
   const { how, near } = request
   const nearBytes =
     near === undefined ? 0 : (how === undefined ? 2 : 1) + near.versions.length * KNOWN_VERSION_BYTES
-  const fixed = READ_BYTES + consistencyBytes(how) + nearBytes
+  const headerReadBytes = request.isHeaderRead === true && how === undefined ? 1 : 0
+  const fixed = READ_BYTES + consistencyBytes(how) + nearBytes + headerReadBytes
   return request.section.keys.reduce((length, key) => length + 2 + key.length, fixed)
 }
 
@@ -186,7 +188,7 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   if (request.type === 'program') return writeProgramSection(writer, request.section)
   const { how = null, near } = request
   if (near !== undefined) writeNearHeader(writer, how, near.wantsTracking)
-  else if (how !== null) writeConsistency(writer, how)
+  else if (how !== null || request.isHeaderRead === true) writeConsistency(writer, how)
   const { group, keys } = request.section
   if (keys.length === 0 || keys.length > limits.sectionCommands)
     assert.fail(`key count of a read out of range: ${keys.length}`)
@@ -207,7 +209,9 @@ function typeOf(request: ClientRequest): number {
   if (request.type === 'write') return WRITE
   if (request.type === 'scan') return scanTypeOf(request.section)
   if (request.type === 'program') return PROGRAM
+  assert.ok(request.near === undefined || request.isHeaderRead !== true, 'a near read needs whole values')
   if (request.near !== undefined) return NEAR_READ
+  if (request.isHeaderRead === true) return HEADER_READ
   return request.how === undefined ? READ : RELAXED_READ
 }
 
@@ -223,7 +227,8 @@ function consistencyBytes(how: RelaxedRead | undefined): number {
   return how.maxAge === null ? 2 : 10
 }
 
-export function writeConsistency(writer: ByteWriter, how: RelaxedRead): void {
+export function writeConsistency(writer: ByteWriter, how: RelaxedRead | null): void {
+  if (how === null) return writer.u8(LINEARIZABLE, 'consistency')
   writer.u8(how.consistency === 'lease' ? LEASE : STALE, 'consistency')
   if (how.consistency === 'lease') return
   writer.flag(how.maxAge !== null)
@@ -233,8 +238,7 @@ export function writeConsistency(writer: ByteWriter, how: RelaxedRead): void {
 /** Writes the header of a near cache's read request: the fields before the group id. */
 export function writeNearHeader(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
   assert.ok(!wantsTracking || how?.consistency === 'lease', 'only a lease read may request key tracking')
-  if (how === null) writer.u8(LINEARIZABLE, 'consistency')
-  else writeConsistency(writer, how)
+  writeConsistency(writer, how)
   writer.flag(wantsTracking)
 }
 
@@ -267,6 +271,8 @@ function readRequest(reader: ByteReader): ClientRequest {
     }
     case NEAR_READ:
       return readNearRead(reader, requestId)
+    case HEADER_READ:
+      return readHeaderRead(reader, requestId)
     case PROGRAM:
       return { type: 'program', requestId, section: readProgramSection(reader) }
     case SCAN:
@@ -278,6 +284,12 @@ function readRequest(reader: ByteReader): ClientRequest {
     default:
       return reader.fail('unknown request type')
   }
+}
+
+function readHeaderRead(reader: ByteReader, requestId: number): ClientRequest {
+  const consistency = reader.u8()
+  const relaxed = consistency === LINEARIZABLE ? {} : { how: readConsistency(reader, consistency) }
+  return { type: 'read', requestId, ...relaxed, section: readReadSection(reader), isHeaderRead: true }
 }
 
 function readNearRead(reader: ByteReader, requestId: number): ClientRequest {

@@ -20,6 +20,7 @@ import {
   sectionKinds,
 } from '../section/section-kind.ts'
 import {
+  HEADER_READ,
   NEAR_READ,
   PROGRAM,
   READ,
@@ -134,6 +135,17 @@ export class RequestsWriter {
     this.#writer.u8(how === null ? READ : RELAXED_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
     if (how !== null) writeConsistency(this.#writer, how)
+    this.#writer.u32(group, 'group')
+    this.#writer.u16(drafts.length, 'keys')
+    this.#writeDrafts(drafts)
+  }
+
+  /** Like `keys`, but asks only for the headers of the values. */
+  headerKeys(requestId: number, group: GroupId, drafts: readonly Draft[], how: RelaxedRead | null): void {
+    checkCount(drafts.length)
+    this.#writer.u8(HEADER_READ, 'request type')
+    this.#writer.natural(requestId, 'requestId')
+    writeConsistency(this.#writer, how)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
     this.#writeDrafts(drafts)

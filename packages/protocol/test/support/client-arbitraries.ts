@@ -115,6 +115,20 @@ const nearRead: fc.Arbitrary<ClientRequest> = fc
     },
   }))
 
+const headerRead: fc.Arbitrary<ClientRequest> = fc
+  .tuple(
+    natural,
+    fc.option(relaxedRead),
+    fc.record({ group, keys: fc.array(key, { minLength: 1, maxLength: 5 }) }),
+  )
+  .map(([requestId, how, section]) => ({
+    type: 'read',
+    requestId,
+    ...(how === null ? {} : { how }),
+    section,
+    isHeaderRead: true,
+  }))
+
 const notice: fc.Arbitrary<NearNotice> = fc.oneof(
   fc.record({
     type: fc.constant('invalidation' as const),
@@ -182,6 +196,7 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
         }),
         fc.record({ type: fc.constant('scan' as const), requestId: natural, section: scanSection }),
         nearRead,
+        headerRead,
       ),
       { maxLength: 5 },
     ),

@@ -17,9 +17,13 @@ export const tagged: Row = {
     return async (reader) => {
       const articles = articlesOf(reader)
       const found = await articles.getMany(['1', '2'])
+      const has = [await articles.has('1'), await articles.has('2')]
       await articles.invalidate('author:2')
-      return { before: [...found.values()], after: await articles.get('2') }
+      return { before: [...found.values()], has, after: await articles.get('2') }
     }
   },
-  outcomes: { kept: { before: ['fresh'], after: undefined }, lost: { before: [], after: undefined } },
+  outcomes: {
+    kept: { before: ['fresh'], has: [false, true], after: undefined },
+    lost: { before: [], has: [false, false], after: undefined },
+  },
 }

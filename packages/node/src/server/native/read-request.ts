@@ -1,5 +1,12 @@
 // Dispatches client reads to their shards.
-import type { Answer, ClientReply, ClientRequest, NearGrant, OverloadReason } from '@quorate/protocol'
+import {
+  type Answer,
+  type ClientReply,
+  type ClientRequest,
+  type NearGrant,
+  type OverloadReason,
+  valueHeaderOf,
+} from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
@@ -58,8 +65,17 @@ export function beginRead(
   }
   const { section, how } = request
   const { keys } = section
-  if (how === undefined) shard.read({ keys, answers, refused }, nearCaller)
-  else shard.relaxedRead({ keys, answers, refused }, how, nearCaller)
+  const found: typeof answers =
+    request.isHeaderRead === true
+      ? (whole, age, grant) => answers(whole.map(withValueHeader), age, grant)
+      : answers
+  if (how === undefined) shard.read({ keys, answers: found, refused }, nearCaller)
+  else shard.relaxedRead({ keys, answers: found, refused }, how, nearCaller)
+}
+
+function withValueHeader(answer: Answer): Answer {
+  if (answer.type !== 'applied' || answer.result.type !== 'entry') return answer
+  return { ...answer, result: { ...answer.result, value: valueHeaderOf(answer.result.value) } }
 }
 
 /**

@@ -1,51 +1,151 @@
-// `npm run api` writes the reference of the public types to api/index.html, and fails if a public member has no comment.
+// `npm run api` writes the API reference to docs/reference. With `--check` it changes nothing, and fails if the pages are outdated.
+// Both fail if a public member has no comment.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import process from 'node:process'
 import { pathToFileURL } from 'node:url'
 import { entries } from './entries.mjs'
+import { defineRouter, defineTheme } from './reference/layout.mjs'
+import { pageOf, pages } from './reference/pages.mjs'
 import { root } from './steps.mjs'
 
 /** TypeDoc needs the compiler API of TypeScript 5 or 6, which the workspace's TypeScript 7 lacks. So it gets a compiler of its own. */
-const TOOLS = { typedoc: '0.28.20', typescript: '5.9.3' }
+const TOOLS = { typedoc: '0.28.20', 'typedoc-plugin-markdown': '4.14.1', typescript: '5.9.3' }
 
 const tools = path.join(root, 'node_modules', '.quorate-api')
-const out = path.join(root, 'api')
-const { name, version } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
+const [fresh, reference] = [path.join(tools, 'pages'), path.join(root, 'docs', 'reference')]
+const entryPoints = Object.values(entries).map((folder) => `${root}/packages/${folder}/src/index.ts`)
 
-const { Application, ReflectionKind, TSConfigReader } = await loadTypeDoc()
-const app = await Application.bootstrap(
+const [typedoc, markdown] = await loadTools()
+const { Application, Converter, DeclarationReflection, ReflectionKind, TSConfigReader, TypeScript } = typedoc
+const app = await Application.bootstrapWithPlugins(
   {
-    name: `${name} ${version}`,
-    entryPoints: Object.values(entries).map((folder) => `${root}/packages/${folder}/src/index.ts`),
+    name: 'quorate',
+    entryPoints,
     tsconfig: writeTsconfig(),
     // The workspace's own compiler has checked the types.
     skipErrorChecking: true,
     readme: 'none',
-    disableSources: true,
+    disableGit: true,
+    sourceLinkTemplate: '{path}',
+    displayBasePath: path.join(root, 'packages'),
     // Hides what classes inherit from Node and express-session.
     excludeExternals: true,
     excludeInternal: true,
     sort: ['source-order'],
     validation: { notExported: false, invalidLink: true },
     logLevel: 'Warn',
+    plugin: [markdown.load],
+    outputs: [{ name: 'markdown', path: fresh }],
+    router: 'manual',
+    theme: 'manual',
+    useCodeBlocks: true,
+    expandObjects: true,
+    expandParameters: true,
+    tableColumnSettings: {
+      hideDefaults: true,
+      hideInherited: true,
+      hideModifiers: true,
+      hideOverrides: true,
+      hideSources: true,
+    },
   },
   [new TSConfigReader()],
 )
+const aliases = new Map()
+app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, reflection) => {
+  if (reflection.kindOf(ReflectionKind.TypeAlias)) aliases.set(reflection, aliasOf(context, reflection))
+})
+app.renderer.defineRouter('manual', defineRouter(markdown))
+app.renderer.defineTheme('manual', defineTheme({ ...typedoc, ...markdown }, aliases))
+
 const project = await app.convert()
 if (project === undefined) process.exit(1)
-for (const [entry, folder] of Object.entries(entries))
-  project.getChildByName([`${folder}/src`]).name = entry === 'index' ? name : `${name}/${entry}`
 app.validate(project)
+project.children = modulesByPage(project)
 for (const member of project.children.flatMap(uncommentedIn))
-  app.logger.warn(`${member.getFriendlyFullName()} has no comment`)
-await app.generateDocs(project, out)
-console.log(path.join(out, 'index.html'))
+  app.logger.warn(`${member.sources?.[0].fileName}: ${member.getFriendlyFullName()} has no comment`)
+await app.generateOutputs(project)
 if (app.logger.hasErrors() || app.logger.hasWarnings()) {
-  console.error('The reference is incomplete: see above. Every public member needs a comment.')
+  console.error('The API reference is incomplete: see above. Every public member needs a comment.')
   process.exitCode = 1
+}
+if (process.argv.includes('--check')) checkPages()
+else if (!app.logger.hasErrors()) {
+  rmSync(reference, { recursive: true, force: true })
+  cpSync(fresh, reference, { recursive: true })
+}
+
+function checkPages() {
+  const names = new Set(
+    [fresh, reference].flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : [])),
+  )
+  const outdated = [...names].filter(
+    (name) => textOf(path.join(fresh, name)) !== textOf(path.join(reference, name)),
+  )
+  if (outdated.length === 0) return
+  console.error(
+    `The API reference in docs/reference is outdated (${outdated.join(', ')}); \`npm run api\` rewrites it`,
+  )
+  process.exitCode = 1
+}
+
+function textOf(file) {
+  return existsSync(file) ? readFileSync(file, 'utf8').replaceAll('\r\n', '\n') : undefined
+}
+
+/** Moves the exports from the modules of the entry points to a module for each page. */
+function modulesByPage(parent) {
+  const modules = new Map(
+    pages.map((page) => [page, new DeclarationReflection(page.name, ReflectionKind.Module, parent)]),
+  )
+  for (const [entry, folder] of Object.entries(entries))
+    for (const exported of parent.getChildByName([`${folder}/src`]).children) {
+      const module = modules.get(pageOf(entry, `${exported.sources[0].fileName}#${exported.name}`))
+      if (module === undefined) continue
+      exported.parent = module
+      module.addChild(exported)
+      exported.children = exported.children
+        ?.filter(isListed)
+        .toSorted((one, other) => rankOf(one) - rankOf(other))
+    }
+  for (const [{ first }, module] of modules) {
+    const rank = ({ name }) => (first.includes(name) ? first.indexOf(name) : first.length)
+    module.children.sort((one, other) => rank(one) - rank(other) || one.name.localeCompare(other.name, 'en'))
+  }
+  return [...modules.values()]
+}
+
+/** Omits the protocols of `for await` and `await using`, and the constructors of errors that only we throw. */
+function isListed(member) {
+  if (member.kindOf(ReflectionKind.Constructor))
+    return member.signatures.some((signature) => signature.hasComment())
+  return !member.name.startsWith('[')
+}
+
+/** Makes a table begin with the options that are special to its type, and end with those of every operation. */
+function rankOf({ flags, name }) {
+  if (!flags.isInherited) return 0
+  return ['timeout', 'signal', 'observer'].includes(name) ? 2 : 1
+}
+
+/** Returns an alias as its source declares it, with the comments of its fields. A union that is derived from a constant is spelled out. */
+function aliasOf(context, reflection) {
+  const node = context
+    .getSymbolFromReflection(reflection)
+    .declarations.find(TypeScript.isTypeAliasDeclaration)
+  const { types = [] } = context.checker.getTypeAtLocation(node)
+  const isDerived =
+    /\btypeof\b/.test(node.type.getText()) && types.length > 0 && types.every((one) => one.isStringLiteral())
+  if (!isDerived)
+    return { code: node.getText().replaceAll(/^export |readonly (?=\w+\??:)/g, ''), literals: [] }
+  const literals = types.map(({ value }) => value).toSorted()
+  return {
+    code: `type ${reflection.name} =${literals.map((value) => `\n  | '${value}'`).join('')}`,
+    literals,
+  }
 }
 
 /**
@@ -61,21 +161,26 @@ function uncommentedIn({ children = [] }) {
 }
 
 /** Installs the tools on first use, so that the set-up of a checkout does not wait for them. */
-function loadTypeDoc() {
+function loadTools() {
   const [manifest, stamp] = [path.join(tools, 'package.json'), path.join(tools, 'installed')]
   const wanted = JSON.stringify({ private: true, dependencies: TOOLS })
-  if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== wanted) {
+  if (textOf(stamp) !== wanted) {
     console.error(`installing TypeDoc ${TOOLS.typedoc}`)
     mkdirSync(tools, { recursive: true })
     writeFileSync(manifest, wanted)
     const install = ['install', '--prefix', tools, '--ignore-scripts', '--no-audit', '--no-fund']
-    if (spawnSync('npm', install, { stdio: ['ignore', 2, 2] }).status !== 0) {
+    // The tests take the certificates of the registry out of the environment (test.mjs).
+    const env = { NODE_EXTRA_CA_CERTS: process.env.REGISTRY_CA_CERTS, ...process.env }
+    if (spawnSync('npm', install, { env, stdio: ['ignore', 2, 2] }).status !== 0) {
       console.error('TypeDoc could not be installed. The first run needs the npm registry.')
       process.exit(1)
     }
     writeFileSync(stamp, wanted)
   }
-  return import(pathToFileURL(createRequire(manifest).resolve('typedoc')).href)
+  const { resolve } = createRequire(manifest)
+  return Promise.all(
+    ['typedoc', 'typedoc-plugin-markdown'].map((name) => import(pathToFileURL(resolve(name)).href)),
+  )
 }
 
 function writeTsconfig() {
@@ -83,7 +188,7 @@ function writeTsconfig() {
   const config = {
     extends: path.join(root, 'tsconfig.base.json'),
     compilerOptions: { composite: false, typeRoots: [path.join(root, 'node_modules/@types')] },
-    files: Object.values(entries).map((folder) => path.join(root, 'packages', folder, 'src/index.ts')),
+    files: entryPoints,
   }
   writeFileSync(file, JSON.stringify(config))
   return file

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import path from 'node:path'
 
 const SHIPPED =
-  /^(?:LICENSE|(?:README|CHANGELOG|SECURITY|docs\/README)\.md|docs\/(?:guide|operations|deploy)\/.+|docs\/examples\/[^/]+)$/
+  /^(?:LICENSE|(?:README|CHANGELOG|SECURITY|docs\/README)\.md|docs\/(?:guide|reference|operations|deploy)\/.+|docs\/examples\/[^/]+)$/
 /** A block of code, which stays as it is, or a relative link. */
 const CODE_OR_LINK =
   /^ *```.*?^ *```|!?\[(?<text>(?:[^[\]]|\[[^[\]]*\])*)\]\((?![a-z]+:)(?<target>[^)#\s]+)(?<anchor>#[^)]*)?\)/gms

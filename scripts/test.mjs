@@ -8,7 +8,7 @@ import { addReports, printFailures, readReport, reportFileOf, writeReport } from
 
 const VERIFY_STEPS = {
   quick: ['types', 'lint-changed', 'format', 'wrap'],
-  slow: ['lint', 'unused', 'catalogue', 'mutants'],
+  slow: ['lint', 'unused', 'catalogue', 'api', 'mutants'],
 }
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
@@ -79,7 +79,7 @@ function printLeftOut() {
   const others = `${countTestFiles() - report.files} test files`
   console.log(
     tier === 'quick'
-      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the lint of unchanged files, the search for unused code and a few mutants`
+      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the lint of unchanged files, the search for unused code, the check of the API reference and a few mutants`
       : `LEFT OUT: \`npm test\` has types, formatting and ${others}`,
   )
   console.log(

@@ -15,6 +15,7 @@ const steps = {
   wrap: () => runScript('wrap.mjs'),
   unused: () => runTool('knip', '--no-config-hints'),
   catalogue: () => runScript('catalogue.mjs'),
+  api: () => runScript('api.mjs', '--check'),
   mutants: () => runHarness('main-mutants', '--check'),
 }
 

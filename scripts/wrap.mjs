@@ -55,7 +55,9 @@ function filled(paragraph) {
   return [...lines, line]
 }
 
-const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
+// The API reference is generated, and keeps the lines of its doc comments.
+const patterns = ['*.md', ':!docs/reference']
+const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', ...patterns], {
   cwd: root,
   encoding: 'utf8',
 })

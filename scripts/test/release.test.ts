@@ -133,6 +133,7 @@ test('a release of this checkout replaces the old version in every manifest, pac
 test('the shipped pages of this checkout link only to shipped files', () => {
   const shipped = files.filter(isShipped)
   expect(shipped.filter((file) => /internals|contributing|decisions|packages/i.test(file))).toEqual([])
+  expect(shipped).toContain('docs/reference/client.md')
   const goals = shipped
     .filter((file) => file.endsWith('.md'))
     .flatMap((page) => {

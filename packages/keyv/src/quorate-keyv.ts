@@ -91,7 +91,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Waits for all writes, then resolves with true per entry or rejects with the first failure. */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<boolean[]>
-  /** The same method, with the result type that Keyv 5 declares. */
+  /** The same method, with the result type that Keyv 5 declares. @hidden */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<void>
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<unknown> {
     const [first] = entries
@@ -110,7 +110,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Deletes the entries. Resolves with true if any existed (Keyv 5), or with one boolean per key (Keyv 6). */
   async deleteMany(keys: string[]): Promise<boolean>
-  /** The same method, with the result type that Keyv 6 declares. */
+  /** The same method, with the result type that Keyv 6 declares. @hidden */
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
     const distinct = [...new Set(keys)]

@@ -27,6 +27,7 @@ export interface WatchMeasures {
 
 /** The metrics of a node at one moment, for a program that exports them. */
 export interface NodeMeasures {
+  /** The watches that this node serves. */
   readonly watches: WatchMeasures
   /** Version of the shard map on this node. */
   readonly mapEpoch: number

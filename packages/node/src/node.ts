@@ -83,17 +83,17 @@ export interface NodeOptions {
    * `KEA`. Default: none.
    */
   readonly redisNotify?: string
-  /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. */
+  /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. @internal */
   readonly runtime?: Runtime
-  /** Lets clients request membership changes (`admin` frames). For fault tests only, as there is no authorisation. */
+  /** Lets clients request membership changes (`admin` frames). For fault tests only, as there is no authorisation. @internal */
   readonly allowTestAdmin?: boolean
-  /** The network for peer connections. Default: the runtime's network. */
+  /** The network for peer connections. Default: the runtime's network. @internal */
   readonly peerNetwork?: Network
-  /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
+  /** Opens the store of the shards' state. Default: LevelDB in the data directory. @internal */
   readonly openStateStore?: OpenStateStore
-  /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. */
+  /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. @internal */
   readonly settings?: Partial<NodeSettings>
-  /** Returns the address of the node's operator port, for the status. `quorate serve` sets it. Default: null. */
+  /** Returns the address of the node's operator port, for the status. `quorate serve` sets it. Default: null. @internal */
   readonly httpAddress?: () => string | null
   /** Called for each event of the node's log. */
   readonly log?: (event: NodeEvent) => void
@@ -152,11 +152,11 @@ export interface QuorateNode {
   readonly halted: Promise<Error>
   /** Returns the document that `quorate status -o json` prints for this node. */
   status(): NodeStatus
-  /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. */
+  /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. @internal */
   slotOwner(group: number, slot: number): SlotOwner | null
-  /** Returns whether a replica of this node is between two parts of a large log entry. For checkers. */
+  /** Returns whether a replica of this node is between two parts of a large log entry. For checkers. @internal */
   isPartlyApplied(): boolean
-  /** Returns the slot moves in progress, as known to this node. For checkers. */
+  /** Returns the slot moves in progress, as known to this node. For checkers. @internal */
   slotMoves(): readonly SlotMove[]
   /**
    * Returns true if the node accepts a client with this token, or without one. With `right`, the token must have that right for all keys. A
@@ -222,6 +222,7 @@ export interface QuorateNode {
   /**
    * Performs an administrative operation, as `cache.admin` does over a connection. Any node accepts it. A refusal resolves with `ok:
    * false`. Rejects if the node is not running.
+   * @internal
    */
   operate(operation: Operation): Promise<OperationAnswer>
   /**

@@ -5,40 +5,21 @@
  * `...` stands for anything.
  */
 import { execFile, spawn } from 'node:child_process'
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { type DevCluster, startDevCluster } from '../../../keyv/test/support/dev-cluster.ts'
 import { binPath } from '../../src/bin-path.ts'
+import { docBlocks } from '../support/doc-blocks.ts'
 import { freePort } from '../support/shell.ts'
 
 const root = path.resolve(import.meta.dirname, '../../../..')
 /** Lies in the checkout, so that programs find `quorate` as if it were installed. */
 const directory = path.join(root, 'node_modules', '.cache', `quorate-guides-${process.pid}`)
 
-interface Block {
-  readonly name: string
-  readonly language: string
-  readonly text: string
-}
-
-const guides = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) =>
-  path.join('docs', file),
-)
-const pages = ['README.md', ...guides]
-const blocks = pages.filter((page) => page.endsWith('.md')).flatMap(blocksOf)
-
-function blocksOf(page: string): Block[] {
-  const text = readFileSync(path.join(root, page), 'utf8')
-  return [...text.matchAll(/^```(js|ts|console)\n(.*?)^```$/gms)].map(
-    ({ 1: language = '', 2: code = '', index }) => {
-      const line = text.slice(0, index).split('\n').length
-      return { name: `${page}:${line}`, language, text: code }
-    },
-  )
-}
+const blocks = docBlocks('js', 'ts', 'console')
 
 let cluster: DevCluster
 /** Four nodes for what operators do, as three cannot spare one. Its blocks run in the order of the page. */
@@ -93,7 +74,7 @@ const prelude = `
 import { deepStrictEqual } from 'node:assert/strict'
 const shows = (actual, expected) => deepStrictEqual(partOf(actual, expected), expected)
 function partOf(actual, expected) {
-  if (typeof actual !== 'object' || actual === null || Array.isArray(actual) || actual instanceof Map) return actual
+  if (typeof actual !== 'object' || actual === null || Array.isArray(actual) || actual instanceof Map || actual instanceof Set) return actual
   return Object.fromEntries(Object.keys(expected ?? {}).map((name) => [name, partOf(actual[name], expected[name])]))
 }
 `

@@ -24,7 +24,7 @@ export interface Grant {
 export interface SettledOptions<Time extends Duration = number> {
   /** Ends the wait with `ABORTED`. The moves continue. */
   readonly signal?: AbortSignal
-  /** How long to wait, ms. Default: as long as it takes. */
+  /** How long to wait. Default: as long as it takes. */
   readonly timeout?: Time | undefined
   /** Receives the current view about twice a second. Its `underWay` and `next` list the remaining moves. */
   readonly onProgress?: ((view: ClusterView) => void) | undefined

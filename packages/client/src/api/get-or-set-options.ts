@@ -72,7 +72,10 @@ export interface LoadContext extends LoaderContext {
   readonly setTtl: (ttl: Duration) => void
 }
 
-/** Loads a value from its source. Return undefined if there is no value; nothing is stored then. */
+/**
+ * Loads a value from its source. Return undefined if there is no value; nothing is stored then. To use `tag` or `setTtl`, declare the
+ * loader as a `Loader<V, LoadContext>`.
+ */
 export type Loader<V, Context extends LoaderContext = LoaderContext> = (
   context: Context,
 ) => V | PromiseLike<V>

@@ -8,6 +8,7 @@ export type WatchTarget<K extends Key = string> =
   | { readonly prefix: K; readonly key?: undefined }
   | { readonly key: K; readonly prefix?: undefined }
 
+/** Options of `watch`. */
 export interface WatchOptions extends UnreadableOption {
   /** Emit all existing entries, then a `current` event, at the start and after each `gap`. With a `cursor`, do so only after a `gap`. */
   readonly current?: boolean | undefined
@@ -19,6 +20,7 @@ export interface WatchOptions extends UnreadableOption {
   readonly signal?: AbortSignal | undefined
 }
 
+/** An event of a watch. After `set` the key has this value, and after `gone` it has none. Pass a `cursor` to a new watch to resume. */
 export type WatchEvent<Value = unknown, K extends Key = string> =
   | {
       readonly type: 'set'

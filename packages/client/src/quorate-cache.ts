@@ -16,6 +16,7 @@ import {
   type PageScanner,
   type Result,
   type ShardMap,
+  type TagHeader,
   type Value,
 } from '@quorate/protocol'
 import type { Admin } from './api/admin.ts'
@@ -84,6 +85,7 @@ import { scanPage } from './scan/scan.ts'
 import { scanValues } from './scan-values.ts'
 import { type ReadKind, TaggedReads } from './tagged-reads.ts'
 import { TaggedWrites } from './tagged-writes.ts'
+import { TagInspector } from './tag-inspector.ts'
 import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
@@ -108,6 +110,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   readonly #defaultRead: ReadBody
   readonly #keepsHead: boolean
   #programs: ProgramSender | null = null
+  #inspector: TagInspector | null = null
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
@@ -304,6 +307,11 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
 
   scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {
     return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
+  }
+
+  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): ReturnType<PageScanner['freshnessOf']> {
+    this.#inspector ??= new TagInspector(this.#options)
+    return this.#inspector.freshnessOf(key, header, timeout)
   }
 
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>

@@ -32,6 +32,7 @@ const folders = [
   'clear-keys.ts',
   'many-keys.ts',
   'scan-values.ts',
+  'tag-inspector.ts',
   'quorate-cache.ts',
   'connect',
   'index.ts',

@@ -38,9 +38,6 @@ export function entryRow({ key, value, expiresAt }: ScannedEntry, t: number): En
 const sizeOf = (bytes: Uint8Array): number =>
   decodeLargeValueHead(bytes)?.length ?? bytes.length + (decodeCollectionHeader(bytes)?.pageBytes ?? 0)
 
-export const tagsOf = (value: Value): readonly string[] =>
-  value.type === 'bytes' ? (decodeTaggedValue(value.bytes)?.tags ?? []) : []
-
 /** Returns null for a collection, a large value, and a value that is still being loaded. */
 export function shownValue(stored: Value): ShownValue | null {
   const { value } = decode(stored)

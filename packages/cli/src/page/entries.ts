@@ -14,7 +14,8 @@ import {
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { databaseOf, databasePrefixes, isInternalKey } from './databases.ts'
-import { entryRow, shownValue, tagsOf } from './describe-entry.ts'
+import { entryRow, shownValue } from './describe-entry.ts'
+import { readTags } from './entry-tags.ts'
 import { readMembers } from './members.ts'
 
 export type EntryClient = Pick<Cache, 'shardMap'> & PageScanner & Pick<RawClient, 'runProgram'>
@@ -45,13 +46,13 @@ export async function listEntries(
   const { prefix, matches } = filterOf(search)
   const owners = client.shardMap().slots
   const onlySlot = slotOfPrefix(prefix)
-  const rows: EntryRow[] = []
+  const rows: { entry: ScannedEntry; t: number }[] = []
   // If the search text is itself a key, list that key first, whichever slot it is in.
   const exact =
     search.cursor === null && prefix.length > 0 && matches(prefix)
       ? await findEntry(client, call, prefix)
       : null
-  if (exact !== null) rows.push(entryRow(exact.entry, exact.t))
+  if (exact !== null) rows.push(exact)
   let cursor = search.cursor ?? (onlySlot === null ? nextShard(owners, 0) : { slot: onlySlot, after: NO_KEY })
   let scanned = 0
   while (cursor !== null && rows.length < ROWS) {
@@ -65,15 +66,21 @@ export async function listEntries(
     cursor = next ?? (onlySlot === null ? nextShard(owners, owners[slot] ?? 0) : null)
     for (const entry of entries) {
       scanned += 1
-      if (entry.key.length > prefix.length && matches(entry.key)) rows.push(entryRow(entry, t))
+      if (entry.key.length > prefix.length && matches(entry.key)) rows.push({ entry, t })
       if (rows.length < ROWS) continue
       if (entry !== entries.at(-1)) cursor = { slot: slotOf(entry.key), after: entry.key }
       break
     }
     if (performance.now() >= end) break
   }
+  const described = await Promise.all(
+    rows.map(async ({ entry, t }): Promise<EntryRow> => {
+      const { tags: _, ...status } = await readTags(client, call, entry)
+      return { ...entryRow(entry, t), ...status }
+    }),
+  )
   return {
-    rows: rows.toSorted((one, other) => byName.compare(one.name, other.name)),
+    rows: described.toSorted((one, other) => byName.compare(one.name, other.name)),
     next: cursor === null ? null : `${cursor.slot}-${Buffer.from(cursor.after).toString('hex')}`,
     scanned,
     progress: cursor === null ? 1 : onlySlot === null ? fractionBefore(owners, cursor.slot) : null,
@@ -112,7 +119,7 @@ export async function openEntry(
     slot,
     shard: client.shardMap().slots[slot] ?? 0,
     isPinned: entry.pinned === true,
-    tags: tagsOf(entry.value),
+    ...(await readTags(client, call, entry)),
     value: shownValue(entry.value),
     members: header && (await readMembers(client, key, header, from)),
   }

@@ -21,6 +21,8 @@ export interface StateStoreDeps {
   readonly operations: UserOperations
   readonly topology: Topology
   readonly memory: NearCacheReader | null
+  /** If true, lookups never refill or extend state, as with a token that may only read. */
+  readonly isReadOnly?: boolean
 }
 
 export interface StateEntry {
@@ -44,10 +46,11 @@ const codec = resolveCodec('raw')
 export class StateStore {
   readonly #deps: StateStoreDeps
   /** Until this monotonic time, the client assumes that its token may only read. */
-  #readOnlyUntil = -Infinity
+  #readOnlyUntil: number
 
   constructor(deps: StateStoreDeps) {
     this.#deps = deps
+    this.#readOnlyUntil = deps.isReadOnly === true ? Infinity : -Infinity
   }
 
   get isReadOnly(): boolean {

@@ -1,7 +1,7 @@
 // One entry of the key browser: its facts, and its value or a page of its members.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { fetchEntry } from '../api.ts'
-import type { EntryDetails, EntryRow, MemberPage, ShownValue } from '../entries.ts'
+import type { EntryDetails, EntryRow, MemberPage, ShownValue, TagStatus } from '../entries.ts'
 import { bytes, formatDuration, formatInteger } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
@@ -24,6 +24,34 @@ const tones: Readonly<Record<string, string>> = {
 
 export const typeBadge = ({ type }: EntryRow): Markup => badge(type, tones[type])
 
+/** The mark of an entry that reads may not find. An entry with valid tags has none. */
+const tagMarks: Readonly<
+  Record<Exclude<TagStatus, 'valid'>, { label: string; tone?: string; note: string }>
+> = {
+  invalidated: {
+    label: 'invalidated',
+    tone: 'bad',
+    note: 'A tag was invalidated, so reads miss this entry. It stays until it expires or is replaced.',
+  },
+  stale: {
+    label: 'stale',
+    tone: 'warn',
+    note: 'A tag was softly invalidated, so only reads that accept a stale value find this entry.',
+  },
+  unchecked: {
+    label: 'tags unchecked',
+    note: 'This entry may be invalidated: its tag scope is unknown here, or the state of its tags could not be read.',
+  },
+}
+
+const tagMarkOf = ({ tagStatus = 'valid' }: EntryRow): (typeof tagMarks)['stale'] | null =>
+  tagStatus === 'valid' ? null : tagMarks[tagStatus]
+
+export function tagBadge(row: EntryRow): Markup | null {
+  const mark = tagMarkOf(row)
+  return mark && badge(mark.label, mark.tone)
+}
+
 export function Entry({ query }: { readonly query: Query }): Markup {
   const { key = '', from = '' } = query
   const [round, setRound] = useState(0)
@@ -31,6 +59,7 @@ export function Entry({ query }: { readonly query: Query }): Markup {
   // Focus the panel, so that keyboard and screen reader users need not step through the rest of the list to reach the value.
   const panel = useRef<HTMLElement>(null)
   useEffect(() => panel.current?.focus({ preventScroll: true }), [])
+  const mark = data && tagMarkOf(data)
   return html`<section
     class="panel entry"
     ref=${panel}
@@ -39,13 +68,16 @@ export function Entry({ query }: { readonly query: Query }): Markup {
     aria-busy=${isLoading}
   >
     <header>
-      <h2>${data ? [typeBadge(data), literal(data.name), data.isBinary && badge('binary key')] : 'Entry'}</h2>
+      <h2>
+        ${data ? [typeBadge(data), tagBadge(data), literal(data.name), data.isBinary && badge('binary key')] : 'Entry'}
+      </h2>
       <button type="button" class="small" onClick=${() => setRound(round + 1)}>Refresh</button>
       <a class="button small" href=${linkTo('keys', { ...query, key: '', from: '' })}>Close</a>
     </header>
     ${errorBanner(error)}
     ${data === null && emptyState('This key does not exist', 'It may have expired, or been deleted or evicted.')}
     ${data && facts(data)} ${data?.value && valueBlock(data.value)}
+    ${mark && html`<footer class="note">${mark.note}</footer>`}
     ${data?.members && memberTable(data.members, query)}
     ${data?.type === 'loading' && emptyState('No value yet', 'A client is loading it with getOrSet.')}
     ${data?.type === 'large value' && emptyState('Too large to show', 'Read it with quorate get.')}
@@ -62,7 +94,7 @@ function facts(entry: EntryDetails): Markup {
     Slot: slot,
     Evictable: isPinned ? 'no' : 'yes',
     ...(tags.length > 0 && {
-      'Tags (shown even if invalidated)': tags.map((tag) => html`<span class="badge">${literal(tag)}</span>`),
+      Tags: tags.map((tag) => html`<span class="badge">${literal(tag)}</span>`),
     }),
   }
   return html`<dl class="facts">

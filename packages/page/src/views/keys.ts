@@ -7,7 +7,7 @@ import { html, type Markup } from '../html.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
 import { escapeSearch } from '../text.ts'
-import { Entry, typeBadge } from './entry.ts'
+import { Entry, tagBadge, typeBadge } from './entry.ts'
 import { Pager } from './pager.ts'
 import {
   badge,
@@ -86,9 +86,12 @@ function KeyTable({
           'A search matches the beginning of a key. To match anywhere, type *text*.',
         )
       : emptyState('No match so far', 'A long search pauses, to spare the cluster. Next continues it.')
-  const link = ({ id, name, database }: EntryRow): Markup =>
-    html`<a href=${linkTo('keys', { ...query, key: id, from: '' })} aria-current=${id === query['key']}>
-      ${query['db'] === 'all' && database > 0 && badge(`db ${database}`)}${name === '' ? badge('empty name') : literal(name)}
+  const link = (row: EntryRow): Markup =>
+    html`<a
+      href=${linkTo('keys', { ...query, key: row.id, from: '' })}
+      aria-current=${row.id === query['key']}
+    >
+      ${query['db'] === 'all' && row.database > 0 && badge(`db ${row.database}`)}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
     </a>`
   const columns: readonly Column<EntryRow>[] = [
     { title: 'Type', cell: typeBadge },

@@ -197,6 +197,18 @@ test('the key browser shows the facts and the value of the chosen key', async ()
   })
 })
 
+test('the key browser marks entries that are invalidated, stale or unchecked, but not valid ones', async () => {
+  const statuses = ['valid', 'invalidated', 'stale', 'unchecked'] as const
+  const rows = statuses.map((tagStatus, at) => row(`user:${at}`, { tagStatus }))
+  const entries = { rows, next: null, scanned: 4, progress: 1 }
+  await show('#/keys?key=ab', answering({ entries, entry: details({ tagStatus: 'invalidated' }) }))
+  expectContent({
+    '.key-list tbody a': ['user:0', 'invalidated user:1', 'stale user:2', 'tags unchecked user:3'],
+    '.entry h2': ['object invalidated user:1'],
+    '.entry .note': [expect.stringContaining('reads miss this entry')],
+  })
+})
+
 test('the key browser links to the neighbouring pages of keys and of members', async () => {
   const members = { length: 250, columns: ['Field', 'Value'], rows: [['name', 'Ada']], next: 'm2' }
   const rows = Array.from({ length: 100 }, (_, at) => row(`user:${at}`))

@@ -1,0 +1,52 @@
+// Finds the tags of an entry for the key browser, and whether they have been invalidated.
+import type { TagStatus } from '@quorate/page'
+import {
+  decodeLargeValueReply,
+  decodeTaggedValue,
+  encodeLargeHeaderRead,
+  isLargeValueHead,
+  type PageScanner,
+  QuorateError,
+  type RawClient,
+  type ScannedEntry,
+  type Value,
+} from '@quorate/protocol'
+import type { CallOptions } from '../context.ts'
+
+type TagClient = Pick<PageScanner, 'freshnessOf'> & Pick<RawClient, 'runProgram'>
+
+export interface EntryTags {
+  readonly tags: readonly string[]
+  readonly tagStatus?: TagStatus
+}
+
+const statuses = { fresh: 'valid', stale: 'stale', dead: 'invalidated' } as const
+
+/** A failed check gives the status `unchecked`, so that the page still lists keys while the shard of the tags is down. */
+export async function readTags(
+  client: TagClient,
+  call: CallOptions,
+  entry: ScannedEntry,
+): Promise<EntryTags> {
+  let tags: readonly string[] = []
+  try {
+    const value = await withHeader(client, entry)
+    if (value === null) return { tags, tagStatus: 'unchecked' }
+    const header = value.type === 'bytes' ? decodeTaggedValue(value.bytes) : null
+    if (header === null) return { tags }
+    tags = header.tags
+    const freshness = await client.freshnessOf(entry.key, header, call.timeout)
+    return { tags, tagStatus: freshness === null ? 'unchecked' : statuses[freshness] }
+  } catch (error) {
+    if (error instanceof QuorateError) return { tags, tagStatus: 'unchecked' }
+    throw error
+  }
+}
+
+/** Returns a value that has the entry's tags; null if they cannot be read. The head of a large value has none, so this asks for them. */
+async function withHeader(client: TagClient, { key, value }: ScannedEntry): Promise<Value | null> {
+  if (value.type !== 'bytes' || !isLargeValueHead(value.bytes)) return value
+  const result = await client.runProgram({ key, body: encodeLargeHeaderRead(key), isReadOnly: true })
+  const reply = result?.status === 'replied' ? decodeLargeValueReply(result.reply) : null
+  return reply?.type === 'fields' ? reply.value : null
+}

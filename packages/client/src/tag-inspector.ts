@@ -1,0 +1,42 @@
+// Checks the tags of a stored entry for the key browser, which knows no tag scope and must change nothing.
+import type { PageScanner, TagHeader } from '@quorate/protocol'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { TAG_SCOPE_BYTES_MAX } from './limits.ts'
+import { stateReads } from './tags/state-store.ts'
+import { TagScope } from './tags/tag-scope.ts'
+
+/** Bounds the memory in a cluster with a scope for each tenant. */
+const SCOPES_MAX = 1_000
+
+export class TagInspector {
+  readonly #deps: QuorateCacheOptions & { readonly isReadOnly: true }
+  /** The scopes found so far, by origin. The entries of one scope share its lookups. */
+  readonly #scopes = new Map<string, TagScope>()
+
+  constructor(options: QuorateCacheOptions) {
+    this.#deps = { ...options, isReadOnly: true }
+  }
+
+  async freshnessOf(
+    key: Uint8Array,
+    header: TagHeader,
+    timeout: number,
+  ): ReturnType<PageScanner['freshnessOf']> {
+    const scope = this.#scopes.get(header.origin) ?? this.#findScope(key, header.origin)
+    const options = { read: stateReads.linearizable, timeout, ttlMs: 0, allowStale: true }
+    return scope?.check(header, header.tags, options) ?? null
+  }
+
+  /** An entry has only a hash of its scope. A scope is usually empty or a prefix of its keys, so this tries each prefix. */
+  #findScope(key: Uint8Array, origin: string): TagScope | null {
+    const text = Buffer.from(key.subarray(0, TAG_SCOPE_BYTES_MAX))
+    for (let length = 0; length <= text.length; length += 1) {
+      const scope = new TagScope(text.toString('utf8', 0, length), this.#deps)
+      if (scope.origin !== origin) continue
+      if (this.#scopes.size >= SCOPES_MAX) this.#scopes.clear()
+      this.#scopes.set(origin, scope)
+      return scope
+    }
+    return null
+  }
+}

@@ -16,6 +16,7 @@ import {
   type PageScanner,
   type Result,
   type ShardMap,
+  type TagChecker,
   type TagHeader,
   type Value,
 } from '@quorate/protocol'
@@ -97,7 +98,7 @@ import { isBuiltIn, resolveCodec } from './values/value.ts'
 const none = {} as const
 const rowRead: ReadBody = { op: 'get', how: null, isNear: false, keepsHead: true }
 
-export class QuorateCache extends CountingCache implements Cache, RawClient, PageScanner {
+export class QuorateCache extends CountingCache implements Cache, RawClient, PageScanner, TagChecker {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -309,7 +310,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
   }
 
-  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): ReturnType<PageScanner['freshnessOf']> {
+  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): ReturnType<TagChecker['freshnessOf']> {
     this.#inspector ??= new TagInspector(this.#options)
     return this.#inspector.freshnessOf(key, header, timeout)
   }

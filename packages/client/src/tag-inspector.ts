@@ -1,5 +1,5 @@
 // Checks the tags of a stored entry for the key browser, which knows no tag scope and must change nothing.
-import type { PageScanner, TagHeader } from '@quorate/protocol'
+import type { TagChecker, TagHeader } from '@quorate/protocol'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { TAG_SCOPE_BYTES_MAX } from './limits.ts'
 import { stateReads } from './tags/state-store.ts'
@@ -21,7 +21,7 @@ export class TagInspector {
     key: Uint8Array,
     header: TagHeader,
     timeout: number,
-  ): ReturnType<PageScanner['freshnessOf']> {
+  ): ReturnType<TagChecker['freshnessOf']> {
     const scope = this.#scopes.get(header.origin) ?? this.#findScope(key, header.origin)
     const options = { read: stateReads.linearizable, timeout, ttlMs: 0, allowStale: true }
     return scope?.check(header, header.tags, options) ?? null

@@ -2,12 +2,19 @@
 import type { CommandBody, Result } from './command.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
+import type { TagHeader } from './tags.ts'
 import type { Value } from './value.ts'
 
 /** The keys that begin with `prefix` and lie in one of the slot ranges, which are inclusive. */
 export interface KeyRange {
   readonly prefix: Uint8Array
   readonly slots: readonly { readonly first: number; readonly last: number }[]
+}
+
+/** The low-level client method with which the key browser tells invalidated entries from valid ones. */
+export interface TagChecker {
+  /** Checks the tags of the key's entry without writing tag state. Resolves with null if the entry's tag scope cannot be found. */
+  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): Promise<'fresh' | 'stale' | 'dead' | null>
 }
 
 export interface RawClient {

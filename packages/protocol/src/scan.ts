@@ -1,6 +1,5 @@
 // The request and result types for scanning a shard's entries page by page.
 import type { GroupId } from './identity.ts'
-import type { TagHeader } from './tags.ts'
 import type { Value } from './value.ts'
 
 /** Requests the next page of entries whose keys start with `prefix`. Entries are ordered by slot, then by key bytes. */
@@ -57,13 +56,11 @@ export interface PageRequest extends Pick<ScanSection, 'prefix' | 'after' | 'lim
   readonly slots: readonly [first: number, last: number]
 }
 
-/** The low-level client methods behind the key browser, which needs stored values, and a cursor that outlives its HTTP request. */
+/** The low-level client method behind the key browser, which needs stored values, and a cursor that outlives its HTTP request. */
 export interface PageScanner {
   /** `t` is the time of the read on the log clock. */
   scanPage(
     request: PageRequest,
     options: { readonly timeout: number; readonly signal: AbortSignal },
   ): Promise<Page & { readonly t: number }>
-  /** Checks the tags of the key's entry without writing tag state. Resolves with null if the entry's tag scope cannot be found. */
-  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): Promise<'fresh' | 'stale' | 'dead' | null>
 }

@@ -11,6 +11,7 @@ import {
   type ScannedEntry,
   slotOf,
   slotOfPrefix,
+  type TagChecker,
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { databaseOf, databasePrefixes, isInternalKey } from './databases.ts'
@@ -18,7 +19,7 @@ import { entryRow, shownValue } from './describe-entry.ts'
 import { readTags } from './entry-tags.ts'
 import { readMembers } from './members.ts'
 
-export type EntryClient = Pick<Cache, 'shardMap'> & PageScanner & Pick<RawClient, 'runProgram'>
+export type EntryClient = Pick<Cache, 'shardMap'> & PageScanner & TagChecker & Pick<RawClient, 'runProgram'>
 
 const ROWS = 50
 /** A search that filters keys reads this many at a time. */

@@ -5,15 +5,15 @@ import {
   decodeTaggedValue,
   encodeLargeHeaderRead,
   isLargeValueHead,
-  type PageScanner,
   QuorateError,
   type RawClient,
   type ScannedEntry,
+  type TagChecker,
   type Value,
 } from '@quorate/protocol'
 import type { CallOptions } from '../context.ts'
 
-type TagClient = Pick<PageScanner, 'freshnessOf'> & Pick<RawClient, 'runProgram'>
+type TagClient = TagChecker & Pick<RawClient, 'runProgram'>
 
 export interface EntryTags {
   readonly tags: readonly string[]

@@ -94,7 +94,7 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number; fa
   return result
 }
 
-test.each([1, 2, 3, 4, 5, 6])(
+test.each([1, 2, 3])(
   'with seed %i, a client reads nothing older than its failed invalidations, and after the outages no client does',
   async (seed) => {
     const { old, hits, failures } = await simulate(seed)

@@ -1,7 +1,14 @@
 // `retryInvalidations`, one rule or race at a time (docs/internals/tags.md, "Failed invalidations").
+import { slotOf, tagStatePrefix } from '@quorate/protocol'
 import { expect, onTestFinished, test } from 'vitest'
 import { connect, type KeyspaceOptions, type QuorateError } from '../../src/index.ts'
-import type { FakeCluster, ReceivedRequest, ScriptedResponse } from '../support/fake-cluster.ts'
+import {
+  createFakeCluster,
+  type FakeCluster,
+  must,
+  type ReceivedRequest,
+  type ScriptedResponse,
+} from '../support/fake-cluster.ts'
 import { inVirtualTime } from '../support/loaders.ts'
 import { ending, refused } from '../support/scripted.ts'
 
@@ -68,40 +75,41 @@ test('a failed soft invalidation makes an entry stale, and does not weaken a fai
     }
   }))
 
-test('a read that began before the retry arrived does not use the tag state from that time', () =>
-  inVirtualTime(async ({ cluster, cache }) => {
-    await cache.set('a', 'old', { tags })
-    answerInvalidations(cluster, refused('DISK_FULL'))
-    await ending(cache.keyspace('k:', retrying).invalidate(tags, quick))
-    // The entry's read is sent alone from its second attempt on, so only the lookups that began with it are answered early.
-    const readsOnlyEntry = (request: ReceivedRequest) =>
-      request.type === 'read' && request.keys.some((key) => key.length === 1)
-    const group = cluster.group(1)
-    cluster.script = (request) => {
-      if (isInvalidation(request)) return refused('DISK_FULL')
-      return readsOnlyEntry(request) ? refused('OVERLOADED', group.leader) : 'serve'
-    }
-    const read = cache.get('a', { tags, timeout: '1m' })
-    await sleep(cluster, 1_000)
-    cluster.script = (request) => (readsOnlyEntry(request) ? refused('OVERLOADED', group.leader) : 'serve')
-    await sleep(cluster, 6_000)
-    await recover(cluster)
-    expect(await read).toBeUndefined()
-  }))
+test('a read that began before the retry arrived does not use the tag state from that time', async () => {
+  const cluster = await createFakeCluster()
+  const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
+  const cache = await run(connect(cluster.addresses, { runtime: cluster.runtime, ...retrying }))
+  const shardOf = (key: string) => cluster.map.slots[slotOf(Buffer.from(key))]
+  const key = must(
+    ['a', 'b', 'c', 'd'].find((name) => shardOf(name) !== shardOf(`${tagStatePrefix('')}head`)),
+  )
+  await run(cache.set(key, 'old', { tags }))
+  await run(ending(cache.invalidate(tags, { signal: AbortSignal.abort() })))
+  // Only the entry's shard is busy, so the tag's shard answers lookups at once, and then takes the retry.
+  cluster.script = ({ group }, { address }) =>
+    group === shardOf(key) ? refused('OVERLOADED', address) : 'serve'
+  const read = cache.get(key, { tags, timeout: '1m' })
+  await run(sleep(cluster, 1_000).then(() => recover(cluster)))
+  expect(await run(read)).toBeUndefined()
+})
 
-test('an invalidation that succeeds does not confirm a later one of the same tag', () =>
+test('an earlier invalidation that succeeds does not confirm the running retry of a later one', () =>
   inVirtualTime(async ({ cluster, cache, other }) => {
     const keyspace = cache.keyspace('k:', retrying)
     answerInvalidations(cluster, 'apply')
-    const first = keyspace.invalidate(tags)
+    const earlier = keyspace.invalidate(tags, { timeout: '1m' })
     await sleep(cluster, 10)
+    const sequenceOf = (request: ReceivedRequest) =>
+      request.type === 'write' && request.section.kind === 'commands'
+        ? request.section.commands[0]?.sequence
+        : undefined
+    const first = sequenceOf(must(cluster.received.at(-1)).request)
     await other.set('a', 'old', { tags })
-    const controller = new AbortController()
-    controller.abort()
-    await ending(keyspace.invalidate(tags, { signal: controller.signal }))
-    await recover(cluster)
-    await first
-    expect(await other.get('a')).toBeUndefined()
+    await ending(keyspace.invalidate(tags, { signal: AbortSignal.abort() }))
+    cluster.script = (request, { address }) =>
+      isInvalidation(request) && sequenceOf(request) !== first ? refused('OVERLOADED', address) : 'serve'
+    await earlier
+    expect([await cache.get('a'), await other.get('a')]).toEqual([undefined, 'old'])
   }))
 
 test.each<[string, KeyspaceOptions, 'DISK_FULL' | 'NOT_ALLOWED']>([

@@ -21,8 +21,12 @@ export interface LoadedRows {
 /** `all` stands for `invalidateAll`, which is not atomic and so promises nothing about nested values. */
 export type InvalidationKind = 'hard' | 'soft' | 'all'
 
+type Floors = Readonly<Record<InvalidationKind, Revisions>>
+
 export interface TaggedRead {
   readonly description: string
+  /** The client that reads. It must also obey the failed invalidations that it has kept. */
+  readonly reader?: object
   /** The tags that the read names. */
   readonly tags?: readonly string[] | undefined
   readonly allowStale?: boolean | undefined
@@ -40,7 +44,9 @@ export class TagChecker {
   #loads = 0
   #revisions: Revisions
   /** The highest revisions whose invalidation was acknowledged. Replaced and never modified, so that a read can keep a snapshot. */
-  #acknowledged: Readonly<Record<InvalidationKind, Revisions>>
+  #acknowledged: Floors
+  /** The same for each client's failed invalidations, if it uses `retryInvalidations`. */
+  readonly #kept = new Map<object | undefined, Floors>()
 
   constructor(tags: readonly string[]) {
     const zeros = tags.map(() => 0)
@@ -63,24 +69,27 @@ export class TagChecker {
     return { ...this.load(inner.tags), revisions, isNested: true }
   }
 
-  /** Changes the rows of the tags. Call the returned function when their invalidation has resolved. */
-  commit(tags: readonly string[], kind: InvalidationKind): () => void {
+  /** Changes the rows of the tags. Call the returned function when their invalidation has resolved, or with the client that has kept it. */
+  commit(tags: readonly string[], kind: InvalidationKind): (keeper?: object) => void {
     const written = this.#tags.map((tag, at) => (tags.includes(tag) ? (this.#revisions[at] ?? 0) + 1 : 0))
     this.#revisions = highest(this.#revisions, written)
-    return () => {
+    const raised = (floors: Floors): Floors => ({ ...floors, [kind]: highest(floors[kind], written) })
+    return (keeper) => {
+      if (keeper !== undefined) return void this.#kept.set(keeper, raised(this.#floorsOf(keeper)))
       this.invalidations += 1
-      this.#acknowledged = { ...this.#acknowledged, [kind]: highest(this.#acknowledged[kind], written) }
+      this.#acknowledged = raised(this.#acknowledged)
     }
   }
 
   /** Call this before a read begins, and the returned function with each value that it returns. */
   beginRead({
     description,
+    reader,
     tags = [],
     allowStale = false,
     isRecheck = false,
   }: TaggedRead): (value: LoadedRows | undefined) => void {
-    const [{ hard, soft, all }, loads] = [this.#acknowledged, this.#loads]
+    const [{ hard, soft, all }, loads] = [this.#floorsOf(reader), this.#loads]
     return (value) => {
       if (value === undefined) return
       if (value.load <= loads && !isRecheck) this.hits += 1
@@ -95,6 +104,13 @@ export class TagChecker {
         )
       }
     }
+  }
+
+  #floorsOf(reader: object | undefined): Floors {
+    const kept = this.#kept.get(reader)
+    if (kept === undefined) return this.#acknowledged
+    const { hard, soft, all } = this.#acknowledged
+    return { hard: highest(hard, kept.hard), soft: highest(soft, kept.soft), all: highest(all, kept.all) }
   }
 }
 

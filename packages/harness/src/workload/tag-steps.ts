@@ -37,6 +37,10 @@ export interface TagRun {
   readonly saved: (readonly [key: string, bytes: Uint8Array])[]
   /** The slot epochs in which an invalidation was acknowledged. Each move of the slot with the tag state starts a new epoch. */
   readonly epochs: Set<number>
+  /** How many workers have started. Every second one uses `retryInvalidations`. */
+  workers: number
+  /** The failed invalidations that a client has kept. */
+  kept: number
   restores: number
   deletions: number
 }
@@ -46,11 +50,14 @@ export class TagSteps {
   readonly #worker: Worker
   readonly #entries: Keyspace<LoadedRows>
   readonly #raw: Keyspace<Uint8Array>
+  readonly #retries: boolean
 
   constructor(run: TagRun, worker: Worker) {
     this.#run = run
     this.#worker = worker
-    this.#entries = cacheOf(worker.client).keyspace(PREFIX, { tagScope })
+    run.workers += 1
+    this.#retries = run.workers % 2 === 0
+    this.#entries = cacheOf(worker.client).keyspace(PREFIX, { tagScope, retryInvalidations: this.#retries })
     this.#raw = cacheOf(worker.client).keyspace(PREFIX, { codec: 'raw' })
   }
 
@@ -120,14 +127,12 @@ export class TagSteps {
       if (position !== null) this.#run.epochs.add(position.epoch)
     }
     const acknowledge = this.#run.checker.commit(tags, stale ? 'soft' : 'hard')
-    await this.#entries.invalidate(tags, { ...call, stale, observer })
-    acknowledge()
+    await this.#settle(this.#entries.invalidate(tags, { ...call, stale, observer }), acknowledge)
   }
 
   async invalidateAll(): Promise<void> {
     const acknowledge = this.#run.checker.commit(TAGS, 'all')
-    await this.#entries.invalidateAll(call)
-    acknowledge()
+    await this.#settle(this.#entries.invalidateAll(call), acknowledge)
   }
 
   async deleteState(): Promise<void> {
@@ -145,6 +150,19 @@ export class TagSteps {
     if (saved.push([key, bytes]) > SAVED_MAX) saved.shift()
     await this.#raw.set(...random.pick(saved), call)
     this.#run.restores += 1
+  }
+
+  async #settle(invalidation: Promise<void>, acknowledge: (keeper?: object) => void): Promise<void> {
+    try {
+      await invalidation
+      acknowledge()
+    } catch (error) {
+      if (this.#retries) {
+        this.#run.kept += 1
+        acknowledge(this.#worker.client)
+      }
+      throw error
+    }
   }
 
   async #getOrSet(
@@ -173,8 +191,8 @@ export class TagSteps {
   }
 
   #beginRead(read: TaggedRead): (value: LoadedRows | undefined) => void {
-    const { name, clock } = this.#worker
+    const { name, clock, client } = this.#worker
     const description = `${name}'s ${read.description} at ${clock.nowMs().toFixed(2)} ms`
-    return this.#run.checker.beginRead({ ...read, description })
+    return this.#run.checker.beginRead({ ...read, description, reader: client })
   }
 }

@@ -40,7 +40,15 @@ export const tags: Workload = {
   },
   start: async (context) => {
     const checker = new TagChecker(TAGS)
-    const run: TagRun = { checker, saved: [], epochs: new Set(), restores: 0, deletions: 0 }
+    const run: TagRun = {
+      checker,
+      saved: [],
+      epochs: new Set(),
+      workers: 0,
+      kept: 0,
+      restores: 0,
+      deletions: 0,
+    }
     const stepsOf = new WeakMap<Worker, TagSteps>()
     const step: Step = async (worker) => {
       const steps = stepsOf.get(worker) ?? new TagSteps(run, worker)
@@ -65,6 +73,7 @@ export const tags: Workload = {
       tally: () => ({
         'tagged hits': checker.hits,
         'tag invalidations': checker.invalidations,
+        'tag invalidations kept': run.kept,
         'tagged entries restored': run.restores,
         'tag state deletions': run.deletions,
         'tag state evictions':

@@ -25,6 +25,43 @@ test('a near cache serves a tagged entry without a request, until its tag is inv
   await readUntilInMemory(load, 'new')
 })
 
+test('a near cache obeys a failed invalidation, although the tag state in its memory is still valid', async () => {
+  const near = await NearWorld.start()
+  const [{ cache: other }, { cache, events }] = [
+    await near.program(),
+    await near.reader({ retryInvalidations: true }),
+  ]
+  await near.wait(
+    other.setMany(
+      [
+        ['a', 'old'],
+        ['b', 'old'],
+        ['c', 'old'],
+      ],
+      { tags, ttl: '1h' },
+    ),
+  )
+  // Let the followers apply the writes, because the stale read may ask one of them.
+  await near.pass(1_000)
+  const read = () =>
+    near.wait(
+      Promise.all([
+        cache.get('a'),
+        cache.get('b', { consistency: 'stale', maxAge: '1m' }),
+        cache.getOrSet('c', () => 'new', { tags }),
+      ]),
+    )
+  for (let reads = 0; reads === 0 || events.some(({ attempts }) => attempts > 0); reads += 1) {
+    expect(reads).toBeLessThan(2_000)
+    events.length = 0
+    expect(await read()).toEqual(['old', 'old', 'old'])
+  }
+  await expect(near.wait(cache.invalidate(tags, { signal: AbortSignal.abort() }))).rejects.toThrow('aborted')
+  expect(await read()).toEqual([undefined, undefined, 'new'])
+  await near.pass(1_000)
+  expect(await near.wait(other.get('a'))).toBeUndefined()
+})
+
 test('a watch emits valid tagged entries in order, and its cursor does not pass an entry that is being checked', async () => {
   const near = await NearWorld.start()
   const { cache } = await near.program()

@@ -170,6 +170,9 @@ export const READ_CORRECTIONS_MS = 100
 /** The longest `keepLoading`: an hour. A hung loader blocks the other loads of its key for that long. */
 export const FILL_KEEP_MS_MAX = 3_600_000
 
+/** The `resetMs` of a `limit` that the cluster did not decide. Callers use it as `Retry-After`, and an election takes less than this. */
+export const LIMIT_AWAY_RESET_MS = 1_000
+
 /** The longest tag, in UTF-16 code units. Its UTF-8 length must fit the 16 bits of the stored form. */
 export const TAG_LENGTH_MAX = 4_096
 /** The maximum number of tags on one entry or read. A hit reads one key for each. */

@@ -5,9 +5,10 @@ import type { Duration } from './duration.ts'
 import { warnOfIgnoredTags } from './foreign-options.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
-import { limitCommand, type LimitOptions, type LimitResult, limitResultOf } from './limit.ts'
+import { awayResultOf, limitCommand, type LimitOptions, type LimitResult, limitResultOf } from './limit.ts'
 import { promiseTry } from './promise-try.ts'
 import { ttlOf } from './ttl.ts'
+import { isUnavailable } from './unavailable.ts'
 
 /** The operations on counters, which a cache and a keyspace both have. */
 export interface Counting {
@@ -50,8 +51,19 @@ export abstract class CountingCache implements Counting {
   }
 
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return promiseTry(() => this.#runner.run(key, limitCommand(options), options, limitResultOf))
+    return promiseTry(() => limitRate(this.#runner, key, options))
   }
+}
+
+function limitRate(runner: CommandRunner, key: Key, options: LimitOptions): Promise<LimitResult> {
+  const command = limitCommand(options)
+  const { whenAway = 'fail' } = options
+  const result = runner.run(key, command, options, limitResultOf)
+  if (whenAway === 'fail') return result
+  return result.catch((error: unknown) => {
+    if (isUnavailable(error)) return awayResultOf(command, whenAway)
+    throw error
+  })
 }
 
 /** The command that creates a missing counter, so that the counter can be given a ttl. */

@@ -1,5 +1,6 @@
 // The options and the result of `limit` (docs/guide/rate-limits.md).
 import { type CommandBody, limits, QuorateError, type Result } from '@quorate/protocol'
+import { LIMIT_AWAY_RESET_MS } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { checkedDuration, type Duration } from './duration.ts'
 import type { OperationOptions } from './options.ts'
@@ -12,6 +13,11 @@ export interface LimitOptions extends OperationOptions<Duration> {
   readonly window: Duration
   /** How much of `max` this call uses, as an integer. Default 1. A cost of 0 is always allowed, and only reports what remains. */
   readonly cost?: number | undefined
+  /**
+   * What to do if the cluster does not answer or refuses writes: `fail` (default) rejects like any other operation, and `allow` and `refuse`
+   * resolve with `away: true`. The call first waits for its `timeout`, except during a known outage.
+   */
+  readonly whenAway?: 'fail' | 'allow' | 'refuse' | undefined
 }
 
 /** The result of `limit`. */
@@ -25,13 +31,22 @@ export interface LimitResult {
    * or 0 if it equals `max`.
    */
   readonly resetMs: number
+  /**
+   * Present only if `whenAway` decided instead of the cluster. The call was then not counted, unless only its answer was lost. `remaining`
+   * is 0, and `resetMs` is at most a second.
+   */
+  readonly away?: true
 }
 
+type LimitCommand = Extract<CommandBody, { op: 'limit' }>
+
 /** Checks the options, and returns their command. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function limitCommand(options: LimitOptions | null): CommandBody {
+export function limitCommand(options: LimitOptions | null): LimitCommand {
   if (typeof options !== 'object' || options === null)
     throw argumentInvalid('limit needs options, such as { max: 100, window: "1m" }')
-  const { max, window, cost = 1 } = options
+  const { max, window, cost = 1, whenAway = 'fail' } = options
+  if (whenAway !== 'fail' && whenAway !== 'allow' && whenAway !== 'refuse')
+    throw argumentInvalid(`whenAway must be "fail", "allow" or "refuse", got ${String(whenAway)}`)
   return {
     op: 'limit',
     max: checkedAmount(max, 'max'),
@@ -47,6 +62,15 @@ export function limitResultOf({ result }: { readonly result: Result }): LimitRes
   throw new QuorateError('VALUE_INVALID', 'not-done', 'the key holds a value that is not a rate limit', {
     hint: 'give the rate limit a key of its own, or delete the key',
   })
+}
+
+/** Decides without the cluster. As with the cluster, a cost of 0 is always allowed, and a cost above `max` is always refused. */
+export function awayResultOf(
+  { max, windowMs, cost }: LimitCommand,
+  whenAway: 'allow' | 'refuse',
+): LimitResult {
+  const allowed = cost === 0 || (whenAway === 'allow' && cost <= max)
+  return { allowed, remaining: 0, resetMs: Math.min(windowMs, LIMIT_AWAY_RESET_MS), away: true }
 }
 
 function checkedAmount(amount: unknown, name: string): number {

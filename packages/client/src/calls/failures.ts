@@ -8,6 +8,7 @@ import {
   overloadReasons,
   QuorateError,
 } from '@quorate/protocol'
+import { capacityCodes, unservedCodes } from '../api/unavailable.ts'
 import type { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -23,29 +24,9 @@ export const aborted = (signal: AbortSignal): Failure => ({
 export const REPLACED_HINT: string =
   'a client never switches to another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
 
-const unservedCodes = [
-  'CANNOT_CONNECT',
-  'LEADERSHIP_LOST',
-  'NO_LEADER',
-  'NOT_LEADER',
-  'REPLICA_STOPPED',
-  'TIMEOUT',
-] as const
-const capacityCodes = ['DISK_FULL', 'OVERLOADED'] as const
 const invalidValueCodes = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
 
 const unreachableCodes: ReadonlySet<ErrorCode> = new Set([...unservedCodes, 'CLOSED'])
-const unavailableCodes: ReadonlySet<ErrorCode> = new Set([
-  ...unservedCodes,
-  ...capacityCodes,
-  'LATE',
-  'MOVED',
-  'SESSION_EXPIRED',
-  'SESSION_WINDOW',
-  'SESSIONS_FULL',
-  'WRONG_CLUSTER',
-  'WRONG_SHARD',
-])
 const uncacheableCodes: ReadonlySet<ErrorCode> = new Set(invalidValueCodes)
 const refused: ReadonlySet<ErrorCode> = new Set([...invalidValueCodes, ...capacityCodes, 'ARGUMENT_INVALID'])
 
@@ -56,10 +37,6 @@ export const isLeaderless = ({ code }: Failure): boolean => code === 'NO_LEADER'
  * Whether the failure means that the call did not reach the shard's leader. Other refusals come from a leader that is merely busy or full.
  */
 export const isLeaderUnreachable = ({ code }: Failure): boolean => unreachableCodes.has(code)
-
-/** Whether the error means that the cluster is currently unavailable, as opposed to a caller's mistake or cancellation. */
-export const isUnavailable = (error: unknown): boolean =>
-  error instanceof QuorateError && unavailableCodes.has(error.code)
 
 /** Whether the error means that the value can never be stored, because it is invalid or too large. */
 export const isUncacheable = (error: unknown): error is QuorateError =>

@@ -15,7 +15,8 @@ import {
 } from '@quorate/protocol'
 import { type Clock, messageOf, type Timer, type Timers } from '@quorate/runtime'
 import { borrowKeyBytes } from '../api/key.ts'
-import { errorOf, isUnavailable } from '../calls/failures.ts'
+import { isUnavailable } from '../api/unavailable.ts'
+import { errorOf } from '../calls/failures.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { UserOperations } from './user-operations.ts'
 

@@ -1,7 +1,7 @@
 // Ensures that only one loader runs per key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is
 // written only if that entry's version is unchanged (H9, H10). The reasons are in decision 20.
 import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
-import { isUnavailable } from '../calls/failures.ts'
+import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import type { Events } from '../observe/events.ts'

@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type Cache, connect, type LimitOptions, resolveCodec } from '../../src/index.ts'
 import { decodeUserValue } from '../../src/values/value.ts'
 import { createFakeCluster, type FakeCluster } from '../support/fake-cluster.ts'
+import { stop } from '../support/outage.ts'
 
 const rule = { max: 10, window: '1m' } as const
 let cluster: FakeCluster
@@ -73,7 +74,39 @@ test('limit on a keyspace sends the cost and the window for the prefixed key', a
 })
 
 test.each([
+  ['allow', 1, true],
+  ['allow', 11, false],
+  ['refuse', 1, false],
+  ['refuse', 0, true],
+] as const)(
+  'while the cluster is away, whenAway %s answers a cost of %i with allowed: %s',
+  async (whenAway, cost, allowed) => {
+    stop(cluster)
+    const result = await cluster.time.until(cache.keyspace('{t}').limit('b', { ...rule, whenAway, cost }))
+    expect(result).toEqual({ allowed, remaining: 0, resetMs: 1_000, away: true })
+  },
+)
+
+test('limit rejects by default while the cluster is away', async () => {
+  stop(cluster)
+  await expect(cluster.time.until(cache.limit('b', rule))).rejects.toMatchObject({ name: 'QuorateError' })
+})
+
+test("whenAway changes neither the cluster's answer nor an error that no outage explains", async () => {
+  const limit = (key: string, options: Partial<LimitOptions>) =>
+    cluster.time.until(cache.limit(key, { ...rule, whenAway: 'allow', ...options }))
+  expect(await limit('b', { whenAway: 'refuse' })).toStrictEqual({
+    allowed: true,
+    remaining: 9,
+    resetMs: 60_000,
+  })
+  await expect(limit('{t}a', {})).rejects.toMatchObject({ code: 'VALUE_INVALID' })
+  await expect(limit('b', { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'ABORTED' })
+})
+
+test.each([
   [undefined, 'limit needs options'],
+  [{ ...rule, whenAway: 'load' }, 'whenAway must be'],
   [{ ...rule, max: '10' }, 'max must be'],
   [{ ...rule, cost: -1 }, 'cost must be'],
   [{ ...rule, cost: 0.5 }, 'cost must be'],

@@ -51,6 +51,7 @@ test('a failed invalidation of one keyspace hides entries from all keyspaces of 
     await expect(cache.keyspace('k:', retrying).invalidate(tags, quick)).rejects.toThrow('DISK_FULL')
     expect(await earlier.getMany(['a', 'b'])).toEqual(new Map([['b', 2]]))
     expect(await cache.get('k:b', { tags })).toBeUndefined()
+    expect([await earlier.has('a'), await earlier.has('b')]).toEqual([false, true])
     expect(await cache.set('a', 0, { ifAbsent: true })).toMatchObject({ applied: false, value: undefined })
     expect([await foreign.get('c'), await other.get('a')]).toEqual([3, 1])
     await recover(cluster)

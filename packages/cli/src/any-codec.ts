@@ -1,9 +1,10 @@
 // Decodes stored values without knowing which codec the application used.
 import { type Codec, resolveCodec } from '@quorate/client'
-import { decodeCollectionHeader } from '@quorate/protocol'
+import { createValuePacker, decodeCollectionHeader, describeInstance } from '@quorate/protocol'
 
 const msgpack = resolveCodec('msgpack')
-const json = resolveCodec('json')
+/** `stringify` also reads the values of the codec `json`. */
+const decoders = [{ decode: createValuePacker(describeInstance).unpack }, resolveCodec('stringify')]
 
 /**
  * Encodes as MessagePack, the client's default. Decoding tries MessagePack first, then JSON. JSON text longer than one character is never
@@ -15,7 +16,7 @@ export const anyCodec: Codec = {
   decode: (bytes) => {
     // The client then fails a `get` with WRONG_TYPE, and describes the collection in a scan or a watch.
     if (decodeCollectionHeader(bytes) !== null) throw new TypeError('a Redis collection has no single value')
-    for (const codec of [msgpack, json]) {
+    for (const codec of decoders) {
       try {
         const value = codec.decode(bytes)
         if (isPrintable(value, bytes.length)) return value

@@ -53,3 +53,11 @@ test('sets that are nested too deeply to print are shown as bytes', () => {
   const bytes = Buffer.from(`${'d46d009201'.repeat(600)}00`, 'hex')
   expect(anyCodec.decode(bytes)).toBe(bytes)
 })
+
+test('an instance of a registered class is shown with its name, and the BigInts of stringify as BigInts', () => {
+  expect(anyCodec.decode(Buffer.from('d46e0092a54d6f6e657907', 'hex'))).toEqual({
+    quorateClass: 'Money',
+    value: 7,
+  })
+  expect(anyCodec.decode(Buffer.from('/*bigint*/["1n"]'))).toEqual([1n])
+})

@@ -14,11 +14,10 @@ import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
 import type { InvalidationRetries } from './tags/invalidation-retries.ts'
 import type { TagScope } from './tags/tag-scope.ts'
-import type { BytesAs } from './values/buffers.ts'
-import type { Codec } from './values/codec.ts'
+import type { ValueSettings } from './values/settings.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
 
-export interface QuorateCacheOptions {
+export interface QuorateCacheOptions extends ValueSettings {
   readonly runtime: ClientRuntime
   readonly calls: CallDispatcher
   readonly topology: Topology
@@ -31,8 +30,6 @@ export interface QuorateCacheOptions {
   readonly queue: UpdateQueue
   readonly watches: WatchRegistry
   readonly admin: Admin
-  readonly codec: Codec
-  readonly bytes: BytesAs
   /** The consistency of reads that do not specify their own. */
   readonly consistency: Consistency
   /** Whether reads use the client's near cache, if it has one. */

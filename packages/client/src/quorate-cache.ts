@@ -89,10 +89,11 @@ import { TaggedWrites } from './tagged-writes.ts'
 import { TagInspector } from './tag-inspector.ts'
 import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
-import { checkedBytes, withBuffers } from './values/buffers.ts'
+import { withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { existed, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
-import { isBuiltIn, resolveCodec } from './values/value.ts'
+import { valueSettings } from './values/settings.ts'
+import { isBuiltIn } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
@@ -367,14 +368,13 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
 
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    const { codec, bytes, consistency, near = true, frozen = false, tags, tagScope } = options
+    const { consistency, near = true, frozen = false, tags, tagScope } = options
     const ttl = ttlOf(options) || undefined
     const inherited = this.#options.retryInvalidations
     // The entries of another scope may lack the client's overflow tag.
     const isSameScope = tagScope === undefined || tagScope === this.#options.tagScope.name
     const own = {
-      codec: codec === undefined ? this.#codec : resolveCodec(codec),
-      bytes: checkedBytes(bytes, this.#options.bytes),
+      ...valueSettings(options, this.#options.events.warnOfBuffer, this.#options),
       consistency: checkedConsistency(consistency, this.#options.consistency),
       isNear: checkedFlag(near, 'near'),
       isFrozen: checkedFlag(frozen, 'frozen'),

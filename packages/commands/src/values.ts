@@ -1,6 +1,6 @@
 // Converts between Redis's binary-safe strings and the typed values (numbers, strings) of native Quorate clients.
 import { isUtf8 } from 'node:buffer'
-import { createValuePacker, limits, type Value } from '@quorate/protocol'
+import { createValuePacker, describeInstance, limits, type Value } from '@quorate/protocol'
 
 /** The longest Redis string that is sure to fit one entry. Its stored form adds a MessagePack header of up to 5 bytes. */
 export const STRING_BYTES_MAX: number = limits.valueBytes - 5
@@ -59,7 +59,7 @@ export function plainStringOf(value: Value): Buffer | null {
 export const redisStringOf = (value: Value): Buffer =>
   plainStringOf(value) ?? toRedisString(decodeStored(value))
 
-const packer = createValuePacker()
+const packer = createValuePacker(describeInstance)
 
 /** Decodes MessagePack, and passes through the bytes of any other codec. */
 export function decodeStored(value: Value): unknown {

@@ -44,7 +44,8 @@ export class ChunkedStore {
   readonly #chunkLists: Keyspace<string[]>
 
   constructor(cache: Cache, prefix: string) {
-    const options = { codec: 'msgpack', tagScope: prefix } as const
+    // Unlike the codec's name, the codec itself does not warn about the `Buffer`s that this store writes.
+    const options = { codec, tagScope: prefix } as const
     this.#entries = cache.keyspace(prefix, options)
     this.#chunks = cache.keyspace(`${prefix}chunk:`, options)
     this.#chunkLists = cache.keyspace(`${prefix}chunks-of:`, options)

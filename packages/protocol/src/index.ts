@@ -253,7 +253,8 @@ export type {
   ProgramStatus,
 } from './program.ts'
 export { EFFECTS_HEADER_BYTES, loggedProgramBytes } from './section/effects-section.ts'
-export { MAP_16_FIELDS_MAX, toPackable } from './bytes/msgpack-extension.ts'
+export { MAP_16_FIELDS_MAX, packableInstance, toPackable } from './bytes/msgpack-extension.ts'
+export { describeInstance } from './bytes/msgpack-instance.ts'
 export { createValuePacker } from './bytes/msgpack-value.ts'
 export { ByteReader } from './bytes/byte-reader.ts'
 export { ByteWriter } from './bytes/byte-writer.ts'

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import {
   COLLECTION_HEADER_BYTES,
   createValuePacker,
+  describeInstance,
   DATABASE_PREFIXES,
   databaseOfKey,
   encodeLockValue,
@@ -16,7 +17,7 @@ import {
   writeCollectionHeader,
 } from '../src/index.ts'
 
-const { pack } = createValuePacker()
+const { pack } = createValuePacker(describeInstance)
 const lock = { id: 'a'.repeat(32), ttl: 5_000, holder: 'host' }
 const head = new Uint8Array(COLLECTION_HEADER_BYTES)
 writeCollectionHeader(head, { type: 'zset', id: new Uint8Array(8), length: 1, pageBytes: 0 })

@@ -1,5 +1,4 @@
 // `quorate import FILE`
-import type { CodecName } from '@quorate/client'
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
@@ -25,7 +24,7 @@ import {
 } from '../files/import-entries.ts'
 import type { LastLineIndex } from '../files/last-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
-import { codecNames } from '../files/stored-value.ts'
+import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
 import { examples } from '../help.ts'
@@ -40,7 +39,7 @@ interface ImportFlags extends FileFlags {
   readonly ttl?: number
   /** False if `--no-evict` was given. */
   readonly evict: boolean
-  readonly codec: CodecName
+  readonly codec: FileCodec
   readonly encoding?: string
   readonly columns?: readonly string[]
   readonly skipLines?: number

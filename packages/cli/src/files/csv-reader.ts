@@ -1,5 +1,4 @@
 // Reads the rows of a CSV file as entries. This module and the CSV parser are loaded only for CSV imports.
-import type { CodecName } from '@quorate/client'
 import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'
@@ -18,12 +17,12 @@ import { CellWarnings } from './csv-warnings.ts'
 import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, InvalidEntryError } from './entry.ts'
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, type Field, fieldOf, isMissing } from './fields.ts'
-import { encodeStored } from './stored-value.ts'
+import { type FileCodec, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
 export interface CsvReadOptions extends LayoutFlags {
   /** The default codec and type for rows that do not specify them. */
-  readonly codec: CodecName
+  readonly codec: FileCodec
   readonly type?: CellType | undefined
   readonly decimal?: DecimalMark | undefined
   /** False if quotes are ordinary characters. `usesQuotes` can detect this. */

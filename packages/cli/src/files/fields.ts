@@ -1,7 +1,6 @@
 // The field names for JSON lines and CSV columns, and parsers for the fields that both formats treat alike.
-import type { CodecName } from '@quorate/client'
 import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'
-import { codecNames } from './stored-value.ts'
+import { type FileCodec, codecNames } from './stored-value.ts'
 
 export const fields = [
   'key',
@@ -47,7 +46,7 @@ export function textOf(given: unknown): string {
 }
 
 /** @throws InvalidEntryError */
-export function codecOf({ codec }: RawFields, otherwise: CodecName): CodecName {
+export function codecOf({ codec }: RawFields, otherwise: FileCodec): FileCodec {
   if (isMissing(codec)) return otherwise
   const name = codecNames.find((one) => one === textOf(codec).toLowerCase())
   if (name === undefined)

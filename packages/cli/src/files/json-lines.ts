@@ -1,6 +1,5 @@
 // Reads and writes JSON lines in the format of `quorate scan -o jsonl` (docs/operations/files.md, "JSON lines").
 import { isUtf8 } from 'node:buffer'
-import type { CodecName } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
@@ -18,7 +17,7 @@ import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
 import { TextLineSplitter } from './line-splitter.ts'
-import { formatLossless, type ValueSerializer, encodeStored } from './stored-value.ts'
+import { type FileCodec, formatLossless, type ValueSerializer, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
 const notation: ValueSerializer<string> = {
@@ -52,7 +51,7 @@ const plain = (bytes: Uint8Array | number): Uint8Array | number =>
 
 export interface JsonReadOptions {
   /** The default codec for lines that do not specify one. */
-  readonly codec: CodecName
+  readonly codec: FileCodec
   /** The time zone for timestamps without an offset. */
   readonly timeZone?: TimeZone | undefined
   /** Reports a warning to the user, for example about an ignored field. */
@@ -221,7 +220,7 @@ const DEPTH_MAX = 100
  */
 function reviveValue(
   parsed: unknown,
-  codec: CodecName,
+  codec: FileCodec,
   json: string,
   rounded?: (token: string) => void,
 ): unknown {

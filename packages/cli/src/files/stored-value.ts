@@ -1,17 +1,19 @@
 // Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
 // reproduce the same bytes (decision 43).
-import { type CodecName, resolveCodec } from '@quorate/client'
+import { resolveCodec } from '@quorate/client'
 import { decodeLockValue, isCollectionHead, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'
 
 export const codecNames = ['msgpack', 'json', 'raw'] as const
+/** The codecs that a file may name. */
+export type FileCodec = (typeof codecNames)[number]
 const codecs = { msgpack: resolveCodec('msgpack'), json: resolveCodec('json'), raw: resolveCodec('raw') }
 
 /**
  * Encodes a value as a client with this codec would store it.
  * @throws InvalidEntryError, or the codec's QuorateError.
  */
-export function encodeStored(value: unknown, codec: CodecName): StoredValue {
+export function encodeStored(value: unknown, codec: FileCodec): StoredValue {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return value as number
   const bytes = codecs[codec].encode(value)
   if (bytes.length > STORED_VALUE_BYTES_MAX)
@@ -24,14 +26,14 @@ export function encodeStored(value: unknown, codec: CodecName): StoredValue {
 /** Writes and reads values in one file format. Both methods throw for a value that the format cannot represent. */
 export interface ValueSerializer<Written> {
   write(value: unknown): Written
-  read(written: Written, codec: CodecName): unknown
+  read(written: Written, codec: FileCodec): unknown
 }
 
 /** Returns the serialized value and its codec, or null if the value would not round-trip to the same bytes. */
 export function formatLossless<Written>(
   stored: StoredValue,
   serializer: ValueSerializer<Written>,
-): { readonly written: Written; readonly codec: CodecName } | null {
+): { readonly written: Written; readonly codec: FileCodec } | null {
   if (typeof stored === 'number') return { written: serializer.write(stored), codec: 'msgpack' }
   // An ASCII first byte identifies JSON. In MessagePack it would encode a small integer, which cannot occur because integers are stored
   // without a codec.

@@ -50,8 +50,9 @@ function typeErrorsOf(blocks: readonly Block[]): string[] {
 }
 
 test('every example of the README and the guides compiles under strict', () => {
+  // The examples for database libraries need those libraries, so `npm run rows` compiles them.
   const examples = docBlocks('js', 'mjs', 'ts').filter(({ name }) =>
-    /^(?:README\.md|docs\/guide\/)/.test(name),
+    /^(?:README\.md|docs\/guide\/(?!rows\.md))/.test(name),
   )
   expect(examples.length).toBeGreaterThan(40)
   expect(typeErrorsOf(examples)).toEqual([])

@@ -1,5 +1,6 @@
 // A keyspace: a typed view of the keys that share a prefix.
 import type { QuorateError } from '@quorate/protocol'
+import type { StoredClasses } from '../values/classes.ts'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
@@ -32,6 +33,8 @@ import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 export interface KeyspaceOptions<Time extends Duration = number> {
   /** How the keyspace's values become bytes. Default: the client's codec. */
   readonly codec?: CodecName | Codec | undefined
+  /** Classes whose instances the default codec stores, in addition to the client's `classes`. */
+  readonly classes?: StoredClasses | undefined
   /** The type in which binary data in values is returned: `uint8array` or `buffer`. Default: the client's setting. */
   readonly bytes?: BytesAs | undefined
   /**
@@ -45,7 +48,7 @@ export interface KeyspaceOptions<Time extends Duration = number> {
   readonly near?: boolean | undefined
   /**
    * `true` freezes the objects and arrays of every value that is read. All readers of a key in the near cache then share one value, which
-   * saves a copy for each read. A value that contains bytes, a `Date`, a `Map` or a `Set` is still copied. Default `false`.
+   * saves a copy for each read. A value that contains bytes, a `Date`, a `Map`, a `Set` or an instance is still copied. Default `false`.
    */
   readonly frozen?: boolean | undefined
   /**

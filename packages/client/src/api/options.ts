@@ -11,6 +11,7 @@ import {
 } from '@quorate/protocol'
 import type { TlsOptions } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
+import type { StoredClasses } from '../values/classes.ts'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
@@ -52,6 +53,11 @@ export interface ConnectOptions<Time extends Duration = number> {
   readonly timeout?: Time
   /** How values are serialized. Default `msgpack`. Safe integers are sent as integers with any codec. */
   readonly codec?: CodecName | Codec
+  /**
+   * The classes whose instances the default codec stores, each under a name that readers must know too. For example:
+   * `{ Decimal: { type: Decimal, encode: String, decode: (text) => new Decimal(text) }, Float32Array }`. Default: none.
+   */
+  readonly classes?: StoredClasses | undefined
   /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
   readonly bytes?: BytesAs | undefined
   /**

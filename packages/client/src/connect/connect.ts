@@ -24,8 +24,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { InvalidationRetries } from '../tags/invalidation-retries.ts'
 import { TagScope } from '../tags/tag-scope.ts'
 import { stallTolerantTimers } from '../time/stall-tolerant-timers.ts'
-import { checkedBytes } from '../values/buffers.ts'
-import { resolveCodec } from '../values/value.ts'
+import { valueSettings } from '../values/settings.ts'
 import { WatchRegistry } from '../watch/watch-registry.ts'
 import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime, processName } from './default-runtime.ts'
@@ -80,8 +79,8 @@ async function connectTo(
 ): Promise<Cache> {
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
-  const codec = resolveCodec(options.codec)
-  const bytes = checkedBytes(options.bytes, 'uint8array')
+  const events = new Events()
+  const values = valueSettings(options, events.warnOfBuffer)
   const consistency = checkedConsistency(options.consistency, 'linearizable')
   const tagScope = checkedTagScope(options.tagScope)
   const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, false)
@@ -89,7 +88,6 @@ async function connectTo(
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network } = given
   const runtime = { clock, random, network, timers: stallTolerantTimers(given) }
-  const events = new Events()
   const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
   const calls = new CallDispatcher(runtime, topology, events, timeoutMs, near)
   const found = findCluster({ runtime, calls, topology, events, timeoutMs })
@@ -127,8 +125,7 @@ async function connectTo(
     queue: new UpdateQueue(),
     watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, scopes, timeoutMs }),
-    codec,
-    bytes,
+    ...values,
     consistency,
     isNear: true,
     isFrozen: false,

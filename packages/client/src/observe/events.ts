@@ -11,6 +11,7 @@ import { connectChannel, leaderChannel, topologyChannel } from './tracing.ts'
 export class Events {
   readonly #listeners = new Map<keyof ClientEvents, Set<(event: never) => void>>()
   #hasWarnedNotCached = false
+  #hasWarnedOfBuffer = false
 
   /** Adds a listener. Returns a function that removes it. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void {
@@ -30,10 +31,10 @@ export class Events {
     if ((this.#listeners.get('error')?.size ?? 0) > 0) return this.emit('error', { error })
     if (this.#hasWarnedNotCached) return
     this.#hasWarnedNotCached = true
+    const hint = error.hint === undefined ? '' : ` Hint: ${error.hint}.`
     process.emitWarning(error.message, {
       code: 'QUORATE_NOT_CACHED',
-      detail:
-        "The loader runs at each call. This client warns once; cache.on('error', listener) reports every such value.",
+      detail: `The loader runs at each call.${hint} This client warns once; cache.on('error', listener) reports every such value.`,
     })
   }
 
@@ -41,6 +42,19 @@ export class Events {
   emitOrWarn(error: QuorateError, code: string): void {
     if ((this.#listeners.get('error')?.size ?? 0) > 0) this.emit('error', { error })
     else process.emitWarning(error.message, { code, detail: error.hint })
+  }
+
+  /** Warns once that a written `Buffer` will be read as a `Uint8Array`, whose `toString` gives another text without any error. */
+  readonly warnOfBuffer = (path: string): void => {
+    if (this.#hasWarnedOfBuffer) return
+    this.#hasWarnedOfBuffer = true
+    process.emitWarning(
+      `the Buffer at value${path} will be read back as a Uint8Array: pass bytes: 'buffer' to connect or keyspace`,
+      {
+        code: 'QUORATE_BUFFER_AS_UINT8ARRAY',
+        detail: "This client warns once. If a Uint8Array is what you want, pass bytes: 'uint8array'.",
+      },
+    )
   }
 
   emit<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {

@@ -8,7 +8,10 @@ import { isArrayPrototype, isBytes, isObjectPrototype } from './realm.ts'
 export type BytesAs = 'uint8array' | 'buffer'
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function checkedBytes(bytes: BytesAs | undefined, otherwise: BytesAs): BytesAs {
+export function checkedBytes(
+  bytes: BytesAs | undefined,
+  otherwise: BytesAs | undefined,
+): BytesAs | undefined {
   if (bytes === undefined) return otherwise
   if (bytes === 'uint8array' || bytes === 'buffer') return bytes
   throw new QuorateError(
@@ -28,7 +31,7 @@ export const withBuffers = (codec: Codec, isBuiltIn: boolean): Codec => ({
  * Replaces each byte array in the decoded value with a `Buffer` view of the same memory. Of a custom codec's result, only arrays and plain
  * objects are searched, because a copy of its maps and sets could lose shared references.
  */
-function buffersIn(value: unknown, isBuiltIn: boolean): unknown {
+export function buffersIn(value: unknown, isBuiltIn: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const prototype: unknown = Object.getPrototypeOf(value)

@@ -20,7 +20,7 @@ export function valueInvalid(what: string, path = ''): QuorateError {
     'not-done',
     `cannot store ${what}${where}: it would not be read back unchanged`,
     {
-      hint: 'store plain data: null, booleans, numbers, strings, arrays, plain objects, and with the default codec also Uint8Array, Date, Map and Set',
+      hint: "store plain data, register a class with the option classes, or use codec: 'stringify' to store what JSON.stringify would send",
     },
   )
 }

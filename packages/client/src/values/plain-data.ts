@@ -1,5 +1,7 @@
 // Rejects values that would not survive a round trip through the codec, before anything is sent.
 import { MAP_16_FIELDS_MAX, QuorateError, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
+import { messageOf } from '@quorate/runtime'
+import { type ClassRegistry, describeClass, type RegisteredClass } from './classes.ts'
 import { valueInvalid } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype, isPlainDate, isPlainMap, isPlainSet } from './realm.ts'
 
@@ -10,7 +12,13 @@ export interface SupportedTypes {
   readonly bigInt: boolean
   /** `Date`, `Map`, `Set`, `-0`, and `undefined` within a value. */
   readonly extended: boolean
+  readonly classes?: ClassRegistry
+  /** Is called with the path of the first `Buffer` in a value that passes the check. */
+  readonly onBuffer?: ((path: string) => void) | undefined
 }
+
+/** The registered instances in a value, each with the checked result of its class's `encode`. */
+export type EncodedInstances = ReadonlyMap<object, unknown>
 
 /** Deeper nesting could overflow the stack of an encoder or decoder, in this client or another. */
 const DEPTH_MAX = 100
@@ -19,16 +27,20 @@ const UINT64_MAX = 2n ** 64n - 1n
 
 /**
  * Returns the value if it survives a round trip through the codec. Encoders recognise only this realm's ordinary objects, arrays and
- * bytes, so a value with any other part goes through `copy`.
+ * bytes, so a value with any other part goes through `copy`. A value with registered instances first goes through `replaceInstances`.
  * @throws QuorateError `VALUE_INVALID`, or `VALUE_TOO_LARGE` if the number of elements alone exceeds the byte limit; `not-done`.
  */
 export function plainData(
   value: unknown,
   supported: SupportedTypes,
   copy: (value: unknown) => unknown,
+  replaceInstances?: (value: unknown, instances: EncodedInstances) => unknown,
 ): unknown {
   const check = new PlainDataCheck(supported)
   check.check(value)
+  if (check.bufferPath !== null) supported.onBuffer?.(check.bufferPath)
+  if (check.instances !== null && replaceInstances !== undefined)
+    return copy(replaceInstances(value, check.instances))
   return check.needsCopy ? copy(value) : value
 }
 
@@ -44,6 +56,10 @@ class PlainDataCheck {
   #elementCount = 0
   /** Whether a part of the value belongs to another realm, has no prototype, has too many fields for msgpackr, or is a `Date`, `Map`, `Set` or `-0`. */
   needsCopy = false
+  /** Null until the check meets a registered instance. */
+  instances: Map<object, unknown> | null = null
+  /** The path of the first `Buffer`; null if there is none, or if nobody asks. */
+  bufferPath: string | null = null
 
   constructor(supported: SupportedTypes) {
     this.#supported = supported
@@ -92,6 +108,8 @@ class PlainDataCheck {
     if (isBytes(value)) {
       if (!this.#supported.bytes) this.#refuse('a Uint8Array')
       this.needsCopy ||= !(value instanceof Uint8Array)
+      if (this.#supported.onBuffer !== undefined && value instanceof Buffer)
+        this.bufferPath ??= this.#pathText()
       return
     }
     if (this.#ancestors.includes(value)) this.#refuse('a cycle')
@@ -104,7 +122,7 @@ class PlainDataCheck {
 
   #checkArray(value: readonly unknown[]): void {
     const prototype: unknown = Object.getPrototypeOf(value)
-    if (!isArrayPrototype(prototype)) this.#refuse('an instance of a class')
+    if (!isArrayPrototype(prototype)) return this.#checkRegistered(value)
     this.needsCopy ||= prototype !== Array.prototype
     for (let index = 0; index < value.length; index += 1) {
       this.#path.push(index)
@@ -137,11 +155,39 @@ class PlainDataCheck {
       this.#checkMembers('keys()', value.keys())
       this.#checkMembers('values()', value.values())
     } else if (isPlainSet(value)) this.#checkMembers('values()', value)
-    else if (!isPlainDate(value)) this.#refuse(describe(value))
+    else if (!isPlainDate(value)) return this.#checkRegistered(value)
     // Fake timers give each date a hidden `constructor`.
     if (Object.keys(value).length > 0 || Reflect.ownKeys(value).some((key) => key !== 'constructor'))
       this.#refuse(`${describe(value)} with properties`)
     this.needsCopy = true
+  }
+
+  #checkRegistered(value: object): void {
+    const entry = this.#supported.classes?.classOf(value) ?? this.#refuse(describe(value))
+    const data = this.#encoded(value, entry)
+    this.instances ??= new Map()
+    this.instances.set(value, data)
+    this.#path.push('encode()')
+    this.check(data)
+    this.#path.pop()
+  }
+
+  #encoded(value: object, { name, encode }: RegisteredClass): unknown {
+    const failure = (what: string, options?: ErrorOptions): QuorateError =>
+      new QuorateError(
+        'VALUE_INVALID',
+        'not-done',
+        `cannot store value${this.#pathText()}: encode of ${describeClass(name)} ${what}`,
+        options,
+      )
+    let data: unknown
+    try {
+      data = encode(value)
+    } catch (cause) {
+      throw failure(`failed: ${messageOf(cause)}`, { cause })
+    }
+    if (data === undefined) throw failure('returned undefined')
+    return data
   }
 
   #checkMembers(step: string, members: Iterable<unknown>): void {
@@ -157,8 +203,11 @@ class PlainDataCheck {
   }
 
   #refuse(what: string): never {
-    const path = this.#path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`))
-    throw valueInvalid(what, path.join(''))
+    throw valueInvalid(what, this.#pathText())
+  }
+
+  #pathText(): string {
+    return this.#path.map((step) => (typeof step === 'number' ? `[${step}]` : `.${step}`)).join('')
   }
 }
 

@@ -10,14 +10,19 @@ import {
   VACANT,
   type Value,
 } from '@quorate/protocol'
+import { UnreadableInstanceError } from './classes.ts'
 import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { placeholder } from './placeholder.ts'
 import { plainData } from './plain-data.ts'
 import { copyIntoRealm, isBytes } from './realm.ts'
+import { stringifyCodec } from './stringify.ts'
 
-/** The built-in codecs: `msgpack` for plain data, bytes, `Date`, `Map` and `Set`, `json` for JSON's data, and `raw` for bytes only. */
-export type CodecName = 'msgpack' | 'json' | 'raw'
+/**
+ * The built-in codecs: `msgpack` for plain data, bytes, `Date`, `Map`, `Set` and registered classes, `json` for JSON's data, and `raw` for
+ * bytes only. `stringify` converts any value as `JSON.stringify` does, but keeps BigInts.
+ */
+export type CodecName = 'msgpack' | 'json' | 'stringify' | 'raw'
 
 const jsonTypes = { bytes: false, nonFinite: false, bigInt: false, extended: false } as const
 const encoder = new TextEncoder()
@@ -44,11 +49,16 @@ const rawCodec: Codec = {
  */
 export function resolveCodec(codec: CodecName | Codec | undefined): Codec {
   const resolved = codecOf(codec)
-  if (resolved !== codec) builtIn.add(resolved)
-  return resolved
+  return resolved === codec ? resolved : asBuiltIn(resolved)
 }
 
 const builtIn = new WeakSet<Codec>()
+
+/** Marks the codec as built in, and returns it. */
+export function asBuiltIn(codec: Codec): Codec {
+  builtIn.add(codec)
+  return codec
+}
 
 /**
  * Whether the codec is built in. Its results are safe to clone, because they contain nothing that a clone would lose, such as two
@@ -63,6 +73,8 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
       return createMsgpackCodec()
     case 'json':
       return jsonCodec
+    case 'stringify':
+      return stringifyCodec
     case 'raw':
       return rawCodec
     default:
@@ -70,7 +82,7 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
       throw new QuorateError(
         'ARGUMENT_INVALID',
         'not-done',
-        'codec must be "msgpack", "json", "raw" or an object with encode and decode',
+        'codec must be "msgpack", "json", "stringify", "raw" or an object with encode and decode',
       )
   }
 }
@@ -125,6 +137,11 @@ export function decodeUserValue(value: Value, codec: Codec): unknown {
   try {
     return codec.decode(value.bytes)
   } catch (error) {
+    if (error instanceof UnreadableInstanceError)
+      throw new QuorateError('VALUE_INVALID', 'not-done', error.message, {
+        cause: error.cause,
+        hint: error.hint,
+      })
     // The value may be a lock, which the cluster writes in a format that codecs need not know. Without this fallback, a scan or watch would
     // fail at the first lock.
     const claim = decodeLockValue(value.bytes)

@@ -96,7 +96,10 @@ test('a client warns once about a value that is not cached, and only if it has n
   await run(cache.keyspace('other:').getOrSet('third', () => large))
   expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringContaining('"second" was not cached: cannot store an instance of URL at value.homepage'),
-    expect.objectContaining({ code: 'QUORATE_NOT_CACHED' }),
+    expect.objectContaining({
+      code: 'QUORATE_NOT_CACHED',
+      detail: expect.stringMatching(/classes.*stringify/),
+    }),
   )
 })
 

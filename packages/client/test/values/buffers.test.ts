@@ -1,6 +1,6 @@
 // Bytes come back as `Buffer` where a program asks for it, and as `Uint8Array` otherwise.
-import { expect, test } from 'vitest'
-import { type BytesAs, connect } from '../../src/index.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { type BytesAs, connect, resolveCodec } from '../../src/index.ts'
 import { createScripted, ending } from '../support/scripted.ts'
 
 const picture = Buffer.from('GIF')
@@ -43,4 +43,25 @@ test('the bytes option refuses any value other than "uint8array" and "buffer"', 
     outcome: 'not-done',
   })
   expect(() => cache.keyspace('space:', { bytes })).toThrow('bytes must be "uint8array" or "buffer"')
+})
+
+test('a client warns once about a Buffer that will come back as a Uint8Array, unless the program has chosen a type', async () => {
+  const { cluster, cache } = await createScripted()
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const chosen = [
+    { bytes: 'buffer' },
+    { bytes: 'uint8array' },
+    { codec: 'raw' },
+    { codec: resolveCodec('msgpack') },
+  ] as const
+  for (const options of chosen) await cluster.time.until(cache.keyspace('a:', options).set('key', picture))
+  await cluster.time.until(cache.set('key', Uint8Array.of(1)))
+  expect(warn).not.toHaveBeenCalled()
+  await cluster.time.until(cache.getOrSet('loaded', () => value))
+  await cluster.time.until(cache.keyspace('a:', { codec: 'msgpack' }).set('key', picture))
+  expect(warn).toHaveBeenCalledExactlyOnceWith(
+    expect.stringMatching(/Buffer at value\.picture .* bytes: 'buffer'/),
+    expect.objectContaining({ code: 'QUORATE_BUFFER_AS_UINT8ARRAY' }),
+  )
 })

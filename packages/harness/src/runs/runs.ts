@@ -27,6 +27,7 @@ import { redisLibraries } from './redis-libraries.ts'
 import { redisCompare } from './redis-compare.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
+import { rows } from './rows.ts'
 import { shardChanges } from './shards.ts'
 import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
@@ -50,6 +51,7 @@ const checks = [
   redisSuite,
   redisPackages,
   redisLibraries,
+  rows,
   bullmqSuite,
   confirmedJobs,
   luaAnswers,

@@ -2,6 +2,7 @@
 // array and `-0` as 0.
 import { types } from 'node:util'
 import { addExtension } from 'msgpackr'
+import { INSTANCE_HEADER, registerInstanceExtension } from './msgpack-instance.ts'
 
 /**
  * The extension type of a `Map` or `Set`. All users of msgpackr in a process share its extensions, so the number lies outside the range
@@ -39,12 +40,19 @@ export function registerExtension(): void {
   isRegistered = true
   // msgpackr's types omit the further arguments of `pack`, which its own extensions use.
   addExtension({ Class: Prepacked, type: COLLECTION, pack: writePrepacked as never, read: readCollection })
+  registerInstanceExtension()
+}
+
+/** Returns the form in which an instance of a registered class is packed. `data` is a checked value. */
+export function packableInstance(name: string, data: unknown): unknown {
+  return new Prepacked(INSTANCE_HEADER, [name, toPackable(data)])
 }
 
 /** Copies a checked value of any realm into a form that msgpackr encodes without loss. */
 export function toPackable(value: unknown): unknown {
   if (typeof value !== 'object' || value === null)
     return Object.is(value, -0) ? new Prepacked(NEGATIVE_ZERO) : value
+  if (value instanceof Prepacked) return value
   if (Array.isArray(value)) return Array.from(value, toPackable)
   if (types.isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   if (types.isDate(value)) return new Prepacked(timestampOf(value.getTime()))

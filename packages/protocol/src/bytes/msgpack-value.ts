@@ -1,6 +1,7 @@
 // The MessagePack form of users' values. Clients write it, and a leader reads it when a Redis command meets such a value.
 import { Packr, isNativeAccelerationEnabled } from 'msgpackr'
 import { registerExtension } from './msgpack-extension.ts'
+import { type Reviver, unpacking } from './msgpack-instance.ts'
 
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
@@ -10,14 +11,24 @@ export interface ValuePacker {
   readonly unpack: (bytes: Uint8Array) => unknown
 }
 
-export function createValuePacker(): ValuePacker {
+/** `revive` decides what `unpack` returns for an instance of a registered class. */
+export function createValuePacker(revive: Reviver): ValuePacker {
   registerExtension()
   // `copyBuffers` gives each decoded byte array its own memory. A view would keep the whole encoded value alive.
   // Without `useToJSON: false`, msgpackr would call the field `toJSON` of an object that also has a field `constructor`.
   const packr = new Packr({ useRecords: false, copyBuffers: true, useToJSON: false })
   return {
     pack: (value) => packr.pack(value),
-    unpack: (bytes) => packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown,
+    unpack: (bytes) => {
+      // A reviver may itself unpack a value.
+      const outer = unpacking.revive
+      unpacking.revive = revive
+      try {
+        return packr.unpack(isNativeAccelerationEnabled ? bytes : preserveBom(bytes)) as unknown
+      } finally {
+        unpacking.revive = outer
+      }
+    },
   }
 }
 

@@ -9,7 +9,6 @@ import {
   type Reply,
   REPLY_BYTES_MAX,
   storedValueOf,
-  toRedisString,
   valuesTooLarge,
   wrongArgumentCount,
 } from '@quorate/commands'
@@ -18,7 +17,7 @@ import { splitBySlot } from '../cluster/slots.ts'
 import { type Command, type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
 import { errorReplyOf, failureOf, failureOfSome } from '../dispatch/failure-of.ts'
 import { inBatches } from '../keyspace/batches.ts'
-import { clientValueOf, isDecodedLargeHead, typeOfDecoded } from '../keyspace/codec.ts'
+import { clientValueOf, isDecodedLargeHead, stringOfDecoded, typeOfDecoded } from '../keyspace/codec.ts'
 import { deleteMany, readMany } from '../keyspace/many-keys.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
@@ -37,7 +36,7 @@ const mget: CommandHandler = async (names, context, request) => {
   }
   await readMany(context, keys, { withValues: true }, (index, value) => {
     if (isDecodedLargeHead(value)) slotsWithLarge.add(slotOf(keys[index] ?? EMPTY_BUFFER))
-    else if (typeOfDecoded(value) === 'string') keep(index, toRedisString(value))
+    else if (typeOfDecoded(value) === 'string') keep(index, stringOfDecoded(value))
   })
   if (slotsWithLarge.size === 0) return strings
   // A program reads all keys of such a slot again, so that they still show one moment.

@@ -1,5 +1,6 @@
 // The codec through which Redis clients access the values of native clients.
 import { type Codec, resolveCodec } from '@quorate/client'
+import { redisStringOf, toRedisString } from '@quorate/commands'
 import {
   isLargeValueHead,
   KEEPS_LARGE_HEAD,
@@ -10,7 +11,7 @@ import {
 
 const msgpack = resolveCodec('msgpack')
 
-/** Bytes that a client wrote with another codec, such as JSON. They are written back unchanged. */
+/** Bytes that a client wrote with another codec, such as JSON, or with instances of its classes. They are written back unchanged. */
 class OpaqueBytes extends Uint8Array {}
 
 /**
@@ -33,6 +34,10 @@ export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true; readonly [
 /** Returns the value that a client with `redisCodec` stores as exactly `value`. */
 export const clientValueOf = (value: Value): unknown =>
   value.type === 'integer' ? value.integer : new OpaqueBytes(value.bytes)
+
+/** Returns the string that `GET` shows for a value that `redisCodec` has decoded. */
+export const stringOfDecoded = (value: unknown): Buffer =>
+  value instanceof OpaqueBytes ? redisStringOf({ type: 'bytes', bytes: value }) : toRedisString(value)
 
 /** Returns the Redis type of a value that `redisCodec` has decoded. */
 export const typeOfDecoded = (value: unknown): string =>

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { decodeStored, storedValueOf, toRedisString } from '@quorate/commands'
 import { expect, it } from 'vitest'
-import { redisCodec } from '../../src/keyspace/codec.ts'
+import { redisCodec, stringOfDecoded } from '../../src/keyspace/codec.ts'
 import { matcherOf } from '../../src/keyspace/glob.ts'
 import { replyOfStored } from '../../src/keyspace/values.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
@@ -117,5 +117,12 @@ it('dates, maps and sets are shown with their contents, and keep their bytes whe
   expect(toRedisString(value).toString()).toBe(
     '{"at":"1970-01-01T00:00:00.000Z","by":[["1",["a"]]],"list":[null,0]}',
   )
+  expect([...redisCodec.encode(value)]).toEqual([...stored])
+})
+
+it('an instance of a registered class is shown with its name, and keeps its bytes when it is written again', () => {
+  const stored = Buffer.from('d46e0092a54d6f6e657907', 'hex')
+  const value = redisCodec.decode(stored)
+  expect(stringOfDecoded(value).toString()).toBe('{"quorateClass":"Money","value":7}')
   expect([...redisCodec.encode(value)]).toEqual([...stored])
 })

@@ -2,6 +2,7 @@
 import {
   type Command,
   createValuePacker,
+  describeInstance,
   type DatabaseCount,
   decodeLockValue,
   encodeLockValue,
@@ -40,7 +41,7 @@ const databaseByName = new Map([...databases].map(([key, database]) => [nameOf(k
 
 const placeholder = Uint8Array.of(...PLACEHOLDER_MARK, ...new Uint8Array(8))
 const lock = encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'host' })
-const onceRecord = new Uint8Array(createValuePacker().pack({ startedAt: 1, keptMs: 2 }))
+const onceRecord = new Uint8Array(createValuePacker(describeInstance).pack({ startedAt: 1, keptMs: 2 }))
 
 function isData(name: string, value: Value): boolean {
   if (value.type === 'integer') return true

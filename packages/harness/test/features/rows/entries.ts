@@ -63,11 +63,36 @@ const extended: Row = {
   outcomes: { kept: [order], lost: [undefined] },
 }
 
+const withClasses = { classes: { Float32Array } }
+const embedding = { vector: Float32Array.of(0.5, -1) }
+
+const instance: Row = {
+  name: 'plain entry with an instance of a registered class',
+  prefix: 'vector:',
+  write: async (writer) => {
+    await writer.cache.keyspace('vector:', withClasses).set('1', embedding)
+    return async ({ cache }) => [await cache.keyspace('vector:', withClasses).get('1')]
+  },
+  outcomes: { kept: [embedding], lost: [undefined] },
+}
+
+const stringified: Row = {
+  name: 'plain entry of the codec stringify',
+  prefix: 'sent:',
+  write: async (writer) => {
+    await writer.cache.keyspace('sent:', { codec: 'stringify' }).set('1', { id: 1n, at: new Date(0) })
+    return async ({ cache }) => [await cache.keyspace('sent:', { codec: 'stringify' }).get('1')]
+  },
+  outcomes: { kept: [{ id: 1n, at: '1970-01-01T00:00:00.000Z' }], lost: [undefined] },
+}
+
 export const entries: readonly Row[] = [
   entry('plain', {}),
   entry('expiring', { ttl: HOUR }),
   entry('pinned', { evict: false }),
   entry('pinned expiring', { ttl: HOUR, evict: false }),
   extended,
+  instance,
+  stringified,
   revalidated,
 ]

@@ -55,8 +55,15 @@ const app = await Application.bootstrapWithPlugins(
   [new TSConfigReader()],
 )
 const aliases = new Map()
+/** The type of each property as its source spells it. */
+const annotations = new Map()
 app.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, reflection) => {
   if (reflection.kindOf(ReflectionKind.TypeAlias)) aliases.set(reflection, aliasOf(context, reflection))
+  if (reflection.kindOf(ReflectionKind.Property))
+    annotations.set(
+      reflection,
+      context.getSymbolFromReflection(reflection)?.valueDeclaration?.type?.getText(),
+    )
 })
 app.renderer.defineRouter('manual', defineRouter(markdown))
 app.renderer.defineTheme('manual', defineTheme({ ...typedoc, ...markdown }, aliases))
@@ -64,6 +71,7 @@ app.renderer.defineTheme('manual', defineTheme({ ...typedoc, ...markdown }, alia
 const project = await app.convert()
 if (project === undefined) process.exit(1)
 app.validate(project)
+restoreAliases()
 project.children = modulesByPage(project)
 for (const member of project.children.flatMap(uncommentedIn))
   app.logger.warn(`${member.sources?.[0].fileName}: ${member.getFriendlyFullName()} has no comment`)
@@ -116,6 +124,15 @@ function modulesByPage(parent) {
     module.children.sort((one, other) => rank(one) - rank(other) || one.name.localeCompare(other.name, 'en'))
   }
   return [...modules.values()]
+}
+
+/** Gives an optional property the name of its type back: for `StoredClasses | undefined`, the compiler spells the alias out. */
+function restoreAliases() {
+  for (const [property, annotation] of annotations) {
+    const alias = [...aliases.keys()].find(({ name }) => annotation === `${name} | undefined`)
+    if (alias && property.flags.isOptional)
+      property.type = typedoc.ReferenceType.createResolvedReference(alias.name, alias, project)
+  }
 }
 
 /** Omits the protocols of `for await` and `await using`, and the constructors of errors that only we throw. */

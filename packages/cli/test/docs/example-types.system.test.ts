@@ -5,7 +5,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { expect, onTestFinished, test } from 'vitest'
 import { type Block, docBlocks } from '../support/doc-blocks.ts'
-import { surroundings } from '../support/example-surroundings.ts'
+import { foreignModules, surroundings } from '../support/example-surroundings.ts'
 
 const root = path.resolve(import.meta.dirname, '../../../..')
 const compilerOptions = {
@@ -25,7 +25,7 @@ const UNTYPED_PARAMETER = /: error TS(?:7006|7019|7031):/
 
 /** Compiles the blocks in one run, each as a module, and returns the errors with the page and its line. */
 function typeErrorsOf(blocks: readonly Block[]): string[] {
-  // The folder lies in the checkout, so that the examples find `quorate` as if it were installed.
+  // The folder lies in the checkout, so that `quorate` resolves to the types of the package in `dist`, which set-up builds.
   const parent = path.join(root, 'node_modules', '.cache')
   mkdirSync(parent, { recursive: true })
   const directory = mkdtempSync(path.join(parent, 'quorate-example-types-'))
@@ -33,6 +33,7 @@ function typeErrorsOf(blocks: readonly Block[]): string[] {
   const files = new Map(blocks.map(({ text }, index) => [`${index}.mts`, text]))
   // A `.d.ts` file would escape the check, because of `skipLibCheck`.
   files.set('surroundings.mts', surroundings)
+  files.set('foreign-modules.d.ts', foreignModules)
   files.set('tsconfig.json', JSON.stringify({ compilerOptions, files: [...files.keys()] }))
   for (const [name, text] of files) writeFileSync(path.join(directory, name), text)
 
@@ -50,9 +51,8 @@ function typeErrorsOf(blocks: readonly Block[]): string[] {
 }
 
 test('every example of the README and the guides compiles under strict', () => {
-  // The examples for database libraries need those libraries, so `npm run rows` compiles them.
   const examples = docBlocks('js', 'mjs', 'ts').filter(({ name }) =>
-    /^(?:README\.md|docs\/guide\/(?!rows\.md))/.test(name),
+    /^(?:README\.md|docs\/guide\/)/.test(name),
   )
   expect(examples.length).toBeGreaterThan(40)
   expect(typeErrorsOf(examples)).toEqual([])

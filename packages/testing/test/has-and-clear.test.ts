@@ -134,8 +134,11 @@ test('a get beside or after a has of the same key returns the whole value', asyn
   for (const [key, value] of Object.entries({ small: 'small', large: LARGE })) {
     await far.set(key, value)
     const [, beside] = await Promise.all([far.has(key), far.get(key)])
-    await cache.has(`k:${key}`)
-    expect([beside === value, (await cache.get(`k:${key}`)) === value]).toEqual([true, true])
+    // The near cache keeps the answers to stale reads, and serves them without asking a node.
+    const stale = { consistency: 'stale', maxAge: 60_000 } as const
+    await cache.has(`k:${key}`, stale)
+    const after = await cache.get(`k:${key}`, stale)
+    expect([beside === value, after === value]).toEqual([true, true])
   }
 })
 

@@ -729,6 +729,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/protocol':
+        specifier: workspace:*
+        version: link:../protocol
     devDependencies:
       '@quorate/testing':
         specifier: workspace:*

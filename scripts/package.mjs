@@ -132,6 +132,7 @@ await build(inputs, [workspace, level, luaModule, workerFile], {
 await build(inputs, [workspace, level, types], { format: 'esm', comments: true })
 for (const name of readdirSync(dist)) if (name.endsWith('.d.ts')) finishTypes(name)
 await buildPage()
+await buildEdge()
 writeFileSync(path.join(commonJs, 'package.json'), '{ "type": "commonjs" }\n')
 
 const bin = path.join(root, 'packages/cli/bin')
@@ -194,6 +195,23 @@ async function bundleWorker(input) {
   await bundle.close()
   include(msgpackr)
   return deflateSync(output[0].code).toString('base64')
+}
+
+/** Makes the module for the export condition `edge-light`. An import of one of Node's modules would fail every request of a middleware. */
+async function buildEdge() {
+  const bundle = await rolldown({
+    input: { edge: path.join(root, 'packages/next/src/main-edge.ts') },
+    plugins: [workspace],
+    platform: 'neutral',
+    checks: { bundlerTimings: false },
+    external: (id) => !id.startsWith('.') && !path.isAbsolute(id),
+    treeshake: { moduleSideEffects: false },
+    transform: { target: 'es2023' },
+  })
+  const { output } = await bundle.write({ dir: dist, format: 'esm', comments: false })
+  await bundle.close()
+  const imported = output[0].code.match(/^import .*/gm)
+  if (imported !== null) throw new Error(`edge.js must import nothing, but has:\n${imported.join('\n')}`)
 }
 
 /** Makes the files that a browser loads: the page's module, one for its charts, and one style sheet. */

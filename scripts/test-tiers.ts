@@ -47,6 +47,7 @@ export const slowUnitTests: readonly string[] = [
   'keyv/test/many-keys.test.ts',
   'linearizability/test/agreement.test.ts',
   'linearizability/test/minimise.test.ts',
+  'next/test/build-pages.test.ts',
   'next/test/pages.test.ts',
   'node/test/control/eligibility/node-watchdogs.test.ts',
   'node/test/control/hosting/node-removal.test.ts',

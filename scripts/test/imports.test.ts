@@ -44,7 +44,7 @@ const allowed: Record<string, readonly string[]> = {
   keyv: ['client'],
   'express-session': ['client'],
   unstorage: ['client'],
-  next: ['client'],
+  next: ['client', 'protocol'],
   harness: [
     'certificates',
     'cli',

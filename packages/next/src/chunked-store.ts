@@ -25,15 +25,34 @@ const codec = resolveCodec('msgpack')
 const compress = promisify(brotliCompress)
 const decompress = promisify(brotliDecompress)
 
-export type Stored =
+/** A write that loses this often to other writes of its key gives up. */
+const WRITE_ATTEMPTS_MAX = 5
+
+type Content =
   | { readonly plain: Uint8Array }
   | { readonly brotli: Uint8Array }
   | { readonly chunks: string[] }
+
+export type Stored = Content & { readonly render?: Render }
+
+/** Describes the render of a page, so that overlapping renders can be ordered. */
+export interface Render {
+  readonly startedAtMs: number
+  /** Whether `res.revalidate()` has asked for the render. */
+  readonly isOnDemand: boolean
+}
+
+/** Without a condition, a write replaces any entry. */
+export type Condition =
+  | 'ifAbsent'
+  /** The write replaces the version that its request has read. It replaces a later entry only if that comes from an older render. */
+  | { readonly render: Render; readonly readVersion: number | undefined }
 
 interface WriteOptions {
   readonly ttl: number
   readonly tags: readonly string[]
   readonly since: Moment
+  readonly condition: Condition | undefined
 }
 
 export class ChunkedStore {
@@ -68,7 +87,7 @@ export class ChunkedStore {
       // Copy the bytes, because a codec may reuse its array.
       await this.#setBytes(key, new Uint8Array(codec.encode(value)), options)
     } catch (error) {
-      if (isWriteRefused(error)) await this.#entries.del(key)
+      if (isWriteRefused(error) && options.condition !== 'ifAbsent') await this.#entries.del(key)
       throw error
     }
   }
@@ -81,9 +100,9 @@ export class ChunkedStore {
   }
 
   async #setBytes(key: string, plain: Uint8Array, options: WriteOptions): Promise<void> {
-    if (plain.length <= PLAIN_BYTES_MAX) return this.#setEntry(key, { plain }, options)
+    if (plain.length <= PLAIN_BYTES_MAX) return void (await this.#setEntry(key, { plain }, options))
     const brotli = await compress(plain, BROTLI)
-    if (brotli.length <= CHUNK_BYTES) return this.#setEntry(key, { brotli }, options)
+    if (brotli.length <= CHUNK_BYTES) return void (await this.#setEntry(key, { brotli }, options))
     if (brotli.length <= COMPRESSED_BYTES_MAX) return this.#setChunks(key, brotli, options)
     throw new QuorateError(
       'VALUE_TOO_LARGE',
@@ -102,7 +121,7 @@ export class ChunkedStore {
         chunks.push(chunk)
         await this.#chunks.set(chunk, bytes.subarray(at, at + CHUNK_BYTES), { ttl })
       }
-      await this.#setEntry(key, { chunks }, options)
+      if (!(await this.#setEntry(key, { chunks }, options))) return void (await this.#chunks.delMany(chunks))
     } catch (error) {
       await this.#chunks.delMany(chunks)
       throw error
@@ -116,7 +135,26 @@ export class ChunkedStore {
     await this.#chunks.delMany(replaced)
   }
 
-  async #setEntry(key: string, stored: Stored, options: WriteOptions): Promise<void> {
-    await this.#entries.set(key, stored, { ...options, allowStale: true })
+  /** Resolves with false if the condition has kept another entry. */
+  async #setEntry(key: string, content: Content, { condition, ...rest }: WriteOptions): Promise<boolean> {
+    const options = { ...rest, allowStale: true }
+    if (condition === undefined) return (await this.#entries.set(key, content, options)).applied
+    if (condition === 'ifAbsent')
+      return (await this.#entries.set(key, content, { ...options, ifAbsent: true })).applied
+    const { render } = condition
+    let version = condition.readVersion ?? 0
+    for (let attempt = 0; attempt < WRITE_ATTEMPTS_MAX; attempt++) {
+      const expected = version === 0 ? { ifAbsent: true } : { ifVersion: version }
+      const result = await this.#entries.set(key, { ...content, render }, { ...options, ...expected })
+      if (result.applied) return true
+      const rival = (await this.getEntry(key, []))?.value.render
+      if (rival !== undefined && isNewer(rival, render)) return false
+      version = result.version
+    }
+    return false
   }
 }
+
+/** Orders two overlapping renders. Only `res.revalidate()` promises new data, so its render wins whatever the clocks say. */
+const isNewer = (one: Render, other: Render): boolean =>
+  one.isOnDemand === other.isOnDemand ? one.startedAtMs > other.startedAtMs : one.isOnDemand

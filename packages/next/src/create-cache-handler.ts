@@ -1,5 +1,6 @@
 // Builds the cache handlers of Next.js on a client (docs/guide/next.md).
 import { type Cache, type Duration, durationMs, QuorateError } from '@quorate/client'
+import { Application } from './application.ts'
 import { HandlerStore } from './handler-store.ts'
 import { QuorateIncrementalHandler } from './incremental-handler.ts'
 import type { HandlerContext, NextCacheHandler } from './next-types.ts'
@@ -14,7 +15,7 @@ export interface CacheHandlerOptions {
   readonly ttl?: Duration | undefined
   /** How long a request waits for a read or write before it goes on without the cache, up to a minute. Default: 1 s. */
   readonly timeout?: Duration | undefined
-  /** Called for each failed read, write and invalidation. Default: prints each kind of failure at most once in 10 s. */
+  /** Gets each failure, and the warning about an unsupported Next.js. Default: prints each kind at most once in 10 s. */
   readonly onError?: ((error: Error) => void) | undefined
 }
 
@@ -32,9 +33,15 @@ export function createCacheHandler(cache: Cache, options: CacheHandlerOptions = 
     timeoutMs: checkedMs(options.timeout ?? '1s', 'timeout', '1m'),
     report: createReporter(options.onError),
   })
+  const applications = new Map<string | undefined, Application>()
+  const applicationOf = ({ serverDistDir }: HandlerContext): Application => {
+    const application = applications.get(serverDistDir) ?? new Application(serverDistDir, store)
+    applications.set(serverDistDir, application)
+    return application
+  }
   class QuorateCacheHandler extends QuorateIncrementalHandler {
     constructor(context: HandlerContext) {
-      super(store, context)
+      super(store, applicationOf(context), context)
     }
   }
   return Object.assign(QuorateCacheHandler, createUseCacheHandler(store))

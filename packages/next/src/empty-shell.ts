@@ -2,7 +2,9 @@
 // `partialPrefetching`, Next.js needs the shell, but refuses to render an empty one at run time, so a miss would fail every request.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { HandlerContext, IncrementalValue } from './next-types.ts'
+import type { Build } from './build.ts'
+import type { IncrementalValue } from './next-types.ts'
+import { fileOf } from './page-keys.ts'
 
 interface ShellMeta {
   readonly status?: number
@@ -14,11 +16,11 @@ interface ShellMeta {
 
 /** Returns the shell without any data of the build, so that no invalidation concerns it. Returns null if the key names no empty shell. */
 export async function readEmptyShell(
-  { serverDistDir }: HandlerContext,
+  { serverDistDir }: Build,
   key: string,
 ): Promise<IncrementalValue | null> {
-  const route = key.slice(key.indexOf('/$/') + 2)
-  if (serverDistDir === undefined || !route.includes('[')) return null
+  const route = fileOf(key)
+  if (!route.includes('[')) return null
   const read = (suffix: string): Promise<Buffer> => readFile(path.join(serverDistDir, 'app', route + suffix))
   try {
     if ((await read('.html')).length > 0) return null

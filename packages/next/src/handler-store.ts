@@ -1,14 +1,20 @@
 // The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/tags.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cache, Entry, Moment, Tagging } from '@quorate/client'
+import { isBuilding } from './build.ts'
 import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
-import { ChunkedStore, type Stored } from './chunked-store.ts'
-import { InvalidationQueue } from './invalidation-queue.ts'
+import { ChunkedStore, type Condition, type Stored } from './chunked-store.ts'
+import { Invalidations } from './invalidations.ts'
+import { MomentHistory } from './moment-history.ts'
 import { MomentLog } from './moment-log.ts'
 import type { Lifetime } from './next-types.ts'
 import type { Reporter } from './reporter.ts'
+import { StaleDeadlines } from './stale-deadlines.ts'
 import { StaleReads } from './stale-reads.ts'
 import { ALL_TAG, clientTag, hashOf, oldestMoment, withoutMoments } from './tags.ts'
+
+/** A key may have 1,024 bytes, and a character takes up to three. */
+const ROUTE_LENGTH_MAX = 128
 
 export interface StoreOptions {
   readonly prefix: string
@@ -21,10 +27,13 @@ export interface EntryId {
   readonly kind: 'page' | 'fetch' | 'image' | 'function'
   /** Next.js's key, which can have any length. */
   readonly key: string
+  /** The path of a page, for people who read keys and logs. */
+  readonly route?: string
 }
 
 export interface Hit<Value> {
   readonly value: Value
+  readonly version: number
   readonly isStale: boolean
   /** The value reflects all invalidations up to this moment. */
   readonly moment: Moment | undefined
@@ -36,6 +45,7 @@ export interface Load {
   /** A moment before the load began. Without one, nothing is stored. */
   readonly since: Moment | undefined
   readonly expireSeconds: number | undefined
+  readonly condition?: Condition | undefined
 }
 
 export class HandlerStore {
@@ -45,9 +55,11 @@ export class HandlerStore {
   readonly #ttlMs: number
   readonly #scope: Tagging
   readonly #entries: ChunkedStore
+  readonly #deadlines: StaleDeadlines
+  readonly #history: MomentHistory
+  #keepsHistory = false
   readonly #breaker: CacheCircuitBreaker
-  readonly #hard: InvalidationQueue
-  readonly #soft: InvalidationQueue
+  readonly #invalidations: Invalidations
   /**
    * Runs a function outside the render's async context. The client reads the time and random numbers, which would make Next.js abort a
    * prerender.
@@ -57,66 +69,101 @@ export class HandlerStore {
   constructor(cache: Cache, { prefix, ttlMs, timeoutMs, report }: StoreOptions) {
     this.report = (...args) => this.#outsideRender(report, ...args)
     this.#ttlMs = ttlMs
-    this.#scope = cache.keyspace(prefix, { tagScope: prefix })
+    this.#scope = cache.keyspace(prefix, { tagScope: prefix, retryInvalidations: { overflowTag: ALL_TAG } })
     this.#entries = new ChunkedStore(cache, prefix)
+    this.#deadlines = new StaleDeadlines(cache, prefix, ttlMs)
+    this.#history = new MomentHistory(cache, prefix, this.#scope)
     this.#breaker = new CacheCircuitBreaker(timeoutMs, () =>
       this.report('rendering without the cache', `a read has taken more than ${timeoutMs} ms`),
     )
-    this.#hard = new InvalidationQueue(this.#scope, 'hard', report)
-    this.#soft = new InvalidationQueue(this.#scope, 'soft', report)
+    this.#invalidations = new Invalidations(this.#scope, (...args) => this.#allowStale(...args), report)
+  }
+
+  /** Starts to record the moments that `momentBefore` needs. */
+  keepHistory(): void {
+    this.#keepsHistory = true
+  }
+
+  /** Resolves with a moment that precedes the time, if one is known. An entry from longer than `ttl` ago gets none. */
+  async momentBefore(id: EntryId, timeMs: number): Promise<Moment | undefined> {
+    const current = this.moments.latest
+    if (current === undefined || Date.now() - timeMs > this.#ttlMs) return undefined
+    return this.#breaker.read(this.#run('cannot read', id, () => this.#history.before(timeMs, current)))
   }
 
   /** Checks the reader's tags beside the entry's own, and records a moment for the load that may follow. */
   async get<Value>(id: EntryId, readerTags: readonly string[]): Promise<Hit<Value> | undefined> {
     const beforeCheck = this.moments.latest
-    const [isHardPending, isSoftPending] = [this.#hard.snapshot(), this.#soft.snapshot()]
     const named = clientTags(readerTags)
     const entry = await this.#breaker.read(
       this.#run('cannot read', id, () => this.#readThenTakeMoment(keyOf(id), named)),
     )
-    const tags = [...named, ...(entry?.tags ?? [])]
-    if (entry === undefined || tags.some(isHardPending)) return undefined
+    if (entry === undefined) return undefined
+    const tags = [...named, ...(entry.tags ?? [])]
+    const isStale = entry.stale === true
+    if (isStale && !(await this.#mayServeStale(id, tags, entry.moment))) return undefined
     // Chunks get the client's longer timeout, because the cluster has just answered, and a large page is expensive to render.
     const value = await this.#run('cannot read', id, () => this.#entries.unpack(entry.value)).catch(
       () => undefined,
     )
     if (value === undefined) return undefined
-    const isStale = entry.stale === true || tags.some(isSoftPending)
-    return { value: value as Value, isStale, moment: isStale ? entry.moment : (beforeCheck ?? entry.moment) }
+    return {
+      value: value as Value,
+      version: entry.version,
+      isStale,
+      moment: isStale ? entry.moment : (beforeCheck ?? entry.moment),
+    }
   }
 
   async set(id: EntryId, value: unknown, load: Load): Promise<void> {
     const since = oldestMoment(load.since, load.tags)
     const ttl = Math.min(this.#ttlMs, (load.expireSeconds ?? Infinity) * 1_000)
     if (since === undefined || ttl <= 0) return
-    const options = { ttl, since, tags: clientTags(load.tags) }
+    const options = { ttl, since, tags: clientTags(load.tags), condition: load.condition }
     await this.#breaker.write(
       this.#run('cannot store', id, () => this.#entries.set(keyOf(id), value, options)),
     )
   }
 
-  /** A soft invalidation has no deadline, so it is used only if all entries expire within the time that `durations` allows. */
   invalidate(tags: readonly string[], durations: Lifetime | undefined): Promise<void> {
-    const isSoft = durations !== undefined && (durations.expire ?? Infinity) * 1_000 >= this.#ttlMs
+    const staleMs = durations === undefined ? 0 : (durations.expire ?? Infinity) * 1_000
     // Next.js joins a page's tags with commas, so a tag that contains a comma is stored in pieces. Invalidate those pieces too.
     const withPieces = tags.flatMap((tag) => [tag, ...tag.split(',')])
-    return this.#outsideRender(() => (isSoft ? this.#soft : this.#hard).add(withPieces.map(clientTag)))
+    return this.#outsideRender(() => this.#invalidations.add(withPieces.map(clientTag), staleMs))
+  }
+
+  /** No entry lives until a deadline beyond `ttl`. If a nearer deadline cannot be stored, the entries must end at once. */
+  async #allowStale(tags: readonly string[], afterMs: number): Promise<boolean> {
+    if (afterMs >= this.#ttlMs) return true
+    let isSet = false
+    await this.#breaker.write(this.#deadlines.set(tags, afterMs).then(() => void (isSet = true)))
+    return isSet
+  }
+
+  async #mayServeStale(id: EntryId, tags: readonly string[], moment: Moment | undefined): Promise<boolean> {
+    // The pages of a build count as fresh at its start, so they must not contain stale data.
+    if (isBuilding()) return false
+    const allowed = this.#run('cannot read', id, () => this.#deadlines.allow([...new Set(tags)], moment))
+    return (await this.#breaker.read(allowed)) === true
   }
 
   /** Reads the entry and then takes a moment. The read may refill tags, and their state could be newer than a moment taken before it. */
   async #readThenTakeMoment(key: string, tags: readonly string[]): Promise<Entry<Stored> | undefined> {
+    if (this.#keepsHistory) await this.#history.open()
     try {
       return await this.#entries.getEntry(key, tags)
     } finally {
       // An unreadable value needs a moment too, or it would never be replaced.
-      this.moments.add(await this.#scope.moment())
+      const moment = await this.#scope.moment()
+      this.moments.add(moment)
+      if (this.#keepsHistory) this.#history.add(moment)
     }
   }
 
   /** Starts an operation, and reports its failure even if nobody waits for it any more. */
-  #run<T>(summary: string, { kind, key }: EntryId, start: () => Promise<T>): Promise<T> {
+  #run<T>(summary: string, { kind, route }: EntryId, start: () => Promise<T>): Promise<T> {
     // The key of a function holds its arguments, which do not belong in a log.
-    const subject = kind === 'page' ? `the page ${key}` : `an entry of the kind "${kind}"`
+    const subject = route !== undefined ? `the page ${route}` : `an entry of the kind "${kind}"`
     return this.#outsideRender(() => {
       const operation = start()
       operation.catch((error: unknown) => this.report(summary, error, subject))
@@ -126,6 +173,9 @@ export class HandlerStore {
 }
 
 /** Builds an entry's key. Next.js encodes binary arguments with lone surrogates, which JSON keeps distinct but UTF-8 would not. */
-const keyOf = ({ kind, key }: EntryId): string => `${kind}:${hashOf(JSON.stringify(key))}`
+function keyOf({ kind, key, route }: EntryId): string {
+  const label = route === undefined ? '' : `${route.slice(0, ROUTE_LENGTH_MAX).toWellFormed()}:`
+  return `${kind}:${label}${hashOf(JSON.stringify(key))}`
+}
 
 const clientTags = (tags: readonly string[]): string[] => [ALL_TAG, ...withoutMoments(tags).map(clientTag)]

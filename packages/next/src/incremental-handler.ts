@@ -1,8 +1,11 @@
 // The handler of pages, routes, images and `fetch`, which Next.js's option `cacheHandler` names.
 import type { Moment } from '@quorate/client'
-import { buildIdOf } from './build-id.ts'
+import type { Application } from './application.ts'
+import { readBuildPage } from './build-pages.ts'
+import type { Build } from './build.ts'
+import type { Condition } from './chunked-store.ts'
 import { readEmptyShell } from './empty-shell.ts'
-import type { EntryId, HandlerStore } from './handler-store.ts'
+import type { EntryId, HandlerStore, Hit } from './handler-store.ts'
 import { asStale, fromStored, tagsOf, toStored } from './incremental-values.ts'
 import { nowMs } from './moment-log.ts'
 import type {
@@ -13,7 +16,14 @@ import type {
   IncrementalValue,
   Lifetime,
 } from './next-types.ts'
+import { routeOf } from './page-keys.ts'
 import type { StaleRead } from './stale-reads.ts'
+import { builtTag, withoutMoments } from './tags.ts'
+
+interface StoredEntry extends IncrementalEntry {
+  /** Set if Next.js has written the entry back after a failed render. Its `cacheControl` then holds the pause before the next render. */
+  readonly isRetained?: true
+}
 
 /**
  * The moment of each value that was served. After a failed render, Next.js writes back the value that it read, and that value would become
@@ -23,42 +33,53 @@ const servedMoments = new WeakMap<IncrementalValue, Moment | undefined>()
 
 export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   readonly #store: HandlerStore
-  readonly #context: HandlerContext
+  readonly #application: Application
+  /** Whether `res.revalidate()` has sent the request. */
+  readonly #isOnDemand: boolean
   readonly #createdAtMs = nowMs()
   /** When the request's first read ended. A later read does not count, because the render may have loaded data by then. */
   #firstReadAtMs: number | undefined
   /** Maps each key that the request has read to a time before its load. */
   readonly #loadStartsMs = new Map<string, number>()
+  /** The version of each page that the request has found, by key. */
+  readonly #readVersions = new Map<string, number | undefined>()
   /** The stale data that the request has read and not yet replaced, by key. */
   readonly #staleReads = new Map<string, StaleRead>()
 
-  constructor(store: HandlerStore, context: HandlerContext) {
+  constructor(store: HandlerStore, application: Application, { _requestHeaders: headers }: HandlerContext) {
     this.#store = store
-    this.#context = context
+    this.#application = application
+    const secret = application.build?.previewModeId
+    this.#isOnDemand = secret !== undefined && headers?.['x-prerender-revalidate'] === secret
   }
 
   async get(key: string, context: IncrementalContext): Promise<IncrementalEntry | null> {
     const { kind, tags = [], softTags = [] } = context
     const id = this.#idOf(key, kind)
     if (id === null) return null
-    const hit = await this.#store.get<IncrementalEntry>(id, [...tags, ...softTags])
+    const hit = await this.#store.get<StoredEntry>(id, [...tags, ...softTags])
     this.#firstReadAtMs ??= nowMs()
     if (id.kind !== 'image') this.#loadStartsMs.set(key, this.#firstReadAtMs)
-    if (hit === undefined) {
-      const shell = kind === 'APP_PAGE' ? await readEmptyShell(this.#context, key) : null
-      return shell && { value: shell, lastModified: nowMs() }
-    }
-    const entry = { ...hit.value, value: hit.value.value && fromStored(hit.value.value) }
-    if (entry.value !== null) servedMoments.set(entry.value, hit.moment)
-    if (hit.isStale && id.kind === 'fetch') this.#trackStaleRead(key, tags, hit.moment)
-    return hit.isStale ? asStale(entry, context, nowMs()) : entry
+    const { build, release } = this.#application
+    if (id.kind !== 'page' || build === null)
+      return hit === undefined ? null : this.#serve(id, key, hit, context)
+    const entry =
+      hit === undefined ? await this.#fromBuild(build, id, key, context) : this.#serve(id, key, hit, context)
+    if (entry?.cacheControl !== undefined) release.shareLifetime(key, entry.cacheControl)
+    return entry
   }
 
   async set(key: string, value: IncrementalValue | null, context: IncrementalContext): Promise<void> {
     const id = this.#idOf(key, value?.kind)
     if (id === null) return
     const { cacheControl, tags = [] } = context
-    const entry: IncrementalEntry = { value: value && toStored(value), lastModified: nowMs(), cacheControl }
+    const isRetained = value !== null && servedMoments.has(value)
+    const entry: StoredEntry = {
+      value: value && toStored(value),
+      lastModified: nowMs(),
+      cacheControl,
+      ...(isRetained && { isRetained }),
+    }
     const { staleReads } = this.#store
     staleReads.delete(this.#staleReads.get(key))
     const pageTags = tagsOf(value)
@@ -66,7 +87,11 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
       tags: [...tags, ...pageTags, ...staleReads.usedBy(this.#createdAtMs, pageTags)],
       since: this.#momentOf(key, value),
       expireSeconds: cacheControl?.expire,
+      condition: id.kind === 'page' ? this.#conditionOf(key, isRetained) : undefined,
     })
+    const { route } = id
+    if (this.#isOnDemand && !isRetained && route !== undefined && this.#application.build?.hasRendered(route))
+      await this.#store.invalidate([builtTag(route)], undefined)
   }
 
   revalidateTag(tags: string | readonly string[], durations?: Lifetime): Promise<void> {
@@ -74,6 +99,76 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   }
 
   resetRequestCache(): void {}
+
+  #serve(id: EntryId, key: string, hit: Hit<StoredEntry>, context: IncrementalContext): IncrementalEntry {
+    const { isRetained, value, ...age } = hit.value
+    const entry = { ...age, value: value && fromStored(value) }
+    if (entry.value !== null) servedMoments.set(entry.value, hit.moment)
+    if (id.kind === 'page') this.#readVersions.set(key, hit.version)
+    if (hit.isStale && id.kind === 'fetch') this.#trackStaleRead(key, context.tags ?? [], hit.moment)
+    return hit.isStale && !isRetained ? asStale(entry, context, nowMs()) : entry
+  }
+
+  /** Answers the miss of a page. */
+  async #fromBuild(
+    build: Build,
+    id: EntryId,
+    key: string,
+    context: IncrementalContext,
+  ): Promise<IncrementalEntry | null> {
+    const shell = context.kind === 'APP_PAGE' ? await readEmptyShell(build, key) : null
+    if (shell !== null) return { value: shell, lastModified: nowMs() }
+    const built = await readBuildPage(build, key, context)
+    if (built === null) return null
+    const hit = await this.#storeBuildPage(build, id, key, built)
+    return hit === undefined
+      ? this.#forceRender(build, key, built, context)
+      : this.#serve(id, key, hit, context)
+  }
+
+  /** Stores the page under a moment from before the build, and reads it back, which checks its tags like those of any entry. */
+  async #storeBuildPage(
+    { startedAtMs }: Build,
+    id: EntryId,
+    key: string,
+    built: IncrementalEntry,
+  ): Promise<Hit<StoredEntry> | undefined> {
+    const since = startedAtMs === undefined ? undefined : await this.#store.momentBefore(id, startedAtMs)
+    if (since === undefined) return undefined
+    const tags = [...withoutMoments(tagsOf(built.value)), builtTag(routeOf(key))]
+    const entry: StoredEntry = { ...built, value: built.value && toStored(built.value) }
+    const expireSeconds =
+      (built.cacheControl?.expire ?? Infinity) - Math.ceil((Date.now() - built.lastModified) / 1_000)
+    await this.#store.set(id, entry, { tags, since, expireSeconds, condition: 'ifAbsent' })
+    return this.#store.get<StoredEntry>(id, [])
+  }
+
+  /** Returns what makes Next.js render a page whose version in the build may be outdated. That is a miss, except in two cases. */
+  #forceRender(
+    build: Build,
+    key: string,
+    built: IncrementalEntry,
+    context: IncrementalContext,
+  ): IncrementalEntry | null {
+    if (this.#application.release.rendersExpiredEntries) {
+      // After a miss, Next.js would store the build's 404 again without a render. It never serves an entry whose time is -1.
+      return built.value === null
+        ? neverStored({ value: { kind: 'PAGES', html: '', pageData: {} }, lastModified: -1 })
+        : null
+    }
+    // Next.js 15 would also answer 404 for a page with `dynamicParams = false`. It renders these pages only behind a stale entry.
+    const isMissFinal =
+      built.value === null || (context.kind === 'APP_PAGE' && build.hasFixedParams(routeOf(key)))
+    return isMissFinal ? neverStored(asStale(built, context, nowMs())) : null
+  }
+
+  #conditionOf(key: string, isRetained: boolean): Condition {
+    // A page that is written back is older than any render.
+    const render = isRetained
+      ? { startedAtMs: 0, isOnDemand: false }
+      : { startedAtMs: this.#loadStartsMs.get(key) ?? this.#createdAtMs, isOnDemand: this.#isOnDemand }
+    return { render, readVersion: this.#readVersions.get(key) }
+  }
 
   #trackStaleRead(key: string, tags: readonly string[], moment: Moment | undefined): void {
     const read = { atMs: nowMs(), tags, moment }
@@ -94,11 +189,15 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   #idOf(key: string, kind: string | undefined): EntryId | null {
     if (kind === 'FETCH') return { kind: 'fetch', key }
     if (kind === 'IMAGE') return { kind: 'image', key }
-    try {
-      return { kind: 'page', key: `${buildIdOf(this.#context)}:${key}` }
-    } catch (error) {
-      this.#store.report('cannot cache pages without the ID of the build', error)
-      return null
-    }
+    const { build, failure } = this.#application
+    if (build !== null) return { kind: 'page', key: `${build.id}:${key}`, route: routeOf(key) }
+    this.#store.report('cannot cache pages without the ID of the build', failure)
+    return null
   }
+}
+
+/** Gives the entry no moment, so that Next.js cannot write it back after a failed render. */
+function neverStored(entry: IncrementalEntry): IncrementalEntry {
+  if (entry.value !== null) servedMoments.set(entry.value, undefined)
+  return entry
 }

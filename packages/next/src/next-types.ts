@@ -10,6 +10,8 @@ export interface NextCacheHandler extends UseCacheHandler {
 export interface HandlerContext {
   /** The folder `server` of the build. */
   readonly serverDistDir?: string | undefined
+  /** The headers of the request. */
+  readonly _requestHeaders?: Readonly<Record<string, unknown>> | undefined
 }
 
 /** The handler of pages, routes, images, `fetch` and `unstable_cache`. */
@@ -34,6 +36,10 @@ export interface IncrementalContext {
   readonly softTags?: readonly string[] | undefined
   /** The age in seconds at which the reader of a `fetch` entry reloads it. */
   readonly revalidate?: number | false | undefined
+  /** Whether the page is the fallback of a dynamic route. */
+  readonly isFallback?: boolean | undefined
+  /** Whether the route is prerendered partially. */
+  readonly isRoutePPREnabled?: boolean | undefined
   /** The lifetime of a page that is written. */
   readonly cacheControl?: Lifetime | undefined
 }
@@ -72,6 +78,8 @@ export interface UseCacheHandler {
   set(key: string, pendingEntry: Promise<UseCacheEntry>): Promise<void>
   /** Invalidates the tags in both handlers. */
   updateTags(tags: readonly string[], durations?: Lifetime): Promise<void>
+  /** The name and form of `updateTags` in Next.js 15. */
+  expireTags?(...tags: string[]): Promise<void>
   /** Does nothing, because every read checks its tags. */
   refreshTags(): Promise<void>
   /** Resolves with Infinity, which leaves the check of `softTags` to `get`. */

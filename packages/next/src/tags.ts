@@ -8,6 +8,9 @@ const MOMENT_TAG_PREFIX = 'quorate:moment:'
 /** The client's limit. The tag of a path can be longer. */
 const TAG_LENGTH_MAX = 4_096
 
+/** Only a page from the build has this tag. `res.revalidate()` invalidates it, or the page would return once its successor is lost. */
+export const builtTag = (route: string): string => `quorate-built:${route}`
+
 export const hashOf = (text: string): string => createHash('sha256').update(text).digest('base64url')
 
 /** Hashes a tag that the client would refuse. */

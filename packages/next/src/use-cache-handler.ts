@@ -22,6 +22,7 @@ export function createUseCacheHandler(store: HandlerStore): UseCacheHandler {
       if (writes.get(key) === written) writes.delete(key)
     },
     updateTags: (tags, durations) => store.invalidate(tags, durations),
+    expireTags: (...tags) => store.invalidate(tags, undefined),
     refreshTags: () => Promise.resolve(),
     getExpiration: () => Promise.resolve(Infinity),
   }

@@ -44,28 +44,39 @@ test('a render is not stored if it began before the process had ever reached the
   expect(await keys('next:page:')).toEqual([])
 })
 
+/** Lets the first attempt of an invalidation fail inside the client, which then keeps it. */
+const failInvalidations = (method: string, run: (options?: object) => Promise<unknown>): Promise<unknown> =>
+  method === 'invalidate' ? run({ signal: AbortSignal.abort() }) : run()
+
 test('a failed invalidation applies at once in its own process, and is retried for the other processes', async () => {
-  const { a, b } = await openSite()
+  const { a, b, cache } = await openSite()
   await a.render('/', page('old'))
   await a.render('/sport', page('old', ['sport']))
-  a.link.intercept = (method, run) => (method === 'invalidate' ? unreachable() : run())
+  a.link.intercept = failInvalidations
   await Promise.all([a.handler.updateTags(['news']), a.handler.updateTags(['sport'], MAX)])
-  expect(a.errors).toContain('quorate/next: will repeat a failed invalidation: no node answers')
+  expect(a.errors).toContainEqual(expect.stringContaining('will repeat a failed invalidation'))
   expect(await a.read('/')).toBeNull()
   expect((await a.read('/sport'))?.cacheControl).toEqual({ revalidate: 1 })
-  expect(await b.read('/')).not.toBeNull()
-  a.link.intercept = null
-  await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
+  await cache.advanceTime('5s')
+  expect(await b.read('/')).toBeNull()
 })
 
 test('too many failed tag invalidations are replaced by one invalidation of everything', async () => {
+  const { a, b, cache } = await openSite()
+  await a.render('/', page('old'))
+  a.link.intercept = failInvalidations
+  await a.handler.updateTags(Array.from({ length: 10_001 }, (_, at) => `post:${at}`))
+  expect(await a.read('/')).toBeNull()
+  await cache.advanceTime('5s')
+  expect(await b.read('/')).toBeNull()
+})
+
+test('an invalidation with a short profile is hard if its deadline cannot be stored', async () => {
   const { a, b } = await openSite()
   await a.render('/', page('old'))
-  a.link.intercept = unreachable
-  await a.handler.updateTags(Array.from({ length: 10_001 }, (_, at) => `post:${at}`))
-  a.link.intercept = null
-  expect(await a.read('/')).toBeNull()
-  await vi.waitFor(async () => expect(await b.read('/')).toBeNull(), WAIT_MS)
+  a.link.intercept = (method, run) => (method === 'setMany' ? unreachable() : run())
+  await a.handler.updateTags(['news'], { expire: 3_600 })
+  expect(await b.read('/')).toBeNull()
 })
 
 test('both handlers share a pending invalidation, but not an invalidation that was already sent', async () => {
@@ -97,5 +108,5 @@ test.each([
   const { a } = await openSite({ onError })
   a.link.intercept = unreachable
   expect([await a.read('/a'), await a.read('/b')]).toEqual([null, null])
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/cannot read the page .*\/a: no node answers/)]])
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/cannot read the page \/a: no node answers/)]])
 })

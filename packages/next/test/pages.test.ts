@@ -59,24 +59,73 @@ test('a value that is set without a prior read is checked against invalidations 
   expect(await b.read('url', FETCH)).toBeNull()
 })
 
-test('a stale page stays stale if a failed render sets it again', async () => {
+test('a page that is set again after a failed render keeps the pause of Next.js, and its invalidations', async () => {
   const { a, b } = await openSite()
   await a.render('/', page('old'), { cacheControl: { revalidate: false } })
   await a.handler.updateTags(['news'], MAX)
   const request = b.request()
   const stale = await request.get('/', PAGE)
   expect(stale?.lastModified).toBeLessThan(performance.timeOrigin + performance.now() - 1_000)
+  const failedAt = performance.timeOrigin + performance.now()
   await request.set('/', stale?.value ?? null, { cacheControl: { revalidate: 3 } })
-  expect(await a.read('/')).toMatchObject({ value: page('old'), cacheControl: { revalidate: 1 } })
+  const retained = await a.read('/')
+  expect(retained).toMatchObject({ value: page('old'), cacheControl: { revalidate: 3 } })
+  expect(retained?.lastModified).toBeGreaterThanOrEqual(failedAt)
+  await a.handler.updateTags(['news'])
+  await (await b.begin('/')).set('/', stale?.value ?? null, { cacheControl: { revalidate: 3 } })
+  expect(await a.read('/')).toBeNull()
 })
 
-test('an invalidation is hard if entries could outlive its expire time, and soft otherwise', async () => {
-  const { a } = await openSite({ ttl: '1h' })
+test('a profile lets a stale page be served until its expire time, which does not concern later pages', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { a, b } = await openSite()
   await a.render('/', page('old'))
   await a.handler.updateTags(['news'], { expire: 3_600 })
-  expect(await a.read('/')).not.toBeNull()
-  await a.handler.updateTags(['news'], { expire: 3_599 })
-  expect(await a.read('/')).toBeNull()
+  vi.setSystemTime(Date.now() + 3_599_999)
+  expect(await b.read('/')).toMatchObject({ value: page('old'), cacheControl: { revalidate: 1 } })
+  vi.setSystemTime(Date.now() + 1)
+  expect(await b.read('/')).toBeNull()
+  await a.render('/', page('new'))
+  await a.handler.updateTags(['news'], MAX)
+  expect((await b.read('/'))?.value).toEqual(page('new'))
+  await a.handler.updateTags(['news'], { expire: 0 })
+  expect(await b.read('/')).toBeNull()
+})
+
+test.each([
+  ['first', 0],
+  ['last', 0],
+  ['last', 600_000],
+])(
+  'of two overlapping renders the later one stays, if the older one ends %s and has %i more bytes',
+  async (order, bytes) => {
+    const { a, b, keys } = await openSite()
+    const [older, newer] = [await a.begin('/'), await b.begin('/')]
+    const writes = [
+      () => older.set('/', { ...page('old'), rscData: incompressible(bytes) }, PAGE),
+      () => newer.set('/', page('new'), PAGE),
+    ]
+    for (const write of order === 'first' ? writes : writes.toReversed()) await write()
+    expect((await a.read('/'))?.value).toEqual(page('new'))
+    expect(await keys('next:chunk:')).toEqual([])
+  },
+)
+
+test('the key of a page shows its path, however long the path is', async () => {
+  const { a, keys } = await openSite()
+  await a.render('/route-cache/APP_PAGE/1/$/news/today', page('old'))
+  expect(await keys('next:page:')).toEqual([expect.stringMatching(/^next:page:\/news\/today:[\w-]{43}$/)])
+  const long = `/${'😀'.repeat(2_000)}`
+  await a.render(long, page('long'))
+  expect((await a.read(long))?.value).toEqual(page('long'))
+})
+
+test('expireTags of Next.js 15 invalidates each of its arguments', async () => {
+  const { a, b } = await openSite()
+  await a.render('/', page('old'))
+  await a.handler.expireTags?.('sport', 'news')
+  expect(await b.read('/')).toBeNull()
 })
 
 test('a fetch entry is invalidated by its own tags and by the soft tags of its reader', async () => {
@@ -137,7 +186,7 @@ test('builds and deployments share fetch data but no pages, and different prefix
   expect(a.errors).toEqual([expect.stringContaining('without the ID of the build')])
 })
 
-test('only an empty page shell is read from the build output, and without its data', async () => {
+test('an empty page shell is read from the build output without its data', async () => {
   const { a } = await openSite()
   const [key, file] = ['/route-cache/APP_PAGE/1/$/[id]', path.join(a.build, 'server/app/[id]')]
   expect(await a.read(key)).toBeNull()
@@ -196,7 +245,7 @@ test.each([
   const { a } = await openSite()
   await a.render('/huge', page('old'))
   await a.render('/huge', create())
-  expect(a.errors).toEqual([expect.stringMatching(`cannot store the page .*/huge: .*${reason}`)])
+  expect(a.errors).toEqual([expect.stringMatching(`cannot store the page /huge: .*${reason}`)])
   expect(await a.read('/huge')).toBeNull()
 })
 

@@ -64,7 +64,8 @@ export function openProcess(cache: Cache, options: CacheHandlerOptions = {}, bui
     onError: ({ message }) => errors.push(message),
     ...options,
   })
-  const request = () => new handler({ serverDistDir: path.join(build, 'server') })
+  const request = (_requestHeaders = {}) =>
+    new handler({ serverDistDir: path.join(build, 'server'), _requestHeaders })
   /** Begins a request with a read of the key, and returns the request's handler. */
   const begin = async (key: string, context: IncrementalContext = PAGE) => {
     const begun = request()
@@ -78,8 +79,8 @@ export function openProcess(cache: Cache, options: CacheHandlerOptions = {}, bui
 }
 
 interface Link {
-  /** Runs in place of each operation of the process, so that a test can fail or delay it. */
-  intercept: ((method: string, run: () => Promise<unknown>) => Promise<unknown>) | null
+  /** Runs in place of each operation of the process, so that a test can fail or delay it. `run` can add options. */
+  intercept: ((method: string, run: (options?: object) => Promise<unknown>) => Promise<unknown>) | null
 }
 
 function intercepted(cache: Cache, link: Link): Cache {
@@ -88,7 +89,12 @@ function intercepted(cache: Cache, link: Link): Cache {
       get:
         (target, method: string) =>
         (...args: unknown[]) => {
-          const run = (): Promise<unknown> => Reflect.apply(Reflect.get(target, method), target, args)
+          const run = (added?: object): Promise<unknown> =>
+            Reflect.apply(
+              Reflect.get(target, method),
+              target,
+              added ? args.with(args.length - 1, { ...(args.at(-1) as object), ...added }) : args,
+            )
           return link.intercept?.(method, run) ?? run()
         },
     })

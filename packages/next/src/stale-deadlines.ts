@@ -1,0 +1,37 @@
+// Ends the time in which a softly invalidated entry may be served. The client's soft invalidations have no deadline, but those of
+// `revalidateTag(tag, 'hours')` have one.
+import { type Cache, type Keyspace, type Moment, QuorateError } from '@quorate/client'
+import { hashOf } from './tags.ts'
+
+interface Deadline {
+  /** The deadline concerns the entries up to this moment. */
+  readonly moment: Moment
+  readonly atMs: number
+}
+
+export class StaleDeadlines {
+  readonly #deadlines: Keyspace<Deadline>
+  readonly #ttlMs: number
+
+  /** `ttlMs` is the longest life of an entry. */
+  constructor(cache: Cache, prefix: string, ttlMs: number) {
+    this.#deadlines = cache.keyspace(`${prefix}deadline:`, { codec: 'json', tagScope: prefix })
+    this.#ttlMs = ttlMs
+  }
+
+  /** Call it before the soft invalidation. A later deadline of a tag replaces the earlier one, as in Next.js's own cache. */
+  async set(tags: readonly string[], afterMs: number): Promise<void> {
+    const deadline = { moment: await this.#deadlines.moment(), atMs: Date.now() + afterMs }
+    const entries = tags.map((tag) => [hashOf(tag), deadline] as const)
+    const results = await this.#deadlines.setMany(entries, { ttl: this.#ttlMs })
+    for (const result of results.values()) if (result instanceof QuorateError) throw result
+  }
+
+  /** Whether a stale entry with these tags and this moment may still be served. */
+  async allow(tags: readonly string[], moment: Moment | undefined): Promise<boolean> {
+    const deadlines = await Promise.all(tags.map((tag) => this.#deadlines.get(hashOf(tag))))
+    return deadlines.every(
+      (deadline) => deadline === undefined || deadline.moment < (moment ?? '') || Date.now() < deadline.atMs,
+    )
+  }
+}

@@ -16,6 +16,7 @@ import { sharedMachines } from './machines/machines.ts'
 import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
 import { networkFaults } from './network.ts'
+import { nextCompare } from './next/compare.ts'
 import { nextJs } from './next/next.ts'
 import { openRace } from './open-race.ts'
 import { pageScreenshots } from './page-pictures.ts'
@@ -45,6 +46,7 @@ const checks = [
   browser,
   pageScreenshots,
   nextJs,
+  nextCompare,
   install,
   redisAnswers,
   redisCompare,

@@ -1,7 +1,7 @@
 // Installs, builds and starts the example application, with added routes for the cases that an example does not need.
 import { cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { checkout, installInto, packPackage } from '../../install/package.ts'
+import { checkout, installInto } from '../../install/package.ts'
 import { type Launch, outputOf, RestartableProcess } from '../../process/restartable-process.ts'
 
 /** Changes to the example's configuration. Next.js renders differently with each, and only `classic` allows `dynamicParams`. */
@@ -15,11 +15,11 @@ export type Mode = keyof typeof modes
 
 type Environment = Readonly<Record<string, string>>
 
-const EXAMPLE = path.join(checkout, 'docs/examples/next')
+export const EXAMPLE: string = path.join(checkout, 'docs/examples/next')
 /** Relative to the folder of a mode. */
-const NEXT = '../node_modules/next/dist/bin/next'
-const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: '1' }
-const BUILD_TIMEOUT_MS = 600_000
+export const NEXT = '../node_modules/next/dist/bin/next'
+export const NO_TELEMETRY = { NEXT_TELEMETRY_DISABLED: '1' }
+export const BUILD_TIMEOUT_MS = 600_000
 /** Each block is 88 characters that hardly compress, so the page needs several chunks. */
 export const LARGE_BLOCKS = 30_000
 
@@ -94,12 +94,16 @@ const classicRoutes = {
 }
 
 /** Installs the packed package and the example's dependencies for all modes. An empty `version` keeps the example's Next.js. */
-export async function installDependencies(directory: string, version: string): Promise<void> {
+export async function installDependencies(
+  directory: string,
+  tarball: string,
+  version: string,
+): Promise<void> {
   const { dependencies } = JSON.parse(readFileSync(path.join(EXAMPLE, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>
   }
   const specs = Object.entries({ ...dependencies, ...(version !== '' && { next: version }) })
-  await installInto(directory, await packPackage(directory), ...specs.map((spec) => spec.join('@')))
+  await installInto(directory, tarball, ...specs.map((spec) => spec.join('@')))
 }
 
 /** Builds the application in a new folder beside `node_modules`. */
@@ -114,25 +118,31 @@ export async function buildApplication(folder: string, mode: Mode, environment: 
   const config = `import example from './example.config.mjs'
     export default { ...example, ...${JSON.stringify(overrides)} }`
   const files = { 'next.config.mjs': config, ...routes, ...(mode === 'classic' && classicRoutes) }
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
-    writeFileSync(path.join(folder, name), text)
-  }
+  writeFiles(folder, files)
   const env = { ...process.env, ...environment, ...NO_TELEMETRY }
   await outputOf(process.execPath, [NEXT, 'build'], { cwd: folder, env, timeout: BUILD_TIMEOUT_MS })
+}
+
+export function writeFiles(folder: string, files: Readonly<Record<string, string | Buffer>>): void {
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
+    writeFileSync(path.join(folder, name), content)
+  }
 }
 
 export class NextServer extends RestartableProcess {
   readonly url: string
   readonly #launch: Launch
 
-  constructor(folder: string, port: number, environment: Environment) {
+  constructor(folder: string, port: number, environment: Environment, isStandalone: boolean = false) {
     super(`next-${port}`, path.join(folder, `next-${port}.log`))
     this.url = `http://127.0.0.1:${port}`
     this.#launch = {
       program: process.execPath,
-      arguments: [NEXT, 'start', '--hostname', '127.0.0.1', '--port', String(port)],
-      environment: { ...environment, ...NO_TELEMETRY },
+      arguments: isStandalone
+        ? ['server.js']
+        : [NEXT, 'start', '--hostname', '127.0.0.1', '--port', String(port)],
+      environment: { ...environment, ...NO_TELEMETRY, HOSTNAME: '127.0.0.1', PORT: String(port) },
       directory: folder,
     }
   }

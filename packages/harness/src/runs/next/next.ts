@@ -6,6 +6,7 @@ import path from 'node:path'
 import { checkRun } from '../../command/check-run.ts'
 import { text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
+import { packPackage } from '../../install/package.ts'
 import { browserPackages } from '../../process/browser.ts'
 import { desktop, DevTools } from '../../process/devtools.ts'
 import { freePorts } from '../../process/free-ports.ts'
@@ -22,7 +23,7 @@ export const nextJs: NamedRun = checkRun({
   flags: { next: text("the version of Next.js, instead of the example's", '') },
   packages: browserPackages,
   network: 'loopback',
-  prepare: ({ next }, directory) => installDependencies(directory, next),
+  prepare: async ({ next }, directory) => installDependencies(directory, await packPackage(directory), next),
   check: async (_, directory) => {
     const browser = await DevTools.open(directory)
     try {

@@ -24,7 +24,7 @@ export type Key = string | Uint8Array
 /** The consistency level of a read: see {@link ReadOptions.consistency}. */
 export type Consistency = 'linearizable' | 'lease' | 'stale'
 
-/** The option `retryInvalidations` of `connect` and `keyspace`. */
+/** Whether the client keeps a failed invalidation, obeys it and repeats it: see {@link ConnectOptions.retryInvalidations}. */
 export type RetryInvalidations =
   | boolean
   | {

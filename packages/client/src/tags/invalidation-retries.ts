@@ -82,7 +82,9 @@ export class InvalidationRetries {
   ): Promise<void> {
     if (option === false || this.#isClosed || invalidation.tags.length === 0) return send()
     const queue = this.#queueOf(scope, option === true ? EVERY_TAG : option.overflowTag)
-    return this.#attempt(queue, invalidation, send, mayPass)
+    return this.#attempt(queue, invalidation, send, mayPass).catch((error: unknown) => {
+      throw mayPass(error) && !this.#isClosed ? keptError(error) : error
+    })
   }
 
   /** Cuts the pauses before the next retries short. */
@@ -191,11 +193,17 @@ export class InvalidationRetries {
 }
 
 /** Whether the same call could succeed later. An aborted call counts too, because the caller's data has changed all the same. */
-const mayPass = (error: unknown): boolean =>
+const mayPass = (error: unknown): error is QuorateError =>
   error instanceof QuorateError && error.code !== 'ARGUMENT_INVALID' && error.code !== 'NOT_ALLOWED'
 
 const scopeText = (name: string): string =>
   name === '' ? 'the default tag scope' : `the tag scope ${JSON.stringify(name)}`
+
+/** The outcome is `unknown` even if the first attempt was not done, because a retry will probably take effect. */
+function keptError(cause: QuorateError): QuorateError {
+  const message = `${cause.message}; the client keeps the invalidation, and repeats it until it arrives`
+  return new QuorateError(cause.code, 'unknown', message, { cause, hint: cause.hint })
+}
 
 function lostError(tagScope: string, tags: readonly string[]): QuorateError {
   const isEveryTag = tags.includes(EVERY_TAG)

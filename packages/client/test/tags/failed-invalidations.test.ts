@@ -256,3 +256,15 @@ test.each([['yes'], [null], [{}], [{ overflowTag: '' }]])(
       )
     }),
 )
+
+test('the error of a kept invalidation says that it is repeated, and does not promise that it has no effect', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    answerInvalidations(cluster, refused('DISK_FULL'))
+    await expect(cache.invalidate(tags, quick)).rejects.toMatchObject({ outcome: 'not-done' })
+    await expect(cache.keyspace('k:', retrying).invalidate(tags, quick)).rejects.toMatchObject({
+      code: 'DISK_FULL',
+      outcome: 'unknown',
+      message: expect.stringContaining('repeats it until it arrives'),
+    })
+    await recover(cluster)
+  }))

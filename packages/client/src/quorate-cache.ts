@@ -93,6 +93,7 @@ import { withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { existed, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
 import { valueSettings } from './values/settings.ts'
+import { withStoredForm } from './values/stringify.ts'
 import { isBuiltIn } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
@@ -104,6 +105,8 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
   readonly #codec: Codec
+  /** The codec as reads use it, with the options `bytes` and `frozen`. */
+  readonly #reader: Codec
   readonly #reads: TaggedReads
   readonly #tagged: TaggedWrites
   readonly #readThrough: ReadThrough
@@ -122,6 +125,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     this.#codec = options.codec
     this.#keepsHead = KEEPS_LARGE_HEAD in options.codec
     const policy = decodePolicyOf(options)
+    this.#reader = policy.codec
     const decoder = new AnswerDecoder(policy)
     this.#access = new KeyAccess(this, this.#operations, decoder)
     this.#reads = new TaggedReads(options, decoder, policy)
@@ -343,7 +347,14 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     const bytes = keyBytes(key)
     const access = this.#access.of<V>(bytes, options)
     const { scopes, queue, runtime } = this.#options
-    const update = { name: keyName(bytes), access, change, options: checked, queue, timers: runtime.timers }
+    const update = {
+      name: keyName(bytes),
+      access,
+      change: withStoredForm(change, this.#codec, this.#reader),
+      options: checked,
+      queue,
+      timers: runtime.timers,
+    }
     return scopes.run({ timeoutMs, signal: options.signal }, (scope) => updateKey(update, scope))
   }
 

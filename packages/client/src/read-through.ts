@@ -20,7 +20,7 @@ import { leaseKeyOf } from './fill/revalidate.ts'
 import type { KeyAccess } from './key-access.ts'
 import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
 import type { Codec } from './values/codec.ts'
-import { asRead, stringifyCodec } from './values/stringify.ts'
+import { withStoredForm } from './values/stringify.ts'
 
 export class ReadThrough {
   readonly #options: QuorateCacheOptions
@@ -51,13 +51,8 @@ export class ReadThrough {
     if (hit?.value !== undefined && !isStale(hit, times)) return hit.value as V
     // The near cache has counted a hit, but the read from the node decides.
     if (cached !== null) this.#options.calls.links.corrections.falseHit()
-    const load = this.#options.codec === stringifyCodec ? this.#converting(loader) : loader
+    const load = withStoredForm(loader, this.#options.codec, this.#codec)
     return this.#fill(keyBytes(copied), load, options, times, body, known)
-  }
-
-  /** Converts the loader's result before anything else sees it, so that a miss returns the same form as a hit, stored or not. */
-  #converting<V>(loader: Loader<V, LoadContext>): Loader<V, LoadContext> {
-    return async (context) => asRead(await loader(context), this.#codec) as V
   }
 
   #fill<V>(

@@ -59,8 +59,21 @@ function parseMarked(text: string): unknown {
   })
 }
 
-/** Returns the value as a read with `reader` would return it. A value that has no such form is returned unchanged, and its write fails. */
-export function asRead(value: unknown, reader: Codec): unknown {
+/**
+ * Wraps a loader or an updater if `codec` is `stringify`, so that its result is converted before anything else sees it. The caller then
+ * gets the same form as a read with `reader`, whether or not the value is stored.
+ */
+export function withStoredForm<Argument, V>(
+  produce: (argument: Argument) => V | PromiseLike<V>,
+  codec: Codec,
+  reader: Codec,
+): (argument: Argument) => V | PromiseLike<V> {
+  if (codec !== stringifyCodec) return produce
+  return async (argument) => storedFormOf(await produce(argument), reader) as V
+}
+
+/** A value that has no stored form is returned unchanged, and its write fails. */
+function storedFormOf(value: unknown, reader: Codec): unknown {
   try {
     return reader.decode(stringifyCodec.encode(value))
   } catch {

@@ -82,3 +82,11 @@ test('getOrSet returns the stored form while the cluster is away', async () => {
   const cache = await connect('nowhere:1', options)
   expect(await cluster.time.until(cache.getOrSet('row', () => row, { whenAway: 'load' }))).toStrictEqual(sent)
 })
+
+test('update returns the stored form of its new value, whether or not it writes', async () => {
+  const { cluster, cache } = await createScripted({ codec: 'stringify' })
+  const written = await cluster.time.until(cache.update('row', () => row))
+  const unchanged = await cluster.time.until(cache.update('row', () => undefined))
+  expect([written.applied, unchanged.applied]).toEqual([true, false])
+  expect([written.value, unchanged.value]).toStrictEqual([sent, sent])
+})

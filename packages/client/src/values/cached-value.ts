@@ -6,7 +6,7 @@ import { isCollection, mapMembers, membersOf } from './collections.ts'
 import { isArrayPrototype, isObjectPrototype, isPlainDate } from './realm.ts'
 import { decodeUserValue } from './value.ts'
 
-/** The built-in codecs never write values that are nested deeper than this. */
+/** A value that is nested deeper than this is decoded for each reader. Of the built-in codecs, only `stringify` writes one. */
 const DEPTH_MAX = 100
 
 /** How the readers of one cache or keyspace get their values. */

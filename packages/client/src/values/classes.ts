@@ -63,7 +63,8 @@ export class ClassRegistry {
     if (Object.prototype.toString.call(classes) !== '[object Object]')
       throw invalid('classes must be an object, such as { Float32Array }')
     const added = Object.entries(classes).map(([name, entry]) => checkedClass(name, entry))
-    return new ClassRegistry([...this.#byName.values(), ...added])
+    const kept = [...this.#byName.values()].filter(({ name }) => !Object.hasOwn(classes, name))
+    return new ClassRegistry([...kept, ...added])
   }
 
   /** Returns the entry of exactly the value's class. A subclass does not count, because it would come back as its parent. */
@@ -100,11 +101,12 @@ function checkedClass(name: string, given: StoredClass | TypedArrayClass): Regis
     throw invalid(`classes.${name} must be { type, encode, decode }, or the constructor of a typed array`)
   if (!name.isWellFormed()) throw invalid('a name in classes has a lone surrogate')
   const { type } = entry
-  if (
-    BUILT_IN_CLASSES.some((builtIn) => globalThis[builtIn] === type) ||
-    type.prototype instanceof Uint8Array
-  )
+  if (type === Buffer)
     throw invalid(`classes.${name} needs no registration; to read bytes as a Buffer, pass bytes: 'buffer'`)
+  if (BUILT_IN_CLASSES.some((builtIn) => globalThis[builtIn] === type))
+    throw invalid(`classes.${name} needs no registration, because the codec stores that class by itself`)
+  if (type.prototype instanceof Uint8Array)
+    throw invalid(`classes.${name} cannot be registered: a subclass of Uint8Array is stored as plain bytes`)
   return { name, type, encode: (instance) => entry.encode(instance), decode: (data) => entry.decode(data) }
 }
 

@@ -137,6 +137,9 @@ class PlainDataCheck {
   #checkRecord(value: object): void {
     const prototype: unknown = Object.getPrototypeOf(value)
     if (!isBare(prototype) && !isObjectPrototype(prototype)) return this.#checkInstance(value)
+    // A registered class may have an empty prototype, which looks like that of plain data.
+    if (prototype !== Object.prototype && this.#supported.classes?.classOf(value) !== undefined)
+      return this.#checkRegistered(value)
     const keys = Object.keys(value)
     this.needsCopy ||= prototype !== Object.prototype || keys.length > MAP_16_FIELDS_MAX
     if (Reflect.ownKeys(value).length !== keys.length) this.#refuse('a symbol or hidden property')

@@ -169,3 +169,33 @@ test("with bytes: 'buffer', the bytes within an instance are Buffers too", async
   await run(space.set('1', value))
   expect(await run(space.get('1'))).toStrictEqual(value)
 })
+
+test('a keyspace writes with its own entry, even if the client lists another name for that class later', () => {
+  const entry = { type: Money, encode: (money: Money) => money.cents, decode: Number }
+  const client = valueSettings({ classes: { Old: entry, New: entry } }, () => {})
+  const keyspace = valueSettings({ classes: { Old: entry } }, () => {}, client)
+  expect(Buffer.from(keyspace.codec.encode(new Money(1))).toString()).toContain('Old')
+})
+
+test('a registered class whose prototype is empty is not taken for plain data', () => {
+  const prototype = Object.create(null) as object
+  const rowOf = (fields: object): object => Object.assign(Object.create(prototype) as object, fields)
+  const own = codecWith({
+    ...classes,
+    Row: { type: { prototype }, encode: (row) => ({ ...row }), decode: rowOf },
+  })
+  for (const fields of [{ id: 1 }, { price: new Money(1) }]) {
+    const row = own.decode(own.encode(rowOf(fields))) as object
+    expect(Object.getPrototypeOf(row)).toBe(prototype)
+    expect({ ...row }).toStrictEqual(fields)
+  }
+})
+
+test('the entry for a subclass of Uint8Array is refused, and the message says that its class would be lost', () => {
+  class Digest extends Uint8Array {}
+  expect(() => codecWith({ Digest })).toThrow('a subclass of Uint8Array is stored as plain bytes')
+})
+
+test('the byte 0xc1, which MessagePack never uses, is not decoded as a value', () => {
+  expect(() => codec.decode(Uint8Array.of(0xc1))).toThrow('0xc1')
+})

@@ -4,6 +4,8 @@ import { registerExtension } from './msgpack-extension.ts'
 import { type Reviver, unpacking } from './msgpack-instance.ts'
 
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
+/** MessagePack never uses this type byte. msgpackr would decode it as an object that all its callers share. */
+const NEVER_USED = 0xc1
 
 export interface ValuePacker {
   /** A value with a `Date`, `Map`, `Set`, `-0` or an object of more than 65,535 fields must have passed through `toPackable`. */
@@ -20,6 +22,7 @@ export function createValuePacker(revive: Reviver): ValuePacker {
   return {
     pack: (value) => packr.pack(value),
     unpack: (bytes) => {
+      if (bytes[0] === NEVER_USED) throw new Error('no MessagePack value begins with 0xc1')
       // A reviver may itself unpack a value.
       const outer = unpacking.revive
       unpacking.revive = revive

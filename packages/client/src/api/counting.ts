@@ -5,7 +5,14 @@ import type { Duration } from './duration.ts'
 import { warnOfIgnoredTags } from './foreign-options.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
-import { awayResultOf, limitCommand, type LimitOptions, type LimitResult, limitResultOf } from './limit.ts'
+import {
+  awayResultOf,
+  checkedWhenAway,
+  limitCommand,
+  type LimitOptions,
+  type LimitResult,
+  limitResultOf,
+} from './limit.ts'
 import { promiseTry } from './promise-try.ts'
 import { ttlOf } from './ttl.ts'
 import { isUnavailable } from './unavailable.ts'
@@ -57,7 +64,7 @@ export abstract class CountingCache implements Counting {
 
 function limitRate(runner: CommandRunner, key: Key, options: LimitOptions): Promise<LimitResult> {
   const command = limitCommand(options)
-  const { whenAway = 'fail' } = options
+  const whenAway = checkedWhenAway(options.whenAway)
   const result = runner.run(key, command, options, limitResultOf)
   if (whenAway === 'fail') return result
   return result.catch((error: unknown) => {

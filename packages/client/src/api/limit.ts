@@ -44,9 +44,7 @@ type LimitCommand = Extract<CommandBody, { op: 'limit' }>
 export function limitCommand(options: LimitOptions | null): LimitCommand {
   if (typeof options !== 'object' || options === null)
     throw argumentInvalid('limit needs options, such as { max: 100, window: "1m" }')
-  const { max, window, cost = 1, whenAway = 'fail' } = options
-  if (whenAway !== 'fail' && whenAway !== 'allow' && whenAway !== 'refuse')
-    throw argumentInvalid(`whenAway must be "fail", "allow" or "refuse", got ${String(whenAway)}`)
+  const { max, window, cost = 1 } = options
   return {
     op: 'limit',
     max: checkedAmount(max, 'max'),
@@ -62,6 +60,14 @@ export function limitResultOf({ result }: { readonly result: Result }): LimitRes
   throw new QuorateError('VALUE_INVALID', 'not-done', 'the key holds a value that is not a rate limit', {
     hint: 'give the rate limit a key of its own, or delete the key',
   })
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedWhenAway(whenAway: unknown = 'fail'): 'fail' | 'allow' | 'refuse' {
+  if (whenAway === 'fail' || whenAway === 'allow' || whenAway === 'refuse') return whenAway
+  // Programs for 0.4.0, whose `limit` ignored the option, may pass the same options as to `getOrSet`.
+  if (whenAway === 'load') return 'fail'
+  throw argumentInvalid(`whenAway must be "fail", "allow" or "refuse", got ${String(whenAway)}`)
 }
 
 /** Decides without the cluster. As with the cluster, a cost of 0 is always allowed, and a cost above `max` is always refused. */

@@ -92,6 +92,14 @@ test('limit rejects by default while the cluster is away', async () => {
   await expect(cluster.time.until(cache.limit('b', rule))).rejects.toMatchObject({ name: 'QuorateError' })
 })
 
+test("limit ignores getOrSet's whenAway: 'load', as it did in 0.4.0", async () => {
+  const options: unknown = { ...rule, whenAway: 'load' }
+  const limit = () => cluster.time.until(cache.limit('b', options as LimitOptions))
+  expect(await limit()).toMatchObject({ allowed: true, remaining: 9 })
+  stop(cluster)
+  await expect(limit()).rejects.toMatchObject({ name: 'QuorateError' })
+})
+
 test("whenAway changes neither the cluster's answer nor an error that no outage explains", async () => {
   const limit = (key: string, options: Partial<LimitOptions>) =>
     cluster.time.until(cache.limit(key, { ...rule, whenAway: 'allow', ...options }))
@@ -106,7 +114,7 @@ test("whenAway changes neither the cluster's answer nor an error that no outage 
 
 test.each([
   [undefined, 'limit needs options'],
-  [{ ...rule, whenAway: 'load' }, 'whenAway must be'],
+  [{ ...rule, whenAway: 'deny' }, 'whenAway must be'],
   [{ ...rule, max: '10' }, 'max must be'],
   [{ ...rule, cost: -1 }, 'cost must be'],
   [{ ...rule, cost: 0.5 }, 'cost must be'],

@@ -88,7 +88,7 @@ export class LargeValues {
     return sent
   }
 
-  /** Ends a read with the key's whole value, or with that value's header. The key may have changed since the head was read, and may even be missing. */
+  /** Ends a read with the key's whole value or its header. The key may have changed since the head was read, and may even be missing. */
   read(call: UserCall, head: FoundHead): void {
     const { signal } = call.options
     const name = `${call.isHeaderRead ? 'header' : 'value'} ${head.version} ${keyName(head.key)}`

@@ -82,12 +82,12 @@ export class InvalidationRetries {
   ): Promise<void> {
     if (option === false || this.#isClosed || invalidation.tags.length === 0) return send()
     const queue = this.#queueOf(scope, option === true ? EVERY_TAG : option.overflowTag)
-    return this.#attempt(queue, invalidation, send, mayPass).catch((error: unknown) => {
-      throw mayPass(error) && !this.#isClosed ? keptError(error) : error
+    return this.#attempt(queue, invalidation, send, isRetriable).catch((error: unknown) => {
+      throw isRetriable(error) && !this.#isClosed ? keptError(error) : error
     })
   }
 
-  /** Cuts the pauses before the next retries short. */
+  /** Starts the retries that are waiting for their timers. */
   retryNow(): void {
     for (const queue of [...this.#queues.values()].flat()) if (queue.timer !== null) void this.#retry(queue)
   }
@@ -101,6 +101,8 @@ export class InvalidationRetries {
       timer?.cancel()
       this.#deps.events.emitOrWarn(lostError(scope.name, pending.tags), 'QUORATE_INVALIDATION_LOST')
     }
+    // An earlier `close` with a timeout may still be waiting for these queues.
+    this.onIdle?.()
   }
 
   #queueOf(scope: InvalidationTarget, overflowTag: string): Queue {
@@ -177,7 +179,7 @@ export class InvalidationRetries {
     } catch (error) {
       queue.isRetrying = false
       this.#schedule(queue)
-      if (mayPass(error) || queue.hasReportedRefusal) return
+      if (isRetriable(error) || queue.hasReportedRefusal) return
       queue.hasReportedRefusal = true
       this.#deps.events.emitOrWarn(refusedError(queue.scope.name, error), 'QUORATE_INVALIDATION_REFUSED')
     }
@@ -193,7 +195,7 @@ export class InvalidationRetries {
 }
 
 /** Whether the same call could succeed later. An aborted call counts too, because the caller's data has changed all the same. */
-const mayPass = (error: unknown): error is QuorateError =>
+const isRetriable = (error: unknown): error is QuorateError =>
   error instanceof QuorateError && error.code !== 'ARGUMENT_INVALID' && error.code !== 'NOT_ALLOWED'
 
 const scopeText = (name: string): string =>

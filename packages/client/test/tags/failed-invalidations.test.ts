@@ -229,6 +229,17 @@ test.each([{}, { timeout: 1_000 }])(
     }),
 )
 
+test('a plain close ends the wait of an earlier close for a failed invalidation', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    cache.on('error', () => undefined)
+    answerInvalidations(cluster, refused('DISK_FULL'))
+    await ending(cache.keyspace('k:', retrying).invalidate(tags, quick))
+    const patient = cache.close({ timeout: '1m' }).then(() => 'closed')
+    await sleep(cluster, 1_000)
+    await cache.close()
+    expect(await Promise.race([patient, sleep(cluster, 1_000)])).toBe('closed')
+  }))
+
 test('without an error listener, lost invalidations become a process warning', async () => {
   const warned = new Promise((resolve) => {
     const listener = (warning: Error & { code?: string }) => {

@@ -73,6 +73,13 @@ export class InvalidationRetries {
     return queues.some(({ pending }) => pending.has(tag, 'soft')) ? 'soft' : null
   }
 
+  /** Whether a retry may invalidate the tag on behalf of an earlier call: it is pending, or could replace the tags that have failed. */
+  mayInvalidate(scope: string, tag: string): boolean {
+    const couldReplace = ({ overflowTag, timer, isRetrying }: Queue): boolean =>
+      overflowTag === tag && (timer !== null || isRetrying)
+    return this.pendingKind(scope, tag) !== null || this.#queues.get(scope)?.some(couldReplace) === true
+  }
+
   /** Runs the first attempt of an invalidation and settles as it does. With the option, the invalidation is pending from now on. */
   run(
     scope: InvalidationTarget,

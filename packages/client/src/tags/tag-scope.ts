@@ -78,8 +78,10 @@ export class TagScope {
   }
 
   prefetch(tags: readonly string[], options: LookupOptions): Prefetched {
-    // Skip pending tags. Their state could be read before the retry arrives, and be used after the tag has stopped being pending.
-    const settled = this.#retries.isIdle ? tags : tags.filter((tag) => this.#pendingKind(tag) === null)
+    // Skip the tags that a retry may invalidate. Their state could be read before it arrives, and be used when nothing is pending any more.
+    const settled = this.#retries.isIdle
+      ? tags
+      : tags.filter((tag) => !this.#retries.mayInvalidate(this.name, tag))
     const prefetched = new Map(settled.map((tag) => [tag, this.#lookup('tag', tag, options)]))
     // Avoid unhandled rejections, because a read that misses does not need the results.
     for (const lookup of prefetched.values()) lookup.catch(() => undefined)

@@ -76,20 +76,26 @@ test('a failed soft invalidation makes an entry stale, and does not weaken a fai
     }
   }))
 
-test('a read that began before the retry arrived does not use the tag state from that time', async () => {
+test.each([
+  ['its own tag', tags, []],
+  ['the overflow tag that replaces its tag', ['all'], manyTags],
+])('a read that began before the retry arrived does not use the old state of %s', async (_, named, later) => {
   const cluster = await createFakeCluster()
   const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-  const cache = await run(connect(cluster.addresses, { runtime: cluster.runtime, ...retrying }))
+  const options = { runtime: cluster.runtime, retryInvalidations: { overflowTag: 'all' } }
+  const cache = await run(connect(cluster.addresses, options))
   const shardOf = (key: string) => cluster.map.slots[slotOf(Buffer.from(key))]
   const key = must(
     ['a', 'b', 'c', 'd'].find((name) => shardOf(name) !== shardOf(`${tagStatePrefix('')}head`)),
   )
-  await run(cache.set(key, 'old', { tags }))
-  await run(ending(cache.invalidate(tags, { signal: AbortSignal.abort() })))
+  const aborted = { signal: AbortSignal.abort() }
+  await run(cache.set(key, 'old', { tags: [...tags, 'all'] }))
+  await run(ending(cache.invalidate(tags, aborted)))
   // Only the entry's shard is busy, so the tag's shard answers lookups at once, and then takes the retry.
   cluster.script = ({ group }, { address }) =>
     group === shardOf(key) ? refused('OVERLOADED', address) : 'serve'
-  const read = cache.get(key, { tags, timeout: '1m' })
+  const read = cache.get(key, { tags: named, timeout: '1m' })
+  await run(ending(cache.invalidate(later, aborted)))
   await run(sleep(cluster, 1_000).then(() => recover(cluster)))
   expect(await run(read)).toBeUndefined()
 })

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Build } from './build.ts'
 import type { IncrementalValue } from './next-types.ts'
-import { fileOf } from './page-keys.ts'
+import { fileOf, routeOf } from './page-keys.ts'
 
 interface ShellMeta {
   readonly status?: number
@@ -15,13 +15,11 @@ interface ShellMeta {
 }
 
 /** Returns the shell without any data of the build, so that no invalidation concerns it. Returns null if the key names no empty shell. */
-export async function readEmptyShell(
-  { serverDistDir }: Build,
-  key: string,
-): Promise<IncrementalValue | null> {
-  const route = fileOf(key)
-  if (!route.includes('[')) return null
-  const read = (suffix: string): Promise<Buffer> => readFile(path.join(serverDistDir, 'app', route + suffix))
+export async function readEmptyShell(build: Build, key: string): Promise<IncrementalValue | null> {
+  // A visitor chooses the path, so only the build's own patterns may reach the file system.
+  if (!build.hasPattern(routeOf(key))) return null
+  const file = path.join(build.serverDistDir, 'app', fileOf(key))
+  const read = (suffix: string): Promise<Buffer> => readFile(file + suffix)
   try {
     if ((await read('.html')).length > 0) return null
     const { status, headers, postponed, routeCache } = JSON.parse(String(await read('.meta'))) as ShellMeta

@@ -33,7 +33,6 @@ export interface EntryId {
 
 export interface Hit<Value> {
   readonly value: Value
-  readonly version: number
   readonly isStale: boolean
   /** The value reflects all invalidations up to this moment. */
   readonly moment: Moment | undefined
@@ -91,13 +90,21 @@ export class HandlerStore {
     return this.#breaker.read(this.#run('cannot read', id, () => this.#history.before(timeMs, current)))
   }
 
-  /** Checks the reader's tags beside the entry's own, and records a moment for the load that may follow. */
-  async get<Value>(id: EntryId, readerTags: readonly string[]): Promise<Hit<Value> | undefined> {
+  /**
+   * Checks the reader's tags beside the entry's own, and records a moment for the load that may follow. `onRead` also gets the version of
+   * an entry that cannot be served, because the load must be able to replace it.
+   */
+  async get<Value>(
+    id: EntryId,
+    readerTags: readonly string[],
+    onRead?: (version: number | undefined) => void,
+  ): Promise<Hit<Value> | undefined> {
     const beforeCheck = this.moments.latest
     const named = clientTags(readerTags)
     const entry = await this.#breaker.read(
       this.#run('cannot read', id, () => this.#readThenTakeMoment(keyOf(id), named)),
     )
+    onRead?.(entry?.version)
     if (entry === undefined) return undefined
     const tags = [...named, ...(entry.tags ?? [])]
     const isStale = entry.stale === true
@@ -109,7 +116,6 @@ export class HandlerStore {
     if (value === undefined) return undefined
     return {
       value: value as Value,
-      version: entry.version,
       isStale,
       moment: isStale ? entry.moment : (beforeCheck ?? entry.moment),
     }

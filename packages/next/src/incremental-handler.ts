@@ -41,7 +41,7 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   #firstReadAtMs: number | undefined
   /** Maps each key that the request has read to a time before its load. */
   readonly #loadStartsMs = new Map<string, number>()
-  /** The version of each page that the request has found, by key. */
+  /** The version that the request's first read of each page has found. A later read can find a page that is newer than the render. */
   readonly #readVersions = new Map<string, number | undefined>()
   /** The stale data that the request has read and not yet replaced, by key. */
   readonly #staleReads = new Map<string, StaleRead>()
@@ -57,7 +57,9 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     const { kind, tags = [], softTags = [] } = context
     const id = this.#idOf(key, kind)
     if (id === null) return null
-    const hit = await this.#store.get<StoredEntry>(id, [...tags, ...softTags])
+    const hit = await this.#store.get<StoredEntry>(id, [...tags, ...softTags], (version) => {
+      if (id.kind === 'page' && !this.#readVersions.has(key)) this.#readVersions.set(key, version)
+    })
     this.#firstReadAtMs ??= nowMs()
     if (id.kind !== 'image') this.#loadStartsMs.set(key, this.#firstReadAtMs)
     const { build, release } = this.#application
@@ -104,7 +106,6 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
     const { isRetained, value, ...age } = hit.value
     const entry = { ...age, value: value && fromStored(value) }
     if (entry.value !== null) servedMoments.set(entry.value, hit.moment)
-    if (id.kind === 'page') this.#readVersions.set(key, hit.version)
     if (hit.isStale && id.kind === 'fetch') this.#trackStaleRead(key, context.tags ?? [], hit.moment)
     return hit.isStale && !isRetained ? asStale(entry, context, nowMs()) : entry
   }

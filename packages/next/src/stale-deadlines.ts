@@ -23,7 +23,8 @@ export class StaleDeadlines {
   async set(tags: readonly string[], afterMs: number): Promise<void> {
     const deadline = { moment: await this.#deadlines.moment(), atMs: Date.now() + afterMs }
     const entries = tags.map((tag) => [hashOf(tag), deadline] as const)
-    const results = await this.#deadlines.setMany(entries, { ttl: this.#ttlMs })
+    // An entry can be stored again for up to `ttl` from now, from the build or after a failed render, and then lives for another `ttl`.
+    const results = await this.#deadlines.setMany(entries, { ttl: 2 * this.#ttlMs })
     for (const result of results.values()) if (result instanceof QuorateError) throw result
   }
 

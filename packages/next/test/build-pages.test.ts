@@ -2,7 +2,7 @@ import type { Cache } from '@quorate/client'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { openProcess, openSite, PAGE, page, unreachable } from './site.ts'
+import { incompressible, openProcess, openSite, PAGE, page, unreachable } from './site.ts'
 
 const NEWS = '/route-cache/APP_PAGE/1/$/news'
 const DRAFT = '/route-cache/PAGES/2/$/draft'
@@ -126,6 +126,33 @@ test.each([
   await later.set('/other', page('overlapping'), PAGE)
   expect((await server.read('/other'))?.value).toEqual(page(html))
 })
+
+test('a render does not replace the page of res.revalidate() that only a later read of its request has found', async () => {
+  const server = deploy((await openSite()).cache)
+  const older = await server.begin('/other')
+  const request = server.request(ON_DEMAND)
+  await request.get('/other', PAGE)
+  await request.set('/other', page('on demand'), PAGE)
+  await older.get('/other', PAGE)
+  await older.set('/other', page('old'), PAGE)
+  expect((await server.read('/other'))?.value).toEqual(page('on demand'))
+})
+
+test.each(['has lost its chunks', 'is stale beyond its deadline'])(
+  'the next render replaces a page of res.revalidate() that %s',
+  async (reason) => {
+    const { cache, keys } = await openSite()
+    const server = deploy(cache)
+    const request = server.request(ON_DEMAND)
+    await request.get('/other', PAGE)
+    await request.set('/other', { ...page('on demand'), rscData: incompressible(600_000) }, PAGE)
+    if (reason === 'has lost its chunks') await cache.delMany(await keys('next:chunk:'))
+    else await server.handler.updateTags(['news'], { expire: 60 })
+    passMinutes(1)
+    await server.render('/other', page('new'))
+    expect((await server.read('/other'))?.value).toEqual(page('new'))
+  },
+)
 
 test('a build gets no folder of a router that it does not use', async () => {
   const { build } = deploy((await openSite()).cache)

@@ -93,6 +93,25 @@ test('a profile lets a stale page be served until its expire time, which does no
   expect(await b.read('/')).toBeNull()
 })
 
+test('a stale page that is set again after a failed render does not outlive its deadline', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { a, cache } = await openSite({ ttl: '60s' })
+  const pass = (ms: number) => {
+    vi.setSystemTime(Date.now() + ms)
+    return cache.advanceTime(ms)
+  }
+  await a.render('/', page('old'))
+  await a.handler.updateTags(['news'], { expire: 40 })
+  await pass(30_000)
+  const request = a.request()
+  const stale = await request.get('/', PAGE)
+  expect(stale?.value).toEqual(page('old'))
+  await request.set('/', stale?.value ?? null, { cacheControl: { revalidate: 3 } })
+  await pass(40_000)
+  expect(await a.read('/')).toBeNull()
+})
+
 test.each([
   ['first', 0],
   ['last', 0],
@@ -189,6 +208,8 @@ test('builds and deployments share fetch data but no pages, and different prefix
 test('an empty page shell is read from the build output without its data', async () => {
   const { a } = await openSite()
   const [key, file] = ['/route-cache/APP_PAGE/1/$/[id]', path.join(a.build, 'server/app/[id]')]
+  const manifest = { dynamicRoutes: { '/[id]': {} } }
+  writeFileSync(path.join(a.build, 'prerender-manifest.json'), JSON.stringify(manifest))
   expect(await a.read(key)).toBeNull()
   mkdirSync(`${file}.segments`, { recursive: true })
   writeFileSync(`${file}.segments/_tree.segment.rsc`, 'tree')
@@ -197,6 +218,16 @@ test('an empty page shell is read from the build output without its data', async
   expect((await a.read(key))?.value).toMatchObject({ html: '', postponed: '5:statenull' })
   expect(await a.read('/route-cache/APP_PAGE/2/$/[id]')).toBeNull()
   writeFileSync(`${file}.html`, '<h1>old</h1>')
+  expect(await a.read(key)).toBeNull()
+})
+
+test('the path of a request cannot name a shell outside the build', async () => {
+  const { a } = await openSite()
+  const [key, file] = ['/route-cache/APP_PAGE/1/$/../../[id]', path.join(a.build, '[id]')]
+  mkdirSync(`${file}.segments`)
+  writeFileSync(`${file}.segments/_tree.segment.rsc`, 'tree')
+  writeFileSync(`${file}.meta`, JSON.stringify({ postponed: '5:state', routeCache: { key } }))
+  writeFileSync(`${file}.html`, '')
   expect(await a.read(key)).toBeNull()
 })
 

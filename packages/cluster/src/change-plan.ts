@@ -2,6 +2,7 @@
 import {
   type ClusterPlan,
   type DirId,
+  isDefaultRedisSettings,
   validateMaxBytes,
   type Labels,
   leaderPolicies,
@@ -24,6 +25,7 @@ import {
   PlanRefusedError,
   formatInput,
 } from './validate-input.ts'
+import { applyRedisChange } from './change-redis-settings.ts'
 import { applyTokenChange } from './change-tokens.ts'
 import { changeSlotPlan, plannedShards, withoutSlotMoves } from './slots/change-slot-plan.ts'
 import type { SlotFields } from './slots/slot-fields.ts'
@@ -76,11 +78,11 @@ function applyPlanChange(
   const { map } = fields
   for (const field of Object.keys(change))
     if (!Object.hasOwn(settingParsers, field)) badRequest(`there is no setting ${field}`)
-  const next = { ...plan }
-  const updates = Object.entries(change).flatMap(([field, value]) =>
-    value === undefined ? [] : [settingParsers[field as keyof PlanChange](value, next, map)],
-  )
-  const result = Object.assign(next, ...updates) as ClusterPlan
+  const result = { ...plan }
+  // Each parser sees the result of the previous one, so that no setting lowers the level that another requires.
+  for (const [field, value] of Object.entries(change))
+    if (value !== undefined)
+      Object.assign(result, settingParsers[field as keyof PlanChange](value, result, map))
   const drained = applyDrainChange(map, plan, change)
   const maxBytes = result.maxBytes ?? map.bytesMax
   const slots = applySlotChange(fields, plan.slots, change, maxBytes)
@@ -156,6 +158,12 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
       ? { level: Math.max(level, levels.transactions) }
       : badRequest('transactions can only be true'),
   tokens: (input, { tokens }) => ({ tokens: applyTokenChange(input, tokens) }),
+  redis: (input, plan) => {
+    const redis = applyRedisChange(input, plan.redis)
+    return isDefaultRedisSettings(redis)
+      ? { redis }
+      : { redis, level: Math.max(plan.level, levels.redisSettings) }
+  },
   labels: (input, plan, map) => ({ labels: applyLabelChange(input, plan, map) }),
   moves: (input, _, map) => {
     const moves = requireArray(input, 'moves').map((one) => parseMove(one, map))

@@ -1,5 +1,5 @@
 // What operators ask for comes from outside: whatever it is, it becomes a plan that every node can read, or is refused.
-import { emptyPlan, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
+import { emptyPlan, levels, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changePlan, pendingMoves } from '../src/index.ts'
@@ -32,7 +32,30 @@ describe('changes of the plan', () => {
     ['{"bytesPerSecond":-1}', 'BAD_REQUEST'],
     ['{"bytesPerSecond":0}', 'changed'],
     ['{"bytesPerSecond":1048576}', 'changed'],
+    ['{"redis":{"standalone":"on"}}', 'BAD_REQUEST'],
+    ['{"redis":{"policy":"allkeys-lru"}}', 'BAD_REQUEST'],
+    ['{"redis":{"policies":{"15":"allkeys-lru"}}}', 'BAD_REQUEST'],
+    ['{"redis":{"policies":{"16":"allkeys-lfu"}}}', 'BAD_REQUEST'],
+    ['{"redis":{"lockPrefixes":[""]}}', 'BAD_REQUEST'],
+    ['{"redis":{"lockPrefixes":[]}}', 'changed'],
   ])('the plan change %s is answered with %s', (json, code) => expect(codeOf(json)).toBe(code))
+
+  it.each([
+    ['{"redis":{"standalone":true},"maxBytes":0}', levels.redisSettings],
+    ['{"redis":{"policies":{"31":"volatile-lru"}}}', levels.redisSettings],
+    ['{"redis":{"lockPrefixes":[]}}', levels.redisSettings],
+    ['{"redis":{"standalone":false,"policies":{"16":"noeviction"},"lockPrefixes":null}}', levels.plan],
+  ])('the plan change %s requires level %i', (json, level) =>
+    expect(change(json)).toMatchObject({ plan: { level } }),
+  )
+
+  it('a change of the Redis settings keeps the settings and policies that it omits', () => {
+    const redis = { standalone: true, policies: { 16: 'allkeys-lru' }, lockPrefixes: ['lock:'] } as const
+    const result = changePlan(map, { ...emptyPlan, redis }, { redis: { policies: { 17: 'volatile-lru' } } })
+    expect(result).toMatchObject({
+      plan: { redis: { ...redis, policies: { 16: 'allkeys-lru', 17: 'volatile-lru' } } },
+    })
+  })
 
   it('a plan change with deeply nested lists as node names is refused', () => {
     const deep = '['.repeat(50_000) + ']'.repeat(50_000)

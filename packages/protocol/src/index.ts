@@ -140,6 +140,14 @@ export { defaultShards, validateMaxBytes } from './shard-count.ts'
 export type * from './operator/operation.ts'
 export * from './operator/cluster-plan.ts'
 export { type AccessToken, type Right, rights, tokenHash } from './operator/access-token.ts'
+export {
+  defaultRedisSettings,
+  type EvictionPolicy,
+  evictionPolicies,
+  evictionPolicyOf,
+  isDefaultRedisSettings,
+  type RedisSettings,
+} from './operator/redis-settings.ts'
 export { noSlotPlan, type SlotOrder, type SlotPlan } from './operator/slot-plan.ts'
 export {
   decodeSlotMoves,

@@ -6,6 +6,12 @@ import type { DirId, GroupId } from '../identity.ts'
 import { levels } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { type AccessToken, noTokens, parseTokens } from './access-token.ts'
+import {
+  defaultRedisSettings,
+  isDefaultRedisSettings,
+  parseRedisSettings,
+  type RedisSettings,
+} from './redis-settings.ts'
 import { noSlotPlan, type SlotPlan, parseSlotPlan } from './slot-plan.ts'
 
 /** Copies of each shard. The number is odd, as four copies tolerate no more failures than three. */
@@ -49,6 +55,8 @@ export interface ClusterPlan {
   readonly tokens: readonly AccessToken[]
   /** The secret that signs session grants. Only nodes know it. It is empty until the first token is created. */
   readonly sessionSecret: string
+  /** The settings of the Redis port. Any but the defaults require level `redisSettings`. */
+  readonly redis: RedisSettings
 }
 
 export interface RequestedMove {
@@ -72,11 +80,12 @@ export const emptyPlan: ClusterPlan = {
   slots: noSlotPlan,
   tokens: noTokens,
   sessionSecret: '',
+  redis: defaultRedisSettings,
 }
 
 /** Returns the JSON text that the meta group replicates. Code that modifies a plan preserves fields that this release does not know. */
 export function serializePlan(plan: ClusterPlan): string {
-  const { slots, leaders, tokens, sessionSecret, maxBytes, ...rest } = plan
+  const { slots, leaders, tokens, sessionSecret, maxBytes, redis, ...rest } = plan
   // Omit settings that are at their defaults, so that the text matches what earlier releases write.
   return JSON.stringify({
     ...rest,
@@ -87,6 +96,7 @@ export function serializePlan(plan: ClusterPlan): string {
     // 0.2.0 nodes check this field instead of the level.
     ...(plan.level < levels.transactions ? {} : { transactions: true }),
     ...(sessionSecret === '' ? {} : { sessionSecret }),
+    ...(isDefaultRedisSettings(redis) ? {} : { redis }),
   })
 }
 
@@ -114,6 +124,7 @@ export function parsePlan(text: string): ClusterPlan {
     level: transactions ? Math.max(level, levels.transactions) : level,
     slots: slots ?? fail('slots'),
     tokens: parseTokens(plan.tokens) ?? fail('tokens'),
+    redis: parseRedisSettings(plan.redis) ?? fail('redis'),
   }
 }
 

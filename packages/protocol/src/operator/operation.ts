@@ -3,6 +3,7 @@
 import type { GroupId } from '../identity.ts'
 import type { AccessToken } from './access-token.ts'
 import type { Copies, Labels, LeaderPolicy } from './cluster-plan.ts'
+import type { RedisSettings } from './redis-settings.ts'
 
 /** A request to the meta group's leader. Any node forwards it. Nodes are identified by name. */
 export type Operation =
@@ -65,6 +66,8 @@ export interface PlanChange {
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }
+  /** Settings of the Redis port. A database that `policies` omits keeps its policy. No key moves when `standalone` changes. */
+  readonly redis?: Partial<RedisSettings>
 }
 
 /** A change to shards or slots. Each change builds on the slot assignment planned by earlier changes. */
@@ -161,6 +164,8 @@ export interface ClusterView {
   readonly tokens?: readonly TokenView[]
   /** Present if shards or slots were ever changed, or if the view previews such a change. */
   readonly slots?: SlotsView
+  /** The settings of the Redis port. Absent while all have their defaults. */
+  readonly redis?: RedisSettings
 }
 
 export type TokenView = Pick<AccessToken, 'name' | 'rights' | 'prefixes'>

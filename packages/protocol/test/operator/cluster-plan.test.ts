@@ -4,6 +4,8 @@ import {
   BadFrameError,
   type ClusterPlan,
   emptyPlan,
+  evictionPolicies,
+  evictionPolicyOf,
   leaderPolicies,
   noSlotPlan,
   parsePlan,
@@ -23,6 +25,14 @@ const plan: fc.Arbitrary<ClusterPlan> = fc.record({
   moves: fc.array(fc.record({ group: fc.nat(), nodes: fc.array(fc.string(), { maxLength: 5 }) })),
   maxBytes: fc.option(fc.nat()),
   sessionSecret: fc.string(),
+  redis: fc.record({
+    standalone: fc.boolean(),
+    policies: fc.dictionary(
+      fc.integer({ min: 16, max: 31 }).map(String),
+      fc.constantFrom(...evictionPolicies),
+    ),
+    lockPrefixes: fc.option(fc.array(fc.string())),
+  }),
   tokens: fc.array(
     fc.record({
       name: fc.string(),
@@ -66,6 +76,14 @@ test('fields that are missing from a plan get their default values', () => {
   expect(parsePlan('{"paused":true}')).toEqual({ ...emptyPlan, paused: true })
 })
 
+test('a database has the policy noeviction unless the plan names another', () => {
+  const parsed = parsePlan('{"redis":{"policies":{"17":"allkeys-lru"}}}')
+  expect([16, 17].map((database) => evictionPolicyOf(parsed, database))).toEqual([
+    'noeviction',
+    'allkeys-lru',
+  ])
+})
+
 test.each([
   '',
   'null',
@@ -75,6 +93,10 @@ test.each([
   '{"drained":[1]}',
   '{"labels":{"a":1}}',
   '{"moves":[{}]}',
+  '{"redis":{"standalone":1}}',
+  '{"redis":{"policies":{"0":"allkeys-lru"}}}',
+  '{"redis":{"policies":{"16":"allkeys-lfu"}}}',
+  '{"redis":{"lockPrefixes":"lock:"}}',
   '{"slots":1}',
   '{"slots":{"weights":{"1":0}}}',
   '{"slots":{"orders":[{"to":1,"slots":[2,1]}]}}',

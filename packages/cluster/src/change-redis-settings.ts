@@ -1,0 +1,46 @@
+// Applies an operator's change to the settings of the Redis port.
+import { type EvictionPolicy, evictionPolicies, pinnedDatabases, type RedisSettings } from '@quorate/protocol'
+import { badRequest, formatInput, requireArray, requireObject } from './validate-input.ts'
+
+/** Every write of a string is compared with every prefix. */
+const LOCK_PREFIXES_MAX = 64
+const LOCK_PREFIX_BYTES_MAX = 255
+
+/** `input` is unvalidated client input. Settings that it omits stay as they are. */
+export function applyRedisChange(input: unknown, settings: RedisSettings): RedisSettings {
+  const { standalone = settings.standalone, policies, lockPrefixes, ...rest } = requireObject(input, 'redis')
+  for (const field of Object.keys(rest)) badRequest(`there is no setting redis.${field}`)
+  return {
+    ...settings,
+    standalone: typeof standalone === 'boolean' ? standalone : badRequest('standalone must be true or false'),
+    policies: policies === undefined ? settings.policies : applyPolicyChange(policies, settings),
+    lockPrefixes: lockPrefixes === undefined ? settings.lockPrefixes : parseLockPrefixes(lockPrefixes),
+  }
+}
+
+function applyPolicyChange(input: unknown, settings: RedisSettings): RedisSettings['policies'] {
+  const policies: Record<number, EvictionPolicy> = { ...settings.policies }
+  for (const [name, wanted] of Object.entries(requireObject(input, 'policies'))) {
+    const { number } =
+      pinnedDatabases.find((database) => String(database.number) === name) ??
+      badRequest(`only the databases 16 to 31 have an eviction policy, got ${formatInput(name)}`)
+    const policy =
+      evictionPolicies.find((known) => known === wanted) ??
+      badRequest(`an eviction policy must be one of ${evictionPolicies.join(', ')}`)
+    if (policy === 'noeviction') delete policies[number]
+    else policies[number] = policy
+  }
+  return policies
+}
+
+function parseLockPrefixes(input: unknown): RedisSettings['lockPrefixes'] {
+  if (input === null) return null
+  const prefixes = requireArray(input, 'lockPrefixes').map((prefix) =>
+    typeof prefix === 'string' && prefix !== '' && Buffer.byteLength(prefix) <= LOCK_PREFIX_BYTES_MAX
+      ? prefix
+      : badRequest(`a lock prefix must be a string of 1 to ${LOCK_PREFIX_BYTES_MAX} bytes`),
+  )
+  if (prefixes.length > LOCK_PREFIXES_MAX)
+    badRequest(`there can be at most ${LOCK_PREFIXES_MAX} lock prefixes`)
+  return [...new Set(prefixes)]
+}

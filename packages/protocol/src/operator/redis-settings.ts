@@ -1,0 +1,52 @@
+// The settings of the Redis port that all nodes share. They are part of the cluster plan (docs/guide/from-redis.md).
+import { pinnedDatabases } from '../pinned-database.ts'
+
+/**
+ * What a full Redis database does, named as Redis's `maxmemory-policy`:
+ * - `noeviction` refuses writes.
+ * - `volatile-lru` evicts keys that have a time to live.
+ * - `allkeys-lru` evicts any key.
+ */
+export const evictionPolicies = ['noeviction', 'volatile-lru', 'allkeys-lru'] as const
+/** What a full Redis database does: `noeviction`, `volatile-lru` or `allkeys-lru`, as in Redis's `maxmemory-policy`. */
+export type EvictionPolicy = (typeof evictionPolicies)[number]
+
+/** The settings of the Redis port that all nodes share. */
+export interface RedisSettings {
+  /** If true, the plain port behaves as a standalone Redis: its databases 0 to 15 are the databases 16 to 31. */
+  readonly standalone: boolean
+  /** The eviction policies of the databases 16 to 31, by number. A database that is not listed has `noeviction`. */
+  readonly policies: Readonly<Record<number, EvictionPolicy>>
+  /** Exactly the strings under these prefixes are locks. If null, the port recognises locks by their commands and values. */
+  readonly lockPrefixes: readonly string[] | null
+}
+
+export const defaultRedisSettings: RedisSettings = { standalone: false, policies: {}, lockPrefixes: null }
+
+export const isDefaultRedisSettings = ({ standalone, policies, lockPrefixes }: RedisSettings): boolean =>
+  !standalone && Object.keys(policies).length === 0 && lockPrefixes === null
+
+/** Returns the policy of one of the databases 16 to 31. */
+export const evictionPolicyOf = (plan: { readonly redis: RedisSettings }, database: number): EvictionPolicy =>
+  plan.redis.policies[database] ?? 'noeviction'
+
+/** Returns null if the value is malformed. Keeps fields that this release does not know. */
+export function parseRedisSettings(value: unknown): RedisSettings | null {
+  if (!isRecord(value)) return null
+  const settings = { ...defaultRedisSettings, ...value } as Record<keyof RedisSettings, unknown>
+  const { standalone, policies, lockPrefixes } = settings
+  const isValid =
+    typeof standalone === 'boolean' &&
+    isRecord(policies) &&
+    Object.entries(policies).every(isPolicyOfDatabase) &&
+    (lockPrefixes === null ||
+      (Array.isArray(lockPrefixes) && lockPrefixes.every((prefix) => typeof prefix === 'string')))
+  return isValid ? (settings as RedisSettings) : null
+}
+
+const isRecord = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+const isPolicyOfDatabase = ([database, policy]: [string, unknown]): boolean =>
+  pinnedDatabases.some(({ number }) => String(number) === database) &&
+  evictionPolicies.some((known) => known === policy)

@@ -3,6 +3,7 @@ import {
   type AdminRequest,
   type MapNode,
   type CommandFlow,
+  type PortLink,
   type PubSubClient,
   type PubSubListener,
   defaultShards,
@@ -249,6 +250,10 @@ class Node implements QuorateNode {
 
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
+  }
+
+  portLink(): PortLink {
+    return this.#running().broker.ports
   }
 
   get largeProgramBytes(): number {

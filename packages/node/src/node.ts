@@ -1,6 +1,7 @@
 import type {
   Labels,
   CommandFlow,
+  PortLink,
   PubSubClient,
   PubSubListener,
   Operation,
@@ -168,6 +169,11 @@ export interface QuorateNode {
    * @internal
    */
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
+  /**
+   * Returns the link to the Redis ports of the other nodes. Throws if the node is not started.
+   * @internal
+   */
+  portLink(): PortLink
   /**
    * Adds one Redis client connection to the fair queue. Returns null if the node has not started.
    * @internal

@@ -125,6 +125,7 @@ export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 // Pub/sub: the messages between nodes, and the interface that a node offers to the Redis port.
 export * from './pubsub/bus-message.ts'
 export type * from './pubsub/message-client.ts'
+export type * from './pubsub/port-link.ts'
 
 // Fair queuing: the interface that a node offers to the Redis port.
 export * from './command-flow.ts'

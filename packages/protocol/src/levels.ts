@@ -42,6 +42,8 @@ export const levels = {
   slotChanges: 11,
   /** Logs may contain the entries of large programs, which peers send in fragments, and shards may hold large values and members. */
   largePrograms: 12,
+  /** The Redis ports of the nodes send each other requests. This does not raise the plan's level. */
+  portRequests: 12,
   /** The plan can hold settings of the Redis port, which an older node would ignore. */
   redisSettings: 12,
 } as const

@@ -9,13 +9,14 @@ import { KEYSPACE_EVENTS_MAX } from '../pubsub/keyspace-events.ts'
 import {
   type BusMessage,
   type BusFrame,
+  type PortMessage,
   TOPIC_BYTES_MAX,
   type TopicKind,
   topicKinds,
 } from '../pubsub/bus-message.ts'
 import { unreachable } from '../unreachable.ts'
 
-const busMessageTypes = { message: 1, topic: 2, events: 3, current: 4 } as const
+const busMessageTypes = { message: 1, topic: 2, events: 3, current: 4, request: 5, response: 6 } as const
 /** `type u8, stream pos, sequence, count u32`. */
 const HEADER_BYTES = 21
 
@@ -69,6 +70,12 @@ function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
       return writer.u16(busMessage.events, 'events')
     case 'current':
       return writer.positive(busMessage.stream, 'stream')
+    case 'request':
+    case 'response':
+      assert.ok(busMessage.payload.length <= limits.publishedBytes, 'payload of a port too large')
+      writer.positive(busMessage.id, 'id')
+      writer.u32(busMessage.payload.length, 'payload')
+      return writer.raw(busMessage.payload)
     default:
       return unreachable(busMessage)
   }
@@ -97,9 +104,18 @@ function readBusMessage(reader: ByteReader): BusMessage {
     }
     case busMessageTypes.current:
       return { type: 'current', stream: reader.positive() }
+    case busMessageTypes.request:
+      return readPortMessage(reader, 'request')
+    case busMessageTypes.response:
+      return readPortMessage(reader, 'response')
     default:
       return reader.fail('unknown cluster bus message type')
   }
+}
+
+function readPortMessage(reader: ByteReader, type: PortMessage['type']): PortMessage {
+  const id = reader.positive()
+  return { type, id, payload: readBytes(reader, reader.u32(), limits.publishedBytes) }
 }
 
 function writeName(writer: ByteWriter, name: Uint8Array, bytesMax: number): void {

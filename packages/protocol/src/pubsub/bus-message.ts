@@ -15,7 +15,15 @@ export interface ChannelMessage {
   readonly key: Uint8Array | null
 }
 
+/** A request of one node's Redis ports to those of another, or the response with the same `id`. Only the ports read the payload. */
+export interface PortMessage {
+  readonly type: 'request' | 'response'
+  readonly id: number
+  readonly payload: Uint8Array
+}
+
 export type BusMessage =
+  | PortMessage
   | { readonly type: 'message'; readonly message: ChannelMessage }
   /** The sender now has `count` subscribers of this topic. */
   | { readonly type: 'topic'; readonly kind: TopicKind; readonly name: Uint8Array; readonly count: number }

@@ -15,6 +15,7 @@ import { KeyspaceEventConfig } from './keyspace-event-config.ts'
 import { type Job, PubSubJobQueue } from './jobs.ts'
 import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'
 import type { BusPeer } from './bus-peer.ts'
+import { PortRequests } from './port-requests.ts'
 import { busMessageBytes } from './bus-stream.ts'
 import { type Topic, Topics } from './topics.ts'
 import type { OverloadCounts } from '../../base/overloads.ts'
@@ -60,6 +61,7 @@ export class Broker implements BusTargets {
   readonly jobs: PubSubJobQueue
   readonly setting: KeyspaceEventConfig
   readonly bus: ClusterBus
+  readonly ports: PortRequests
   readonly counts: Record<Exclude<keyof PubSubMeasures, 'subscriptions' | 'waitingBytes'>, number> = {
     published: 0,
     notifications: 0,
@@ -84,6 +86,7 @@ export class Broker implements BusTargets {
     this.jobs = new PubSubJobQueue(deps)
     this.setting = new KeyspaceEventConfig(events)
     this.bus = new ClusterBus(deps, this)
+    this.ports = new PortRequests(deps, this.bus, () => this.run(noopJob()))
     if (events !== 0) this.bus.open()
   }
 
@@ -103,6 +106,7 @@ export class Broker implements BusTargets {
   tick(): void {
     this.#ticks += 1
     this.bus.tick()
+    this.ports.tick()
     this.#finishStartup()
   }
 
@@ -119,6 +123,7 @@ export class Broker implements BusTargets {
   close(): void {
     this.#isClosed = true
     this.bus.close()
+    this.ports.close()
     for (const reject of this.#unfinished) reject(stoppingError())
   }
 

@@ -25,6 +25,7 @@ interface Batch {
 
 export function busMessageBytes(message: BusMessage): number {
   if (message.type === 'topic') return MESSAGE_OVERHEAD_BYTES + message.name.length
+  if ('payload' in message) return MESSAGE_OVERHEAD_BYTES + message.payload.length
   if (message.type !== 'message') return MESSAGE_OVERHEAD_BYTES
   const { channel, payload, key } = message.message
   return MESSAGE_OVERHEAD_BYTES + channel.length + payload.length + (key?.length ?? 0)

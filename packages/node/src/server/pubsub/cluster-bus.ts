@@ -5,6 +5,7 @@ import {
   type DirId,
   levels,
   type PeerFrame,
+  type PortMessage,
   type BusMessage,
   type BusFrame,
   type ShardMap,
@@ -32,6 +33,7 @@ export interface BusTargets {
   readonly jobs: PubSubJobQueue
   readonly setting: KeyspaceEventConfig
   readonly counts: { dropped: number }
+  readonly ports: { received(peer: BusPeer, message: PortMessage): void }
   /** Delivers a message to the subscribers on this node. */
   deliver(message: ChannelMessage): Job<unknown>
 }
@@ -165,6 +167,7 @@ export class ClusterBus {
       if (message.type === 'message') yield* this.#targets.deliver(message.message)
       else if (message.type === 'topic') peer.updateTopic(message)
       else if (message.type === 'current') peer.syncedStream = message.stream
+      else if (message.type !== 'events') this.#targets.ports.received(peer, message)
       else if (message.stamp === 0) peer.events = message.events
       // Rebroadcast a `CONFIG SET`, because its sender may not be able to reach every node.
       else if (this.#targets.setting.offer(message)) this.broadcast(message)

@@ -271,3 +271,14 @@ test.each<[Partial<EntryChange>, string]>([
   )
   expect(messages.map(({ payload }) => String(payload)).join(' ')).toBe(events)
 })
+
+test('a request of a port is not sent to a peer of release 0.4.0, which would close the link', async () => {
+  for (const level of [11, 12]) {
+    const { broker, turn, sent } = world(level)
+    const asked = broker.ports.ask(Buffer.from('hi'), 'all')
+    for (let turns = 0; turns < 10; turns += 1) await Promise.resolve(turn())
+    expect(JSON.stringify(sent).includes('"request"')).toBe(level === 12)
+    broker.close()
+    expect(await asked).toEqual([])
+  }
+})

@@ -1,0 +1,17 @@
+// The interface through which a node's Redis ports ask those of the other nodes (docs/internals/pubsub.md, "Requests between ports").
+
+/** Resolves with the response, which is empty if the node has nothing to report. */
+export type PortRequestHandler = (request: Uint8Array) => Promise<Uint8Array>
+
+export interface PortLink {
+  /** Returns a number from 1 to 65,535 that no other member has. */
+  nodeNumber(): number
+  /**
+   * Sends the request to every reachable peer, and resolves with the responses that are not empty. With `first`, it resolves at the first
+   * of them. It never rejects: a peer that is down, too old or silent for a second is left out. Requests and responses are dropped if they
+   * exceed `limits.publishedBytes`.
+   */
+  ask(request: Uint8Array, wanted: 'all' | 'first'): Promise<Uint8Array[]>
+  /** Sets the handler for the requests of peers. */
+  listen(handler: PortRequestHandler): void
+}

@@ -6,7 +6,6 @@ import {
   type KeyCommandBody,
   type Program,
   type ProgramResult,
-  type KeyPage,
   type KeyRange,
   KEEPS_LARGE_HEAD,
   limits,
@@ -298,7 +297,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     range: KeyRange,
     limit: number = limits.scanEntries,
     { timeout, signal }: Parameters<RawClient['scanKeys']>[2] = {},
-  ): AsyncGenerator<KeyPage> {
+  ): ReturnType<RawClient['scanKeys']> {
     const { topology } = this.#options
     return scanKeys(range, limit, {
       topology,

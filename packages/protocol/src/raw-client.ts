@@ -2,6 +2,7 @@
 import type { CommandBody, Result } from './command.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
+import type { ScanCursor } from './scan.ts'
 import type { TagHeader } from './tags.ts'
 import type { Value } from './value.ts'
 
@@ -9,6 +10,13 @@ import type { Value } from './value.ts'
 export interface KeyRange {
   readonly prefix: Uint8Array
   readonly slots: readonly { readonly first: number; readonly last: number }[]
+  /** For a listing that resumes, the last key that it has passed in the first slot. */
+  readonly after?: Uint8Array
+}
+
+export interface ListedPage extends KeyPage {
+  /** All keys before this position, in the order of slot and key, have been listed. Null once the listing is complete. */
+  readonly listedUpTo: ScanCursor | null
 }
 
 /** The low-level client method with which the key browser tells invalidated entries from valid ones. */
@@ -39,7 +47,7 @@ export interface RawClient {
     range: KeyRange,
     limit?: number,
     options?: { readonly timeout?: number; readonly signal?: AbortSignal | undefined },
-  ): AsyncGenerator<KeyPage>
+  ): AsyncGenerator<ListedPage>
   /**
    * Counts the data keys of the databases whose keys all begin with the prefix, and omits empty databases. Resolves with null if a shard is
    * still counting its stored keys, and rejects with `MIXED_VERSIONS` if a node is too old. `timeout` applies to each request.

@@ -1,11 +1,13 @@
 // The context that a command handler receives in addition to its arguments.
 import { type CommandSpec, type ErrorReply, type EvalSpec, storedKey } from '@quorate/commands'
-import type { CommandBody } from '@quorate/protocol'
+import type { CommandBody, ScanCursor } from '@quorate/protocol'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
 import { TimeSlice } from './dispatch/time-slice.ts'
 import type { KeyMutex } from './keyspace/key-mutex.ts'
 import type { Store, Watched } from './keyspace/store.ts'
+import type { ScanCursors } from './peers/scan-cursors.ts'
+import type { SharedScripts } from './peers/shared-scripts.ts'
 import type { HeldBytes } from './programs/transaction-memory.ts'
 import type { PortReply, RespVersion } from './protocol/reply.ts'
 import type { Subscriber } from './pubsub/subscriber.ts'
@@ -86,7 +88,8 @@ export interface Context {
   readonly clusterClient?: ClusterClient
   /** Serializes this server's writing programs on the same key in the fallback. */
   readonly keyMutex: KeyMutex
-  readonly cursors: Cursors
+  readonly cursors: ScanCursors
+  readonly scripts: SharedScripts
   readonly largeMemory: LargeMemory
   /** Set if the command runs beside earlier ones of its pipeline. Resolves when the client has read their replies. */
   readonly earlierAnswered?: () => Promise<void>
@@ -109,21 +112,8 @@ export interface NamePage {
   readonly names: readonly Buffer[]
   /** The number of slots and rows that a shard looked at to find them. */
   readonly examined: number
-}
-
-/** The rest of a range of slots that one SCAN could not finish. It needs no closing. */
-export interface OpenScan {
-  readonly pages: AsyncIterator<NamePage>
-  /** The slot after the range. */
-  readonly end: number
-}
-
-/** Stores unfinished scans between SCAN calls. */
-export interface Cursors {
-  /** Stores a scan and returns its cursor. Only the same `owner` can resume it. */
-  keep(scan: OpenScan, owner: object, database: Buffer): string
-  /** Returns null if the cursor is unknown, has been evicted, or belongs to another owner or database. */
-  take(cursor: string, owner: object, database: Buffer): OpenScan | null
+  /** The position from which a SCAN can resume after this page, or null if it must take the next page. */
+  readonly listedUpTo: ScanCursor | null
 }
 
 /** `args` excludes the command name. */

@@ -2,11 +2,6 @@
 export type { Connect } from './server/client-pool.ts'
 export { redisCodec } from './keyspace/codec.ts'
 export { guardScriptMemory } from './programs/script-cache.ts'
-export {
-  createSharedState,
-  openRedisServer,
-  type RedisServer,
-  type RedisServerOptions,
-  type SharedState,
-} from './server/server.ts'
+export { openRedisServer, type RedisServer, type RedisServerOptions } from './server/server.ts'
+export { createSharedState, type SharedState } from './server/shared-state.ts'
 export type { KeyspaceStats } from './server/server-info.ts'

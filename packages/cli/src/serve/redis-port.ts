@@ -1,4 +1,5 @@
 // The port for Redis clients. It uses TLS whenever the node's other ports do.
+import path from 'node:path'
 import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
@@ -21,6 +22,8 @@ export interface RedisPortDeps {
   readonly address: string
   /** True if this is the --redis-cluster port. */
   readonly isCluster?: boolean
+  /** The node's data directory. Without it, loaded scripts are only in memory. */
+  readonly dataDirectory?: string
   readonly flags: Pick<
     ServeFlags,
     `tls${'Cert' | 'Key' | 'Ca' | 'Optional'}` | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`
@@ -35,6 +38,7 @@ export interface RedisPortDeps {
     | 'measures'
     | 'openMessages'
     | 'openShare'
+    | 'portLink'
   >
   readonly log: (event: NodeEvent) => void
 }
@@ -76,7 +80,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   }
   const memory = createRealProcessMemory()
   guardScriptMemory((bytes) => hasRoomInContainer(memory, bytes))
-  const shared = sharedStates.get(node) ?? createSharedState(node.largeProgramBytes)
+  const shared = sharedStates.get(node) ?? sharedStateOf(deps)
   sharedStates.set(node, shared)
   return openRedisServer({
     shared,
@@ -86,6 +90,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     ...(redisCluster !== undefined && !isCluster && { plainEndpointOf: toPort }),
     isCluster,
     masters,
+    connectionsMax: () => Math.min(CONNECTIONS_MAX, openSockets.max),
     numbers: () => estimateClusterStats(node.measures()),
     isAway: createPeerDownCheck(node),
     ...(tls !== false && { tls }),
@@ -109,6 +114,15 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     missing,
     exceeded: (where, error) => node.limitExceeded(where, error),
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),
+  })
+}
+
+function sharedStateOf({ node, dataDirectory }: RedisPortDeps): SharedState {
+  const hasSpace = (): boolean => node.measures()?.lowOnSpace !== true
+  return createSharedState(node.largeProgramBytes, {
+    link: node.portLink(),
+    scriptFiles:
+      dataDirectory === undefined ? undefined : { directory: path.join(dataDirectory, 'scripts'), hasSpace },
   })
 }
 

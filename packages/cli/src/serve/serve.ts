@@ -133,7 +133,7 @@ const redisOf = (
   closesFirst: true,
   open: async (node) => {
     const { openRedisPort } = await import('./redis-port.ts')
-    const server = await openRedisPort({ address, isCluster, flags, node, log })
+    const server = await openRedisPort({ address, isCluster, dataDirectory: flags.data, flags, node, log })
     servers.push(server)
     return server
   },

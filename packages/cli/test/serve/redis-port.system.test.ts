@@ -46,6 +46,7 @@ async function open(
       limitExceeded: (where, error) => node.limitExceeded(where, error),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
+      portLink: () => node.portLink(),
       openShare: (address, resume) => node.openShare(address, resume),
     },
     log: (event) => void events.push(event),

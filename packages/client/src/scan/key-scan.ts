@@ -7,7 +7,9 @@ import {
   keyKindOf,
   type KeyRange,
   limits,
+  type ListedPage,
   type Page,
+  type ScanCursor,
   type ScanSection,
 } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
@@ -24,10 +26,19 @@ export interface KeyScanDeps {
   readonly fetch: (request: ScanPageRequest) => Promise<{ result: ScanResult; section: ScanSection }>
 }
 
-export async function* scanKeys(range: KeyRange, limit: number, deps: KeyScanDeps): AsyncGenerator<KeyPage> {
-  for await (const result of pagesOf(range, { returns: 'keys', limit }, LISTED_SHARDS, deps)) {
+export async function* scanKeys(
+  range: KeyRange,
+  limit: number,
+  deps: KeyScanDeps,
+): AsyncGenerator<ListedPage> {
+  for await (const { result, listedUpTo } of pagesOf(
+    range,
+    { returns: 'keys', limit },
+    LISTED_SHARDS,
+    deps,
+  )) {
     assert(result.type !== 'counts', 'the link accepted counts for a key scan')
-    yield result.type === 'keys' ? result : keysOf(result)
+    yield { ...(result.type === 'keys' ? result : keysOf(result)), listedUpTo }
   }
 }
 
@@ -44,7 +55,7 @@ const keysOf = ({ entries, next }: Page): KeyPage => ({
 
 export async function countKeys(range: KeyRange, deps: KeyScanDeps): Promise<CountPage['databases']> {
   const sums = new Map<number, DatabaseCount>()
-  for await (const result of pagesOf(range, { returns: 'counts', limit: 1 }, COUNTED_SHARDS, deps)) {
+  for await (const { result } of pagesOf(range, { returns: 'counts', limit: 1 }, COUNTED_SHARDS, deps)) {
     assert(result.type === 'counts', 'the link accepted another result for a count')
     if (result.databases === null) return null
     for (const count of result.databases) sums.set(count.database, added(count, sums.get(count.database)))
@@ -64,12 +75,13 @@ const added = (one: DatabaseCount, other: DatabaseCount | undefined): DatabaseCo
  * slot is covered exactly once. No request is in flight while the caller holds a page.
  */
 async function* pagesOf(
-  { prefix, slots }: KeyRange,
+  range: KeyRange,
   kind: Pick<ScanSection, 'returns' | 'limit'>,
   concurrency: number,
   { topology, fetch }: KeyScanDeps,
-): AsyncGenerator<ScanResult> {
-  const parts = ScanProgress.byShard(prefix, slots, topology)
+): AsyncGenerator<{ readonly result: ScanResult; readonly listedUpTo: ScanCursor | null }> {
+  const { prefix } = range
+  const parts = ScanProgress.byShard(range, topology)
   const nextPage = async (progress: ScanProgress): Promise<ScanResult> => {
     const { slot, after } = progress.position ?? assert.fail('a finished part of a scan was resumed')
     const { result, section } = await fetch({
@@ -82,5 +94,18 @@ async function* pagesOf(
     if (progress.position !== null) parts.push(progress)
     return result
   }
-  while (parts.length > 0) yield* await Promise.all(parts.splice(0, concurrency).map(nextPage))
+  while (parts.length > 0) {
+    const before = lowestPositionOf(parts)
+    const results = await Promise.all(parts.splice(0, concurrency).map(nextPage))
+    // The parts have already moved past all of these pages, but the caller has seen them only with the last one.
+    for (const [at, result] of results.entries())
+      yield { result, listedUpTo: at === results.length - 1 ? lowestPositionOf(parts) : before }
+  }
+}
+
+function lowestPositionOf(parts: readonly ScanProgress[]): ScanCursor | null {
+  let lowest: ScanCursor | null = null
+  for (const { position } of parts)
+    if (position !== null && (lowest === null || position.slot < lowest.slot)) lowest = position
+  return lowest
 }

@@ -36,7 +36,7 @@ export class ScanProgress {
   }
 
   /** Divides the slots by their present shards, so that the parts can be scanned concurrently. */
-  static byShard(prefix: Uint8Array, ranges: KeyRange['slots'], topology: Topology): ScanProgress[] {
+  static byShard({ prefix, slots: ranges, after }: KeyRange, topology: Topology): ScanProgress[] {
     const parts = new Map<GroupId, Uint8Array>()
     forEachSlot(prefix, ranges, (slot) => {
       const group = topology.groupOf(slot)
@@ -44,7 +44,11 @@ export class ScanProgress {
       if (slots === undefined) parts.set(group, (slots = new Uint8Array(limits.slots / 8)))
       addSlot(slots, slot)
     })
-    return [...parts.values()].map((slots) => new ScanProgress(slots))
+    const all = [...parts.values()].map((slots) => new ScanProgress(slots))
+    const slot = ranges[0]?.first
+    if (after !== undefined && slot !== undefined)
+      for (const part of all) if (part.#position?.slot === slot) part.#position = { slot, after }
+    return all
   }
 
   /** The position at which the scan resumes; null once the scan is complete. */

@@ -10,7 +10,16 @@ const EVENTS = 'notify-keyspace-events'
 
 const lowerOf = (word: Buffer | undefined): string => keywordOf(word).toLowerCase()
 
-const settings: Readonly<Record<string, (context: Context) => string | Promise<string>>> = {
+/** A setting is left out if its value is null. */
+const settings: Readonly<Record<string, (context: Context) => string | null | Promise<string>>> = {
+  // Every write is synced to the log before it is confirmed, and there are no RDB files.
+  appendonly: () => 'yes',
+  appendfsync: () => 'always',
+  save: () => '',
+  maxclients: ({ server }) => (server.connectionsMax() < Infinity ? String(server.connectionsMax()) : null),
+  maxmemory: ({ topology }) => String(topology().bytesMax),
+  port: ({ server }) => String(server.port),
+  timeout: () => '0',
   databases: () => String(DATABASES),
   'maxmemory-policy': evictionPolicyOf,
   'slowlog-log-slower-than': () => String(SLOW_MS * 1_000),
@@ -23,8 +32,10 @@ async function configGet(patterns: readonly Buffer[], context: Context): Promise
   for (const pattern of patterns) {
     await context.client.slice.yieldIfOver()
     const matches = matcherOf(Buffer.from(lowerOf(pattern)))
-    for (const [name, read] of Object.entries(settings))
-      if (!found.has(name) && matches(Buffer.from(name))) found.set(name, await read(context))
+    for (const [name, read] of Object.entries(settings)) {
+      const value = !found.has(name) && matches(Buffer.from(name)) ? await read(context) : null
+      if (value !== null) found.set(name, value)
+    }
   }
   return new MapReply([...found])
 }

@@ -2,23 +2,19 @@
 import {
   CommandError,
   EMPTY_BUFFER,
-  ErrorReply,
   integerOf,
   keywordOf,
   MapReply,
-  NULL_ARRAY,
   OK,
   parseDatabase,
-  parseOptions,
   type Reply,
   StatusReply,
   syntaxError,
   timeReply,
   unsupported,
 } from '@quorate/commands'
-import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient } from '../context.ts'
-import type { ListedClient } from '../server/server-info.ts'
+import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
 
 /** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
@@ -53,57 +49,6 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
   ])
 }
 
-/** Client libraries expect every CLIENT LIST field, so the fields that do not apply to Quorate get fixed values, mostly 0. */
-const CONSTANT_CLIENT_FIELDS =
-  'multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client user=default redir=-1'
-
-const typeOf = ({ count }: ListedClient): string =>
-  topicKinds.some((kind) => count(kind) > 0) ? 'pubsub' : 'normal'
-
-function lineOf(client: ListedClient, now: number): string {
-  const { id, address, name, library, version, database, since, count } = client
-  const flags = typeOf(client) === 'pubsub' ? 'P' : client.unblock === null ? 'N' : 'b'
-  const subscriptions = `sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')}`
-  const age = Math.floor((now - since) / 1_000)
-  return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${CONSTANT_CLIENT_FIELDS} resp=${version} lib-name=${library}\n`
-}
-
-/**
- * CLIENT KILL. The old form takes an address and can close any client. The new form takes filters, and skips the calling client by default.
- */
-function kill(args: readonly Buffer[], { client, server }: Context): Reply {
-  const [address] = args
-  if (address !== undefined && args.length === 1) {
-    const found = server.clients().find((one) => one.address === address.toString())
-    if (found === undefined) throw new CommandError('ERR No such client')
-    found.end()
-    return OK
-  }
-  const options = parseOptions(args, { ID: 'value', ADDR: 'value', SKIPME: 'value', TYPE: 'value' } as const)
-  if (options.size === 0) return syntaxError()
-  const [id, from, skipMe, type] = ['ID', 'ADDR', 'SKIPME', 'TYPE'].map((name) =>
-    options.get(name)?.toString(),
-  )
-  const ended = server
-    .clients()
-    .filter((one) => id === undefined || String(one.id) === id)
-    .filter((one) => from === undefined || one.address === from)
-    .filter((one) => type === undefined || typeOf(one) === type.toLowerCase())
-    .filter((one) => one.id !== client.id || skipMe?.toLowerCase() === 'no')
-  for (const one of ended) one.end()
-  return ended.length
-}
-
-function unblockClient([given, mode]: readonly Buffer[], { server }: Context): Reply {
-  const wanted = mode === undefined ? 'TIMEOUT' : keywordOf(mode)
-  if (wanted !== 'TIMEOUT' && wanted !== 'ERROR')
-    throw new CommandError('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR')
-  const id = integerOf(given)
-  const unblock = server.clients().find((one) => one.id === id)?.unblock ?? null
-  unblock?.(wanted === 'ERROR' ? new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK') : NULL_ARRAY)
-  return Number(unblock !== null)
-}
-
 function reply(given: Buffer | undefined, client: Context['client']): Reply {
   const wanted = keywordOf(given).toLowerCase()
   if (wanted !== 'on' && wanted !== 'off' && wanted !== 'skip') return syntaxError()
@@ -112,8 +57,8 @@ function reply(given: Buffer | undefined, client: Context['client']): Reply {
   return OK
 }
 
-function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Context): Reply {
-  const { client, server, now } = context
+function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Context): Promise<Reply> | Reply {
+  const { client } = context
   switch (keywordOf(subcommand)) {
     case 'SETNAME':
       client.name = parseClientName(rest[0])
@@ -129,19 +74,15 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
     case 'NO-TOUCH':
       return OK
     case 'INFO':
-      return lineOf({ ...client, count: (kind) => context.subscriber.count(kind) }, now())
+      return describeClient(context)
     case 'KILL':
-      return kill(rest, context)
+      return killClients(rest, context)
     case 'UNBLOCK':
       return unblockClient(rest, context)
     case 'REPLY':
       return reply(rest[0], client)
     case 'LIST':
-      return server
-        .clients()
-        .filter((one) => keywordOf(rest[0]) !== 'TYPE' || typeOf(one) === keywordOf(rest[1]).toLowerCase())
-        .map((one) => lineOf(one, now()))
-        .join('')
+      return listClients(rest, context)
     case 'TRACKING':
     case 'TRACKINGINFO':
     case 'CACHING':

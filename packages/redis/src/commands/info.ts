@@ -1,5 +1,6 @@
-// Builds the INFO reply, which tools and libraries search for specific fields. Fields that do not apply to Quorate are omitted, or set to 0
-// if tools need a number.
+// Builds the INFO reply, which tools and libraries search for specific fields. Fields that Quorate does not measure are omitted.
+import { randomBytes } from 'node:crypto'
+import os from 'node:os'
 import process from 'node:process'
 import { CommandError, isPinnedDatabase } from '@quorate/commands'
 import { ownSlotFraction } from '../cluster/own-slots.ts'
@@ -10,6 +11,10 @@ import type { ServerInfo } from '../server/server-info.ts'
 /** The Redis version that this server reports. Clients use it to decide which commands are available. */
 export const REDIS_VERSION = '7.0.15'
 
+const RUN_ID = randomBytes(20).toString('hex')
+const ARCH_BITS = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'].includes(process.arch) ? 32 : 64
+const DAY_SECONDS = 86_400
+
 type Lines = Readonly<Record<string, string | number>>
 
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
@@ -18,35 +23,79 @@ export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'clust
 export const evictionPolicyOf = ({ client, topology }: Context): string =>
   isPinnedDatabase(client.database) || topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
 
+/** Returns a size both as a number and in the style of Redis, as in `1.50M`. */
+function sizeLines(name: string, bytes: number): Lines {
+  const power = Math.min(5, Math.floor(Math.log2(Math.max(1, bytes)) / 10))
+  const human = power === 0 ? `${bytes}B` : `${(bytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`
+  return { [name]: bytes, [`${name}_human`]: human }
+}
+
 /** The INFO sections, with the same names and order as in Redis. */
 const sections: Readonly<Record<string, (context: Context) => Lines>> = {
-  Server: ({ server }) => ({
+  Server: ({ server, now }) => ({
     redis_version: REDIS_VERSION,
     redis_mode: modeOf(server),
+    os: `${os.type()} ${os.release()} ${os.machine()}`,
+    arch_bits: ARCH_BITS,
     process_id: process.pid,
+    run_id: RUN_ID,
     tcp_port: server.port,
+    server_time_usec: now() * 1_000,
     uptime_in_seconds: Math.floor(process.uptime()),
+    uptime_in_days: Math.floor(process.uptime() / DAY_SECONDS),
   }),
-  Clients: ({ server }) => ({
-    connected_clients: server.connections(),
-    blocked_clients: server.clients().filter(({ unblock }) => unblock !== null).length,
-  }),
+  Clients: ({ server }) => {
+    const { connected, blocked, subscribers } = server.activity()
+    const max = server.connectionsMax()
+    return {
+      connected_clients: connected,
+      ...(max < Infinity && { maxclients: max }),
+      blocked_clients: blocked,
+      tracking_clients: 0,
+      pubsub_clients: subscribers,
+    }
+  },
   Memory: (context) => {
     const { server, topology } = context
     const { bytesMax } = topology()
+    const [used, rss] = [server.numbers().bytes, process.memoryUsage.rss()]
     return {
-      used_memory: server.numbers().bytes,
-      used_memory_rss: process.memoryUsage.rss(),
-      maxmemory: bytesMax,
+      ...sizeLines('used_memory', used),
+      ...sizeLines('used_memory_rss', rss),
+      ...sizeLines('used_memory_peak', server.peakOf(used)),
+      ...sizeLines('total_system_memory', os.totalmem()),
+      ...sizeLines('maxmemory', bytesMax),
       maxmemory_policy: evictionPolicyOf(context),
+      mem_fragmentation_ratio: (used === 0 ? 0 : rss / used).toFixed(2),
     }
   },
-  Persistence: () => ({ loading: 0, aof_enabled: 1 }),
+  Persistence: () => ({
+    loading: 0,
+    async_loading: 0,
+    rdb_bgsave_in_progress: 0,
+    aof_enabled: 1,
+    aof_rewrite_in_progress: 0,
+  }),
   Stats: ({ server }) => {
     const { hits, misses, evictions, expiries } = server.numbers()
-    return { expired_keys: expiries, evicted_keys: evictions, keyspace_hits: hits, keyspace_misses: misses }
+    const { accepted, commands, inputBytes, outputBytes } = server.activity()
+    return {
+      total_connections_received: accepted,
+      total_commands_processed: commands,
+      total_net_input_bytes: inputBytes,
+      total_net_output_bytes: outputBytes,
+      expired_keys: expiries,
+      evicted_keys: evictions,
+      keyspace_hits: hits,
+      keyspace_misses: misses,
+    }
   },
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
+  CPU: () => {
+    const { system, user } = process.cpuUsage()
+    return { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) }
+  },
+  Modules: () => ({}),
   // Always 1, because every port reports the slot map through CLUSTER.
   Cluster: () => ({ cluster_enabled: 1 }),
 }

@@ -10,8 +10,8 @@ import {
   type Reply,
   syntaxError,
 } from '@quorate/commands'
-import { databaseOfKey, limits } from '@quorate/protocol'
-import type { Command, Commands, Context, OpenScan } from '../context.ts'
+import { databaseOfKey, limits, type ScanCursor, slotOf } from '@quorate/protocol'
+import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
@@ -73,8 +73,8 @@ async function matching(
 }
 
 /**
- * Reads the keys for one SCAN. A cursor is normally the slot at which the next SCAN starts, so any node can resume the scan at any time.
- * Only when a SCAN ends among very large slots does the cursor identify an open scan that this node keeps in memory.
+ * Reads the keys for one SCAN. A cursor is normally the slot at which the next SCAN starts. Only when a SCAN ends among very large slots
+ * does the cursor also stand for a key within its slot.
  */
 async function pageFrom(
   context: Context,
@@ -82,49 +82,44 @@ async function pageFrom(
   count: number,
   filter: KeyFilter,
 ): Promise<{ readonly cursor: string; readonly names: readonly Buffer[] }> {
-  const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
-  if (!(position >= 0)) throw new CommandError('ERR invalid cursor')
-  const isResumed = position >= limits.slots
+  const number = /^\d{1,16}$/.test(cursor) ? Number(cursor) : Number.NaN
+  if (!Number.isSafeInteger(number)) throw new CommandError('ERR invalid cursor')
+  const position = await context.cursors.positionOf(number)
+  const isResumed = position.after.length > 0
   const examinedMax = Math.max(EXAMINED_MIN, 10 * count)
   // A resumed scan has lost its slot boundary already, so it gains nothing by exceeding COUNT.
   const excess = isResumed ? 0 : EXAMINED_EXCESS_MAX
-  const open = (first: number, width: number): OpenScan => {
-    const end = Math.min(limits.slots, first + width)
-    return { pages: listNames(context, filter, [{ first, last: end - 1 }]), end }
-  }
   const names: Buffer[] = []
   let examined = 0
   // The slots of other nodes would look empty, and make the ranges below far too wide.
-  const start = Math.max(position, reportedSlots(context).find(({ last }) => last >= position)?.first ?? 0)
-  let range = isResumed ? takeScan(context, position) : open(start, FIRST_SLOTS)
-  for (;;) {
-    const page = await range.pages.next()
-    if (page.done !== true) {
-      for (const name of page.value.names) names.push(name)
-      examined += page.value.examined
-      if (names.length >= count + excess || examined >= examinedMax + excess)
-        return { cursor: keepScan(context, range), names }
-      continue
+  const reported = reportedSlots(context).find(({ last }) => last >= position.slot)?.first ?? 0
+  const start = isResumed ? position.slot : Math.max(position.slot, reported)
+  for (let first = start, width = isResumed ? 1 : FIRST_SLOTS; ;) {
+    const end = Math.min(limits.slots, first + width)
+    for await (const page of listNames(context, filter, [{ first, last: end - 1 }], position.after)) {
+      for (const name of page.names) names.push(name)
+      examined += page.examined
+      const stop = page.listedUpTo
+      const isEnough = names.length >= count + excess || examined >= examinedMax + excess
+      // A cursor that has not moved would make the client loop for ever.
+      if (isEnough && stop !== null && (stop.slot > start || Buffer.compare(stop.after, position.after) > 0))
+        return { cursor: context.cursors.cursorAt(stop), names: namesBefore(stop, names, context) }
     }
-    const { end } = range
     if (end === limits.slots) return { cursor: '0', names }
     const done = Math.max(names.length / count, examined / examinedMax)
     if (isResumed || done >= 1) return { cursor: String(end), names }
+    first = end
     // Take as many slots as should do the rest of the work, but grow slowly, because a few slots say little about the others.
-    range = open(end, Math.max(FIRST_SLOTS, Math.ceil((end - start) * Math.min(8, 1 / done - 1))))
+    width = Math.max(FIRST_SLOTS, Math.ceil((end - start) * Math.min(8, 1 / done - 1)))
   }
 }
 
-const keepScan = ({ cursors, cache, client }: Context, open: OpenScan): string =>
-  String(Number(cursors.keep(open, cache, prefixOf(client.database))) + limits.slots)
-
-function takeScan({ cursors, cache, client }: Context, position: number): OpenScan {
-  const kept = cursors.take(String(position - limits.slots), cache, prefixOf(client.database))
-  if (kept !== null) return kept
-  throw new CommandError(
-    'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
-  )
-}
+/** Shards are listed side by side, so some keys may lie beyond the position. A later SCAN returns those. */
+const namesBefore = ({ slot, after }: ScanCursor, names: readonly Buffer[], context: Context): Buffer[] =>
+  names.filter((name) => {
+    const key = keyOf(context, name)
+    return (slotOf(key) - slot || Buffer.compare(key, after)) <= 0
+  })
 
 async function keys([pattern = EMPTY_BUFFER]: readonly Buffer[], context: Context): Promise<Reply> {
   const matches = matcherOf(pattern)

@@ -1,19 +1,30 @@
 // SCRIPT and FUNCTION. Scripts themselves run as programs.
 import { CommandError, EMPTY_BUFFER, keywordOf, OK, type Reply, unsupported } from '@quorate/commands'
-import type { Commands } from '../context.ts'
-import { scriptCache } from '../programs/script-cache.ts'
+import type { Commands, Context } from '../context.ts'
 
-function script([subcommand = EMPTY_BUFFER, ...args]: readonly Buffer[]): Reply {
+async function exists(shas: readonly Buffer[], { scripts, client }: Context): Promise<Reply> {
+  const found: number[] = []
+  for (const sha of shas) {
+    await client.slice.yieldIfOver()
+    found.push(Number(await scripts.fetch(sha)))
+  }
+  return found
+}
+
+async function script(
+  [subcommand = EMPTY_BUFFER, ...args]: readonly Buffer[],
+  context: Context,
+): Promise<Reply> {
   const wanted = keywordOf(subcommand)
-  if (wanted === 'LOAD' && args.length === 1) return scriptCache.load(args[0] ?? EMPTY_BUFFER).sha
-  if (wanted === 'EXISTS') return args.map((sha) => Number(scriptCache.find(sha) !== null))
+  if (wanted === 'LOAD' && args.length === 1) return context.scripts.load(args[0] ?? EMPTY_BUFFER)
+  if (wanted === 'EXISTS') return exists(args, context)
   // A script ends by itself within a second, and never blocks the whole server.
   if (wanted === 'KILL') throw new CommandError('NOTBUSY No scripts in execution right now.')
   if (wanted !== 'FLUSH')
     return unsupported(
       `ERR Unknown subcommand or wrong number of arguments for '${subcommand.toString('latin1')}'. Try SCRIPT HELP.`,
     )
-  scriptCache.clear()
+  await context.scripts.flush()
   return OK
 }
 

@@ -25,7 +25,7 @@ import { startShared } from './shared-program.ts'
 
 export interface DispatcherDeps extends Pick<
   Context,
-  'keyMutex' | 'cursors' | 'largeMemory' | 'now' | 'hasLevel'
+  'keyMutex' | 'cursors' | 'scripts' | 'largeMemory' | 'now' | 'hasLevel'
 > {
   readonly clientPool: ClientPool
   readonly slowLog: SlowLog
@@ -241,6 +241,7 @@ export class Dispatcher implements DirectOwner {
     return {
       keyMutex,
       cursors,
+      scripts: this.#deps.scripts,
       largeMemory,
       now,
       server,

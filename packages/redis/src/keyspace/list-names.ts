@@ -16,11 +16,12 @@ export interface KeyFilter {
 export const reportedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[] =>
   clusterClient?.listedRanges(topology()) ?? ALL_SLOTS
 
-/** Yields the data keys in those of the slots that this port reports on. */
+/** Yields the data keys in those of the slots that this port reports on. With `last`, `ranges` is one slot, which resumes after that key. */
 export async function* listNames(
   context: Context,
   { literalPrefix = EMPTY_BUFFER, type, limit }: KeyFilter = {},
   ranges: readonly SlotRange[] = ALL_SLOTS,
+  last: Uint8Array = EMPTY_BUFFER,
 ): AsyncGenerator<NamePage> {
   const { cache, overlay } = context
   const { database } = context.client
@@ -30,20 +31,24 @@ export async function* listNames(
   const slots = ranges.flatMap((range) => rangesWithin(reported, range))
   const isWanted = (key: Uint8Array, kind: string): boolean =>
     (type ?? kind) === kind && databaseOfKey(key) === database
-  for await (const { keys, examined } of cache.scanKeys({ prefix, slots }, limit)) {
+  // The caller may have changed its database or pattern since it got the position.
+  const after = startsWith(last, prefix) ? last : EMPTY_BUFFER
+  const overlaid = [...(overlay?.values() ?? [])]
+    .filter((listed) => listed !== null)
+    .filter(
+      ({ key, type: kind }) => isWanted(key, kind) && startsWith(key, prefix) && hasSlot(slots, slotOf(key)),
+    )
+    .filter(({ key }) => Buffer.compare(key, after) > 0)
+    .map(({ key }) => key.subarray(length))
+  // These keys come first, because the caller may stop at any position.
+  if (overlaid.length > 0) yield { names: overlaid, examined: 0, listedUpTo: null }
+  for await (const { keys, examined, listedUpTo } of cache.scanKeys({ prefix, slots, after }, limit)) {
     const names = keys
       .filter(
         ({ key, kind }) =>
           isDataKind(kind) && isWanted(key, kind) && overlay?.has(nameOf(bufferOf(key))) !== true,
       )
       .map(({ key }) => Buffer.from(key.buffer, key.byteOffset + length, key.length - length))
-    yield { names, examined }
+    yield { names, examined, listedUpTo }
   }
-  const names = [...(overlay?.values() ?? [])]
-    .filter((listed) => listed !== null)
-    .filter(
-      ({ key, type: kind }) => isWanted(key, kind) && startsWith(key, prefix) && hasSlot(slots, slotOf(key)),
-    )
-    .map(({ key }) => key.subarray(length))
-  if (names.length > 0) yield { names, examined: 0 }
 }

@@ -27,7 +27,7 @@ export function guardScriptMemory(hasRoom: (bytes: number) => boolean): void {
 export const portRunner: ProgramRunner = new ProgramRunner((bytes) => processHasRoom?.(bytes) ?? true)
 
 /** Invariant: every cached script compiles. */
-class ScriptCache {
+export class ScriptCache {
   readonly #evaluated = new ScriptLru(BYTES_MAX, EVALUATED_MAX)
   readonly #loaded = new ScriptLru(BYTES_MAX)
 
@@ -47,9 +47,17 @@ class ScriptCache {
    * @throws CommandError
    */
   load(source: Buffer): Script {
-    const added = this.#add(source, this.#loaded)
+    const added = this.loadIfValid(source)
     if (added instanceof ErrorReply) throw new CommandError(added)
     return added
+  }
+
+  loadIfValid(source: Buffer): Script | ErrorReply {
+    return this.#add(source, this.#loaded)
+  }
+
+  isLoaded(sha: string): boolean {
+    return this.#loaded.get(sha) !== undefined
   }
 
   clear(): void {

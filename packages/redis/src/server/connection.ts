@@ -7,6 +7,7 @@ import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispat
 import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
 import { jobOf } from '../dispatch/job-of.ts'
 import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
+import { commandNameOf } from '../introspection/command-name.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
 import {
   CommandReader,
@@ -80,8 +81,8 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   /** The size of the last reply, used to estimate the size of the next replies. */
   #replyBytes = 0
   /**
-   * While true, no command starts. `#resume` clears the flag, either when the fair queue admits the connection again or in the next event
-   * loop turn.
+   * While true, no command starts. `#resume` clears the flag, when the fair queue admits the connection again, when the search for a
+   * script ends, or in the next event loop turn.
    */
   #isSuspended = false
   #isSliceCheckDue = false
@@ -94,6 +95,9 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   /** Once true, the connection never starts another command. */
   #isClosing = false
   #hasQuit = false
+  /** When the last input arrived, in wall-clock ms. */
+  #activeAt: number
+  #lastCommand = 'NULL'
 
   constructor(socket: Socket, id: number, deps: ConnectionDeps) {
     this.#socket = socket
@@ -102,6 +106,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.#large = new LargeHolder(deps.largeMemory, deps.after, this)
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     this.client = newClient(id, address, deps.now(), () => void socket.destroy())
+    this.#activeAt = this.client.since
     this.#replies = new ReplyWriter(socket, () => this.proceed())
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
     this.#dispatcher = new Dispatcher(deps, this)
@@ -112,6 +117,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     socket
       .on('data', (chunk: Buffer) => {
         this.#reader.push(chunk)
+        this.#activeAt = deps.now()
         this.#needsInput = false
         this.proceed()
       })
@@ -132,7 +138,14 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   }
 
   get listed(): ListedClient {
-    return { ...this.client, count: (kind) => this.subscriber.count(kind) }
+    return {
+      ...this.client,
+      count: (kind) => this.subscriber.count(kind),
+      localAddress: `${this.#socket.localAddress}:${this.#socket.localPort}`,
+      activeAt: this.#activeAt,
+      command: this.#lastCommand,
+      queued: this.client.queue?.commands.length ?? -1,
+    }
   }
 
   /** Null until the client has sent a token. */
@@ -192,7 +205,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     while (!this.#needsInput && this.#mayTakeCommand()) {
       const { isUnauthenticated } = this.#dispatcher
       const job = this.#nextJob ?? this.#parse(isUnauthenticated)
-      if (job === null) break
+      if (job === null || (this.#nextJob === null && !isUnauthenticated && this.#fetchesScript(job))) break
       // Two cases bypass fair queuing:
       // - An unauthenticated connection only gets errors, and must not be counted as a client.
       // - Pub/sub commands spend their time waiting for other nodes.
@@ -201,6 +214,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
+      this.#lastCommand = commandNameOf(job.request)
       if (this.#large.hasRoom && this.#reader.room === Infinity) this.#large.lastJob = job.number
       if (job.isProgram && !isUnauthenticated) cacheScriptOf(job.request)
       this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
@@ -208,6 +222,16 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       hasAdded = true
     }
     return hasAdded
+  }
+
+  /** Returns true if the job calls a script that is not in memory. Later commands wait too while the node looks for it, to keep their order. */
+  #fetchesScript(job: Job): boolean {
+    const sha = this.#deps.scripts.missingIn(job.request)
+    if (sha === null) return false
+    this.#nextJob = job
+    this.#isSuspended = true
+    void this.#deps.scripts.fetch(sha).then(this.#resume)
+    return true
   }
 
   #mayTakeCommand(): boolean {

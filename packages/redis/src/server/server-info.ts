@@ -42,9 +42,41 @@ export interface KnownClient {
   readonly end: () => void
 }
 
-/** A client with the number of its subscriptions of each kind. */
+/** A client as CLIENT LIST describes it. */
 export interface ListedClient extends KnownClient {
+  /** Returns the number of its subscriptions of a kind. */
   readonly count: (kind: TopicKind) => number
+  /** The `host:port` that the client connected to. */
+  readonly localAddress: string
+  /** When the client last sent something, in wall-clock ms. */
+  readonly activeAt: number
+  /** The name of its last command, such as `get` or `client|list`. */
+  readonly command: string
+  /** The number of commands that it has queued since MULTI, or -1 outside a transaction. */
+  readonly queued: number
+}
+
+/** Selects the clients that match all given filters. Nodes send each other queries as JSON. */
+export interface ClientQuery {
+  readonly action: 'list' | 'kill' | 'unblock' | 'unblockWithError'
+  /** Without duplicates. */
+  readonly ids?: readonly string[] | undefined
+  readonly address?: string | undefined
+  readonly localAddress?: string | undefined
+  readonly type?: string | undefined
+  /** The id of a client to leave out. */
+  readonly except?: number | undefined
+}
+
+/** What the clients of one port are doing, and what they have done since it opened. */
+export interface PortActivity {
+  readonly connected: number
+  readonly blocked: number
+  readonly subscribers: number
+  readonly accepted: number
+  readonly commands: number
+  readonly inputBytes: number
+  readonly outputBytes: number
 }
 
 export interface ServerInfo {
@@ -52,11 +84,15 @@ export interface ServerInfo {
   readonly isCluster: boolean
   readonly port: number
   readonly numbers: () => KeyspaceStats
-  /** Returns the connected clients that use the same token as the requesting client. */
-  readonly clients: () => readonly ListedClient[]
+  /** Executes the query on the clients that use the caller's token. Resolves with the line of CLIENT LIST for each affected client. */
+  readonly clients: (query: ClientQuery) => Promise<readonly string[]>
   readonly slowLog: SlowLogView
-  /** Returns the total number of connected clients. */
-  readonly connections: () => number
+  /** Covers the clients of all tokens. */
+  readonly activity: () => PortActivity
+  /** Returns the number of connections that the port accepts, or Infinity. */
+  readonly connectionsMax: () => number
+  /** Returns the highest value of `bytes` that it has been given, on any connection of the port. */
+  readonly peakOf: (bytes: number) => number
   /** The master names that clients may look up on this port to get a server address, as with Redis Sentinel. */
   readonly masters: readonly string[]
 }

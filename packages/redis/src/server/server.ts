@@ -3,12 +3,11 @@ import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
-import { OpenScans } from '../keyspace/cursors.ts'
-import { LargeMemory } from './large-memory.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
-import { type KeyspaceStats, emptyStats } from './server-info.ts'
-import { SlowLog } from './slow-log.ts'
+import { type ClientQuery, type KeyspaceStats, emptyStats } from './server-info.ts'
+import { PortCounters } from './port-counters.ts'
+import { createSharedState, type SharedState } from './shared-state.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
 import type { SubscriberDeps } from '../pubsub/subscriber.ts'
 import { KeyMutex } from '../keyspace/key-mutex.ts'
@@ -21,17 +20,6 @@ export interface RedisServer {
   /** Closes the server, waiting for the commands in flight. Safe to call more than once. */
   close(): Promise<void>
 }
-
-export interface SharedState {
-  readonly largeMemory: LargeMemory
-  readonly slowLog: SlowLog
-}
-
-/** `commandBytesMax` is the largest body of a program that the node accepts. */
-export const createSharedState = (commandBytesMax?: number): SharedState => ({
-  largeMemory: new LargeMemory(commandBytesMax),
-  slowLog: new SlowLog(),
-})
 
 export interface RedisServerOptions
   extends Omit<TopologyDeps, 'isAway'>, Partial<Pick<TopologyDeps, 'isAway'>> {
@@ -54,6 +42,8 @@ export interface RedisServerOptions
    * Serves cluster-mode clients, which send each node only the commands for that node's slots. Default false: every node serves all slots.
    */
   readonly isCluster?: boolean
+  /** Returns the limit that `bound` has set, for INFO and CONFIG GET. Default: none. */
+  readonly connectionsMax?: () => number
   readonly numbers?: () => KeyspaceStats
   /** The master names that clients may look up to find a server, as with Redis Sentinel. Default: none. */
   readonly masters?: readonly string[]
@@ -85,6 +75,9 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
   const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
+  const counters = new PortCounters()
+  const { clientDirectory } = shared
+  clientDirectory.addPort(connections)
   const deps = {
     clientPool: new ClientPool(connect),
     allowsAnonymous,
@@ -97,11 +90,16 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       numbers,
       slowLog: shared.slowLog.viewFor(token, () => options.readsAllKeys?.(token) ?? false),
       port: (server.address() as AddressInfo).port,
-      connections: () => connections.size,
-      clients: () => [...connections].filter((one) => one.token === token).map(({ listed }) => listed),
+      activity: () => counters.activity,
+      connectionsMax: options.connectionsMax ?? (() => Infinity),
+      peakOf: (bytes: number) => counters.peakOf(bytes),
+      // A cluster client asks every node, and would see each connection several times.
+      clients: async (query: ClientQuery) =>
+        isCluster
+          ? clientDirectory.queryPort(query, token, connections)
+          : clientDirectory.queryCluster(query, token),
     }),
     keyMutex: new KeyMutex(),
-    cursors: new OpenScans(),
     ...shared,
     now: () => Date.now(),
     after: (ms: number, run: () => void) => void setTimeout(run, ms).unref(),
@@ -113,10 +111,9 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     exceeded: options.exceeded ?? (() => undefined),
     failed,
   }
-  let lastId = 0
   const { server, close } = createListener(tls, (socket) => {
-    lastId += 1
-    const connection = new Connection(socket, lastId, deps)
+    const connection = new Connection(socket, clientDirectory.nextId(), deps)
+    counters.add(connection, socket)
     connections.add(connection)
     socket.once('close', () => connections.delete(connection))
   })

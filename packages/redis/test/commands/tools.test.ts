@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
 import { type Context, newClient } from '../../src/context.ts'
 import { TopologyCache } from '../../src/cluster/topology.ts'
+import { PortCounters } from '../../src/server/port-counters.ts'
 import { emptyStats } from '../../src/server/server-info.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
 
@@ -27,12 +28,15 @@ const messages: Pick<PubSubClient, 'subscribers'> = {
 
 function contextOf(server: Partial<Context['server']> = {}): Context {
   const client = newClient(7, '10.0.0.9:1234', 0)
+  const counters = new PortCounters()
   const facts: Context['server'] = {
     isCluster: false,
     port: 7450,
     numbers: () => ({ ...emptyStats, keys: 100 }),
-    connections: () => 3,
-    clients: () => [{ ...client, count: () => 0 }],
+    activity: () => ({ ...counters.activity, connected: 3 }),
+    connectionsMax: () => 900,
+    peakOf: (bytes) => counters.peakOf(bytes),
+    clients: async () => [],
     masters: [],
     ...server,
   }
@@ -57,6 +61,31 @@ describe('INFO', () => {
       expect(text).toContain(`${line}\r\n`)
     expect(text).toContain('# Keyspace\r\ndb0:keys=100,expires=0,avg_ttl=0\r\n')
     expect(text).toContain('maxmemory_policy:noeviction\r\n')
+  })
+
+  it('INFO gives sizes in both forms, and a peak that is never below the used memory', async () => {
+    let bytes = 1_572_864
+    const context = contextOf({ numbers: () => ({ ...emptyStats, bytes }) })
+    expect(await sendRequest(context, 'INFO', 'memory')).toContain('used_memory_peak_human:1.50M\r\n')
+    bytes = 1_023
+    const text = await sendRequest(context, 'INFO')
+    for (const line of [
+      'used_memory_human:1023B',
+      'used_memory_peak:1572864',
+      'maxmemory_human:0B',
+      'maxclients:900',
+    ])
+      expect(text).toContain(`${line}\r\n`)
+    expect(text).toMatch(/^arch_bits:(?:32|64)\r$/m)
+  })
+
+  it('CONFIG GET has the same limits as INFO', async () => {
+    const context = contextOf()
+    const info = await sendRequest(context, 'INFO')
+    for (const name of ['maxmemory', 'maxclients']) {
+      const value = (await sendRequest(context, 'CONFIG', 'GET', name)).split('\r\n')[4]
+      expect(info).toContain(`\n${name}:${value}\r\n`)
+    }
   })
 
   it("INFO returns a single requested section, and in cluster mode counts only the keys of the node's slots", async () => {
@@ -85,18 +114,12 @@ it('COMMAND reports the key positions of each command', async () => {
   )
 })
 
-it('CLIENT describes connections in the format that client libraries parse', async () => {
+it('CLIENT SETNAME refuses a name that would break the lines of CLIENT LIST', async () => {
   const context = contextOf()
   expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'a b')).toMatch(
     /^-ERR Client names cannot contain spaces/,
   )
   expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'web')).toBe('+OK\r\n')
-  const line = await sendRequest(context, 'CLIENT', 'INFO')
-  expect(line).toContain('id=7 addr=10.0.0.9:1234 name=web age=5 db=0 ')
-  // redis-py fails without any of these.
-  for (const field of 'idle sub psub multi qbuf qbuf-free obl argv-mem oll omem tot-mem'.split(' '))
-    expect(line).toMatch(new RegExp(` ${field}=-?\\d+ `))
-  expect(await sendRequest(context, 'CLIENT', 'LIST')).toBe(line)
 })
 
 it('in cluster mode, the subscriber counts of all nodes add up to the total', async () => {

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
-import { createSharedState } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 

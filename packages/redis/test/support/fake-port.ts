@@ -7,10 +7,9 @@ import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
-import { createSharedState } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { emptyStats } from '../../src/server/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
-import { OpenScans } from '../../src/keyspace/cursors.ts'
 import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
@@ -42,12 +41,13 @@ export async function connectFake(
       serverInfoFor: () => ({
         isCluster: false,
         numbers: () => ({ ...emptyStats, keys: 7 }),
-        connections: () => 1,
-        clients: () => [],
+        activity: () => ({ connected: 1 }),
+        connectionsMax: () => Infinity,
+        peakOf: (bytes: number) => bytes,
+        clients: async () => [],
       }),
       topologyOf: () => ({ bytesMax: 0 }),
       keyMutex: new KeyMutex(),
-      cursors: new OpenScans(),
       ...createSharedState(),
       hasLevel: () => true,
       now: () => time.nowMs,

@@ -4,7 +4,7 @@ import { type Context, newClient } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
 import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import type { PortReply } from '../../src/protocol/reply.ts'
-import { createSharedState } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import type { ModelStore } from './model-store.ts'
 
 /** An error is a string that begins with a minus sign and its code. */

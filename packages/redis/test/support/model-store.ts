@@ -12,7 +12,7 @@ import {
   databaseOfKey,
   isDataKind,
   keyKindOf,
-  type KeyPage,
+  type ListedPage,
   type KeyRange,
   type Program,
   type ProgramResult,
@@ -152,14 +152,14 @@ export class ModelStore {
     })
   }
 
-  async *scanKeys({ prefix, slots }: KeyRange): AsyncGenerator<KeyPage> {
+  async *scanKeys({ prefix, slots }: KeyRange): AsyncGenerator<ListedPage> {
     const keys = [...this.state]
       .filter(([name]) => name.startsWith(nameOf(prefix)) && hasSlot(slots, slotOfName(name)))
       .map(([name, value]) => {
         const key = Buffer.from(name, 'latin1')
         return { key, kind: keyKindOf(key, storedOf(value)), isExpiring: false }
       })
-    yield { keys, examined: keys.length, next: null }
+    yield { keys, examined: keys.length, next: null, listedUpTo: null }
   }
 
   async countKeys({ prefix, slots }: KeyRange): Promise<DatabaseCount[] | null> {

@@ -11,11 +11,11 @@ export async function startNodes(names: readonly string[], shards = 1) {
   const { time, hub } = cluster
   let ports = 0
   /** Each connection has a client of its own, as if it went to another node's port. */
-  const open = async () => {
+  const open = async (deps: Parameters<typeof connectFake>[1] = {}) => {
     ports += 1
     const network = hub.networkFor(`client-port${ports}`)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
-    const port = await connectFake({ time, runtime, addresses: names.map(clientAddress) })
+    const port = await connectFake({ time, runtime, addresses: names.map(clientAddress) }, deps)
     onTestFinished(() => void port.socket.destroy())
     const ask = (...commands: string[]): Promise<string[]> => {
       port.send(commands)

@@ -12,7 +12,7 @@ import type { Store } from '../../src/keyspace/store.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
-import { createSharedState } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const replied = (...replies: Reply[]): ProgramResult => ({

@@ -1,0 +1,48 @@
+// Turns a position of SCAN into a number, and back. A cursor is a slot plus 16,384 times the hash of the last key that the scan has passed in
+// that slot. The node that made the cursor remembers the key, and other nodes ask for it (docs/internals/redis-port.md, "Whole databases").
+import { createHash } from 'node:crypto'
+import { EMPTY_BUFFER } from '@quorate/commands'
+import { limits, type ScanCursor } from '@quorate/protocol'
+import type { Peers } from './peers.ts'
+
+/** Clients may abandon a scan at any time, so a node forgets all but the keys of its newest cursors. They take at most 10 MiB. */
+const CURSORS_MAX = 10_000
+/** With 14 bits for the slot, a cursor stays below 2^53, so that JavaScript and Lua hold it as a number. */
+const HASHES = 2 ** 39 - 1
+
+function cursorOf({ slot, after }: ScanCursor): number {
+  if (after.length === 0) return slot
+  const hash = 1 + (createHash('sha256').update(after).digest().readUIntBE(0, 6) % HASHES)
+  return hash * limits.slots + slot
+}
+
+export class ScanCursors {
+  readonly #peers: Peers
+  /** The key of each cursor, the oldest first. */
+  readonly #keys = new Map<number, Uint8Array>()
+
+  constructor(peers: Peers) {
+    this.#peers = peers
+    peers.serve('findCursor', (body) => this.#keys.get(Number(body.toString('latin1'))) ?? null)
+  }
+
+  cursorAt(position: ScanCursor): string {
+    const cursor = cursorOf(position)
+    if (cursor < limits.slots) return String(cursor)
+    this.#keys.delete(cursor)
+    // The key is copied, because a view would keep its whole page alive.
+    this.#keys.set(cursor, new Uint8Array(position.after))
+    const [oldest] = this.#keys.keys()
+    if (oldest !== undefined && this.#keys.size > CURSORS_MAX) this.#keys.delete(oldest)
+    return String(cursor)
+  }
+
+  /** If no node in reach remembers the key, the position is the start of its slot. SCAN may repeat keys, but must not miss any. */
+  async positionOf(cursor: number): Promise<ScanCursor> {
+    const slot = cursor % limits.slots
+    if (cursor === slot) return { slot, after: EMPTY_BUFFER }
+    const after =
+      this.#keys.get(cursor) ?? (await this.#peers.askAny('findCursor', Buffer.from(String(cursor))))
+    return { slot, after: after ?? EMPTY_BUFFER }
+  }
+}

@@ -1,0 +1,100 @@
+// Makes loaded scripts known at every node, and after a restart. Scripts stay out of the log, so loading one needs no majority, no right to
+// write and no level (docs/internals/redis-port.md, "One server").
+import { ErrorReply, type Script, shaOf } from '@quorate/commands'
+import type { Request } from '../context.ts'
+import type { ScriptCache } from '../programs/script-cache.ts'
+import type { Peers } from './peers.ts'
+import { isSha, type ScriptFiles } from './script-files.ts'
+
+/** A command goes on after this long if the disk hangs. */
+const DISK_MS = 1_000
+/** The first byte of a response with a script says which command brought the script. */
+const [FROM_EVAL, FROM_LOAD] = [0, 1]
+
+export class SharedScripts {
+  readonly #cache: ScriptCache
+  readonly #peers: Peers
+  readonly #files: ScriptFiles | null
+  /** A search that began before a flush must not bring its script back. */
+  #flushes = 0
+
+  constructor(cache: ScriptCache, peers: Peers, files: ScriptFiles | null) {
+    this.#cache = cache
+    this.#peers = peers
+    this.#files = files
+    peers.serve('loadScript', (source) => this.#store(cache.load(source)).then(() => null))
+    peers.serve('flushScripts', () => this.#flushHere().then(() => null))
+    peers.serve('findScript', async (given) => {
+      const script = cache.find(given) ?? (await this.#restore(given.toString('latin1')))
+      if (script === null) return null
+      return Buffer.concat([Uint8Array.of(cache.isLoaded(script.sha) ? FROM_LOAD : FROM_EVAL), script.source])
+    })
+  }
+
+  /**
+   * Resolves with the SHA-1 once the nodes in reach have the script.
+   * @throws CommandError if it does not compile.
+   */
+  async load(source: Buffer): Promise<string> {
+    const script = this.#cache.load(source)
+    // Some libraries load their script before every call. A script that has a file was sent to the peers when it was new.
+    if (this.#files?.has(script.sha) !== true)
+      await Promise.all([this.#store(script), this.#peers.askAll('loadScript', source)])
+    return script.sha
+  }
+
+  async flush(): Promise<void> {
+    await Promise.all([this.#flushHere(), this.#peers.askAll('flushScripts')])
+  }
+
+  /** Returns the SHA-1 with which the command calls a script, if that script is not in memory. */
+  missingIn({ definition, args }: Request): Buffer | null {
+    const given = definition?.script === 'sha' ? args[0] : undefined
+    return given !== undefined && this.#cache.find(given) === null ? given : null
+  }
+
+  /** Brings the script into memory from its file or from a peer. Resolves with false if neither has it, and never rejects. */
+  async fetch(given: Buffer): Promise<boolean> {
+    if (this.#cache.find(given) !== null) return true
+    const sha = given.toString('latin1').toLowerCase()
+    if (!isSha(sha)) return false
+    if ((await this.#restore(sha)) !== null) return true
+    const flushes = this.#flushes
+    const response = await this.#peers.askAny('findScript', Buffer.from(sha, 'latin1'))
+    if (response === null || flushes !== this.#flushes) return false
+    const source = response.subarray(1)
+    if (shaOf(source) !== sha) return false
+    const isLoaded = response[0] === FROM_LOAD
+    const script = isLoaded ? this.#cache.loadIfValid(source) : this.#cache.addIfValid(source)
+    if (script instanceof ErrorReply) return false
+    if (isLoaded) void this.#files?.write(script)
+    return true
+  }
+
+  async #restore(sha: string): Promise<Script | null> {
+    const flushes = this.#flushes
+    const source = await unlessDiskHangs(this.#files?.read(sha))
+    if (source === null || flushes !== this.#flushes) return null
+    const script = this.#cache.loadIfValid(source)
+    return script instanceof ErrorReply ? null : script
+  }
+
+  async #store(script: Script): Promise<void> {
+    await unlessDiskHangs(this.#files?.write(script))
+  }
+
+  async #flushHere(): Promise<void> {
+    this.#flushes += 1
+    this.#cache.clear()
+    await unlessDiskHangs(this.#files?.clear())
+  }
+}
+
+async function unlessDiskHangs<Result>(operation: Promise<Result> | undefined): Promise<Result | null> {
+  if (operation === undefined) return null
+  let timer: NodeJS.Timeout | undefined
+  const timeout = new Promise<null>((resolve) => {
+    timer = setTimeout(resolve, DISK_MS, null).unref()
+  })
+  return Promise.race([operation, timeout]).finally(() => clearTimeout(timer))
+}

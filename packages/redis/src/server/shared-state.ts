@@ -1,0 +1,41 @@
+// The state that the Redis ports of one node share.
+import type { PortLink } from '@quorate/protocol'
+import { ClientDirectory } from '../peers/client-directory.ts'
+import { Peers } from '../peers/peers.ts'
+import { ScanCursors } from '../peers/scan-cursors.ts'
+import { ScriptFiles, type ScriptFilesOptions } from '../peers/script-files.ts'
+import { SharedScripts } from '../peers/shared-scripts.ts'
+import { scriptCache } from '../programs/script-cache.ts'
+import { LargeMemory } from './large-memory.ts'
+import { SlowLog } from './slow-log.ts'
+
+export interface SharedState {
+  readonly largeMemory: LargeMemory
+  readonly slowLog: SlowLog
+  readonly scripts: SharedScripts
+  readonly cursors: ScanCursors
+  readonly clientDirectory: ClientDirectory
+}
+
+export interface SharedStateOptions {
+  /** Reaches the ports of the other nodes. Without it, the node keeps its scripts, clients and cursors to itself. */
+  readonly link?: PortLink
+  /** Without it, loaded scripts are only in memory. */
+  readonly scriptFiles?: ScriptFilesOptions | undefined
+}
+
+/** `commandBytesMax` is the largest body of a program that the node accepts. */
+export function createSharedState(
+  commandBytesMax?: number,
+  { link, scriptFiles }: SharedStateOptions = {},
+): SharedState {
+  const peers = new Peers(link)
+  const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
+  return {
+    largeMemory: new LargeMemory(commandBytesMax),
+    slowLog: new SlowLog(),
+    scripts: new SharedScripts(scriptCache, peers, files),
+    cursors: new ScanCursors(peers),
+    clientDirectory: new ClientDirectory(peers),
+  }
+}

@@ -1,0 +1,102 @@
+// CLIENT and INFO on real sockets, at the ports of several nodes.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import type { Cache } from '@quorate/client'
+import { expect, it, onTestFinished } from 'vitest'
+import { openRedisServer } from '../../src/server/server.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
+import { PortMesh } from '../support/port-mesh.ts'
+import { unthrottledFlow } from '../support/unthrottled-flow.ts'
+
+/** Opens a node's port. Resolves with a function that connects to it with a token and a name. */
+async function startPort(mesh: PortMesh, number: number, isCluster = false) {
+  const server = await openRedisServer({
+    host: '127.0.0.1',
+    port: 0,
+    isCluster,
+    shared: createSharedState(undefined, { link: mesh.link(number) }),
+    connect: async () => ({ close: async () => undefined }) as Cache,
+    openMessages: () => expect.unreachable(),
+    openShare: unthrottledFlow,
+    ownAddress: 'n1:1',
+    endpointOf: () => expect.unreachable(),
+    failed: (error) => expect.unreachable(String(error)),
+  })
+  onTestFinished(() => server.close())
+  return async (token: string, name: string) => {
+    const socket = connect(Number(server.address.split(':')[1]), '127.0.0.1')
+    onTestFinished(() => void socket.destroy())
+    const ask = async (command: string): Promise<string> => {
+      socket.write(`${command}\r\n`)
+      return String((await once(socket, 'data'))[0])
+    }
+    await ask(`HELLO 2 AUTH any ${token} SETNAME ${name}`)
+    const names = async (filter = ''): Promise<string[]> =>
+      (await ask(`CLIENT LIST ${filter}`)).match(/(?<= name=)\S+/g) ?? []
+    return { socket, ask, names, id: (await ask('CLIENT ID')).slice(1, -2) }
+  }
+}
+
+async function startClients() {
+  const mesh = new PortMesh()
+  const [one, other] = [await startPort(mesh, 1), await startPort(mesh, 65_535)]
+  const [web, worker] = [await one('app', 'web'), await other('app', 'worker')]
+  return { mesh, web, worker, stranger: await other('else', 'stranger') }
+}
+
+it("CLIENT LIST shows the clients of the caller's token at all nodes in reach, with distinct ids", async () => {
+  const { mesh, web, worker, stranger } = await startClients()
+  expect([await web.names(), await stranger.names()]).toEqual([['web', 'worker'], ['stranger']])
+  expect([web.id, worker.id]).toEqual(['10000000001', '655350000000001'])
+  mesh.down.add(65_535)
+  expect(await web.names()).toEqual(['web'])
+})
+
+it('CLIENT LIST filters by ID and TYPE', async () => {
+  const { web, worker, stranger } = await startClients()
+  expect(await web.names(`ID ${worker.id} ${stranger.id} 7`)).toEqual(['worker'])
+  expect([await web.names('TYPE Normal'), await web.names('TYPE pubsub')]).toEqual([['web', 'worker'], []])
+  expect(await web.ask('CLIENT LIST ID x')).toBe('-ERR Invalid client ID\r\n')
+  expect(await web.ask('CLIENT LIST TYPE x')).toBe("-ERR Unknown client type 'x'\r\n")
+})
+
+it("a client's line has its last command and its transaction, and every field that redis-py parses", async () => {
+  const { web, worker } = await startClients()
+  await worker.ask('MULTI')
+  await worker.ask('PING')
+  expect(await web.ask('CLIENT LIST')).toMatch(
+    /flags=N .* multi=-1 .* cmd=client\|list .*\n.*flags=x .* multi=1 .* cmd=ping /,
+  )
+  const line = await web.ask('CLIENT INFO')
+  expect(line).toMatch(
+    /^\$\d+\r\nid=10000000001 addr=127.0.0.1:\d+ .* name=web .* cmd=client\|info .*\n\r\n$/,
+  )
+  for (const field of 'age db idle sub psub multi qbuf qbuf-free obl argv-mem oll omem tot-mem'.split(' '))
+    expect(line).toMatch(new RegExp(` ${field}=-?\\d+ `))
+})
+
+it('CLIENT KILL closes a client of another node, but not one of another token', async () => {
+  const { web, worker, stranger } = await startClients()
+  const closed = once(worker.socket, 'close')
+  expect(await web.ask(`CLIENT KILL ID ${stranger.id}`)).toBe(':0\r\n')
+  expect(await web.ask('CLIENT KILL TYPE normal')).toBe(':1\r\n')
+  await closed
+  expect([await web.ask('PING'), await stranger.ask('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n'])
+})
+
+it('the cluster-mode port lists only its own clients, because a cluster client asks every node', async () => {
+  const { mesh, web } = await startClients()
+  const smart = await (await startPort(mesh, 3, true))('app', 'smart')
+  expect([await smart.names(), await web.names()]).toEqual([['smart'], ['web', 'worker', 'smart']])
+})
+
+it('INFO counts the connections and commands of all tokens, also those of closed connections', async () => {
+  const { worker, stranger } = await startClients()
+  expect(await worker.ask('INFO stats')).toContain(
+    'total_connections_received:2\r\ntotal_commands_processed:4\r\n',
+  )
+  stranger.socket.destroy()
+  let polls = 1
+  while (!(await worker.ask('INFO clients')).includes('connected_clients:1\r\n')) polls += 1
+  expect(await worker.ask('INFO stats')).toContain(`received:2\r\ntotal_commands_processed:${5 + polls}\r\n`)
+})

@@ -1,0 +1,40 @@
+// SCAN at the ports of several nodes, on a real node in virtual time.
+import { expect, it } from 'vitest'
+import { createSharedState } from '../../src/server/shared-state.ts'
+import { startNodes } from '../support/node-ports.ts'
+import { PortMesh } from '../support/port-mesh.ts'
+
+const namesTo = (count: number, prefix: string): string[] =>
+  Array.from({ length: count }, (_, at) => prefix + at)
+
+it('a cursor within a large slot can be repeated and used at another node, and without its node it misses no key', async () => {
+  const mesh = new PortMesh()
+  const { cluster, open } = await startNodes(['n1'], 3)
+  const openAt = (number: number) => open(createSharedState(undefined, { link: mesh.link(number) }))
+  const [one, other] = [await openAt(1), await openAt(2)]
+  // The slots of these tags are in three shards, which a SCAN lists side by side.
+  const names = ['{a}', '{b}', '{c}'].flatMap((tag) => namesTo(tag === '{b}' ? 12_500 : 1_500, tag))
+  for (let at = 0; at < names.length; at += 1_000)
+    await cluster.wait(one.cache.setMany(names.slice(at, at + 1_000).map((name) => [name, 1])))
+  const step = async ({ ask }: typeof one, from: string) => {
+    const [, cursor = '', , ...found] = await ask(`SCAN ${from}`)
+    return { cursor, found }
+  }
+  const first = await step(one, '0')
+  expect(Number(first.cursor)).toBeGreaterThanOrEqual(16_384)
+  expect(Number.isSafeInteger(Number(first.cursor))).toBe(true)
+  const second = await step(one, first.cursor)
+  expect([await step(one, first.cursor), await step(other, first.cursor)]).toEqual([second, second])
+  mesh.down.add(1)
+  expect((await step(other, first.cursor)).found).toEqual(expect.arrayContaining(first.found.slice(0, 1)))
+  mesh.down.clear()
+  // Deleting the keys behind the cursor must not shift its position.
+  await cluster.wait(one.cache.delMany(first.found.slice(-500)))
+  const all = [...first.found]
+  for (let { cursor } = first, calls = 0; cursor !== '0'; calls += 1) {
+    const page = await step(calls % 2 === 0 ? other : one, cursor)
+    all.push(...page.found)
+    cursor = page.cursor
+  }
+  expect(all.toSorted()).toEqual(names.toSorted())
+})

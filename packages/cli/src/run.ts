@@ -28,6 +28,7 @@ import { addNodes } from './commands/nodes.ts'
 import { addRebalance } from './commands/rebalance.ts'
 import { addRing } from './commands/ring.ts'
 import { addRecover } from './commands/recover.ts'
+import { addRedis } from './commands/redis.ts'
 import { addReplay } from './commands/replay.ts'
 import { addRestore } from './commands/restore.ts'
 import { addScan } from './commands/scan.ts'
@@ -83,7 +84,7 @@ const reading = [
   addBench,
   addReplay,
 ]
-const changing = [addNode, addRebalance, addShard, addToken, addFinalizeUpgrade, addRecover]
+const changing = [addNode, addRebalance, addShard, addToken, addRedis, addFinalizeUpgrade, addRecover]
 const setUp = 'Setting up:'
 /** The commands grouped by their `--help` heading, in display order. */
 const groups: Readonly<Record<string, readonly AddCommand[]>> = {

@@ -5,6 +5,7 @@ import { storedKey } from './databases.ts'
 import type { Draft } from './draft.ts'
 import type { ProgramHost } from './host.ts'
 import type { Reply } from './reply.ts'
+import type { CommandSettings } from './settings.ts'
 import { parseInteger } from './values.ts'
 
 export interface CommandContext {
@@ -17,6 +18,7 @@ export interface CommandContext {
   readonly budget: WorkBudget
   /** The selected database. A SELECT in a script changes it for the rest of that script. */
   database: number
+  readonly settings: CommandSettings
   /** The ARGV of the calling script, or null outside a script. */
   readonly scriptArgs: readonly Buffer[] | null
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { pinnedDatabases } from '@quorate/protocol'
 import { integerOf } from './arguments.ts'
 import { CommandError } from './errors.ts'
+import type { CommandSettings } from './settings.ts'
 
 const EVICTABLE_DATABASES = 16
 
@@ -31,8 +32,18 @@ export function storedKey(database: number, name: Buffer): Buffer {
   return key
 }
 
-export function parseDatabase(given: Buffer | undefined): number {
+/** Returns the database that a client means by a number. In standalone mode, 16 to 31 still mean themselves, so that URLs with them work. */
+export const storedDatabase = (number: number, { isStandalone }: CommandSettings): number =>
+  isStandalone && !isPinnedDatabase(number) ? number + EVICTABLE_DATABASES : number
+
+/** Returns the number under which a client knows a database, or null if the client cannot select it. */
+export function shownDatabase(database: number, { isStandalone }: CommandSettings): number | null {
+  if (!isStandalone) return database
+  return isPinnedDatabase(database) ? database - EVICTABLE_DATABASES : null
+}
+
+export function parseDatabase(given: Buffer | undefined, settings: CommandSettings): number {
   const database = integerOf(given)
   if (database < 0 || database >= DATABASES) throw new CommandError('ERR DB index is out of range')
-  return database
+  return storedDatabase(database, settings)
 }

@@ -34,7 +34,7 @@ export class TooLarge extends Error {
 
 /** The error for keys in different slots. Its first sentence matches Redis's, because client libraries look for it. */
 export const crossSlot: ErrorReply = new ErrorReply(
-  "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, or use one of the databases 16 to 31",
+  "CROSSSLOT Keys in request don't hash to the same slot. Give them one {hash tag}, use one of the databases 16 to 31, or run: quorate redis --standalone on",
 )
 
 /** The error for a key outside the program's slot. It also aborts and rolls back the calling script. */

@@ -34,7 +34,7 @@ export const keylessCommands: KeyCommands = {
     arguments: [1, 1],
     isReadOnly: true,
     run: ([number], context) => {
-      context.database = parseDatabase(number)
+      context.database = parseDatabase(number, context.settings)
       return OK
     },
   },

@@ -141,6 +141,7 @@ it('a program is decoded as it was encoded, and a truncated program fails', () =
     mayChangeSlot: fc.boolean(),
     blocksIfEmpty: fc.boolean(),
     seed: fc.nat(),
+    settings: fc.record({ isStandalone: fc.boolean(), lockPrefixes: fc.option(fc.array(word)) }),
   })
   fc.assert(
     fc.property(bodies, fc.nat(), (body, cut) => {

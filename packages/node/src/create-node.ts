@@ -264,6 +264,10 @@ class Node implements QuorateNode {
     return (this.#deps?.plan.record.plan.level ?? 0) >= level
   }
 
+  watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {
+    this.#running().plan.watchRedisSettings(listener)
+  }
+
   openShare(address: string, resume: () => void): CommandFlow | null {
     return this.#deps?.fairQueuing.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }

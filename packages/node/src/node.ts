@@ -6,6 +6,7 @@ import type {
   PubSubListener,
   Operation,
   OperationAnswer,
+  RedisSettings,
   Right,
   SlotMove,
 } from '@quorate/protocol'
@@ -184,6 +185,12 @@ export interface QuorateNode {
    * @internal
    */
   hasLevel(level: number): boolean
+  /**
+   * Calls `listener` now and whenever the plan changes. `isConfirmed` is false until the node has heard the plan from the cluster. Throws
+   * if the node is not started.
+   * @internal
+   */
+  watchRedisSettings(listener: (settings: RedisSettings, isConfirmed: boolean) => void): void
   /**
    * The largest body of a program that this node accepts, which follows its memory.
    * @internal

@@ -1,5 +1,13 @@
 // The context that a command handler receives in addition to its arguments.
-import { type CommandSpec, type ErrorReply, type EvalSpec, storedKey } from '@quorate/commands'
+import {
+  type CommandSettings,
+  type CommandSpec,
+  defaultSettings,
+  storedDatabase,
+  type ErrorReply,
+  type EvalSpec,
+  storedKey,
+} from '@quorate/commands'
 import type { CommandBody, ScanCursor } from '@quorate/protocol'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
@@ -19,7 +27,10 @@ export interface ClientState extends KnownClient {
   version: RespVersion
   name: string
   library: string
+  /** The stored number of the selected database, which is 16 to 31 in standalone mode. */
   database: number
+  /** Invariant: `isStandalone` never changes, because the client's commands would reach other keys. */
+  settings: CommandSettings
   /** The CLIENT REPLY mode: `off` suppresses all replies, and `skip` suppresses the reply to the next command. */
   replies: 'on' | 'off' | 'skip'
   /** The commands queued since MULTI, or null outside a transaction. */
@@ -42,6 +53,7 @@ export const newClient = (
   address: string,
   since: number,
   end: () => void = () => undefined,
+  settings: CommandSettings = defaultSettings,
 ): ClientState => ({
   id,
   address,
@@ -51,7 +63,8 @@ export const newClient = (
   version: 2,
   name: '',
   library: '',
-  database: 0,
+  database: storedDatabase(0, settings),
+  settings,
   queue: null,
   watched: new Map(),
   hasIndeterminateWrite: false,

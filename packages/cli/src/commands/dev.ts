@@ -24,9 +24,10 @@ import { runningNodes } from '../dev/running.ts'
 import type { DevCredentials } from '../dev/credentials.ts'
 import { HintedError } from '../exit-code.ts'
 import { examples } from '../help.ts'
+import type { RedisFlags } from '../operator/redis-settings.ts'
 import { pluralize } from '../operator/sizes.ts'
 
-interface DevFlags extends Partial<DevOptions>, RunOptions {
+interface DevFlags extends Partial<DevOptions>, RunOptions, RedisFlags {
   readonly data: string
   readonly fresh?: true
 }
@@ -40,6 +41,7 @@ export const addDev: AddCommand = (program, context, finish) => {
       examples(
         ['quorate dev', 'start three nodes with eight shards; data is kept in .quorate between runs'],
         ['quorate dev --tls', 'enable TLS and tokens, and print the environment variables that clients need'],
+        ['quorate dev --standalone', 'serve Redis programs that expect a single server, such as job queues'],
         ['quorate dev --nodes 1 --port 9000 --data /tmp/try --fresh', 'start an empty single-node cluster'],
         [
           "curl 'http://127.0.0.1:7600/readyz?verbose'",
@@ -51,7 +53,7 @@ export const addDev: AddCommand = (program, context, finish) => {
       const effective = await effectiveSettings(command, devSettings)
       // The cast is safe because each setting's parser produces the matching type.
       const flags = effective.values as unknown as DevFlags
-      const { data, fresh, nodes, shards, port, maxBytes } = flags
+      const { data, fresh, nodes, shards, port, maxBytes, standalone, evictionPolicy, lockPrefixes } = flags
       const explicit = {
         ...(nodes === undefined ? {} : { nodes }),
         ...(shards === undefined ? {} : { shards }),
@@ -83,6 +85,7 @@ export const addDev: AddCommand = (program, context, finish) => {
             secured: flags.tls === true ? await secured(directory, plan) : null,
             pageAddress: pageAddressOf(chosen),
             allowHosts: flags.allowHost ?? [],
+            redis: { standalone, evictionPolicy, lockPrefixes },
           })
         }),
       )

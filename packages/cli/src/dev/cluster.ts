@@ -2,6 +2,7 @@
 import { messageOf } from '@quorate/runtime'
 import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
+import type { RedisFlags } from '../operator/redis-settings.ts'
 import { pluralize } from '../operator/sizes.ts'
 import { formatError } from '../output.ts'
 import { onStopSignals } from '../stop-signals.ts'
@@ -12,6 +13,7 @@ import { DevNodes } from './nodes.ts'
 import type { PlannedNode } from './plan.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { waitUntilServed } from './readiness.ts'
+import { applyRedisFlags } from './redis-settings.ts'
 import { runningNodes } from './running.ts'
 import type { DevCredentials } from './credentials.ts'
 
@@ -32,6 +34,7 @@ export interface DevClusterDeps {
   readonly pageAddress: string | null
   /** The host names that the status page accepts in addition to this machine's own names. */
   readonly allowHosts: readonly string[]
+  readonly redis: RedisFlags
 }
 
 /**
@@ -73,6 +76,10 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
     if (!(await waitUntilServed(context, addresses, ending.signal, secured?.access ?? {}))) return
     ready = true
     if (secured !== null) context.err(`${await secured.open(context, addresses)}\n`)
+    if (Object.values(deps.redis).some((flag) => flag !== undefined)) {
+      const access = secured === null ? {} : { ...secured.access, token: secured.token() }
+      await applyRedisFlags(context, addresses, access, deps.redis)
+    }
     const [first] = plan.flatMap(({ redisAddress }) => redisAddress ?? [])
     if (first !== undefined) context.err(`Redis clients: redis${secured === null ? '' : 's'}://${first}\n`)
     page = await openPage(context, deps, nodes)

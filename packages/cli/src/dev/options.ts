@@ -1,6 +1,12 @@
 // The settings of `quorate dev`.
 import { formatBytes, integerBetween, parseBytes, parseDirectory } from '../arguments.ts'
 import type { Setting } from '../config/setting.ts'
+import {
+  lockPrefixesDescription,
+  parseLockPrefixes,
+  parsePolicies,
+  policyDescription,
+} from '../operator/redis-settings.ts'
 import { logSettings, shardsMax, webSettings } from '../serve/options.ts'
 import { devDefaults, nodesMax } from './plan.ts'
 
@@ -50,6 +56,28 @@ export const devSettings: readonly Setting[] = [
     flags: '--tls',
     description: 'turn on TLS and tokens, with generated certificates',
     variable: 'QUORATE_TLS',
+  },
+  {
+    path: 'standalone',
+    flags: '--standalone',
+    description: 'make the Redis port behave as a standalone Redis; the cluster remembers this',
+    variable: 'QUORATE_STANDALONE',
+  },
+  {
+    path: 'evictionPolicy',
+    flags: '--eviction-policy <policy>',
+    description: policyDescription,
+    variable: 'QUORATE_EVICTION_POLICY',
+    parse: parsePolicies,
+    inFile: 'list',
+  },
+  {
+    path: 'lockPrefixes',
+    flags: '--lock-prefixes <prefixes>',
+    description: lockPrefixesDescription,
+    variable: 'QUORATE_LOCK_PREFIXES',
+    parse: parseLockPrefixes,
+    inFile: 'list',
   },
   ...webSettings,
   // The nodes always log JSON to files, so the log format is not configurable.

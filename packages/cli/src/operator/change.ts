@@ -170,9 +170,10 @@ const settingsIn = ({
   nodes,
   next,
   slots,
+  redis,
 }: ClusterView): string =>
   JSON.stringify([
-    [copies, paused, movesAtOnce, bytesPerSecond, leaders, maxBytes],
+    [copies, paused, movesAtOnce, bytesPerSecond, leaders, maxBytes, redis],
     nodes.map(({ drained, labels }) => [drained, labelText(labels)]),
     next.map((move) => [move.group, move.nodes]),
     slots?.maxPauseMs,

@@ -39,6 +39,7 @@ export interface RedisPortDeps {
     | 'openMessages'
     | 'openShare'
     | 'portLink'
+    | 'watchRedisSettings'
   >
   readonly log: (event: NodeEvent) => void
 }
@@ -105,6 +106,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
           }),
       }),
     hasLevel: (level) => node.hasLevel(level),
+    watchSettings: (listener) => node.watchRedisSettings(listener),
     readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
     allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),

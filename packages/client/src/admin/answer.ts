@@ -55,8 +55,9 @@ export function parseAdminAnswer(json: string): { readonly view: ClusterView | n
   return { code: codes[code as OperationRefusal], outcome, message }
 }
 
-/** Nodes of version 0.2.0 reject the newer `maxBytes` setting as a bad request. */
-const isUnsupportedSetting = (message: string): boolean => message === 'there is no setting maxBytes'
+/** Older nodes reject newer settings as bad requests: 0.2.0 lacks `maxBytes`, and 0.4.0 lacks `redis`. */
+const isUnsupportedSetting = (message: string): boolean =>
+  /^there is no setting (?:maxBytes|redis)$/.test(message)
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {

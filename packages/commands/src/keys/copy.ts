@@ -1,4 +1,4 @@
-// RENAME, RENAMENX and COPY. The target gets the source's value and deadline, but does not become a lock.
+// RENAME, RENAMENX and COPY. The target gets the source's value and deadline, and becomes a lock only under a lock prefix.
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
@@ -6,8 +6,10 @@ import { parseDatabase, storedKey } from '../databases.ts'
 import type { DraftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
 import { OK, type Reply } from '../reply.ts'
+import type { CommandSettings } from '../settings.ts'
 import { isString } from '../strings/access.ts'
 import { largeHeadOf, transferLargeValue, wholeValueOf, writeValue } from '../strings/large-value.ts'
+import { isUnderLockPrefix } from '../strings/locks.ts'
 
 /** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
 const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
@@ -21,6 +23,12 @@ function copyString(context: CommandContext, source: Buffer, target: Buffer, ent
 }
 
 function move(context: CommandContext, source: Buffer, target: Buffer, entry: DraftEntry): void {
+  if (
+    isString(entry.value) &&
+    isUnderLockPrefix(target, context.settings) &&
+    !context.draft.isInPinnedDatabase(target)
+  )
+    return copyString(context, source, target, entry)
   const head = largeHeadOf(entry.value)
   // The target loses the pin, and pages must be pinned like their head.
   if (head !== null && entry.pinned !== context.draft.isInPinnedDatabase(target))
@@ -55,19 +63,20 @@ function rename(
 export function parseCopy(
   [from = EMPTY_BUFFER, to = EMPTY_BUFFER, ...rest]: readonly Buffer[],
   selected: number,
+  settings: CommandSettings,
 ): { source: Buffer; target: Buffer; replaces: boolean } {
   const options = parseOptions(rest, { REPLACE: 'flag', DB: 'value' } as const)
   const database = options.get('DB')
   return {
     source: storedKey(selected, from),
-    target: storedKey(Buffer.isBuffer(database) ? parseDatabase(database) : selected, to),
+    target: storedKey(Buffer.isBuffer(database) ? parseDatabase(database, settings) : selected, to),
     replaces: options.has('REPLACE'),
   }
 }
 
 function copy(args: readonly Buffer[], context: CommandContext): Reply {
   const { draft } = context
-  const { source, target, replaces } = parseCopy(args, context.database)
+  const { source, target, replaces } = parseCopy(args, context.database, context.settings)
   draft.checkKey(target)
   if (source.equals(target)) throw new CommandError('ERR source and destination objects are the same')
   const entry = draft.get(source)

@@ -1,6 +1,7 @@
 // The body of a program, and its encoding.
 import { ByteWriter } from '@quorate/protocol'
 import { DATABASES } from '../databases.ts'
+import { type CommandSettings, defaultSettings } from '../settings.ts'
 import { FORMAT, ProgramReader, readBytes, readList, writeBytes, writeList } from './fields.ts'
 
 export interface ProgramCommand {
@@ -23,11 +24,16 @@ export interface ProgramBody {
   readonly blocksIfEmpty?: boolean
   /** The 32-bit seed for `math.random`. It is part of the program, so that a repeated run chooses the same keys. */
   readonly seed?: number
+  /** Any but the defaults require level `redisSettings`, because an older leader refuses their flags. */
+  readonly settings?: CommandSettings
 }
 
-const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY] = [1, 2, 4]
+const [IS_TRANSACTION, MAY_CHANGE_SLOT, BLOCKS_IF_EMPTY, IS_STANDALONE, HAS_LOCK_PREFIXES] = [1, 2, 4, 8, 16]
 
-/** `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. */
+/**
+ * `format u8 | flags u8 | seed u32 | list of (database u8 | list of bytes) | list of (bytes | version f64) | list of bytes`. With
+ * `HAS_LOCK_PREFIXES`, another list of bytes follows.
+ */
 export function encodeProgram({
   commands,
   isTransaction = false,
@@ -36,13 +42,16 @@ export function encodeProgram({
   mayChangeSlot = false,
   blocksIfEmpty = false,
   seed = 0,
+  settings: { isStandalone, lockPrefixes } = defaultSettings,
 }: ProgramBody): Uint8Array {
   const writer = new ByteWriter(0)
   writer.u8(FORMAT, 'format')
   writer.u8(
     (isTransaction ? IS_TRANSACTION : 0) |
       (mayChangeSlot ? MAY_CHANGE_SLOT : 0) |
-      (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0),
+      (blocksIfEmpty ? BLOCKS_IF_EMPTY : 0) |
+      (isStandalone ? IS_STANDALONE : 0) |
+      (lockPrefixes === null ? 0 : HAS_LOCK_PREFIXES),
     'flags',
   )
   writer.u32(seed, 'seed')
@@ -52,11 +61,17 @@ export function encodeProgram({
     writer.natural(version, 'version')
   })
   writeList(writer, scripts, writeBytes)
+  if (lockPrefixes !== null) writeList(writer, lockPrefixes, writeBytes)
   return writer.finish()
 }
 
 /** Returns the length of the encoding without making it. */
-export function programBytes({ commands, watched = [], scripts = [] }: ProgramBody): number {
+export function programBytes({
+  commands,
+  watched = [],
+  scripts = [],
+  settings = defaultSettings,
+}: ProgramBody): number {
   let bytes = 18
   for (const { argv } of commands) {
     bytes += 5
@@ -64,7 +79,7 @@ export function programBytes({ commands, watched = [], scripts = [] }: ProgramBo
   }
   for (const { key } of watched) bytes += 12 + key.length
   for (const { length } of scripts) bytes += 4 + length
-  return bytes
+  return settings.lockPrefixes?.reduce((sum, { length }) => sum + 4 + length, bytes + 4) ?? bytes
 }
 
 /**
@@ -73,7 +88,9 @@ export function programBytes({ commands, watched = [], scripts = [] }: ProgramBo
  */
 export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
   const reader = new ProgramReader(bytes)
-  const flags = reader.flags(IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY)
+  const flags = reader.flags(
+    IS_TRANSACTION | MAY_CHANGE_SLOT | BLOCKS_IF_EMPTY | IS_STANDALONE | HAS_LOCK_PREFIXES,
+  )
   const body = {
     isTransaction: (flags & IS_TRANSACTION) !== 0,
     mayChangeSlot: (flags & MAY_CHANGE_SLOT) !== 0,
@@ -82,6 +99,10 @@ export function decodeProgram(bytes: Uint8Array): Required<ProgramBody> {
     commands: readList(reader, readCommand),
     watched: readList(reader, () => ({ key: readBytes(reader), version: reader.natural() })),
     scripts: readList(reader, readBytes),
+    settings: {
+      isStandalone: (flags & IS_STANDALONE) !== 0,
+      lockPrefixes: (flags & HAS_LOCK_PREFIXES) === 0 ? null : readList(reader, readBytes),
+    },
   }
   reader.end()
   return body

@@ -27,6 +27,7 @@ import {
 } from '../reply.ts'
 import { evalCommands, type EvalSpec, runScript, type Script } from '../scripts/eval.ts'
 import { type ScriptLru, shaOf } from '../scripts/script-lru.ts'
+import { defaultSettings } from '../settings.ts'
 import {
   callCommand,
   callCommandInSlices,
@@ -207,7 +208,15 @@ export class ProgramExecution {
     const args = argv.slice(1)
     this.#argumentBytes += argumentBytesOf(argv)
     if (!acceptsCount(spec, args)) throw new CommandError(wrongArgumentCount(fullNameOf(name, spec, args)))
-    const context = { draft: this.#draft, host: this.#host, budget: this.#budget, database, scriptArgs: null }
+    const { settings = defaultSettings } = this.#body
+    const context = {
+      draft: this.#draft,
+      host: this.#host,
+      budget: this.#budget,
+      database,
+      settings,
+      scriptArgs: null,
+    }
     if ('run' in spec) {
       if (!this.#isAtLeader) return yield* callCommandInSlices(spec, args, context)
       const { waits = null } = this.#host

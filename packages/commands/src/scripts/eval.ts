@@ -77,14 +77,14 @@ export const declaresNoWrites = (source: Buffer): boolean => scriptFlags(source)
 export function* runScript(
   engine: LuaEngine,
   { script: { sha, source }, spec, args, seed, largeWorkLimit }: ScriptRun,
-  { draft, budget, database }: CommandContext,
+  { draft, budget, database, settings }: CommandContext,
   host: ProgramHost,
 ): Generator<void, Reply> {
   const keysEnd = 2 + parseKeyCount(args)
   if (spec.isReadOnly && scriptFlags(source)?.has('no-writes') === false)
     throw new CommandError('ERR Can not execute a script with write flag using *_ro command.')
   const isReadOnly = spec.isReadOnly ?? declaresNoWrites(source)
-  const context = { draft, host, budget, database, scriptArgs: args.slice(keysEnd) }
+  const context = { draft, host, budget, database, settings, scriptArgs: args.slice(keysEnd) }
   const { large = null } = host
   const result = yield* engine.run({
     sha,

@@ -8,16 +8,20 @@ import type { Reply } from '../reply.ts'
 import { storedValueOf } from '../values.ts'
 import { stringOf } from './access.ts'
 import { formatDecimal, parseDecimal } from './decimal.ts'
+import { isUnderLockPrefix } from './locks.ts'
 
 const ZERO: Value = { type: 'integer', integer: 0 }
 const DIGITS_PER_WORK = 16
 
 /**
- * Builds the entry for an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it
- * is not treated as a lock.
+ * Writes an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it is not
+ * treated as a lock.
  */
-const counted = (before: DraftEntry | null, value: Value): DraftEntry =>
-  draftEntry(value, before?.expiresAt ?? 0, before !== null && before.pinned && before.isNewLock !== true)
+function writeCounter(context: CommandContext, key: Buffer, before: DraftEntry | null, value: Value): void {
+  const staysPinned = before !== null && before.pinned && before.isNewLock !== true
+  const pinned = staysPinned || isUnderLockPrefix(key, context.settings)
+  context.draft.put(key, draftEntry(value, before?.expiresAt ?? 0, pinned))
+}
 
 const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => number): KeyCommand => ({
   keyAt: 0,
@@ -31,7 +35,7 @@ const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => numbe
     const integer =
       (value.type === 'integer' ? value.integer : integerOf(stringOf(context, key, value))) + step
     if (!Number.isSafeInteger(integer)) throw new CommandError(overflow)
-    context.draft.put(key, counted(entry, { type: 'integer', integer }))
+    writeCounter(context, key, entry, { type: 'integer', integer })
     return integer
   },
 })
@@ -46,7 +50,7 @@ function incrbyfloat(
   context.budget.charge((before.length + by.length) / DIGITS_PER_WORK)
   const text = Buffer.from(formatDecimal(parseDecimal(before) + parseDecimal(by)))
   context.budget.charge(text.length / DIGITS_PER_WORK)
-  context.draft.put(key, counted(entry, storedValueOf(text)))
+  writeCounter(context, key, entry, storedValueOf(text))
   return text
 }
 

@@ -18,6 +18,7 @@ import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
+import { isUnderLockPrefix } from './locks.ts'
 
 const PAGE_MARK = Buffer.of(OVERFLOW_ROW)
 /** Bounds the reads for a head that a client has made up. */
@@ -86,8 +87,11 @@ export function wholeValueOf(context: CommandContext, key: Buffer, value: Value)
  * takes over its id and rewrites only the pages that differ, so that APPEND logs little and a loop leaves no garbage.
  * @throws TooLarge, or CommandError if the value exceeds `value_bytes` or `collection_bytes`.
  */
-export function writeValue(context: CommandContext, key: Buffer, entry: DraftEntry): void {
+export function writeValue(context: CommandContext, key: Buffer, given: DraftEntry): void {
   const { draft } = context
+  const entry = isUnderLockPrefix(key, context.settings)
+    ? draftEntry(given.value, given.expiresAt, true)
+    : given
   const { value } = entry
   const { rowBytes = limits.valueBytes } = context.host
   if (value.type === 'integer' || value.bytes.length <= rowBytes) return draft.put(key, entry)

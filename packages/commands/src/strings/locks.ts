@@ -1,5 +1,8 @@
 // Decides which strings are locks. A lock must never be evicted, but all locks share a small quota, which the keys of a rate limiter
 // would fill (docs/guide/from-redis.md, "Locks").
+import { databaseOfKey, startsWith } from '@quorate/protocol'
+import { prefixOf } from '../databases.ts'
+import type { CommandSettings } from '../settings.ts'
 
 /** Longer values are assumed to be cached data rather than locks. For example, Django's `cache.add` also uses SET with NX. */
 const LOCK_BYTES_MAX = 128
@@ -10,6 +13,13 @@ const FIELD_NAME = /"\w+":/g
 /** Has no sign, because the hyphen in a name such as `17-4711` is punctuation. */
 const NUMBER = /\d[\d.]*(?:e[+-]\d+)?/g
 const PUNCTUATION = /^[",:;| [\]{}-]*$/
+
+/** Returns true if the operator's prefixes make a string at this stored key a lock, whichever command writes it. */
+export function isUnderLockPrefix(key: Buffer, { lockPrefixes }: CommandSettings): boolean {
+  if (lockPrefixes === null) return false
+  const name = key.subarray(prefixOf(Math.max(0, databaseOfKey(key))).length)
+  return lockPrefixes.some((prefix) => startsWith(name, prefix))
+}
 
 /** Returns true if the value of a conditional SET is short enough to be treated as a lock. */
 export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX

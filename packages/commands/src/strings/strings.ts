@@ -83,7 +83,8 @@ function set(
   else if (ttl !== null && ttl <= 0) context.draft.delete(key)
   else {
     const isLock =
-      condition === null ? ttl !== null && isScriptLock(text, context.scriptArgs) : isLockSized(text)
+      context.settings.lockPrefixes === null &&
+      (condition === null ? ttl !== null && isScriptLock(text, context.scriptArgs) : isLockSized(text))
     writeString(context, key, text, ttl === null ? 0 : context.host.now + ttl, isLock)
   }
   return returnsOld ? old : OK

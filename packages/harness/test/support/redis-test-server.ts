@@ -82,6 +82,7 @@ async function serve(
     connect: async () => through(await connect(node.clientAddress, options)),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
+    watchSettings: (listener) => node.watchRedisSettings(listener),
     ownAddress: node.clientAddress,
     endpointOf: () => ({ host: '127.0.0.1', port }),
     failed: (error) => {

@@ -5,6 +5,7 @@ import {
   isLargeValueHead,
   keyspaceEvents,
   pinnedDatabaseOf,
+  pinnedDatabases,
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
@@ -43,23 +44,35 @@ function eventsOf(
   return events
 }
 
-/** Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. */
-export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
+/**
+ * Returns the messages for the events enabled in the `wanted` bitmask. The messages share no memory with the change. In standalone mode, the
+ * databases 16 to 31 also have the numbers 0 to 15, and the Redis port picks the messages that a connection sees.
+ */
+export function notificationsOf(
+  change: EntryChange,
+  clock: number,
+  wanted: number,
+  isStandalone = false,
+): ChannelMessage[] {
   const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
   if (events.length === 0) return []
   const key = Buffer.from(change.key)
   const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
-  const name = key.subarray((pinnedDatabaseOf(key)?.prefix ?? prefix).length)
+  const pinned = pinnedDatabaseOf(key)
+  const name = key.subarray((pinned?.prefix ?? prefix).length)
+  const numbers =
+    isStandalone && pinned !== undefined ? [database, pinnedDatabases.indexOf(pinned)] : [database]
   const messages: ChannelMessage[] = []
-  for (const event of events) {
-    if ((wanted & keyspaceEvents.keyspace) !== 0) {
-      const channel = Buffer.concat([Buffer.from(`__keyspace@${database}__:`), name])
-      messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
+  for (const event of events)
+    for (const number of numbers) {
+      if ((wanted & keyspaceEvents.keyspace) !== 0) {
+        const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
+        messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
+      }
+      if ((wanted & keyspaceEvents.keyevent) !== 0) {
+        const channel = Buffer.from(`__keyevent@${number}__:${event}`)
+        messages.push({ kind: 'channel', channel, payload: name, key })
+      }
     }
-    if ((wanted & keyspaceEvents.keyevent) !== 0) {
-      const channel = Buffer.from(`__keyevent@${database}__:${event}`)
-      messages.push({ kind: 'channel', channel, payload: name, key })
-    }
-  }
   return messages
 }

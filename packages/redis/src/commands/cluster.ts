@@ -1,8 +1,8 @@
 // The CLUSTER command, which reports to cluster-mode clients which node serves which slots.
-import { CommandError, keywordOf, MapReply, OK, type Reply, unsupported } from '@quorate/commands'
+import { CommandError, ErrorReply, keywordOf, MapReply, OK, type Reply, unsupported } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
 import { slotsIn, type Topology } from '../cluster/topology.ts'
-import type { Commands, Context } from '../context.ts'
+import type { Command, Commands, Context } from '../context.ts'
 
 const slots = ({ endpoints }: Topology): Reply =>
   endpoints
@@ -58,12 +58,17 @@ const info = ({ endpoints }: Topology): string => {
  */
 const STACKEXCHANGE_REDIS = /\bSE\.Redis/i
 
+const CLUSTER_DISABLED = 'ERR This instance has cluster support disabled'
+
 function cluster(
   [subcommand, ...args]: readonly Buffer[],
   { topology, client, server, clusterClient }: Context,
 ): Reply {
-  if (!server.isCluster && STACKEXCHANGE_REDIS.test(`${client.library} ${client.name}`))
-    throw new CommandError('ERR This instance has cluster support disabled')
+  if (
+    client.settings.isStandalone ||
+    (!server.isCluster && STACKEXCHANGE_REDIS.test(`${client.library} ${client.name}`))
+  )
+    throw new CommandError(CLUSTER_DISABLED)
   const wanted = keywordOf(subcommand)
   const [key] = args
   if (wanted === 'KEYSLOT' && key !== undefined) return slotOf(key)
@@ -86,9 +91,14 @@ function cluster(
   }
 }
 
+/** READONLY and READWRITE are no-ops, because reads are linearizable on every node. */
+const readMode: Command = {
+  arguments: [0, 0],
+  run: (_, { client }) => (client.settings.isStandalone ? new ErrorReply(CLUSTER_DISABLED) : OK),
+}
+
 export const clusterCommands: Commands = {
   cluster: { arguments: [1, Infinity], run: cluster },
-  // READONLY and READWRITE are no-ops, because reads are linearizable on every node.
-  readonly: { arguments: [0, 0], run: () => OK },
-  readwrite: { arguments: [0, 0], run: () => OK },
+  readonly: readMode,
+  readwrite: readMode,
 }

@@ -1,6 +1,6 @@
 // CONFIG. Clients can change only `notify-keyspace-events`. All other settings are startup flags of the node.
 import { CommandError, DATABASES, keywordOf, MapReply, OK, type Reply } from '@quorate/commands'
-import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
+import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { SLOW_ENTRIES_MAX, SLOW_MS } from '../server/slow-log.ts'
@@ -20,7 +20,7 @@ const settings: Readonly<Record<string, (context: Context) => string | null | Pr
   maxmemory: ({ topology }) => String(topology().bytesMax),
   port: ({ server }) => String(server.port),
   timeout: () => '0',
-  databases: () => String(DATABASES),
+  databases: ({ client }) => String(client.settings.isStandalone ? pinnedDatabases.length : DATABASES),
   'maxmemory-policy': evictionPolicyOf,
   'slowlog-log-slower-than': () => String(SLOW_MS * 1_000),
   'slowlog-max-len': () => String(SLOW_ENTRIES_MAX),

@@ -120,7 +120,7 @@ export const connectionCommands: Commands = {
   select: {
     arguments: [1, 1],
     run: ([args], { client }) => {
-      client.database = parseDatabase(args)
+      client.database = parseDatabase(args, client.settings)
       return OK
     },
   },
@@ -128,7 +128,7 @@ export const connectionCommands: Commands = {
     arguments: [0, 0],
     run: (_, { client, subscriber }) => {
       subscriber.unsubscribeAll()
-      Object.assign(client, newClient(client.id, client.address, client.since, client.end))
+      Object.assign(client, newClient(client.id, client.address, client.since, client.end, client.settings))
       return new StatusReply('RESET')
     },
   },

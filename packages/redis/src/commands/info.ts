@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'
-import { CommandError, isPinnedDatabase } from '@quorate/commands'
+import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/commands'
 import { ownSlotFraction } from '../cluster/own-slots.ts'
 import type { Context } from '../context.ts'
 import { countAllDatabases } from '../keyspace/count-keys.ts'
@@ -96,18 +96,28 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     return { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) }
   },
   Modules: () => ({}),
-  // Always 1, because every port reports the slot map through CLUSTER.
-  Cluster: () => ({ cluster_enabled: 1 }),
+  // Outside standalone mode, the plain port reports the slot map through CLUSTER too.
+  Cluster: ({ client }) => ({ cluster_enabled: Number(!client.settings.isStandalone) }),
 }
 
 /** The last section, and the only one that asks the shards. If they cannot tell, it has this node's estimate for all databases together. */
 async function keyspaceLines(context: Context, isNamed: boolean): Promise<Lines> {
+  const { settings } = context.client
   const counts = (await countAllDatabases(context, isNamed)) ?? [
-    { database: 0, keys: Math.round(context.server.numbers().keys * ownSlotFraction(context)), expiring: 0 },
+    {
+      database: storedDatabase(0, settings),
+      keys: Math.round(context.server.numbers().keys * ownSlotFraction(context)),
+      expiring: 0,
+    },
   ]
   return Object.fromEntries(
     counts
-      .filter(({ keys }) => keys > 0)
+      .map(({ database, keys, expiring }) => ({
+        database: shownDatabase(database, settings),
+        keys,
+        expiring,
+      }))
+      .filter(({ database, keys }) => database !== null && keys > 0)
       .map(({ database, keys, expiring }) => [`db${database}`, `keys=${keys},expires=${expiring},avg_ttl=0`]),
   )
 }

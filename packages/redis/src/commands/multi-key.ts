@@ -5,6 +5,7 @@ import {
   EMPTY_BUFFER,
   ErrorReply,
   isPinnedDatabase,
+  isUnderLockPrefix,
   OK,
   type Reply,
   REPLY_BYTES_MAX,
@@ -96,10 +97,12 @@ const mset: CommandHandler = async (args, context, request) => {
 
 /** Runs one slot's part of an MSET. Native writes are used where possible, because they share a request and programs do not. */
 async function msetSlot(request: Request, context: Context): Promise<CommandReply> {
-  if (request.keys.length > 1 || isPinnedDatabase(context.client.database) || exceedsRow(request))
-    return runAsProgram(request, context)
   const [name = EMPTY_BUFFER, text = EMPTY_BUFFER] = request.args
-  await context.cache.set(keyOf(context, name), clientValueOf(storedValueOf(text)))
+  const { database, settings } = context.client
+  const key = keyOf(context, name)
+  const isPinned = isPinnedDatabase(database) || isUnderLockPrefix(key, settings)
+  if (request.keys.length > 1 || isPinned || exceedsRow(request)) return runAsProgram(request, context)
+  await context.cache.set(key, clientValueOf(storedValueOf(text)))
   return OK
 }
 

@@ -5,6 +5,7 @@ import {
   integerOf,
   isLockSized,
   isPinnedDatabase,
+  isUnderLockPrefix,
   keywordOf,
   OK,
   parseSetArguments,
@@ -52,7 +53,9 @@ async function setIfAbsent(
 ): Promise<boolean | null> {
   const key = keyOf(context, name)
   const value = clientValueOf(storedValueOf(text))
-  const options = { ifAbsent: true, ...(ttl !== null && { ttl }), ...(isLockSized(text) && { evict: false }) }
+  const { settings } = context.client
+  const isLock = settings.lockPrefixes === null ? isLockSized(text) : isUnderLockPrefix(key, settings)
+  const options = { ifAbsent: true, ...(ttl !== null && { ttl }), ...(isLock && { evict: false }) }
   const written = await writePinned(context.cache, key, (signal) =>
     context.cache.set(key, value, { ...options, ...signal }),
   )

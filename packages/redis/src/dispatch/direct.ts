@@ -2,9 +2,9 @@
 // batched: reads become one read, and writes become one *series* that commits together (docs/internals/redis-port.md, "Order").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import { CommandError, OK, overflow } from '@quorate/commands'
+import { CommandError, isUnderLockPrefix, OK, overflow } from '@quorate/commands'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
-import { type Context, type Direct, keyOf } from '../context.ts'
+import { type Context, type Direct, keyOf, type Request } from '../context.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import { redirection, validateRequest } from './execute-command.ts'
@@ -52,16 +52,25 @@ export function startDirect(job: Job, context: Context, cache: RawClient, owner:
   return true
 }
 
-function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | null {
+function directOf({ request, mayBeDirect }: Job, context: Context): Direct | null {
   const direct = request.definition?.direct
   if (direct === undefined || !mayBeDirect || validateRequest(request) !== null || exceedsRow(request))
     return null
   try {
-    return direct(request.args, now)
+    const command = direct(request.args, context.now)
+    return writesLock(command, request, context) ? null : command
   } catch (error) {
     if (error instanceof CommandError) return null
     throw error
   }
+}
+
+/** A direct write would leave the entry evictable. */
+function writesLock(command: Direct | null, { keys: [name] }: Request, context: Context): boolean {
+  const { settings } = context.client
+  if (settings.lockPrefixes === null || command === null || command === 'read' || name === undefined)
+    return false
+  return (command.op === 'set' || command.op === 'incr') && isUnderLockPrefix(keyOf(context, name), settings)
 }
 
 /** Serves consecutive GETs of a key with one read. They all arrived before the read starts, so its result is linearizable for each. */

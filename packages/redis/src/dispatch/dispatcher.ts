@@ -2,6 +2,7 @@
 import { type Cache, QuorateError } from '@quorate/client'
 import {
   CommandError,
+  crossSlot,
   EMPTY_BUFFER,
   ErrorReply,
   type LimitName,
@@ -58,6 +59,13 @@ interface AcquiredClient {
 }
 
 const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
+const MODE_CHANGED = new ErrorReply(
+  'ERR standalone mode was turned on or off; connect again; nothing was done',
+)
+/** In standalone mode, only keys of different databases are in different slots, and the advice of `crossSlot` would mislead. */
+const CROSS_DATABASE = new ErrorReply(
+  'ERR a command, a script or a watched transaction can use the keys of only one database',
+)
 /** The number of HELLO arguments to search for AUTH and its token. */
 const HELLO_ARGUMENTS = 7
 
@@ -92,6 +100,8 @@ export class Dispatcher implements DirectOwner {
   #isCurrent = false
   /** The number of jobs that are waiting for the pooled client. While it is non-zero, later jobs wait too, to preserve their order. */
   #acquiring = 0
+  /** Set once the connection's databases are no longer those of the cluster's settings. */
+  isOutdated = false
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner) {
     this.#deps = deps
@@ -124,6 +134,7 @@ export class Dispatcher implements DirectOwner {
   }
 
   #dispatch(job: Job, { cache, context }: AcquiredClient): void {
+    if (this.isOutdated) return this.finish(job, MODE_CHANGED)
     try {
       const mayShare =
         job.key !== null && context.client.replies === 'on' && !context.subscriber.isInSubscriberMode
@@ -163,7 +174,11 @@ export class Dispatcher implements DirectOwner {
     if (reply instanceof ErrorReply) this.#report(job.request, reply)
     else if (job.request.name === 'exec' && Array.isArray(reply))
       for (const one of reply) if (one instanceof ErrorReply) this.#reportLimit(job.request, one)
-    this.#owner.finish(job, reply)
+    const isCrossDatabase =
+      reply instanceof ErrorReply &&
+      this.#owner.client.settings.isStandalone &&
+      reply.text.startsWith(crossSlot.text)
+    this.#owner.finish(job, isCrossDatabase ? CROSS_DATABASE : reply)
   }
 
   #report(request: Request, error: ErrorReply): void {

@@ -1,9 +1,9 @@
 // Deletes the keys of one database or of all (docs/internals/redis-port.md, "Whole databases").
 import { QuorateError } from '@quorate/client'
 import { bufferOf, OK, prefixOf, type Reply } from '@quorate/commands'
-import { databaseOfKey } from '@quorate/protocol'
+import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
-import type { Context } from '../context.ts'
+import type { ClientState, Context } from '../context.ts'
 import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
 import { nameOf } from './key-read.ts'
 
@@ -42,19 +42,24 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   throw error
 }
 
+/** In standalone mode, FLUSHALL spares the databases that the client cannot select, and so the keys of Quorate's client. */
+function rangesOf({ database, settings }: ClientState, isAll: boolean): KeyRange[] {
+  if (isAll && settings.isStandalone)
+    return pinnedDatabases.map(({ prefix, slot }) => ({ prefix, slots: [{ first: slot, last: slot }] }))
+  return [{ prefix: prefixOf(isAll ? 0 : database), slots: ALL_SLOTS }]
+}
+
 /** Yields the stored keys that the flush deletes. */
-async function* batchesOf(
-  { cache, overlay, client: { database } }: Context,
-  isAll: boolean,
-): AsyncGenerator<Buffer[]> {
+async function* batchesOf({ cache, overlay, client }: Context, isAll: boolean): AsyncGenerator<Buffer[]> {
   const batch: Buffer[] = []
-  for await (const { keys } of cache.scanKeys({ prefix: prefixOf(isAll ? 0 : database), slots: ALL_SLOTS }))
-    for (const { key: stored, kind } of keys) {
-      // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
-      // entries had no time to live.
-      if (kind === 'lock' || !(isAll || databaseOfKey(stored) === database)) continue
-      const key = bufferOf(stored)
-      if (overlay?.has(nameOf(key)) !== true && batch.push(key) === BATCH_KEYS) yield batch.splice(0)
-    }
+  for (const range of rangesOf(client, isAll))
+    for await (const { keys } of cache.scanKeys(range))
+      for (const { key: stored, kind } of keys) {
+        // Placeholders go too, or a value that was loaded before the flush could be stored after it. Tag state would stay for ever if its
+        // entries had no time to live.
+        if (kind === 'lock' || !(isAll || databaseOfKey(stored) === client.database)) continue
+        const key = bufferOf(stored)
+        if (overlay?.has(nameOf(key)) !== true && batch.push(key) === BATCH_KEYS) yield batch.splice(0)
+      }
   if (batch.length > 0) yield batch
 }

@@ -37,7 +37,7 @@ export async function executeMulti(
   context: Context,
   executor: CommandExecutor,
 ): Promise<readonly CommandReply[] | typeof NULL_ARRAY> {
-  const plan = planOf(requests, context.client.database)
+  const plan = planOf(requests, context.client.database, context.client.settings)
   for (const request of requests) {
     await context.client.slice.yieldIfOver()
     cacheScriptOf(request)

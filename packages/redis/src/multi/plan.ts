@@ -1,5 +1,12 @@
 // Groups the commands of a MULTI into one transaction per slot (decision 32). Planning does no reads or writes.
-import { CommandError, crossSlot, parseCopy, parseDatabase } from '@quorate/commands'
+import {
+  CommandError,
+  type CommandSettings,
+  crossSlot,
+  defaultSettings,
+  parseCopy,
+  parseDatabase,
+} from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
 import { checkSlots, commonSlotOf, type Piece, splitBySlot } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'
@@ -49,7 +56,11 @@ const RANKS = 3
  * `selected` is the database before the first command.
  * @throws CommandError if a command needs several slots. The other commands must not run then, because the client relies on all of them.
  */
-export function planOf(requests: readonly Request[], selected: number): Plan {
+export function planOf(
+  requests: readonly Request[],
+  selected: number,
+  settings: CommandSettings = defaultSettings,
+): Plan {
   const planner = new MultiPlanner()
   const last: Part[] = []
   let database = selected
@@ -57,22 +68,25 @@ export function planOf(requests: readonly Request[], selected: number): Plan {
     const { definition } = request
     for (const piece of splitBySlot(request, database)) {
       const part = { ...piece, commandIndex, database }
-      if (definition?.script === undefined) checkSlots(usedKeysOf(part))
+      if (definition?.script === undefined) checkSlots(usedKeysOf(part, settings))
       if (definition?.databaseWide !== undefined) planner.addWide(part)
       else if (part.keys.length > 0) planner.add(part)
       else if (definition?.pubsub === 'publish' || definition?.script !== undefined) planner.addKeyless(part)
       else last.push(part)
     }
-    database = databaseAfter(request, database)
+    database = databaseAfter(request, database, settings)
   }
   const steps = planner.finish()
   return { steps, trial: trialOf(steps), last }
 }
 
-function usedKeysOf({ request: { name, args }, keys, database }: Part): readonly Buffer[] {
+function usedKeysOf(
+  { request: { name, args }, keys, database }: Part,
+  settings: CommandSettings,
+): readonly Buffer[] {
   if (name !== 'copy') return keys
   try {
-    const { source, target } = parseCopy(args, database)
+    const { source, target } = parseCopy(args, database, settings)
     return [source, target]
   } catch (error) {
     // The COPY reports the error itself when it runs.
@@ -174,10 +188,10 @@ class MultiPlanner {
   }
 }
 
-function databaseAfter({ name, args }: Request, database: number): number {
+function databaseAfter({ name, args }: Request, database: number, settings: CommandSettings): number {
   if (name !== 'select') return database
   try {
-    return parseDatabase(args[0])
+    return parseDatabase(args[0], settings)
   } catch (error) {
     // The SELECT reports the error itself when it runs.
     if (error instanceof CommandError) return database

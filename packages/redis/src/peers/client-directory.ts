@@ -1,6 +1,6 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
 import { createHash } from 'node:crypto'
-import { ErrorReply, NULL_ARRAY } from '@quorate/commands'
+import { ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
 import { limits, topicKinds } from '@quorate/protocol'
 import type { ClientQuery, ListedClient } from '../server/server-info.ts'
 import type { Peers } from './peers.ts'
@@ -106,7 +106,7 @@ function lineOf(client: ListedClient, now: number): string {
   const [age, idle] = [client.since, client.activeAt].map((at) => Math.max(0, Math.floor((now - at) / 1_000)))
   const flags = `${isSubscriber(client) ? 'P' : ''}${queued < 0 ? '' : 'x'}${client.unblock === null ? '' : 'b'}`
   const fields = [
-    `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${database} idle=${idle}`,
+    `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
     `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
     `${CONSTANT_FIELDS} cmd=${command} user=default redir=-1 resp=${version} lib-name=${library}`,
   ]

@@ -62,7 +62,7 @@ export async function publishAll(
  * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
-  let program = given
+  let program: PortProgram = { ...given, settings: context.client.settings }
   for (let changes = 1; ; changes += 1) {
     const isReadOnly = onlyReads(program)
     let reply = await runAtLeader(context, program, { isReadOnly })

@@ -9,8 +9,9 @@ import {
   topicKinds,
 } from '@quorate/protocol'
 import { hasSlot, type SlotRange } from '../cluster/topology.ts'
-import type { RespVersion } from '../protocol/reply.ts'
+import type { KnownClient } from '../server/server-info.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
+import { seesNotification } from './visible-notifications.ts'
 
 export interface SubscriberDeps {
   readonly openMessages: (token: string | undefined, listener: PubSubListener) => PubSubClient
@@ -18,6 +19,8 @@ export interface SubscriberDeps {
   /** Called with the address of a subscriber that is being disconnected for reading too slowly. */
   readonly tooSlow: (address: string) => void
 }
+
+type SubscriberState = Pick<KnownClient, 'version' | 'address' | 'settings'>
 
 export class Subscriber implements PubSubListener {
   readonly pushes: PushQueue
@@ -28,16 +31,11 @@ export class Subscriber implements PubSubListener {
   ownRanges: (() => readonly SlotRange[]) | null = null
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
-  readonly #state: { readonly version: RespVersion; readonly address: string }
+  readonly #state: SubscriberState
   #client: PubSubClient | null = null
   #token: string | undefined
 
-  constructor(
-    socket: Socket,
-    state: { readonly version: RespVersion; readonly address: string },
-    deps: SubscriberDeps,
-    flushReplies: () => void,
-  ) {
+  constructor(socket: Socket, state: SubscriberState, deps: SubscriberDeps, flushReplies: () => void) {
     this.#socket = socket
     this.#state = state
     this.#deps = deps
@@ -75,7 +73,9 @@ export class Subscriber implements PubSubListener {
   }
 
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean {
-    const { key } = message
+    const { key, channel } = message
+    if (key !== null && !seesNotification(this.#state.settings.isStandalone, { key, channel }, pattern))
+      return true
     if (key !== null && this.ownRanges !== null && !hasSlot(this.ownRanges(), slotOf(key))) return true
     return this.pushes.add(message, pattern, this.#state.version)
   }

@@ -1,6 +1,6 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { EMPTY_BUFFER, ErrorReply, OK, storedKey } from '@quorate/commands'
+import { type CommandSettings, EMPTY_BUFFER, ErrorReply, OK, storedKey } from '@quorate/commands'
 import { type CommandFlow, limits, type OpenFlow, redisCommandCost, slotOf } from '@quorate/protocol'
 import { type ClientState, newClient } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
@@ -27,6 +27,7 @@ import type { ListedClient } from './server-info.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenFlow
+  readonly settings: () => CommandSettings
   /** Calls `run` after a delay of `ms`. */
   readonly after: (ms: number, run: () => void) => void
 }
@@ -105,7 +106,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.#reader = new CommandReader(deps.largeMemory.commandBytesMax)
     this.#large = new LargeHolder(deps.largeMemory, deps.after, this)
     const address = `${socket.remoteAddress}:${socket.remotePort}`
-    this.client = newClient(id, address, deps.now(), () => void socket.destroy())
+    this.client = newClient(id, address, deps.now(), () => void socket.destroy(), deps.settings())
     this.#activeAt = this.client.since
     this.#replies = new ReplyWriter(socket, () => this.proceed())
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
@@ -430,6 +431,15 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       const ended = setTimeout(end, LINGER_MS).unref()
       this.#socket.once('close', () => clearTimeout(ended))
     })
+  }
+
+  /** A client must not go on in other databases than it began in, so a change of standalone mode closes the connection. */
+  settingsChanged(settings: CommandSettings): void {
+    if (settings.isStandalone === this.client.settings.isStandalone) this.client.settings = settings
+    else if (!this.#dispatcher.isOutdated) {
+      this.#dispatcher.isOutdated = true
+      void this.stop()
+    }
   }
 
   /** Stops starting commands, answers the commands in flight, and closes the connection. */

@@ -1,4 +1,5 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
+import type { CommandSettings } from '@quorate/commands'
 import type { TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { SlowLogView } from './slow-log.ts'
@@ -36,6 +37,7 @@ export interface KnownClient {
   /** The name of the client library, if the library reports it. */
   readonly library: string
   readonly database: number
+  readonly settings: CommandSettings
   /** Ends the wait of a blocking command with this reply. Null unless the client is blocked. */
   readonly unblock: ((reply: PortReply) => void) | null
   /** Closes the client's connection. */

@@ -4,6 +4,7 @@ import type { Cache } from '@quorate/client'
 import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { createListener, type ListenerTls } from './listener.ts'
+import { PortSettings, type WatchSettings } from './port-settings.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type ClientQuery, type KeyspaceStats, emptyStats } from './server-info.ts'
 import { PortCounters } from './port-counters.ts'
@@ -36,6 +37,8 @@ export interface RedisServerOptions
   readonly readsAllKeys?: (token: string | null) => boolean
   /** Returns true if the cluster is known to have the level. By default, each program asks its leader. */
   readonly hasLevel?: (level: number) => boolean
+  /** By default, the settings keep their defaults. */
+  readonly watchSettings?: WatchSettings
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
   readonly plainEndpointOf?: TopologyDeps['endpointOf']
   /**
@@ -60,6 +63,8 @@ export interface RedisServerOptions
   readonly failed: (error: unknown) => void
 }
 
+const after = (ms: number, run: () => void): void => void setTimeout(run, ms).unref()
+
 /** Starts the server. Rejects with the network error if listening fails. */
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
   const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
@@ -78,8 +83,22 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const counters = new PortCounters()
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
+  const settings = new PortSettings({
+    isCluster,
+    watch: options.watchSettings,
+    changed: (changed) => {
+      for (const connection of connections) connection.settingsChanged(changed)
+    },
+    after,
+  })
   const deps = {
-    clientPool: new ClientPool(connect),
+    // Every command waits for its pooled client, so none runs before the settings are known.
+    clientPool: new ClientPool(async (token) => {
+      const cache = await connect(token)
+      await settings.whenKnown()
+      return cache
+    }),
+    settings: () => settings.current,
     allowsAnonymous,
     hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
@@ -102,7 +121,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     keyMutex: new KeyMutex(),
     ...shared,
     now: () => Date.now(),
-    after: (ms: number, run: () => void) => void setTimeout(run, ms).unref(),
+    after,
     pushWriter: new PushWriter(),
     openMessages,
     openShare: options.openShare,

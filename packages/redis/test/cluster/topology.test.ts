@@ -1,4 +1,5 @@
 // Clients in cluster mode are told little of the slots, the same by all nodes, and as seldom something new as possible.
+import { defaultSettings } from '@quorate/commands'
 import type { ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -42,7 +43,7 @@ function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Topology
 function reported(part: string, layout: Topology): string {
   const context = {
     topology: () => layout,
-    client: { library: '', name: '' },
+    client: { library: '', name: '', settings: defaultSettings },
     server: {},
   } as unknown as Context
   const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)

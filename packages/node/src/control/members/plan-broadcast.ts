@@ -23,6 +23,7 @@ const MOVES_RESEND_TICKS = 10
 export class PlanBroadcast {
   readonly #deps: PlanBroadcastDeps
   #ticks = 0
+  #wasLeading = false
 
   constructor(deps: PlanBroadcastDeps) {
     this.#deps = deps
@@ -30,6 +31,10 @@ export class PlanBroadcast {
 
   tick(): void {
     this.#ticks += 1
+    // A node that restarted during the election has missed the plan, and its Redis port waits for it.
+    const isLeading = this.#leadsWithNewestPlan()
+    if (isLeading && !this.#wasLeading) this.sendPlan()
+    this.#wasLeading = isLeading
     const isMoving = this.#deps.slotMoves.moves.length > 0
     if (this.#ticks % (isMoving ? MOVES_RESEND_TICKS : PLAN_RESEND_TICKS) !== 0) return
     this.sendPlan()

@@ -78,8 +78,12 @@ export interface ReplicaHost {
   readonly map: ReplicaLocations
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
-  /** `events` is the bitmask of enabled keyspace notifications. */
-  readonly broker: { readonly events: number; notify(message: ChannelMessage): void }
+  /** `events` is the bitmask of enabled keyspace notifications. `isStandalone` is the Redis port's setting. */
+  readonly broker: {
+    readonly events: number
+    readonly isStandalone?: boolean
+    notify(message: ChannelMessage): void
+  }
   readonly peerHealth: Pick<PeerHealth, 'clockOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<

@@ -1,5 +1,6 @@
 // A node's pub/sub broker. Delivers each message to local subscribers, and forwards it to the peers that have subscribers
 // (docs/internals/pubsub.md).
+import type { PlanRecord } from '@quorate/cluster'
 import {
   type ChannelMessage,
   type DirId,
@@ -38,6 +39,7 @@ const RECEIVERS_PER_STEP = 64
 export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
   readonly pairs: ClusterBusDeps['pairs'] & { levelOf(peer: DirId): number | null }
   readonly overloads: OverloadCounts
+  readonly plan: { readonly record: PlanRecord }
 }
 
 /** The topics that a message has matched, and the number of its receivers on this node. */
@@ -159,6 +161,10 @@ export class Broker implements BusTargets {
     // subscribers.
     const topics = sent.hasUnsyncedPeer ? await this.run(this.topics.matching(message)) : sent.topics
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), localReceivers)
+  }
+
+  get isStandalone(): boolean {
+    return this.#deps.plan.record.plan.redis.standalone
   }
 
   /** Publishes a keyspace notification without waiting for delivery, so that the shard is never slowed down. */

@@ -1,0 +1,108 @@
+// The Redis port with the cluster's settings, on a real node in memory.
+import { once } from 'node:events'
+import type { Cache, RedisSettings } from '@quorate/client'
+import { Redis } from 'ioredis'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { startMemoryServer, withoutPrograms } from '../support/redis-test-server.ts'
+
+async function open(settings: Partial<RedisSettings>, through = (cache: Cache): Cache => cache) {
+  const caches: Cache[] = []
+  const server = await startMemoryServer({
+    withSnapshot: (cache) => {
+      caches.push(cache)
+      return through(cache)
+    },
+  })
+  onTestFinished(() => server.close())
+  const client = (db = 0): Redis => {
+    const one = new Redis(server.port, '127.0.0.1', { db, retryStrategy: null })
+    onTestFinished(() => one.disconnect())
+    return one
+  }
+  const earlier = client()
+  await earlier.ping()
+  const ended = once(earlier, 'end')
+  const [cache = expect.unreachable()] = caches
+  await cache.admin.apply({ redis: settings })
+  return { cache, client, earlier, ended, redis: client() }
+}
+
+describe('in standalone mode', () => {
+  it('commands, transactions and scripts take any keys, and an earlier connection is closed', async () => {
+    const { redis, ended } = await open({ standalone: true })
+    await ended
+    await redis.watch('a', 'b')
+    const replies = await redis.multi().msetnx('a', 1, 'b', 2).rename('a', 'c').exec()
+    expect(replies?.map(([, reply]) => reply)).toEqual([1, 'OK'])
+    expect(await redis.eval("return redis.call('mget', 'b', 'c')", 0)).toEqual(['2', '1'])
+  })
+
+  it('the databases 0 to 15 are the databases 16 to 31 in SELECT, RESET, MULTI, COPY and scripts', async () => {
+    const { redis, client } = await open({ standalone: true })
+    await redis.set('connect', 1)
+    await redis.multi().select(1).set('multi', 1).copy('multi', 'copy', 'DB', 1).exec()
+    await redis.eval("redis.call('select', 1) redis.call('set', 'script', 1)", 0)
+    expect(await redis.client('INFO')).toContain(' db=1 ')
+    await redis.reset()
+    await redis.set('reset', 1)
+    const keysOf = async (db: number) => (await client(db).keys('*')).toSorted()
+    expect([await keysOf(16), await keysOf(17)]).toEqual([
+      ['connect', 'reset'],
+      ['copy', 'multi', 'script'],
+    ])
+    await expect(redis.copy('reset', 'other', 'DB', 1)).rejects.toThrow('only one database')
+  })
+
+  it("INFO and FLUSHALL leave out the keys of Quorate's client, and CLUSTER is refused", async () => {
+    const { redis, client, cache } = await open({ standalone: true })
+    await Promise.all([cache.set('native', 1), redis.mset('a', 1, 'b', 1), client(15).set('c', 1)])
+    expect((await redis.info('keyspace')).match(/db\d+:keys=\d+/g)).toEqual(['db0:keys=2', 'db15:keys=1'])
+    await redis.flushall()
+    expect([await redis.info('keyspace'), await cache.has('native')]).toEqual(['# Keyspace\r\n', true])
+    expect(await redis.info('cluster')).toContain('cluster_enabled:0')
+    await expect(redis.cluster('SLOTS')).rejects.toThrow('ERR This instance has cluster support disabled')
+  })
+
+  it("a subscriber hears each change once, under its own number, and nothing of Quorate's client", async () => {
+    const { redis, client, cache } = await open({ standalone: true })
+    await redis.config('SET', 'notify-keyspace-events', 'K$')
+    const [subscriber, channels] = [client(), [] as string[]]
+    subscriber.on('pmessage', (_, channel) => channels.push(channel))
+    await subscriber.psubscribe('__key*__:*')
+    await cache.set('native', 1)
+    await redis.set('a', 1)
+    await client(2).set('b', 1)
+    await expect.poll(() => channels, { interval: 5 }).toContain('__keyspace@2__:b')
+    expect(channels).toEqual(['__keyspace@0__:a', '__keyspace@2__:b'])
+  })
+})
+
+describe.each([
+  ['at the leader', undefined],
+  ['in the fallback', withoutPrograms],
+])('with lock prefixes and programs %s', (_, through) => {
+  it('exactly the strings under the prefixes are pinned, also on a connection that was already open', async () => {
+    const { earlier: redis, cache } = await open({ lockPrefixes: ['lock:'] }, through)
+    const pinnedBytes = async (): Promise<number> => {
+      const [report] = await cache.status()
+      const shards = report?.status?.['shards'] as readonly { pinnedBytes?: number }[]
+      return shards.reduce((sum, shard) => sum + (shard.pinnedBytes ?? 0), 0)
+    }
+    const writes = [
+      (key: string) => redis.set(key, 'owner'),
+      (key: string) => redis.set(key, 'owner', 'PX', 60_000, 'NX'),
+      (key: string) => redis.setex(key, 60, 'owner'),
+      (key: string) => redis.mset(key, 'owner'),
+      (key: string) => redis.incr(key),
+      (key: string) => redis.eval("redis.call('set', KEYS[1], 'owner', 'ex', 60)", 1, key),
+    ]
+    const pins: boolean[] = []
+    for (const prefix of ['lock:', 'data:'])
+      for (const [at, write] of writes.entries()) {
+        const before = await pinnedBytes()
+        await write(`${prefix}${at}`)
+        pins.push((await pinnedBytes()) > before)
+      }
+    expect(pins).toEqual([...writes.map(() => true), ...writes.map(() => false)])
+  })
+})

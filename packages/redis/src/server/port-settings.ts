@@ -1,0 +1,55 @@
+// Follows the cluster's settings for one port (docs/internals/redis-port.md, "Standalone mode").
+import { type CommandSettings, defaultSettings } from '@quorate/commands'
+import type { RedisSettings } from '@quorate/protocol'
+
+/** Calls the listener now and after every change. `isConfirmed` is false until the node has heard the plan from the cluster. */
+export type WatchSettings = (listener: (settings: RedisSettings, isConfirmed: boolean) => void) => void
+
+export interface PortSettingsDeps {
+  /** The cluster port never behaves as a standalone Redis. */
+  readonly isCluster: boolean
+  readonly watch: WatchSettings | undefined
+  readonly changed: (settings: CommandSettings) => void
+  readonly after: (ms: number, run: () => void) => void
+}
+
+/**
+ * How long the first commands wait for the plan. The meta group's leader sends it when it is elected, and when a node connects. Without a leader the port uses the stored
+ * plan, because the shards may work all the same.
+ */
+export const PLAN_WAIT_MS = 2_500
+
+export class PortSettings {
+  #current = defaultSettings
+  readonly #after: PortSettingsDeps['after']
+  #confirm: () => void = () => undefined
+  readonly #confirmed = new Promise<void>((resolve) => (this.#confirm = resolve))
+  #isWaitOver: boolean
+
+  constructor({ isCluster, watch, changed, after }: PortSettingsDeps) {
+    this.#after = after
+    this.#isWaitOver = isCluster || watch === undefined
+    watch?.(({ standalone, lockPrefixes }, isConfirmed) => {
+      const isStandalone = standalone && !isCluster
+      this.#current = { isStandalone, lockPrefixes: lockPrefixes?.map((one) => Buffer.from(one)) ?? null }
+      changed(this.#current)
+      if (isConfirmed) this.#endWait()
+    })
+  }
+
+  get current(): CommandSettings {
+    return this.#current
+  }
+
+  /** Resolves once `current` may be used for commands. The settings may have changed while this node was down. */
+  async whenKnown(): Promise<void> {
+    if (this.#isWaitOver) return
+    this.#after(PLAN_WAIT_MS, () => this.#endWait())
+    await this.#confirmed
+  }
+
+  #endWait(): void {
+    this.#isWaitOver = true
+    this.#confirm()
+  }
+}

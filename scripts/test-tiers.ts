@@ -23,6 +23,7 @@ export const slowUnitTests: readonly string[] = [
   'cluster/test/plan-transfer.test.ts',
   'cluster/test/slot-plan.test.ts',
   'cluster/test/slots-steps.test.ts',
+  'commands/test/collections/groups.test.ts',
   'commands/test/large-work.test.ts',
   'express-session/test/interleavings.test.ts',
   'harness/test/compatibility/released-data.test.ts',

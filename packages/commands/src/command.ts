@@ -12,7 +12,7 @@ export interface CommandContext {
   readonly draft: Draft
   readonly host: Pick<
     ProgramHost,
-    'now' | 'slot' | 'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'large'
+    'now' | 'slot' | 'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'large' | 'hasLevel'
   >
   /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */
   readonly budget: WorkBudget
@@ -48,6 +48,8 @@ export interface KeySelector {
   (args: readonly Buffer[]): readonly Buffer[]
   /** The index of `numkeys`, or the keyword after which half of the arguments are keys. */
   readonly after: number | string
+  /** The position from which clients search for the keyword; 1 by default. */
+  readonly searchFrom?: number
   /** True if the first argument is a key too. */
   readonly hasTarget: boolean
 }

@@ -2,7 +2,7 @@
 export * from './arguments.ts'
 export { commandsByCategory } from './categories.ts'
 export { parseTimeout } from './collections/commands/parsing.ts'
-export { parseStreamRead } from './collections/commands/stream-arguments.ts'
+export { parseGroupRead, parseStreamRead } from './collections/commands/stream-arguments.ts'
 export { rowsOfSmallCollection } from './collections/small-collection.ts'
 export { collectionCommands, leftOutCommands } from './collections/table.ts'
 export { acceptsCount, type CommandSpec, fullNameOf, keysIn } from './command.ts'

@@ -24,6 +24,7 @@ type CommandLimit =
   | 'command_work'
   | 'collection_bytes'
   | 'key_listing'
+  | 'consumer_groups'
 
 export type LimitName = ProgramLimit | CommandLimit | ScriptLimit
 
@@ -58,6 +59,7 @@ const otherLimits: Readonly<Record<Exclude<LimitName, ProgramLimit>, true>> = {
   command_work: true,
   collection_bytes: true,
   key_listing: true,
+  consumer_groups: true,
   script_work: true,
   script_operation_work: true,
   script_memory: true,

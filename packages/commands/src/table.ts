@@ -1,5 +1,6 @@
 // Lists the commands, and calls one.
 import { EMPTY_BUFFER } from './arguments.ts'
+import { groupPollCommands } from './collections/commands/group-read.ts'
 import { collectionCommands } from './collections/table.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
 import { keylessCommands } from './keyless.ts'
@@ -35,7 +36,13 @@ export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
 )
 
 export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({ ...keyCommands, ...keylessCommands, ...databaseWideCommands, ...nativeValueCommands }),
+  Object.entries({
+    ...keyCommands,
+    ...keylessCommands,
+    ...databaseWideCommands,
+    ...nativeValueCommands,
+    ...groupPollCommands,
+  }),
 )
 
 /** Longer than any command's name. */

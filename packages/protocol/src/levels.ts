@@ -44,6 +44,8 @@ export const levels = {
   largePrograms: 12,
   /** The Redis ports of the nodes send each other requests. This does not raise the plan's level. */
   portRequests: 12,
+  /** Streams may have consumer groups, which an older leader could not read. */
+  consumerGroups: 12,
   /** The plan can hold settings of the Redis port, which an older node would ignore. */
   redisSettings: 12,
 } as const

@@ -42,7 +42,7 @@ export interface ClientState extends KnownClient {
    */
   hasIndeterminateWrite: boolean
   unblock: KnownClient['unblock']
-  /** True if the last blocking pop did not have to wait. */
+  /** True if the last blocking pop or XREADGROUP did not have to wait. */
   hasJustPopped: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
@@ -148,6 +148,8 @@ export interface Command extends CommandSpec {
   readonly pushRank?: 1 | 2
   /** Set if the command takes an element out of a collection, and only its reply tells a client which element that was. */
   readonly isPop?: true
+  /** Set if idle workers repeat the command, which then writes nothing. The port tries it as a read-only program first. */
+  readonly polls?: true
   /**
    * Set if the command changes one collection, and never deletes it or changes its deadline. Watchers and keyspace notifications therefore
    * lose nothing if the commands of several connections share a program.

@@ -5,6 +5,7 @@ import {
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
+  hasConsumerGroups,
   levels,
   limits,
   ownerKey,
@@ -49,6 +50,7 @@ export class RedisContent {
   hasPages = false
   /** True if a selected key has a large value or a large member. */
   hasLargeRows = false
+  hasGroups = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
   readonly #largeRows = new LargeRowFinder()
 
@@ -58,6 +60,7 @@ export class RedisContent {
     this.needsPrograms = true
     this.hasPages ||= pageBytesOf(entry) > 0
     this.hasLargeRows ||= this.#largeRows.addHead(entry)
+    this.hasGroups ||= hasConsumerGroups(entry.value, 1)
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
       this.databaseBytes.set(database, (this.databaseBytes.get(database) ?? 0) + restoredSizeOf(entry))
@@ -73,6 +76,7 @@ export class RedisContent {
     this.needsPrograms ||= part.needsPrograms
     this.hasPages ||= part.hasPages
     this.hasLargeRows ||= part.hasLargeRows
+    this.hasGroups ||= part.hasGroups
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -115,7 +119,7 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
 
-function checkLevel(nodes: readonly ListedNode[], { hasLargeRows }: RedisContent): void {
+function checkLevel(nodes: readonly ListedNode[], { hasLargeRows, hasGroups }: RedisContent): void {
   if (featureLevelsOf(nodes).current < levels.programs)
     throw new QuorateError(
       'MIXED_VERSIONS',
@@ -123,15 +127,15 @@ function checkLevel(nodes: readonly ListedNode[], { hasLargeRows }: RedisContent
       `the backup has Redis collections or databases 16 to 31, which need level ${levels.programs}: nothing was restored`,
       { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
     )
-  // The first large row raises the level by itself, which only an older node that is running prevents.
+  // The first large row or consumer group raises the level by itself, which only an older node that is running prevents.
   const older = nodes
     .filter((node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < levels.largePrograms)
     .map(({ id }) => id)
-  if (hasLargeRows && older.length > 0)
+  if ((hasLargeRows || hasGroups) && older.length > 0)
     throw new QuorateError(
       'MIXED_VERSIONS',
       'not-done',
-      `the backup has values or members above 1 MiB, for which ${older.join(', ')} must be upgraded first: nothing was restored`,
+      `the backup has ${hasLargeRows ? 'values or members above 1 MiB' : 'consumer groups'}, for which ${older.join(', ')} must be upgraded first: nothing was restored`,
       { hint: 'upgrade all nodes, or leave these keys out with --except' },
     )
 }

@@ -1,27 +1,46 @@
 // Represents a collection while one command reads, changes and saves it (docs/internals/collections.md).
-import type { CollectionType } from '@quorate/protocol'
+import { type CollectionType, GROUPS_MARK } from '@quorate/protocol'
 import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'
-import { emptyHead, type Head, HeadValue, NO_PAGES, totalBytes } from './head.ts'
+import {
+  emptyHead,
+  encodeGroupsTrailer,
+  type Head,
+  HeadValue,
+  NO_PAGES,
+  totalBytes,
+  trailerOf,
+} from './head.ts'
 import type { CollectionHost } from './host.ts'
-import { checkCollectionSize, checkHeadSize } from './limits.ts'
+import { checkCollectionSize, checkHeadSize, needsGroupsLevel } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
-import { EMPTY_LEAF, heightOf, itemBytes, itemOf } from './tree/page.ts'
+import { heightOf, type Item, itemBytes, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
 
 // When most members are removed, it is cheaper to rebuild the collection from the remaining ones, provided that they fit easily into one
 // log entry.
 const REBUILD_REMOVED_PAGES_MIN = 64
 const REBUILD_KEPT_BYTES_MAX = 1_048_576
+/** A rebuild also copies the records of a stream's groups. This many take about 1 MiB. */
+const REBUILD_RECORDS_MAX = 25_000
+/** Consumers may grow a full stream by a quarter. Otherwise they could not read the entries that they are to delete. */
+const DRAINING_FACTOR = 1.25
+
+export interface SaveOptions {
+  /** True for the change of a consumer group, which counts as a removal even if it adds pending entries. */
+  readonly isDraining?: boolean
+}
+
+const bytesOf = (items: readonly Item[]): number => items.reduce((sum, item) => sum + itemBytes(item), 0)
 
 export class Collection {
   readonly type: CollectionType
   /** False for a missing key, which commands see as an empty collection. */
   readonly exists: boolean
-  /** The average stored size of a member when the collection was opened; at least 1. */
+  /** The average stored size of a member when the collection was opened; at least 1. The records of groups count as members. */
   readonly memberBytes: number
   readonly tree: Tree
-  /** The second tree of a hashed sorted set. Empty otherwise. */
+  /** The second tree of a hashed sorted set, or the consumer groups of a stream. Empty otherwise. */
   readonly index: Tree
   /** Only a stream has counters. */
   counters: Buffer
@@ -34,17 +53,17 @@ export class Collection {
   private constructor(host: CollectionHost, key: Buffer, head: Head, exists: boolean) {
     this.type = head.type
     this.exists = exists
-    this.memberBytes = (head.pages.bytes + head.root.length) / Math.max(1, head.length)
+    const { counters, index } = trailerOf(head)
+    const items = head.length + (head.type === 'stream' && head.pages.bytes > 0 ? index.length : 0)
+    this.memberBytes = (head.pages.bytes + head.root.length) / Math.max(1, items)
     this.seed = head.seed
-    this.counters = head.trailer
+    this.counters = counters
     this.#host = host
     this.#key = key
     this.#opened = head
     this.#pages = new StoredPages(host, key, head.pages, this.memberBytes)
     this.tree = new Tree(this.#pages, head.root, head.length)
-    this.index = this.#hasIndex
-      ? new Tree(this.#pages, head.trailer, head.length)
-      : new Tree(this.#pages, EMPTY_LEAF, 0)
+    this.index = new Tree(this.#pages, index.root, index.length)
   }
 
   /** Opens a collection of any type. Returns null if the key is missing. */
@@ -133,11 +152,14 @@ export class Collection {
 
   /** Keeps only the ranks `[from, to)` of a list or stream. */
   trim(from: number, to: number): void {
-    const { tree } = this
-    const kept = this.prefersRebuild(tree.length - (to - from)) ? tree.slice(from, to, itemOf) : null
-    if (kept !== null && this.mayRebuild(kept.reduce((sum, item) => sum + itemBytes(item), 0))) {
+    const { tree, index } = this
+    const triesRebuild = index.length <= REBUILD_RECORDS_MAX && this.prefersRebuild(tree.length - (to - from))
+    const kept = triesRebuild ? tree.slice(from, to, itemOf) : []
+    const records = triesRebuild ? index.slice(0, index.length, itemOf) : []
+    if (triesRebuild && this.mayRebuild(bytesOf(kept) + bytesOf(records))) {
       this.clear()
       tree.insert(0, kept)
+      index.insert(0, records)
     } else {
       tree.remove(to, tree.length)
       tree.remove(0, from)
@@ -145,15 +167,19 @@ export class Collection {
   }
 
   /** Writes the pages and the head. The head is written even if its bytes are the same, because WATCH looks only at its version. */
-  save(): void {
-    const { type, seed, tree } = this
+  save({ isDraining = false }: SaveOptions = {}): void {
+    const { type, tree } = this
     const host = this.#host
     const { length, root } = tree
-    if (length < this.#opened.length) host.noteRemoval()
-    const trailer = this.#hasIndex ? this.index.root : this.counters
+    const hasGroups = type === 'stream' && this.index.length > 0
+    if (hasGroups && !host.mayStoreGroups) throw needsGroupsLevel()
+    if (isDraining || length < this.#opened.length) host.noteRemoval()
+    const seed = type !== 'stream' ? this.seed : hasGroups ? GROUPS_MARK : 0
+    const trailer = hasGroups ? encodeGroupsTrailer(this) : this.#hasIndex ? this.index.root : this.counters
     const head: Head = { type, length, pages: this.#pages.save(), seed, root, trailer }
     if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
-    if (totalBytes(head) > this.openedBytes) checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key))
+    if (totalBytes(head) > this.openedBytes)
+      checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key) * (isDraining ? DRAINING_FACTOR : 1))
     const value = new HeadValue(head)
     checkHeadSize(value.bytes)
     host.writeHead(this.#key, value, this.exists)

@@ -26,10 +26,13 @@ export interface Head {
   readonly type: CollectionType
   readonly length: number
   readonly pages: PageSummary
-  /** Seeds the hash of names; 0 while names are not hashed. It is independent of the id, which a restore changes. */
+  /**
+   * Seeds the hash of names; 0 while names are not hashed. It is independent of the id, which a restore changes. A stream has
+   * `GROUPS_MARK` here while it has consumer groups.
+   */
   readonly seed: number
   readonly root: Buffer
-  /** The root of a sorted set's index, or the counters of a stream. */
+  /** The root of a sorted set's index, or the counters of a stream and the root of its groups. */
   readonly trailer: Buffer
 }
 
@@ -91,6 +94,37 @@ function encodeHead({ type, length, pages, seed, root, trailer }: Head): Buffer 
   bytes.set(root, ROOT_AT)
   bytes.set(trailer, ROOT_AT + root.length)
   return bytes
+}
+
+/** The parts of a trailer. */
+export interface Trailer {
+  readonly counters: Buffer
+  readonly index: { readonly root: Buffer; readonly length: number }
+}
+
+const NO_INDEX = { root: EMPTY_LEAF, length: 0 }
+const INDEX_LENGTH_BYTES = 6
+
+export function trailerOf({ type, seed, length, trailer }: Head): Trailer {
+  if (seed === 0 || (type !== 'zset' && type !== 'stream')) return { counters: trailer, index: NO_INDEX }
+  if (type === 'zset') return { counters: NO_BYTES, index: { root: trailer, length } }
+  const lengthAt = 1 + (trailer[0] ?? 0)
+  const rootAt = lengthAt + INDEX_LENGTH_BYTES
+  if (trailer.length <= rootAt) throw UNREADABLE_PAGE
+  return {
+    counters: trailer.subarray(1, lengthAt),
+    index: { root: trailer.subarray(rootAt), length: trailer.readUIntLE(lengthAt, INDEX_LENGTH_BYTES) },
+  }
+}
+
+/**
+ * Encodes the trailer of a stream with consumer groups: `countersLength u8 | counters | indexLength u48 | root`. Release 0.4.0 fails on such
+ * a stream and cannot rewrite it without its groups, because it accepts only a trailer of the counters' length.
+ */
+export function encodeGroupsTrailer({ counters, index }: Trailer): Buffer {
+  const length = Buffer.allocUnsafe(INDEX_LENGTH_BYTES)
+  length.writeUIntLE(index.length, 0, INDEX_LENGTH_BYTES)
+  return Buffer.concat([Buffer.of(counters.length), counters, length, index.root])
 }
 
 /** Returns the size of the head and all pages. */

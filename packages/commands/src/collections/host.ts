@@ -1,5 +1,5 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { isCollectionHead, type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
+import { isCollectionHead, type LargeProgramLimits, levels, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
@@ -44,6 +44,11 @@ export class CollectionHost {
     return Boolean(this.#context.host.large)
   }
 
+  /** A large program has raised the level before it runs. */
+  get mayStoreGroups(): boolean {
+    return this.isLarge || this.#context.host.hasLevel?.(levels.consumerGroups) === true
+  }
+
   get isInScript(): boolean {
     return this.#context.scriptArgs !== null
   }
@@ -84,6 +89,11 @@ export class CollectionHost {
   reserveMembers(count: number): void {
     this.#membersHeld += count
     if (this.#largeLimits !== undefined) checkMembersHeld(this.#membersHeld, this.#largeLimits)
+  }
+
+  holdsCollection(key: Buffer): boolean {
+    const entry = this.#context.draft.get(key)
+    return entry !== null && HeadValue.headOf(entry.value) !== null
   }
 
   /** Answers WRONGTYPE for a string. */

@@ -14,6 +14,8 @@ export const COMMON_PREFIX_BYTES_MAX = 262_144
 const MEMBER_BYTES_MAX = 8_388_608
 /** The room in a page beside the largest member, for field names, a score or id, and lengths (64 KiB). */
 const MEMBER_SLACK_BYTES = 65_536
+/** The longest name of a consumer or a group (64 KiB). Names are keys of a tree, whose root must fit into the head. */
+const NAME_BYTES_MAX = 65_536
 /** The pages that one command of an ordinary program may read. The leader keeps them in memory together. */
 const PAGES_READ_MAX = 4_096
 /** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
@@ -46,6 +48,22 @@ export function checkPageSize({ length }: Buffer): void {
 export function checkHeadSize({ length }: Buffer): void {
   if (length > limits.valueBytes) throw commonPrefixTooLong()
 }
+
+export function checkNameSize({ length }: Buffer): void {
+  if (length > NAME_BYTES_MAX)
+    throw new CommandError(
+      limitError(
+        'member_bytes',
+        `ERR the name of a consumer or a group must not exceed ${NAME_BYTES_MAX} bytes`,
+      ),
+    )
+}
+
+/** A writing large program raises the cluster's level, or is refused while an older node runs. */
+export const needsGroupsLevel = (): TooLarge =>
+  new TooLarge(
+    limitError('consumer_groups', 'ERR consumer groups need a newer release on every node; nothing was done'),
+  )
 
 export const needsOverflowRows = (): TooLarge =>
   new TooLarge(

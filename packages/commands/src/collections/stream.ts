@@ -1,5 +1,6 @@
 // A stream is a tree ordered by id. Its head also holds counters that outlive its entries.
-import type { Collection } from './collection.ts'
+import { Collection, type SaveOptions } from './collection.ts'
+import type { CollectionHost } from './host.ts'
 import { readAll } from './tree/page-store.ts'
 import { appendItems, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
 import type { Tree } from './tree/tree.ts'
@@ -30,16 +31,22 @@ function writeId(at: number, id: StreamId): void {
   scratchView.setBigUint64(at + 8, id)
 }
 
-function keyOf(id: StreamId): Buffer {
+export function idBytesOf(id: StreamId): Buffer {
   writeId(0, id)
   return Buffer.from(idScratch)
 }
 
-function idOf({ key }: ItemCursor): StreamId {
-  if (key.length !== ID_BYTES) throw UNREADABLE_PAGE
-  scratch.set(key)
+export function idIn(bytes: Buffer): StreamId {
+  if (bytes.length !== ID_BYTES) throw UNREADABLE_PAGE
+  scratch.set(bytes)
   return readId(0)
 }
+
+const idOf = ({ key }: Item): StreamId => idIn(key)
+
+// With `~`, Redis trims whole nodes of this size. Doing the same means that most calls of XADD on a capped stream change only one leaf.
+const NODE_ENTRIES = 100
+const NODE_BYTES = 4096
 
 const ENTRY_WORK = 1
 const FIELD_WORK = 0.5
@@ -51,6 +58,7 @@ export class Stream {
   lastId: StreamId = 0n
   maxDeletedId: StreamId = 0n
   entriesAdded = 0n
+  #firstId: StreamId | undefined
 
   constructor(collection: Collection) {
     this.collection = collection
@@ -63,14 +71,39 @@ export class Stream {
     this.entriesAdded = scratchView.getBigUint64(2 * ID_BYTES)
   }
 
+  /** Answers WRONGTYPE unless the key is missing or holds a stream. */
+  static open(host: CollectionHost, key: Buffer = NO_BYTES): Stream {
+    return new Stream(Collection.open(host, key, 'stream'))
+  }
+
+  /** 0 for an empty stream. It is looked up once, so a command that adds or removes entries must not use it. */
+  get firstId(): StreamId {
+    return (this.#firstId ??= this.tree.length === 0 ? 0n : this.tree.at(0, idOf))
+  }
+
+  /** The number of entries that Redis would keep in one node. */
+  get nodeEntries(): number {
+    return Math.min(NODE_ENTRIES, Math.ceil(NODE_BYTES / this.collection.memberBytes))
+  }
+
   /** Returns the number of entries with a smaller id. */
   rankOf(id: StreamId): number {
     if (id === 0n) return 0
-    return id > this.lastId ? this.tree.length : this.tree.seek(keyOf(id)).rank
+    return id > this.lastId ? this.tree.length : this.tree.seek(idBytesOf(id)).rank
   }
 
-  idAt(rank: number): StreamId {
-    return this.tree.at(rank, idOf)
+  idsAt(from: number, to: number): StreamId[] {
+    return this.tree.slice(from, to, idOf)
+  }
+
+  has(id: StreamId): boolean {
+    return this.tree.seek(idBytesOf(id)).value !== null
+  }
+
+  entryAt(id: StreamId): StreamEntry | null {
+    const key = idBytesOf(id)
+    const { value } = this.tree.seek(key)
+    return value === null ? null : this.#entryOf({ key, value })
   }
 
   slice(from: number, to: number): StreamEntry[] {
@@ -82,7 +115,7 @@ export class Stream {
     this.tree.forEachWhile(from, to, (cursor) => visit(this.#entryOf(cursor)))
   }
 
-  readonly #entryOf = (entry: ItemCursor): StreamEntry => {
+  readonly #entryOf = (entry: Item): StreamEntry => {
     const fields: Buffer[] = []
     for (const field = new ItemCursor(entry.value, 0); field.next();) fields.push(field.key, field.value)
     this.collection.charge(ENTRY_WORK + (fields.length / 2) * FIELD_WORK)
@@ -91,7 +124,7 @@ export class Stream {
 
   /** The id must be greater than `lastId`. */
   append(id: StreamId, fields: readonly Item[]): void {
-    this.tree.insert(this.tree.length, [{ key: keyOf(id), value: appendItems(NO_BYTES, fields) }])
+    this.tree.insert(this.tree.length, [{ key: idBytesOf(id), value: appendItems(NO_BYTES, fields) }])
     this.lastId = id
     this.entriesAdded += 1n
   }
@@ -100,7 +133,7 @@ export class Stream {
   delete(ids: readonly StreamId[]): number {
     const ranks: number[] = []
     readAll(ids, (id) => {
-      const { rank, value } = this.tree.seek(keyOf(id))
+      const { rank, value } = this.tree.seek(idBytesOf(id))
       if (value === null) return
       ranks.push(rank)
       if (id > this.maxDeletedId) this.maxDeletedId = id
@@ -108,11 +141,11 @@ export class Stream {
     return this.tree.removeEach(ranks)
   }
 
-  save(): void {
+  save(options?: SaveOptions): void {
     writeId(0, this.lastId)
     writeId(ID_BYTES, this.maxDeletedId)
     scratchView.setBigUint64(2 * ID_BYTES, this.entriesAdded)
     this.collection.counters = Buffer.from(scratch)
-    this.collection.save()
+    this.collection.save(options)
   }
 }

@@ -21,7 +21,6 @@ export const collectionCommands: KeyCommands = {
 }
 
 const leftOut = {
-  'consumer groups': 'xack xautoclaim xclaim xgroup xpending xreadgroup',
   'the expiry of single fields':
     'hexpire hexpireat hexpiretime hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl',
   SORT: 'sort sort_ro',

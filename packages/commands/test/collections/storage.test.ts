@@ -3,11 +3,9 @@ import { createHash } from 'node:crypto'
 import {
   collectionIdOf,
   decodeCollectionHeader,
-  decodeOwnerRecord,
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
-  ownerKey,
   type ProgramEntry,
   writeCollectionHeader,
 } from '@quorate/protocol'
@@ -15,44 +13,19 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
+import { checkRows, rowsOf, valueOf } from './rows.ts'
 
 const range = (length: number, from = 0): string[] =>
   Array.from({ length }, (_, index) => String(from + index))
 const twice = (words: readonly string[]): string[] => words.flatMap((word) => [word, word])
-const valueOf = ({ value }: ProgramEntry): Buffer => Buffer.from(value.type === 'bytes' ? value.bytes : [])
 const entryOf = (value: Uint8Array): ProgramEntry => ({
   value: { type: 'bytes', bytes: value },
   version: 1,
   expiresAt: 0,
   pinned: false,
 })
-const rowsOf = (host: MemoryHost) =>
-  [...host.entries].map(([name, entry]) => ({ name, key: bytes(name), value: valueOf(entry) }))
 const hostWith = (settings: Partial<MemoryHost> = {}): MemoryHost =>
   Object.assign(new MemoryHost(), { pageBytes: 64 }, settings)
-
-/** Fails unless each head counts its pages exactly, and each page has an owner record. Returns the pages that no head uses. */
-function checkRows(host: MemoryHost): number {
-  const rows = rowsOf(host)
-  let pages = rows.filter(({ key }) => isCollectionKey(key) && !isOwnerKey(key))
-  for (const owner of rows.filter(({ key }) => isOwnerKey(key))) {
-    const id = Buffer.from(collectionIdOf(owner.key))
-    expect(pages.some(({ key }) => id.equals(collectionIdOf(key)))).toBe(true)
-  }
-  expect(pages.filter(({ key }) => host.read(ownerKey(host.slot, collectionIdOf(key))) === null)).toEqual([])
-  for (const head of rows) {
-    const header = decodeCollectionHeader(head.value)
-    if (header === null || header.pageBytes === 0) continue
-    const own = pages.filter(({ key }) => Buffer.compare(collectionIdOf(key), header.id) === 0)
-    expect(own.reduce((sum, { key, value }) => sum + key.length + value.length + 1 + 64, 0)).toBe(
-      header.pageBytes,
-    )
-    const owner = host.read(ownerKey(host.slot, header.id))
-    expect(owner && decodeOwnerRecord(valueOf(owner))?.key).toEqual(head.key)
-    pages = pages.filter((page) => !own.includes(page))
-  }
-  return pages.length
-}
 
 it('the page size does not affect any reply, and every page belongs to a head', () => {
   const name = fc.nat(59).map((number) => `m${number}`)

@@ -28,6 +28,12 @@ XADD x next name,value...; XADD x next name value; XADD x next name value; XADD 
 XDEL x id id?
 XTRIM x trim; XRANGE|XREVRANGE x edge edge COUNT,count?; XREAD COUNT,count? STREAMS x x id|$ id; XINFO STREAM x FULL|FULL,COUNT,count?
 XSETID x id ENTRIESADDED,index? MAXDELETEDID,id?; TYPE|EXISTS|GET|STRLEN|PERSIST|MGET key; EXPIRE key 9000; DEL key|TEXT; SET TEXT name
+XGROUP CREATE x group id|0|$ MKSTREAM? read?; XGROUP SETID x group id|id|0|$|-|+ read?; XGROUP CREATECONSUMER|DELCONSUMER x group consumer
+XGROUP CREATE x group 0 MKSTREAM; XGROUP DESTROY x group; XINFO GROUPS x; XINFO CONSUMERS x group; XACK x group id...
+XREADGROUP GROUP group consumer COUNT,count? NOACK? STREAMS x >|>|id; XREADGROUP GROUP group consumer COUNT,count? STREAMS x x >|id >|0
+XREADGROUP GROUP group consumer COUNT count STREAMS x >; XPENDING x group; XPENDING x group IDLE,idle? edge edge count consumer?
+XCLAIM x group consumer idle id... FORCE? JUSTID? IDLE,0|IDLE,9000000|TIME,5? RETRYCOUNT,index? LASTID,id?
+XAUTOCLAIM x group consumer idle edge COUNT,count? JUSTID?
 RENAME|RENAMENX h,h|s,s|l,l|z,z|x,x; COPY h,h|s,s|l,l|z,z|x,x REPLACE?`
   .trim()
   .split(/\n|; /)
@@ -43,6 +49,11 @@ const choices: Readonly<Record<string, string>> = {
   timeout: '0|1|0.5|-1',
   limit: 'LIMIT,count,count',
   aggregate: 'AGGREGATE,SUM|AGGREGATE,MIN|AGGREGATE,MAX',
+  group: 'G|G|G|STREAMS',
+  consumer: 'A|B|BLOCK|name',
+  read: 'ENTRIESREAD,index',
+  // An entry is either fresh or idle for hours, so the speed of the two servers does not matter.
+  idle: '0|0|-1|5000000',
   trim: 'MAXLEN,index|MAXLEN,=,40|MINID,id',
 }
 
@@ -93,8 +104,10 @@ export class CommandGenerator {
     const template = this.pick(templates)
     const words = template.split(' ').flatMap((term) => this.#expand(term))
     if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return words
+    // Redis refuses an unknown subcommand before MULTI queues it.
+    const first = template.startsWith('XGROUP') ? 2 : 1
     const added = this.#below(3) === 0 ? [] : [this.pick(misfits)]
-    return words.toSpliced(1 + this.#below(words.length), this.#below(2), ...added)
+    return words.toSpliced(first + this.#below(words.length + 1 - first), this.#below(2), ...added)
   }
 
   pick<Option>(options: readonly Option[]): Option {

@@ -27,10 +27,19 @@ async function execute(client: RespClient, way: Way, words: readonly string[]): 
   ])
 }
 
+/** Removes the idle times and the times of deliveries, which come before the count at the end of a pending entry. */
+const withoutTimes = (name: string, reply: string): string =>
+  name === 'XPENDING' || name === 'XINFO'
+    ? reply
+        .replaceAll(/("(?:idle|seen-time)",? ?:? ?):\d+/g, '$1')
+        .replaceAll(/(?<=", ):\d+(?=, :-?\d+\])/g, '')
+    : reply
+
 /** Removes what may differ: the order of unordered members, the shape of Redis's radix tree, and the sign of a score of zero. */
 function normalize([name = '']: readonly string[], way: Way, reply: string): string {
-  // Redis 7.0 lets a huge timeout overflow, and then calls it negative.
-  const text = reply
+  // Redis 7.0 lets a huge timeout overflow, and then calls it negative. It also repeats a command's name in the caller's case.
+  const text = withoutTimes(name, reply)
+    .replace('XREADGROUP command is not allowed', 'xreadgroup command is not allowed')
     .replace('timeout is out of range', 'timeout is negative')
     .replaceAll(/("radix-tree-\w+", ):\d+/g, '$1')
     .replaceAll(/(?<=[",])-0(?![.\d])/g, '0')

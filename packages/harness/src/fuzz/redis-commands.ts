@@ -48,6 +48,18 @@ const SIGNATURES: readonly (readonly [names: string, fixed: string, repeated?: s
   ['lrange ltrim zrange zrangebyscore zremrangebyrank xrange', 'key number number'],
   ['lpop rpop spop srandmember hrandfield zrandmember zpopmin hscan blpop bzpopmin', 'key number'],
   ['xread', 'STREAMS key number|BLOCK number STREAMS key $'],
+  [
+    'xgroup',
+    'CREATE key g 0 MKSTREAM|SETID key g number|DESTROY key g|CREATECONSUMER key g text|DELCONSUMER key g text',
+  ],
+  ['xreadgroup', 'GROUP g text STREAMS key >|GROUP g text COUNT number NOACK STREAMS key number'],
+  ['xack', 'key g number', 'number'],
+  [
+    'xclaim xautoclaim',
+    'key g text number number',
+    'number|FORCE|JUSTID|COUNT number|RETRYCOUNT number|IDLE number',
+  ],
+  ['xpending', 'key g|key g - + number|key g IDLE number - + number text'],
   ['keys', 'pattern'],
   ['scan', '0|number', 'MATCH pattern|COUNT number|TYPE text'],
   ['flushdb flushall', '|SYNC|ASYNC'],

@@ -27,7 +27,7 @@ const HOST = '127.0.0.1'
 const COMMAND_COPIES_MAX = 200
 const SCRIPT_COPIES_MAX = 4
 /** These commands change how many replies a connection gets. A blocked client that closes its side gets no more. */
-const UNCOUNTED = /subscribe$|^client$|^b[lrz]|^xread$/
+const UNCOUNTED = /subscribe$|^client$|^b[lrz]|^xread/
 
 interface Stream {
   readonly bytes: Buffer

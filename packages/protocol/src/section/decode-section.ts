@@ -1,7 +1,7 @@
 // Decodes the sections of a payload, or validates them without allocating an object per command. `CommandCursor` parses the commands.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import { isCollectionKey } from '../collection.ts'
+import { hasConsumerGroups, isCollectionKey } from '../collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command.ts'
 import type { SessionId } from '../identity.ts'
 import { isLargeRow } from '../large-value.ts'
@@ -179,6 +179,8 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
   if (cursor.layout.level > header.level) header.level = cursor.layout.level
   if (isCollectionKey(payload, cursor.keyAt, cursor.keyLength))
     header.level = Math.max(header.level, levels.programs)
+  if (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
+    header.level = Math.max(header.level, levels.consumerGroups)
   if (cursor.op !== 'del') header.deletesOnly = false
   if (cursor.pins) header.pins = true
   if (cursor.settles) header.settles = true
@@ -190,6 +192,8 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
     if (change.op !== 'set') continue
     // A restore writes the rows of large values and members before their head, and older nodes could not read them.
     if (isPage && isLargeRow(change.value)) header.level = Math.max(header.level, levels.largePrograms)
+    if (change.value.type === 'bytes' && hasConsumerGroups(change.value.bytes))
+      header.level = Math.max(header.level, levels.consumerGroups)
     if (change.evict === false) header.pins = true
     if (change.keeps === true) header.keeps = true
   }

@@ -5,6 +5,7 @@ import {
   EMPTY_BUFFER,
   ErrorReply,
   keywordOf,
+  parseGroupRead,
   parseStreamRead,
   parseTimeout,
   storedKey,
@@ -24,6 +25,7 @@ import { joinQueue } from './wait-queues.ts'
 const KEYS_MAX = 1_000
 
 const word = (text: string): Buffer => Buffer.from(text)
+const NEW_ENTRIES = word('>')
 
 /** Where the arguments of a pop are: `key... timeout`, `timeout numkeys key... options`, or `source destination... timeout`. */
 type Layout = 'keys' | 'counted' | 'move'
@@ -126,6 +128,49 @@ const xread: CommandHandler = async (args, context, request) => {
   return blocked.reply
 }
 
+/** As in Redis, a consumer that has waited gets at most this many entries unless it gives a COUNT. */
+const WOKEN_COUNT_DEFAULT = 1_000
+
+/** True for the errors of a stream or group that is gone. The next poll then ends the wait with the error for blocked consumers. */
+const isGone = (reply: CommandReply): boolean =>
+  reply instanceof ErrorReply && /^(?:NOGROUP|WRONGTYPE) /.test(reply.text)
+
+const xreadgroup: CommandHandler = async (args, context, request) => {
+  const { keys, ids, count, timeoutMs, group, consumer, needsAck } = parseGroupRead(args)
+  if (timeoutMs === null) return runAsProgram(request, context)
+  if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
+  const { client } = context
+  // A busy consumer skips the read-only attempt. A read of its history always has a reply, which says nothing about the next read.
+  const first = await runOne(context, {
+    ...commandOf(context, request.argv, keys, false),
+    polls: !client.hasJustPopped,
+  })
+  client.hasJustPopped = !isNothing(first) && !isGone(first) && ids.every((id) => id.equals(NEW_ENTRIES))
+  if (!isNothing(first)) return first
+  const blocked = new BlockedClient(context, timeoutMs)
+  const takes = count === Infinity ? WOKEN_COUNT_DEFAULT : Math.min(count, Number.MAX_SAFE_INTEGER)
+  const options = ['COUNT', String(takes), ...(needsAck ? [] : ['NOACK']), 'STREAMS'].map(word)
+  const leaves = keys.map((key) => {
+    const argv = [word('xreadgroup'), word('GROUP'), group, consumer, ...options, key, NEW_ENTRIES]
+    const pop = (): Promise<CommandReply> =>
+      runOne(context, commandOf(context, argv, [key], false)).then(
+        (reply) => (isGone(reply) ? null : reply),
+        (error: unknown) => (isTransient(error) ? null : errorReplyOf(error)),
+      )
+    return joinQueue(context, commandOf(context, [word('xundelivered'), key, group], [key], true), {
+      blocked,
+      pop,
+      takes,
+    })
+  })
+  return blocked.reply.finally(() => {
+    for (const leave of leaves) leave()
+  })
+}
+
+const hasBlockOption = (args: readonly Buffer[]): boolean =>
+  args.some((argument) => keywordOf(argument) === 'BLOCK')
+
 type BlockingPath = Required<Pick<Command, 'mayBlock' | 'run'>>
 
 export const blockingPaths: Readonly<Record<string, BlockingPath>> = {
@@ -137,5 +182,6 @@ export const blockingPaths: Readonly<Record<string, BlockingPath>> = {
   bzpopmin: blockingPop('zcard', 'keys'),
   bzpopmax: blockingPop('zcard', 'keys'),
   bzmpop: blockingPop('zcard', 'counted'),
-  xread: { mayBlock: (args) => args.some((argument) => keywordOf(argument) === 'BLOCK'), run: xread },
+  xread: { mayBlock: hasBlockOption, run: xread },
+  xreadgroup: { mayBlock: hasBlockOption, run: xreadgroup },
 }

@@ -13,6 +13,8 @@ import { INTERVAL_MS_MIN, longPoll } from './long-poll.ts'
 export interface PopWaiter {
   readonly blocked: BlockedClient
   readonly pop: () => Promise<CommandReply>
+  /** The most elements that one pop takes; 1 by default. */
+  readonly takes?: number
 }
 
 /** For each pooled client, the queues by the command and key that they poll. Invariant: each queue has one running `serve`. */
@@ -22,7 +24,7 @@ const queuesByClient = new WeakMap<Store, Map<string, Set<PopWaiter>>>()
 export function joinQueue(context: Context, length: PreparedCommand, waiter: PopWaiter): () => void {
   const queues = queuesByClient.get(context.cache) ?? new Map<string, Set<PopWaiter>>()
   queuesByClient.set(context.cache, queues)
-  const name = [length.database, ...length.argv.map(nameOf)].join(' ')
+  const name = JSON.stringify([length.database, ...length.argv.map(nameOf)])
   const queue = queues.get(name) ?? new Set<PopWaiter>()
   queue.add(waiter)
   if (!queues.has(name)) {
@@ -51,14 +53,17 @@ async function serve(
   }
 }
 
-/** Lets up to `count` clients pop. A client that is popping another key is passed over, because that key's shard may be down. */
+/** Lets enough clients pop for `count` elements. A client that is popping another key is passed over, because that key's shard may be down. */
 async function letPop(queue: ReadonlySet<PopWaiter>, count: number): Promise<void> {
   const attempts: Promise<void>[] = []
   let otherPop: Promise<unknown> | null = null
-  for (const { blocked, pop } of queue) {
-    if (attempts.length >= count) break
-    if (blocked.popInFlight === null) attempts.push(blocked.attempt(pop))
-    else otherPop ??= blocked.popInFlight
+  let taken = 0
+  for (const { blocked, pop, takes = 1 } of queue) {
+    if (taken >= count) break
+    if (blocked.popInFlight === null) {
+      attempts.push(blocked.attempt(pop))
+      taken += takes
+    } else otherPop ??= blocked.popInFlight
   }
   if (attempts.length > 0 || otherPop === null) await Promise.all(attempts)
   // The key still has elements, so the next poll would return at once.

@@ -1,7 +1,7 @@
 // The commands that hand a job to a worker, and those with which a worker takes it (docs/internals/redis-port.md).
 import type { Command } from '../context.ts'
 
-type QueueRole = Pick<Command, 'pushRank' | 'isPop'>
+type QueueRole = Pick<Command, 'pushRank' | 'isPop' | 'polls'>
 
 // Sorted sets rank lower than lists and streams, because a producer often adds a job to an index before it pushes the id.
 const sortedPush = { pushRank: 1 } as const
@@ -35,4 +35,6 @@ export const queueRoles: Readonly<Record<string, QueueRole>> = {
   bzpopmin: pop,
   bzpopmax: pop,
   bzmpop: pop,
+  xreadgroup: { ...pop, polls: true },
+  xautoclaim: { polls: true },
 }

@@ -38,7 +38,7 @@ type Search = readonly [begin: Reply, find: Reply]
 function searchesOf(layout: KeyLayout, isFirstApart: boolean): Search[] {
   const [first, last, step] = keyPositionsOf(layout)
   const { keys } = layout
-  if (typeof keys === 'function') return [...(keys.hasTarget ? [range(1, 1, 1)] : []), movable(keys.after)]
+  if (typeof keys === 'function') return [...(keys.hasTarget ? [range(1, 1, 1)] : []), movable(keys)]
   if (first === 0) return []
   return isFirstApart ? [range(first, first, 1), range(first + 1, last, step)] : [range(first, last, step)]
 }
@@ -48,11 +48,11 @@ const range = (first: number, last: number, keystep: number): Search => [
   typed('range', { lastkey: last < 0 ? last : last - first, keystep, limit: 0 }),
 ]
 
-const movable = (after: number | string): Search =>
+const movable = ({ after, searchFrom = 1 }: Extract<KeyLayout['keys'], object>): Search =>
   typeof after === 'number'
     ? [typed('index', { index: after + 1 }), typed('keynum', { keynumidx: 0, firstkey: 1, keystep: 1 })]
     : [
-        typed('keyword', { keyword: after, startfrom: 1 }),
+        typed('keyword', { keyword: after, startfrom: searchFrom }),
         typed('range', { lastkey: -1, keystep: 1, limit: 2 }),
       ]
 

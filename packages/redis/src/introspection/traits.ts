@@ -19,14 +19,14 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
     setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
     zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
-    brpoplpush lmove blmove lset linsert xadd xsetid`,
+    brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer`,
     fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
     readonly readwrite dbsize unlink exists touch type expire pexpire expireat pexpireat ttl pttl
     expiretime pexpiretime persist renamenx get setnx getset getdel delex delifeq getex mget append
     strlen incr decr incrby decrby incrbyfloat getbit bitfield_ro hset hmset hsetnx hincrby hincrbyfloat
     hdel hget hmget hexists hstrlen hlen sadd srem spop smove scard sismember smismember zadd zincrby
     zrem zpopmin zpopmax bzpopmin bzpopmax zcard zscore zmscore zrank zrevrank zcount zlexcount lpush
-    rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen`,
+    rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen xack xclaim xautoclaim`,
     write: 'function|flush',
     admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set
     slowlog|get slowlog|len slowlog|reset`,
@@ -60,7 +60,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
 export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
-    xtrim client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
+    xtrim xpending xclaim xautoclaim xinfo|consumers client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
     object|encoding object|refcount object|idletime slowlog|get slowlog|len`,
     'request_policy:all_nodes': 'config|set script|load script|flush slowlog|get slowlog|len slowlog|reset',
     'request_policy:all_shards': `ping info wait keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
@@ -87,9 +87,11 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     RO: `watch exists touch type strlen hexists hstrlen hlen scard sismember zcard llen xlen memory|usage
     object|encoding object|refcount object|idletime`,
+    'RO access': 'xreadgroup',
     'RM delete': 'del unlink',
-    'RW insert': 'append hsetnx sadd lpush rpush lpushx rpushx linsert',
-    'RW delete': `delex delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel`,
+    'RW insert': 'append hsetnx sadd lpush rpush lpushx rpushx linsert xgroup|create xgroup|createconsumer',
+    'RW delete': `delex delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel
+    xautoclaim xgroup|destroy xgroup|delconsumer`,
     'RW access update': `getset getex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
     'RW access update variable_flags': 'set bitfield',
     'RW access delete': `getdel spop zpopmin zpopmax bzpopmin bzpopmax zmpop bzmpop lpop rpop blpop brpop lmpop blmpop`,
@@ -130,5 +132,6 @@ export const subcommands: Readonly<Record<string, Readonly<Record<string, number
   pubsub: { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2, help: 2 },
   script: { load: 3, exists: -3, kill: 2, flush: -2 },
   slowlog: { get: -2, len: 2, reset: 2, help: 2 },
-  xinfo: { stream: -3, groups: 3 },
+  xgroup: { create: -5, setid: -5, destroy: 4, createconsumer: 5, delconsumer: 5 },
+  xinfo: { stream: -3, groups: 3, consumers: 4 },
 }

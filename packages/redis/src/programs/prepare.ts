@@ -26,6 +26,8 @@ export interface PreparedCommand extends ProgramCommand {
   readonly isReadOnly: boolean
   /** See `Command.isPop`. */
   readonly isPop?: boolean
+  /** See `Command.polls`. */
+  readonly polls?: boolean
   /** Set if the port looks into the reply, which therefore must not be transcoded. */
   readonly needsDecoding?: boolean
 }
@@ -51,7 +53,15 @@ export function prepareCommand(request: Request, database: number): PreparedComm
   if (keys.some(({ length }) => length > limits.keyBytes)) return wrongKeyLength
   const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
   if (definition?.script === undefined)
-    return { database, argv, keys, script: null, isReadOnly, isPop: definition?.isPop === true }
+    return {
+      database,
+      argv,
+      keys,
+      script: null,
+      isReadOnly,
+      isPop: definition?.isPop === true,
+      polls: definition?.polls === true,
+    }
   try {
     parseKeyCount(args)
   } catch (error) {

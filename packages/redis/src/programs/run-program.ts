@@ -15,6 +15,7 @@ import type { CommandReply } from '../protocol/reply.ts'
 import { runInFallback } from './fallback.ts'
 import { type Refusal, runAsLarge, runAtLeader } from './leader.ts'
 import { onlyReads, type PortProgram, prepareCommand, programOf } from './prepare.ts'
+import { isWorthProbing, probe } from './probe.ts'
 import { FallbackLimitError } from './transaction-memory.ts'
 import type { PortProgramReply, ProgramReplies } from './transcode.ts'
 
@@ -63,6 +64,8 @@ export async function publishAll(
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
   let program: PortProgram = { ...given, settings: context.client.settings }
+  const unchanged = isWorthProbing(program) ? await probe(context, program) : null
+  if (unchanged !== null) return unchanged
   for (let changes = 1; ; changes += 1) {
     const isReadOnly = onlyReads(program)
     let reply = await runAtLeader(context, program, { isReadOnly })

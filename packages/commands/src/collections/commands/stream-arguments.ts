@@ -8,12 +8,16 @@ const ID = /^\+?(\d{1,60})(?:-\+?(\d{1,60}))?$/
 
 export const textOf = (argument: Buffer | undefined): string => argument?.toString('latin1') ?? ''
 
-/** Parses a stream id. `sequence` is the default for an id that has no sequence number. */
-export function parseId(text: string, sequence = 0n): StreamId {
-  const [, first = '', second = sequence] = ID.exec(text) ?? refuse(INVALID_ID)
+/** Returns null unless the text is a stream id. `sequence` is the default for an id that has no sequence number. */
+export function idOrNull(text: string, sequence = 0n): StreamId | null {
+  const [, first, second = sequence] = ID.exec(text) ?? []
+  if (first === undefined) return null
   const [time, number] = [BigInt(first), BigInt(second)]
-  return time > SEQUENCE_MAX || number > SEQUENCE_MAX ? refuse(INVALID_ID) : (time << 64n) | number
+  return time > SEQUENCE_MAX || number > SEQUENCE_MAX ? null : (time << 64n) | number
 }
+
+export const parseId = (text: string, sequence = 0n): StreamId =>
+  idOrNull(text, sequence) ?? refuse(INVALID_ID)
 
 /** Returns the first or last id that a range includes. */
 export function parseBound(text: string, side: 'start' | 'end'): StreamId {
@@ -108,6 +112,14 @@ export function parseAdd(args: readonly Buffer[]): AddOptions {
   return options
 }
 
+/** The options of XREAD and XREADGROUP, with the number of arguments that follow each. */
+const operandCounts: ReadonlyMap<string, number> = new Map([
+  ['COUNT', 1],
+  ['BLOCK', 1],
+  ['GROUP', 2],
+  ['NOACK', 0],
+])
+
 export interface StreamRead {
   readonly keys: Buffer[]
   readonly ids: Buffer[]
@@ -116,25 +128,58 @@ export interface StreamRead {
   readonly timeoutMs: number | null
 }
 
+export interface GroupRead extends StreamRead {
+  readonly group: Buffer
+  readonly consumer: Buffer
+  /** False with NOACK. */
+  readonly needsAck: boolean
+}
+
 /** Parses the arguments of XREAD. */
-export function parseStreamRead(args: readonly Buffer[]): StreamRead {
+export const parseStreamRead = (args: readonly Buffer[]): StreamRead => parseRead(args, 'xread', false)
+
+/** Parses the arguments of XREADGROUP. */
+export function parseGroupRead(args: readonly Buffer[], isInScript = false): GroupRead {
+  const { names, ...read } = parseRead(args, 'xreadgroup', isInScript)
+  const [group, consumer] = names
+  return group && consumer ? { ...read, group, consumer } : refuse('ERR Missing GROUP option for XREADGROUP')
+}
+
+function parseRead(
+  args: readonly Buffer[],
+  command: 'xread' | 'xreadgroup',
+  refusesBlock: boolean,
+): StreamRead & { readonly names: readonly Buffer[]; readonly needsAck: boolean } {
   let count = Infinity
   let timeoutMs: number | null = null
+  let names: readonly Buffer[] = []
+  let needsAck = true
   let at = 0
-  for (; keywordOf(args[at]) !== 'STREAMS'; at += 2) {
-    const option = keywordOf(args[at])
-    if (option === 'COUNT') count = Math.max(0, longOf(args[at + 1])) || Infinity
-    else if (option === 'BLOCK')
-      timeoutMs = longOf(args[at + 1], 'ERR timeout is not an integer or out of range')
-    else if (option === 'GROUP' || option === 'NOACK')
+  for (let option = keywordOf(args[0]); option !== 'STREAMS'; option = keywordOf(args[at])) {
+    if (command === 'xread' && (option === 'GROUP' || option === 'NOACK'))
       refuse(`ERR The ${option} option is only supported by XREADGROUP. You called XREAD instead.`)
-    else syntaxError()
+    const next = at + 1 + (operandCounts.get(option) ?? syntaxError())
+    if (next > args.length) syntaxError()
+    if (option === 'COUNT') count = Math.max(0, longOf(args[at + 1])) || Infinity
+    else if (option === 'GROUP') names = args.slice(at + 1, next)
+    else if (option === 'NOACK') needsAck = false
+    else if (refusesBlock) refuse(`ERR ${command} command is not allowed with BLOCK option from scripts`)
+    else timeoutMs = longOf(args[at + 1], 'ERR timeout is not an integer or out of range')
     if (timeoutMs !== null && timeoutMs < 0) refuse('ERR timeout is negative')
+    at = next
   }
   const streams = (args.length - at - 1) / 2 || syntaxError()
   if (!Number.isInteger(streams))
     refuse("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.")
-  return { keys: args.slice(at + 1, -streams), ids: args.slice(-streams), count, timeoutMs }
+  return { keys: args.slice(at + 1, -streams), ids: args.slice(-streams), count, timeoutMs, names, needsAck }
+}
+
+/** Returns the keys of XREADGROUP, without checking its other arguments. A group or consumer may have the name `streams`. */
+export function groupReadKeys(args: readonly Buffer[]): readonly Buffer[] {
+  let at = 0
+  while (at < args.length && keywordOf(args[at]) !== 'STREAMS')
+    at += 1 + (operandCounts.get(keywordOf(args[at])) ?? 0)
+  return streamKeys(args.slice(at))
 }
 
 /** Returns the keys of XREAD, without checking its other arguments. */

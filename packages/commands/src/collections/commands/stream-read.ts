@@ -1,7 +1,6 @@
 // XREAD. With BLOCK it tries once here, and the Redis port does the waiting.
 import { programLimits } from '@quorate/protocol'
 import { NestedMapReply, NULL_ARRAY } from '../../reply.ts'
-import { Collection } from '../collection.ts'
 import type { Handler } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream, type StreamEntry } from '../stream.ts'
@@ -23,34 +22,44 @@ const replyBytesOf = ([id, fields]: StreamEntry): number =>
  * Takes entries for as long as they fit into one reply and one command. A reader that is far behind would otherwise get an error at every
  * attempt, and never advance.
  */
-class PartialRead {
+export class PartialRead {
   readonly #host: CollectionHost
-  #bytesLeft = programLimits.replyBytes - ENVELOPE_BYTES
+  #bytesLeft: number
   #isFull = false
   #isEmpty = true
 
-  constructor(host: CollectionHost) {
+  constructor(host: CollectionHost, replyBytes: number) {
     this.#host = host
+    this.#bytesLeft = replyBytes - ENVELOPE_BYTES
   }
 
   /** Returns the first entries with the ranks `[from, to)`. */
   take(stream: Stream, key: Buffer, from: number, to: number): StreamEntry[] {
     const entries: StreamEntry[] = []
-    if (from < to) this.#bytesLeft -= 2 * VALUE_BYTES + key.length
     while (!this.#isFull && from + entries.length < to) {
-      // A leader fetches all pages of a pass together, so ask for no more entries than are likely to fit.
-      const likely = 1 + Math.floor(Math.max(0, this.#bytesLeft) / stream.collection.memberBytes)
       const start = from + entries.length
-      stream.forEachWhile(start, Math.min(to, start + Math.min(likely, PASS_ENTRIES)), (entry) => {
-        this.#bytesLeft -= replyBytesOf(entry)
-        // An entry that exceeds a reply by itself makes the program too large, and a large program then returns it.
-        if (this.#bytesLeft >= 0 || this.#isEmpty) entries.push(entry)
-        this.#isEmpty = false
-        this.#isFull = this.#bytesLeft < 0 || this.#host.isNearLimit
+      stream.forEachWhile(start, Math.min(to, start + this.likelyCount(stream)), (entry) => {
+        if (this.admit(entry, entries.length === 0 ? key : null)) entries.push(entry)
         return !this.#isFull
       })
     }
     return entries
+  }
+
+  /** A leader fetches all pages of a pass together, so a pass asks for no more entries than are likely to fit. */
+  likelyCount({ collection }: Stream): number {
+    return Math.min(PASS_ENTRIES, 1 + Math.floor(Math.max(0, this.#bytesLeft) / collection.memberBytes))
+  }
+
+  /** Returns false if the entry must wait for the next command. The first entry of a stream comes with the stream's key. */
+  admit(entry: StreamEntry, key: Buffer | null): boolean {
+    if (this.#isFull) return false
+    this.#bytesLeft -= replyBytesOf(entry) + (key === null ? 0 : 2 * VALUE_BYTES + key.length)
+    // An entry that exceeds a reply by itself makes the program too large, and a large program then returns it.
+    const fits = this.#bytesLeft >= 0 || this.#isEmpty
+    this.#isEmpty = false
+    this.#isFull = this.#bytesLeft < 0 || this.#host.isNearLimit
+    return fits
   }
 }
 
@@ -60,7 +69,7 @@ export const readStreams: Handler = (args, host) => {
     refuse('ERR xread command is not allowed with BLOCK option from scripts')
   // Find all positions first, so that a wrong argument is an error even if the earlier streams fill the reply.
   const ranges = readAll([...keys.entries()], ([index, key]) => {
-    const stream = new Stream(Collection.open(host, key, 'stream'))
+    const stream = Stream.open(host, key)
     const after = textOf(ids[index])
     if (after === '>')
       refuse(
@@ -70,7 +79,7 @@ export const readStreams: Handler = (args, host) => {
     return { key, stream, from, to: Math.min(from + count, stream.tree.length) }
   })
   // A script may conclude from a short reply that it has seen the whole stream, so it gets all entries or an error.
-  const partial = host.isInScript ? null : new PartialRead(host)
+  const partial = host.isInScript ? null : new PartialRead(host, programLimits.replyBytes)
   const streams = readAll(ranges, ({ key, stream, from, to }): [Buffer, StreamEntry[]] => [
     key,
     partial === null ? stream.slice(from, to) : partial.take(stream, key, from, to),

@@ -105,6 +105,10 @@ class ProgramRights implements ProgramCaller {
     return false
   }
 
+  hasLevel(level: number): boolean {
+    return this.#service.hasLevel(level)
+  }
+
   receivers(message: ChannelMessage): number | null | 'tooSlow' {
     if (!mayPublish(this.#caller, message.channel)) return null
     const service = this.#service

@@ -1,0 +1,33 @@
+// The lookups and errors that the commands of consumer groups share.
+import { StatusReply } from '../../reply.ts'
+import { Group } from '../groups/group.ts'
+import type { CollectionHost } from '../host.ts'
+import { Stream } from '../stream.ts'
+import { refuse } from './parsing.ts'
+
+/** Redis cuts the name of a subcommand to this length in its errors. */
+const SUBCOMMAND_BYTES_MAX = 128
+
+/** Returns an argument as an error of Redis shows it: up to its first zero byte, and on one line. */
+export const quoted = (argument: Buffer | undefined, bytesMax?: number): string =>
+  `'${(argument?.toString('latin1', 0, bytesMax).split('\0', 1)[0] ?? '').replaceAll(/[\r\n]/g, ' ')}'`
+
+export const openGroup = (host: CollectionHost, key: Buffer, name: Buffer, errorEnd = ''): Group =>
+  Group.open(Stream.open(host, key), name) ??
+  refuse(`NOGROUP No such key ${quoted(key)} or consumer group ${quoted(name)}${errorEnd}`)
+
+/** XGROUP and XINFO report a missing key first, and have another error for a missing group. */
+export const groupOf = (stream: Stream, key: Buffer, name: Buffer): Group =>
+  Group.open(stream, name) ??
+  refuse(`NOGROUP No such consumer group ${quoted(name)} for key name ${quoted(key)}`)
+
+export const unknownSubcommand = (command: string, given: Buffer | undefined): never =>
+  refuse(`ERR unknown subcommand ${quoted(given, SUBCOMMAND_BYTES_MAX)}. Try ${command} HELP.`)
+
+export const wrongOptions = (command: string, given: Buffer | undefined): never =>
+  refuse(`ERR unknown subcommand or wrong number of arguments for ${quoted(given)}. Try ${command} HELP.`)
+
+export const helpOf = (command: string, forms: readonly string[]): StatusReply[] =>
+  [`${command} <subcommand> [<arg> ...]. Subcommands are:`, ...forms, 'HELP'].map(
+    (line) => new StatusReply(line),
+  )

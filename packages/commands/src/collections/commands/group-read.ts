@@ -1,0 +1,114 @@
+// XREADGROUP. With BLOCK it tries once here, and the Redis port does the waiting.
+import { programLimits } from '@quorate/protocol'
+import type { KeyCommands } from '../../command.ts'
+import { NestedMapReply, NULL_ARRAY, type Reply } from '../../reply.ts'
+import { Collection } from '../collection.ts'
+import { type Handler, reading } from '../command.ts'
+import { Group } from '../groups/group.ts'
+import { progressAfter } from '../groups/lag.ts'
+import type { CollectionHost } from '../host.ts'
+import { ID_MAX, formatId, Stream, type StreamId } from '../stream.ts'
+import { readAll } from '../tree/page-store.ts'
+import { NO_BYTES } from '../tree/page.ts'
+import { openGroup } from './group-arguments.ts'
+import { refuse } from './parsing.ts'
+import { type GroupRead, parseGroupRead, parseId, textOf } from './stream-arguments.ts'
+import { PartialRead } from './stream-read.ts'
+
+/** Outside a script, one command delivers at most this many entries of a stream, so that their records fit into an ordinary program. */
+const DELIVERED_MAX = 2_000
+/** Redis treats the greatest id as `>`. */
+const NEW_ENTRIES = ID_MAX
+
+interface Reader extends GroupRead {
+  readonly now: number
+  /** Null in a script, which may conclude from a short reply that it has seen all entries. */
+  readonly partial: PartialRead | null
+}
+
+function parsePosition(text: string): StreamId {
+  if (text === '$')
+    refuse(
+      'ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, ' +
+        'or use the > ID to get new messages. The $ ID would just return an empty result set.',
+    )
+  return text === '>' ? NEW_ENTRIES : parseId(text)
+}
+
+const firstUndelivered = ({ stream, progress }: Group): number => stream.rankOf(progress.lastDeliveredId + 1n)
+
+/** Returns null if the stream has no new entries. The consumer is then neither created nor touched, so that polling writes nothing. */
+function deliverNew(group: Group, key: Buffer, reader: Reader): Reply[] | null {
+  const { stream } = group
+  const from = firstUndelivered(group)
+  const to = Math.min(from + reader.count, stream.tree.length)
+  const entries = reader.partial?.take(stream, key, from, to) ?? stream.slice(from, to)
+  if (entries.length === 0) return null
+  const ids = stream.idsAt(from, from + entries.length)
+  const owner = group.touchConsumer(reader.consumer, reader.now)
+  group.progress = ids.reduce((progress, id) => progressAfter(stream, progress, id), group.progress)
+  if (reader.needsAck) {
+    // After XGROUP SETID, an entry may still be pending for another consumer.
+    group.readOwners(group.findPending(ids))
+    for (const id of ids) group.setPending({ id, owner, deliveredAt: reader.now, deliveries: 1n })
+  }
+  return entries
+}
+
+/** Delivers the consumer's pending entries again. An entry that the stream no longer has is returned without fields. */
+function deliverPending(group: Group, key: Buffer, after: StreamId, reader: Reader): Reply[] {
+  const { consumer, count, now, partial } = reader
+  const owner = group.consumerNamed(consumer)
+  const entries: Reply[] = []
+  if (owner !== null) {
+    const expected = Math.min(count, partial?.likelyCount(group.stream) ?? Infinity)
+    for (const pending of group.pending({ owner, start: after + 1n, expected, readsEntries: true })) {
+      const entry = group.stream.entryAt(pending.id)
+      if (partial?.admit(entry ?? [formatId(pending.id), []], entries.length === 0 ? key : null) === false)
+        break
+      if (entry !== null)
+        group.setPending({ ...pending, deliveredAt: now, deliveries: pending.deliveries + 1n })
+      if (entries.push(entry ?? [formatId(pending.id), NULL_ARRAY]) === count) break
+    }
+  }
+  if (owner === null || entries.length > 0) group.touchConsumer(consumer, now)
+  return entries
+}
+
+export const readGroup: Handler = (args, host) => {
+  const read = parseGroupRead(args, host.isInScript)
+  const open = (key: Buffer): Group => openGroup(host, key, read.group, ' in XREADGROUP with GROUP option')
+  const positions = readAll([...read.keys.entries()], ([at, key]) => {
+    open(key)
+    return { key, after: parsePosition(textOf(read.ids[at])) }
+  })
+  const reader: Reader = {
+    ...read,
+    now: host.now,
+    count: host.isInScript ? read.count : Math.min(read.count, DELIVERED_MAX),
+    partial: host.isInScript ? null : new PartialRead(host, programLimits.storedReplyBytes),
+  }
+  const streams = readAll(positions, ({ key, after }): [Buffer, Reply[] | null] => {
+    // The group is opened again, because the command may name a key twice.
+    const group = open(key)
+    const entries =
+      after === NEW_ENTRIES ? deliverNew(group, key, reader) : deliverPending(group, key, after, reader)
+    group.save()
+    return [key, entries]
+  }).filter(([, entries]) => entries !== null)
+  return streams.length === 0 ? NULL_ARRAY : new NestedMapReply(streams)
+}
+
+function countUndelivered(host: CollectionHost, key: Buffer, name: Buffer): number {
+  const collection = host.holdsCollection(host.keyOf(key)) ? Collection.at(host, host.keyOf(key)) : null
+  if (collection?.type !== 'stream') return refuse('UNBLOCKED the stream key no longer exists')
+  const group =
+    Group.open(new Stream(collection), name) ??
+    refuse('NOGROUP the consumer group this client was blocked on no longer exists')
+  return collection.tree.length - firstUndelivered(group)
+}
+
+/** The Redis port polls with `XUNDELIVERED key group` for its blocked consumers. Neither clients nor scripts can call it. */
+export const groupPollCommands: KeyCommands = {
+  xundelivered: reading(2, 2, ([key = NO_BYTES, name = NO_BYTES], host) => countUndelivered(host, key, name)),
+}

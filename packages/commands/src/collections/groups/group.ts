@@ -1,0 +1,271 @@
+// One consumer group of a stream while a command reads and changes it (docs/internals/collections.md, "Consumer groups").
+import { checkNameSize } from '../limits.ts'
+import { ID_MAX, idBytesOf, type Stream, type StreamId } from '../stream.ts'
+import { readAll } from '../tree/page-store.ts'
+import { itemOf, NO_BYTES, UNREADABLE_PAGE } from '../tree/page.ts'
+import {
+  type Consumer,
+  decodeConsumer,
+  decodeNumber,
+  decodePending,
+  decodeProgress,
+  encodeConsumer,
+  encodeNumber,
+  encodePending,
+  encodeProgress,
+  idAtEndOf,
+  kinds,
+  type PendingEntry,
+  type Progress,
+  recordKey,
+  REST_AT,
+} from './layout.ts'
+import { Records } from './records.ts'
+
+/** The work of encoding or decoding one record, beside that of the tree. */
+const RECORD_WORK = 1.5
+
+type Ranks = readonly [from: number, to: number]
+
+export interface PendingRange {
+  /** Only this consumer's entries. */
+  readonly owner?: Consumer | undefined
+  readonly start?: StreamId
+  readonly end?: StreamId
+  /** How many entries the caller is likely to take. */
+  readonly expected: number
+  /** Set if the caller looks up each id in the stream. The leader then fetches those pages together. */
+  readonly readsEntries?: boolean
+}
+
+const nameKeyOf = (name: Buffer): Buffer => recordKey(0, kinds.groupName, name)
+
+/** Counts and listings show the group as it was opened, whereas lookups also see the command's changes. */
+export class Group {
+  readonly stream: Stream
+  readonly name: Buffer
+  readonly #number: number
+  readonly #records: Records
+
+  private constructor(stream: Stream, name: Buffer, number: number) {
+    this.stream = stream
+    this.name = name
+    this.#number = number
+    this.#records = new Records(stream.collection.index)
+  }
+
+  /** Returns null if the stream or the group is missing. */
+  static open(stream: Stream, name: Buffer): Group | null {
+    const { value } = stream.collection.index.seek(nameKeyOf(name))
+    return value === null ? null : new Group(stream, name, decodeNumber(value))
+  }
+
+  /** Adds a group with an unused name. */
+  static create(stream: Stream, name: Buffer, progress: Progress): void {
+    checkNameSize(name)
+    const { index } = stream.collection
+    // Each group has a `progress` record, so the tree ends with a record of the greatest number in use.
+    const number = index.length === 0 ? 1 : 1 + index.at(index.length - 1, ({ key }) => decodeNumber(key))
+    const group = new Group(stream, name, number)
+    group.#records.set(nameKeyOf(name), encodeNumber(number))
+    group.progress = progress
+    group.#records.flush()
+    stream.save()
+  }
+
+  static countIn({ collection: { index } }: Stream): number {
+    return index.length === 0 ? 0 : index.seek(encodeNumber(1)).rank
+  }
+
+  /** Returns the groups in the order of their names. */
+  static allOf(stream: Stream): Group[] {
+    return stream.collection.index.slice(
+      0,
+      Group.countIn(stream),
+      ({ key, value }) => new Group(stream, key.subarray(REST_AT), decodeNumber(value)),
+    )
+  }
+
+  get progress(): Progress {
+    return decodeProgress(this.#records.get(this.#key(kinds.progress)))
+  }
+
+  set progress(progress: Progress) {
+    this.#records.set(this.#key(kinds.progress), encodeProgress(progress))
+  }
+
+  get consumerCount(): number {
+    const [from, to] = this.#ranksOf(kinds.consumerName)
+    return to - from
+  }
+
+  get pendingCount(): number {
+    const [from, to] = this.#ranksOf(kinds.pending)
+    return to - from
+  }
+
+  /** Returns the consumers in the order of their names. */
+  consumers(): Consumer[] {
+    const records = this.#records.tree.slice(...this.#ranksOf(kinds.consumer), itemOf)
+    this.#charge(records.length)
+    return records
+      .map(({ key, value }) => decodeConsumer(decodeNumber(key, REST_AT), value))
+      .toSorted((left, right) => left.name.compare(right.name))
+  }
+
+  consumerNamed(name: Buffer): Consumer | null {
+    const number = this.#records.get(this.#key(kinds.consumerName, name))
+    return number === null ? null : this.consumerAt(decodeNumber(number))
+  }
+
+  consumerAt(number: number): Consumer {
+    return decodeConsumer(number, this.#records.get(this.#consumerKey(number)))
+  }
+
+  /** Notes that the consumer is active, and creates it if necessary. A command may create only one consumer. Returns its number. */
+  touchConsumer(name: Buffer, now: number): number {
+    const consumer = this.consumerNamed(name) ?? this.#nameConsumer(name)
+    this.#setConsumer({ ...consumer, seenAt: now })
+    return consumer.number
+  }
+
+  /** Returns the pending entry of each id, or null. */
+  findPending(ids: readonly StreamId[]): (PendingEntry | null)[] {
+    return readAll(ids, (id) => this.pendingAt(id))
+  }
+
+  pendingAt(id: StreamId): PendingEntry | null {
+    this.#charge(1)
+    const value = this.#records.get(this.#pendingKey(id))
+    return value === null ? null : decodePending(id, value)
+  }
+
+  /** Yields pending entries in the order of their ids. */
+  *pending(range: PendingRange): Generator<PendingEntry, void> {
+    const { owner, start = 0n, end = ID_MAX, expected, readsEntries = false } = range
+    const keyOf = (id: StreamId): Buffer =>
+      owner === undefined ? this.#pendingKey(id) : this.#ownedKey(owner.number, id)
+    const last = this.#records.tree.seek(keyOf(end))
+    const to = last.rank + (last.value === null ? 0 : 1)
+    for (const records of this.#records.scan(this.#rankOf(keyOf(start)), to, expected)) {
+      this.#charge(records.length)
+      yield* readAll(records, ({ key, value }) => {
+        const id = idAtEndOf(key)
+        if (readsEntries) this.stream.has(id)
+        return decodePending(id, owner === undefined ? value : this.#records.get(this.#pendingKey(id)))
+      })
+    }
+  }
+
+  /** Returns the least and the greatest pending id, or null if nothing is pending. */
+  pendingBounds(): [first: StreamId, last: StreamId] | null {
+    const [from, to] = this.#ranksOf(kinds.pending)
+    const idAt = (rank: number): StreamId => this.#records.tree.at(rank, ({ key }) => idAtEndOf(key))
+    return from === to ? null : [idAt(from), idAt(to - 1)]
+  }
+
+  /** Makes the entry pending, and takes it from its previous owner. */
+  setPending(entry: PendingEntry): void {
+    const { id, owner } = entry
+    const previous = this.pendingAt(id)
+    this.#records.set(this.#pendingKey(id), encodePending(entry))
+    if (previous?.owner === owner) return
+    if (previous !== null) this.#setOwned(previous, false)
+    this.#setOwned(entry, true)
+  }
+
+  /** Returns false if the entry was not pending. */
+  removePending(id: StreamId): boolean {
+    const entry = this.pendingAt(id)
+    if (entry === null) return false
+    this.#records.set(this.#pendingKey(id), null)
+    this.#setOwned(entry, false)
+    return true
+  }
+
+  /** Asks for the records of the entries' owners, so that the leader fetches their pages together. */
+  readOwners(entries: readonly (PendingEntry | null)[]): void {
+    const owners = new Set(entries.flatMap((entry) => (entry === null ? [] : entry.owner)))
+    readAll([...owners], (owner) => this.consumerAt(owner))
+  }
+
+  /** Writes the changes. Without any it writes nothing, so a command that finds nothing can run in a read-only program. */
+  save(): void {
+    if (this.#records.flush()) this.stream.save({ isDraining: true })
+  }
+
+  /** Deletes a consumer with its pending entries, and saves the stream. */
+  deleteConsumer({ number, name }: Consumer): void {
+    const { tree } = this.#records
+    const ownedFrom = (owner: number): number => this.#rankOf(this.#key(kinds.owned, encodeNumber(owner)))
+    const [from, to] = [ownedFrom(number), ownedFrom(number + 1)]
+    const rankOfStored = (key: Buffer): number => {
+      const { rank, value } = tree.seek(key)
+      if (value === null) throw UNREADABLE_PAGE
+      return rank
+    }
+    // A consumer may have a million entries, so this keeps no more than an id and a rank for each. Later ranks go first.
+    const ids = tree.slice(from, to, ({ key }) => idAtEndOf(key))
+    this.#charge(ids.length)
+    tree.removeEach(readAll(ids, (id) => rankOfStored(this.#pendingKey(id))))
+    tree.remove(from, to)
+    tree.removeEach([this.#key(kinds.consumerName, name), this.#consumerKey(number)].map(rankOfStored))
+    this.stream.save({ isDraining: true })
+  }
+
+  /** Deletes the group with all its records, and saves the stream. */
+  destroy(): void {
+    const { tree } = this.#records
+    tree.remove(this.#rankOf(encodeNumber(this.#number)), this.#rankOf(encodeNumber(this.#number + 1)))
+    tree.removeEach([this.#rankOf(nameKeyOf(this.name))])
+    this.stream.save({ isDraining: true })
+  }
+
+  #nameConsumer(name: Buffer): Consumer {
+    checkNameSize(name)
+    const [from, to] = this.#ranksOf(kinds.consumer)
+    const number =
+      from === to ? 0 : 1 + this.#records.tree.at(to - 1, ({ key }) => decodeNumber(key, REST_AT))
+    this.#records.set(this.#key(kinds.consumerName, name), encodeNumber(number))
+    return { number, name, seenAt: 0, pendingCount: 0 }
+  }
+
+  #setConsumer(consumer: Consumer): void {
+    this.#records.set(this.#consumerKey(consumer.number), encodeConsumer(consumer))
+  }
+
+  #setOwned({ id, owner }: PendingEntry, isOwned: boolean): void {
+    this.#charge(3)
+    const consumer = this.consumerAt(owner)
+    this.#setConsumer({ ...consumer, pendingCount: consumer.pendingCount + (isOwned ? 1 : -1) })
+    this.#records.set(this.#ownedKey(owner, id), isOwned ? NO_BYTES : null)
+  }
+
+  #charge(records: number): void {
+    this.stream.collection.charge(records * RECORD_WORK)
+  }
+
+  #rankOf(key: Buffer): number {
+    return this.#records.tree.seek(key).rank
+  }
+
+  #ranksOf(kind: number): Ranks {
+    return [this.#rankOf(this.#key(kind)), this.#rankOf(this.#key(kind + 1))]
+  }
+
+  #key(kind: number, rest?: Buffer): Buffer {
+    return recordKey(this.#number, kind, rest)
+  }
+
+  #consumerKey(number: number): Buffer {
+    return this.#key(kinds.consumer, encodeNumber(number))
+  }
+
+  #pendingKey(id: StreamId): Buffer {
+    return this.#key(kinds.pending, idBytesOf(id))
+  }
+
+  #ownedKey(owner: number, id: StreamId): Buffer {
+    return this.#key(kinds.owned, Buffer.concat([encodeNumber(owner), idBytesOf(id)]))
+  }
+}

@@ -24,7 +24,7 @@ import { AuditLog } from './server/access/audit.ts'
 import { TokenUses } from './server/access/token-uses.ts'
 import { ClientAcceptor } from './server/native/client-acceptor.ts'
 import { clientService, sharedByClients } from './client-service.ts'
-import { type Guard, guardedNetwork, guardedTimers, guardWith } from './lifecycle/guarded-runtime.ts'
+import { type Guard, guardedNetwork, guardedRuntime, guardWith } from './lifecycle/guarded-runtime.ts'
 import type { BootstrapRecord } from './control/members/controller.ts'
 import { noPlan } from '@quorate/cluster'
 import { HotKeySampler } from './observability/hot/hot-key-sampler.ts'
@@ -44,6 +44,7 @@ import { collectNodeMetrics } from './observability/metrics.ts'
 import { readinessInfoOf, readinessOf } from './observability/readiness.ts'
 import type { NodeMeasures } from './measures.ts'
 import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
+import { RedisSettingsFeed } from './lifecycle/redis-settings-feed.ts'
 import { Ticker } from './lifecycle/ticker.ts'
 import { Turn } from './base/turn.ts'
 
@@ -76,6 +77,7 @@ class Node implements QuorateNode {
   readonly #access: AccessControl
   readonly #tokenUses: TokenUses
   readonly #ticker: Ticker
+  readonly #redisSettings = new RedisSettingsFeed()
   #phase: 'new' | 'running' | 'stopped' | 'halted' = 'new'
   /** True once everything is open and recovered. */
   #isOpen = false
@@ -107,20 +109,9 @@ class Node implements QuorateNode {
     const { runtime, peerNetwork } = options
     this.#memorySizes = resolveMemorySizes(runtime.memory, options.memory)
     this.#guard = guardWith(this.#halt)
-    const network = guardedNetwork(runtime.network, this.#guard)
-    const { clock, random, disk, effort, memory, machineBoot } = runtime
-    const timers = guardedTimers(runtime.timers, this.#guard)
-    this.#runtime = {
-      clock,
-      random,
-      disk,
-      timers,
-      network,
-      ...(effort === undefined ? {} : { effort }),
-      ...(memory === undefined ? {} : { memory }),
-      ...(machineBoot === undefined ? {} : { machineBoot }),
-    }
-    this.#peerNetwork = peerNetwork === undefined ? network : guardedNetwork(peerNetwork, this.#guard)
+    this.#runtime = guardedRuntime(runtime, this.#guard)
+    this.#peerNetwork =
+      peerNetwork === undefined ? this.#runtime.network : guardedNetwork(peerNetwork, this.#guard)
     this.#turn = new Turn(this.#runtime.timers, this.#halt)
     this.#ticker = new Ticker({
       runtime: this.#runtime,
@@ -265,7 +256,7 @@ class Node implements QuorateNode {
   }
 
   watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {
-    this.#running().plan.watchRedisSettings(listener)
+    this.#redisSettings.watch(listener)
   }
 
   openShare(address: string, resume: () => void): CommandFlow | null {
@@ -389,6 +380,7 @@ class Node implements QuorateNode {
     })
     deps.map.load()
     deps.plan.load()
+    this.#redisSettings.follow(deps.plan)
     deps.copies.load()
     deps.map.onChange(() => this.#clients?.maps.changed())
     deps.plan.onChange(() => this.#clients?.checkAccess())

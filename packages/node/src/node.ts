@@ -186,8 +186,8 @@ export interface QuorateNode {
    */
   hasLevel(level: number): boolean
   /**
-   * Calls `listener` now and whenever the plan changes. `isConfirmed` is false until the node has heard the plan from the cluster. Throws
-   * if the node is not started.
+   * Calls `listener` once the node has loaded its plan, and whenever the plan changes. `isConfirmed` is false until the node has heard the
+   * plan from the cluster. May be called before `start`.
    * @internal
    */
   watchRedisSettings(listener: (settings: RedisSettings, isConfirmed: boolean) => void): void

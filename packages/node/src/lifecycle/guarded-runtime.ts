@@ -1,6 +1,6 @@
 // Catches exceptions in all timer and socket callbacks. Such an exception means a broken invariant, so the node halts, but the embedding
 // program keeps running.
-import { asError, type ConnectionHandlers, type Network, type Timers } from '@quorate/runtime'
+import { asError, type ConnectionHandlers, type Network, type Runtime, type Timers } from '@quorate/runtime'
 
 /** Returns a function that calls `work`, and lets no exception escape. */
 export type Guard = <Argument = void>(work: (argument: Argument) => void) => (argument: Argument) => void
@@ -15,7 +15,7 @@ export function guardWith(failed: (error: Error) => void): Guard {
   }
 }
 
-export function guardedTimers(timers: Timers, guard: Guard): Timers {
+function guardedTimers(timers: Timers, guard: Guard): Timers {
   return {
     after: (delayMs, callback) => timers.after(delayMs, guard(callback)),
     endOfTurn: (callback) => timers.endOfTurn(guard(callback)),
@@ -31,5 +31,19 @@ export function guardedNetwork(network: Network, guard: Guard): Network {
   return {
     dial: (address, handlers) => network.dial(address, guarded(handlers)),
     listen: (address, accept) => network.listen(address, (connection) => guarded(accept(connection))),
+  }
+}
+
+export function guardedRuntime(runtime: Runtime, guard: Guard): Runtime {
+  const { clock, random, disk, effort, memory, machineBoot } = runtime
+  return {
+    clock,
+    random,
+    disk,
+    timers: guardedTimers(runtime.timers, guard),
+    network: guardedNetwork(runtime.network, guard),
+    ...(effort === undefined ? {} : { effort }),
+    ...(memory === undefined ? {} : { memory }),
+    ...(machineBoot === undefined ? {} : { machineBoot }),
   }
 }

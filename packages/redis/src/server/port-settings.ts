@@ -2,7 +2,7 @@
 import { type CommandSettings, defaultSettings } from '@quorate/commands'
 import type { RedisSettings } from '@quorate/protocol'
 
-/** Calls the listener now and after every change. `isConfirmed` is false until the node has heard the plan from the cluster. */
+/** Calls the listener with the node's stored settings, and after every change. `isConfirmed` is true once the cluster has sent them. */
 export type WatchSettings = (listener: (settings: RedisSettings, isConfirmed: boolean) => void) => void
 
 export interface PortSettingsDeps {

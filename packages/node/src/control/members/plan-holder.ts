@@ -1,7 +1,7 @@
 // This node's copy of the plan, which the meta group's leader broadcasts. A plan that has tokens or a raised feature level is also
 // persisted in a small file, so that it still applies if the node starts while the meta group has no quorum.
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
-import { BadFrameError, type DirId, LEVEL_MIN, levels, type RedisSettings } from '@quorate/protocol'
+import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
 import { StateFile, type StateFileDeps } from './state-file.ts'
 
@@ -26,16 +26,6 @@ export class PlanHolder {
 
   onChange(listener: (record: PlanRecord) => void): void {
     this.#listeners.push(listener)
-  }
-
-  /** Calls `listener` now and after every change. `isConfirmed` is false until the plan has come from the cluster. */
-  watchRedisSettings(listener: (settings: RedisSettings, isConfirmed: boolean) => void): void {
-    const report = ({ plan, epoch, isReadable }: PlanRecord): void => {
-      // An unreadable plan has the defaults, which would turn standalone mode off.
-      if (isReadable) listener(plan.redis, epoch > 0 && !this.#isFromDisk)
-    }
-    this.onChange(report)
-    report(this.#record)
   }
 
   /** Loads the plan from disk. A damaged file is ignored. */

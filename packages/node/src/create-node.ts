@@ -44,7 +44,7 @@ import { collectNodeMetrics } from './observability/metrics.ts'
 import { readinessInfoOf, readinessOf } from './observability/readiness.ts'
 import type { NodeMeasures } from './measures.ts'
 import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
-import { RedisSettingsFeed } from './lifecycle/redis-settings-feed.ts'
+import { RedisPorts } from './lifecycle/redis-ports.ts'
 import { Ticker } from './lifecycle/ticker.ts'
 import { Turn } from './base/turn.ts'
 
@@ -77,7 +77,7 @@ class Node implements QuorateNode {
   readonly #access: AccessControl
   readonly #tokenUses: TokenUses
   readonly #ticker: Ticker
-  readonly #redisSettings = new RedisSettingsFeed()
+  readonly #redisPorts = new RedisPorts()
   #phase: 'new' | 'running' | 'stopped' | 'halted' = 'new'
   /** True once everything is open and recovered. */
   #isOpen = false
@@ -244,7 +244,7 @@ class Node implements QuorateNode {
   }
 
   portLink(): PortLink {
-    return this.#running().broker.ports
+    return this.#redisPorts.link
   }
 
   get largeProgramBytes(): number {
@@ -256,7 +256,7 @@ class Node implements QuorateNode {
   }
 
   watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {
-    this.#redisSettings.watch(listener)
+    this.#redisPorts.watchSettings(listener)
   }
 
   openShare(address: string, resume: () => void): CommandFlow | null {
@@ -380,7 +380,7 @@ class Node implements QuorateNode {
     })
     deps.map.load()
     deps.plan.load()
-    this.#redisSettings.follow(deps.plan)
+    this.#redisPorts.attach(deps.plan, deps.broker.ports)
     deps.copies.load()
     deps.map.onChange(() => this.#clients?.maps.changed())
     deps.plan.onChange(() => this.#clients?.checkAccess())

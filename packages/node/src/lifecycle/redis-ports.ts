@@ -1,20 +1,34 @@
-// Tells the node's Redis ports about their settings in the cluster plan. The ports open before the node has loaded its plan.
-import type { RedisSettings } from '@quorate/protocol'
+// Connects the node's Redis ports to the cluster plan and to the ports of other nodes. The ports open before the node starts.
+import type { PortLink, RedisSettings } from '@quorate/protocol'
 import type { PlanHolder } from '../control/members/plan-holder.ts'
 
 /** `isConfirmed` is false until the plan has come from the cluster. */
 type SettingsListener = (settings: RedisSettings, isConfirmed: boolean) => void
 
-export class RedisSettingsFeed {
+export class RedisPorts {
   readonly #listeners: SettingsListener[] = []
   #plan: PlanHolder | null = null
+  #bus: PortLink | null = null
+  #handler: Parameters<PortLink['listen']>[0] | null = null
 
-  watch(listener: SettingsListener): void {
+  /** Has no peers until the node has started. */
+  readonly link: PortLink = {
+    nodeNumber: () => this.#bus?.nodeNumber() ?? 0,
+    ask: async (request, wanted) => this.#bus?.ask(request, wanted) ?? [],
+    listen: (handler) => {
+      this.#handler = handler
+      this.#bus?.listen(handler)
+    },
+  }
+
+  watchSettings(listener: SettingsListener): void {
     this.#listeners.push(listener)
     this.#report([listener])
   }
 
-  follow(plan: PlanHolder): void {
+  attach(plan: PlanHolder, bus: PortLink): void {
+    this.#bus = bus
+    if (this.#handler !== null) bus.listen(this.#handler)
     this.#plan = plan
     plan.onChange(() => this.#report(this.#listeners))
     this.#report(this.#listeners)

@@ -6,6 +6,7 @@ import { algebraCommands } from './collections/commands/sorted-set-algebra.ts'
 import { rangeCommands } from './collections/commands/sorted-set-ranges.ts'
 import { sortedSetCommands } from './collections/commands/sorted-sets.ts'
 import { streamCommands } from './collections/commands/streams.ts'
+import { hyperLogLogCommands } from './hyperloglog/commands.ts'
 import { copyCommands } from './keys/copy.ts'
 import { genericCommands } from './keys/keys.ts'
 import { bitCountCommands } from './strings/bit-counts.ts'
@@ -20,6 +21,7 @@ export const commandsByCategory: Readonly<Record<string, readonly string[]>> = {
   keyspace: [...namesOf(genericCommands, copyCommands), 'object'],
   string: namesOf(stringCommands, counterCommands),
   bitmap: namesOf(bitCommands, bitCountCommands, bitFieldCommands),
+  hyperloglog: namesOf(hyperLogLogCommands),
   hash: [...namesOf(hashCommands), 'hscan'],
   set: [...namesOf(setCommands), 'sscan'],
   sortedset: [...namesOf(sortedSetCommands, rangeCommands, algebraCommands), 'zscan'],

@@ -4,15 +4,17 @@ export { commandsByCategory } from './categories.ts'
 export { parseTimeout } from './collections/commands/parsing.ts'
 export { parseGroupRead, parseStreamRead } from './collections/commands/stream-arguments.ts'
 export { rowsOfSmallCollection } from './collections/small-collection.ts'
-export { collectionCommands, leftOutCommands } from './collections/table.ts'
+export { collectionCommands } from './collections/table.ts'
 export { acceptsCount, type CommandSpec, fullNameOf, keysIn } from './command.ts'
 export * from './databases.ts'
 export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
 export type { LargeProgramHost, ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
+export { hyperLogLogCommands } from './hyperloglog/commands.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
+export { leftOutCommands, noFunctions } from './left-out.ts'
 export {
   decodeLimitError,
   encodeLimitError,

@@ -3,6 +3,7 @@ import { EMPTY_BUFFER } from './arguments.ts'
 import { groupPollCommands } from './collections/commands/group-read.ts'
 import { collectionCommands } from './collections/table.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf, keysIn } from './command.ts'
+import { hyperLogLogCommands } from './hyperloglog/commands.ts'
 import { keylessCommands } from './keyless.ts'
 import { copyCommands } from './keys/copy.ts'
 import { databaseWideCommands } from './keys/database-wide.ts'
@@ -28,6 +29,7 @@ export const keyCommands: KeyCommands = {
   ...bitCommands,
   ...bitCountCommands,
   ...bitFieldCommands,
+  ...hyperLogLogCommands,
   ...collectionCommands,
 }
 

@@ -148,7 +148,7 @@ export interface Command extends CommandSpec {
   readonly pushRank?: 1 | 2
   /** Set if the command takes an element out of a collection, and only its reply tells a client which element that was. */
   readonly isPop?: true
-  /** Set if idle workers repeat the command, which then writes nothing. The port tries it as a read-only program first. */
+  /** Set if the command often writes nothing, as when idle workers repeat it. The port tries it as a read-only program first. */
   readonly polls?: true
   /**
    * Set if the command changes one collection, and never deletes it or changes its deadline. Watchers and keyspace notifications therefore

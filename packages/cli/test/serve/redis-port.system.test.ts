@@ -131,8 +131,8 @@ test('each unsupported Redis command or subcommand is logged once, by name only'
   const socket = dial({ port, host: '127.0.0.1' })
   const answers = await sendCommands(
     socket,
-    'PFADD user name secret',
-    'PFADD user name other',
+    'GEOADD user name secret',
+    'GEOADD user name other',
     'CLIENT NOSUCH secret',
     'OBJECT FREQ a',
     'FUNCTION LOAD secret',
@@ -146,7 +146,7 @@ test('each unsupported Redis command or subcommand is logged once, by name only'
   )
   expect(answers.match(/^-ERR /gm)).toHaveLength(10)
   expect(events).toEqual(
-    ['pfadd', 'client nosuch', 'object freq', 'function load', 'sentinel masters'].map((command) => ({
+    ['geoadd', 'client nosuch', 'object freq', 'function load', 'sentinel masters'].map((command) => ({
       code: 'redis_command_missing',
       command,
     })),

@@ -1,4 +1,4 @@
-// The command table for hashes, sets, sorted sets, lists and streams, and the list of their unsupported features.
+// The command table for hashes, sets, sorted sets, lists and streams.
 import type { KeyCommands } from '../command.ts'
 import { hashCommands } from './commands/hashes.ts'
 import { listCommands } from './commands/lists.ts'
@@ -19,21 +19,3 @@ export const collectionCommands: KeyCommands = {
   ...listCommands,
   ...streamCommands,
 }
-
-const leftOut = {
-  'the expiry of single fields':
-    'hexpire hexpireat hexpiretime hgetex hpersist hpexpire hpexpireat hpexpiretime hpttl hsetex httl',
-  SORT: 'sort sort_ro',
-  'geospatial indexes':
-    'geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore',
-  HyperLogLog: 'pfadd pfcount pfmerge',
-}
-
-/** The error message for each unsupported command. Client libraries recognize its prefix, and fall back to other commands. */
-export const leftOutCommands: ReadonlyMap<string, string> = new Map(
-  Object.entries(leftOut).flatMap(([feature, names]) =>
-    names
-      .split(' ')
-      .map((name) => [name, `ERR unknown command '${name}': Quorate does not support ${feature}`]),
-  ),
-)

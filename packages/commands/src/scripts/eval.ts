@@ -1,7 +1,6 @@
 // EVAL and its relatives: runs a script, and the commands that it calls.
 import { type LuaEngine, type LuaReply, scriptFlags, scriptLimits, WAITS } from '@quorate/lua'
 import { integerOf } from '../arguments.ts'
-import { leftOutCommands } from '../collections/table.ts'
 import {
   acceptsCount,
   type CommandContext,
@@ -12,6 +11,7 @@ import {
 } from '../command.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
 import type { ProgramHost, RowWaits } from '../host.ts'
+import { leftOutCommands } from '../left-out.ts'
 import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from '../program/row-waits.ts'
 import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'

@@ -2,6 +2,7 @@
 // would fill (docs/guide/from-redis.md, "Locks").
 import { databaseOfKey, startsWith } from '@quorate/protocol'
 import { prefixOf } from '../databases.ts'
+import { isHyperLogLog } from '../hyperloglog/header.ts'
 import type { CommandSettings } from '../settings.ts'
 
 /** Longer values are assumed to be cached data rather than locks. For example, Django's `cache.add` also uses SET with NX. */
@@ -21,8 +22,8 @@ export function isUnderLockPrefix(key: Buffer, { lockPrefixes }: CommandSettings
   return lockPrefixes.some((prefix) => startsWith(name, prefix))
 }
 
-/** Returns true if the value of a conditional SET is short enough to be treated as a lock. */
-export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX
+/** Returns true if the value of a conditional SET is short enough to be treated as a lock. A short HyperLogLog is not, because it grows. */
+export const isLockSized = (text: Buffer): boolean => text.length <= LOCK_BYTES_MAX && !isHyperLogLog(text)
 
 /**
  * Returns true if an unconditional SET with a time to live looks like a lock. A script may have tested the condition itself, as Redlock

@@ -324,11 +324,7 @@ describe('limits', () => {
   })
 
   it('the error for an unsupported feature names the feature, even inside a script', () => {
-    expectRefusal(
-      hostWith(),
-      ['EVAL', "return redis.call('PFADD', '{a}', 1)", '0'],
-      'does not support HyperLogLog',
-    )
+    expectRefusal(hostWith(), ['EVAL', "return redis.call('SORT', '{a}')", '0'], 'does not support SORT')
   })
 })
 

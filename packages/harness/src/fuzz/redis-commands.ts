@@ -41,6 +41,8 @@ const SIGNATURES: readonly (readonly [names: string, fixed: string, repeated?: s
   ['bitop', 'AND key key|OR key key|XOR key key|NOT key key', 'key'],
   ['bitfield', 'key', 'GET field offset|SET field offset number|INCRBY field offset number|OVERFLOW SAT'],
   ['bitfield_ro', 'key', 'GET field offset'],
+  ['pfadd', 'key|{a}hll', 'text'],
+  ['pfcount pfmerge', 'key|{a}hll', 'key|{a}hll'],
   ['hset hmset', 'key text text', 'text text'],
   ['lpush rpush sadd srem hdel hmget zrem', 'key text', 'text'],
   ['zadd', 'key number text', 'number text'],
@@ -96,6 +98,8 @@ export const keyOf = (random: FuzzRandom): string =>
 /** Returns commands that populate a few keys for the fuzzed commands to work on. */
 export const setUp = (random: FuzzRandom): Command[] => [
   ['set', '{a}1', random.numeral(20)],
+  // A valid header with a stale count takes arbitrary opcodes to the decoder of sparse HyperLogLogs.
+  ['set', '{a}hll', `HYLL\x01${'\0'.repeat(10)}\x80${random.chance(0.5) ? '\x7f\xff' : random.text(64)}`],
   ['set', '{a}big', random.repeated(random.pick(['1', 'a', '\xff']), MIB - 5)],
   ['set', `a${random.repeated('a', 1_023)}`, '1'],
 ]

@@ -23,11 +23,12 @@ const PINNED_FILES = [
   'type/list',
   'type/list-3',
   'type/stream',
+  'hyperloglog',
   'multi',
   'scripting',
 ]
 /** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
-const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
+const TAGS = '-needs:debug -needs:pfdebug -slow -needs:repl -needs:save -needs:config-maxmemory'
 /** Each file has a timeout, because a hanging test would otherwise block the results of all the others. */
 const FILE_TIMEOUT_MS = 600_000
 const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))

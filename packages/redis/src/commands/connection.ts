@@ -88,7 +88,7 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
     case 'CACHING':
     case 'GETREDIR':
       return unsupported(
-        `ERR unknown subcommand '${subcommand?.toString('latin1')}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
+        `ERR unknown subcommand '${subcommand?.toString('latin1')}'; Quorate does not support client-side caching (client tracking). Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
       )
     // ioredis sends this when it connects, and Redis 7 refuses it too. So it is not logged as a missing command.
     case 'MAINT_NOTIFICATIONS':

@@ -1,5 +1,13 @@
 // SCRIPT and FUNCTION. Scripts themselves run as programs.
-import { CommandError, EMPTY_BUFFER, keywordOf, OK, type Reply, unsupported } from '@quorate/commands'
+import {
+  CommandError,
+  EMPTY_BUFFER,
+  keywordOf,
+  noFunctions,
+  OK,
+  type Reply,
+  unsupported,
+} from '@quorate/commands'
 import type { Commands, Context } from '../context.ts'
 
 async function exists(shas: readonly Buffer[], { scripts, client }: Context): Promise<Reply> {
@@ -37,7 +45,7 @@ export const scriptCommands: Commands = {
       // Functions cannot be loaded, so there is never anything to flush or list.
       if (wanted === 'FLUSH') return OK
       if (wanted === 'LIST') return []
-      return unsupported('ERR this server does not support functions')
+      return unsupported(noFunctions)
     },
   },
 }

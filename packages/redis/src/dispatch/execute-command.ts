@@ -58,6 +58,7 @@ const programCommands: Commands = Object.fromEntries(
       ...splitPaths[name],
       ...blockingPaths[name],
       ...queueRoles[name],
+      ...(name === 'pfadd' && { polls: true }),
       ...(additions.has(name) && { onlyAdds: true }),
     },
   ]),

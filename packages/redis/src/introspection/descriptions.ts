@@ -17,8 +17,8 @@ const FLAGS =
   `write readonly denyoom admin pubsub noscript blocking loading stale skip_monitor skip_slowlog fast no_auth
   no_mandatory_keys allow_busy movablekeys`.split(/\s+/)
 const CATEGORIES =
-  `@keyspace @read @write @set @sortedset @list @hash @string @bitmap @stream @pubsub @admin @fast @slow
-  @blocking @dangerous @connection @transaction @scripting`.split(/\s+/)
+  `@keyspace @read @write @set @sortedset @list @hash @string @bitmap @hyperloglog @stream @pubsub @admin
+  @fast @slow @blocking @dangerous @connection @transaction @scripting`.split(/\s+/)
 
 /** The categories that follow from a flag. */
 const implied: Readonly<Record<string, readonly string[]>> = {

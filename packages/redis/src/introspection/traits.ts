@@ -17,13 +17,13 @@ function byCommand(
 export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
-    setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
+    pfadd pfmerge setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
     zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
     brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer`,
     fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
     readonly readwrite dbsize unlink exists touch type expire pexpire expireat pexpireat ttl pttl
     expiretime pexpiretime persist renamenx get setnx getset getdel delex delifeq getex mget append
-    strlen incr decr incrby decrby incrbyfloat getbit bitfield_ro hset hmset hsetnx hincrby hincrbyfloat
+    pfadd strlen incr decr incrby decrby incrbyfloat getbit bitfield_ro hset hmset hsetnx hincrby hincrbyfloat
     hdel hget hmget hexists hstrlen hlen sadd srem spop smove scard sismember smismember zadd zincrby
     zrem zpopmin zpopmax bzpopmin bzpopmax zcard zscore zmscore zrank zrevrank zcount zlexcount lpush
     rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen xack xclaim xautoclaim`,
@@ -89,7 +89,8 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     object|encoding object|refcount object|idletime`,
     'RO access': 'xreadgroup',
     'RM delete': 'del unlink',
-    'RW insert': 'append hsetnx sadd lpush rpush lpushx rpushx linsert xgroup|create xgroup|createconsumer',
+    'RW insert':
+      'pfadd append hsetnx sadd lpush rpush lpushx rpushx linsert xgroup|create xgroup|createconsumer',
     'RW delete': `delex delifeq hdel srem zrem zremrangebyrank zremrangebyscore zremrangebylex lrem ltrim xtrim xdel
     xautoclaim xgroup|destroy xgroup|delconsumer`,
     'RW access update': `getset getex incr decr incrby decrby incrbyfloat setbit hincrby hincrbyfloat zincrby eval evalsha`,
@@ -101,6 +102,8 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     'RW access delete, OW insert': 'renamenx',
     'RW access delete, RW insert': 'smove rpoplpush brpoplpush lmove blmove',
     'RO access, OW update': 'copy',
+    'RW access': 'pfcount',
+    'RW access insert, RO access': 'pfmerge',
     'RW update, RO access': 'sinterstore',
     'OW update, RO access': 'bitop sunionstore sdiffstore zrangestore zunionstore zinterstore zdiffstore',
     not_key: 'spublish ssubscribe sunsubscribe',

@@ -13,6 +13,7 @@ import { checkSlots } from '../cluster/slots.ts'
 import type { Context, Request } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { runInFallback } from './fallback.ts'
+import { mayBeUnknownToLeader, runOnlyInFallback } from './hyperloglog.ts'
 import { type Refusal, runAsLarge, runAtLeader } from './leader.ts'
 import { onlyReads, type PortProgram, prepareCommand, programOf } from './prepare.ts'
 import { isWorthProbing, probe } from './probe.ts'
@@ -63,12 +64,15 @@ export async function publishAll(
  * @throws CommandError if the program had no effect, or QuorateError.
  */
 export async function runProgram(context: Context, given: PortProgram): Promise<ProgramReplies | null> {
+  const skipsLeader = mayBeUnknownToLeader(context, given)
+  if (skipsLeader && isShared(given)) return runProgram(context, firstOnly(given))
   let program: PortProgram = { ...given, settings: context.client.settings }
-  const unchanged = isWorthProbing(program) ? await probe(context, program) : null
+  const unchanged = !skipsLeader && isWorthProbing(program) ? await probe(context, program) : null
   if (unchanged !== null) return unchanged
   for (let changes = 1; ; changes += 1) {
-    const isReadOnly = onlyReads(program)
-    let reply = await runAtLeader(context, program, { isReadOnly })
+    let reply = await (skipsLeader
+      ? runOnlyInFallback(context, program)
+      : runAtLeader(context, program, { isReadOnly: onlyReads(program) }))
     if (reply === null || reply.type === 'tooLarge') {
       if (reply !== null && isShared(program)) return runProgram(context, firstOnly(program))
       reply = await runElsewhere(context, program, reply)

@@ -46,6 +46,25 @@ const script: Row = {
   outcomes: { kept: [2, true], lost: [1, true] },
 }
 
+/** The value comes from Redis, where it counted `a`. A SET with NX would make a lock of any other short value. */
+const hyperLogLog: Row = {
+  name: 'Redis database 0, HyperLogLog',
+  prefix: 'visitors:',
+  write: async (writer) => {
+    const value = Buffer.from('48594c4c01000000010000000000000071a6844e57', 'hex')
+    await writer.redis().set('visitors:1', value, 'EX', 3_600, 'NX')
+    return async (app) => {
+      const connection = app.redis()
+      return [
+        await connection.pfadd('visitors:1', 'a'),
+        await connection.pfadd('visitors:1', 'b'),
+        await connection.pfcount('visitors:1'),
+      ]
+    }
+  },
+  outcomes: { kept: [0, 1, 2], lost: [1, 1, 2] },
+}
+
 /** The set fits into its head. The other four types have pages. */
 function collections(number: number): Row {
   const prefix = `collections-${number}:`
@@ -92,6 +111,7 @@ function collections(number: number): Row {
 export const redis: readonly Row[] = [
   mark,
   script,
+  hyperLogLog,
   ...Array.from({ length: 16 }, (_, number) => database(number)),
   database(16),
   database(31),

@@ -31,7 +31,7 @@ assert.deepEqual(await redis.multi().get(key('a')).incr(key('n')).exec(), [
 await redis.watch(key('n'))
 await cache.incr(key('n'))
 assert.equal(await redis.multi().set(key('n'), 0).exec(), null)
-await assert.rejects(redis.pfadd(key('list'), 1), /unknown command/)
+await assert.rejects(redis.geoadd(key('list'), 0, 0, 'a'), /unknown command/)
 
 // The same keys for both kinds of clients.
 assert.equal(await cache.get(key('n')), 7)

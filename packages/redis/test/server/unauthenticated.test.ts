@@ -1,6 +1,7 @@
 // A client that has not said who it is.
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import { defaultSettings } from '@quorate/commands'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
@@ -42,6 +43,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     ...createSharedState(),
     openShare: unthrottledFlow,
     allowsAnonymous: () => false,
+    settings: () => defaultSettings,
     now: () => 0,
     failed: () => {},
   }

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { connect } from '@quorate/client'
+import { defaultSettings } from '@quorate/commands'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
@@ -50,6 +51,7 @@ export async function connectFake(
       keyMutex: new KeyMutex(),
       ...createSharedState(),
       hasLevel: () => true,
+      settings: () => defaultSettings,
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(),

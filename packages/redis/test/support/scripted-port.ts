@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
-import { encodeLimitError, type ErrorReply, type Reply } from '@quorate/commands'
+import { defaultSettings, encodeLimitError, type ErrorReply, type Reply } from '@quorate/commands'
 import type { ProgramResult } from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
 import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
@@ -49,6 +49,7 @@ export function scriptedPort(cache: Partial<Store>, { level = 12, commandBytesMa
     }),
     keyMutex: new KeyMutex(),
     hasLevel: (wanted: number) => wanted <= level,
+    settings: () => defaultSettings,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),
     pushWriter: new PushWriter(),

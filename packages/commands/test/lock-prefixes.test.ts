@@ -37,6 +37,24 @@ it.each(writes('cache:lock:{a}').map((command) => [command.join(' ').slice(0, 60
   (_, command) => expect(pinsOf(command)).toEqual([false]),
 )
 
+it('a large value is pinned with all its pages when it is written or renamed under a lock prefix', () => {
+  const host = Object.assign(new MemoryHost(), { rowBytes: 128 })
+  host.enlarge()
+  const pins = [
+    ['set', 'lock:{a}', 'x'.repeat(1_000)],
+    ['rename', 'lock:{a}', '{a}'],
+    ['rename', '{a}', 'mutex:{a}'],
+  ].map((command) => {
+    const puts = host.run([command], { settings }).effects.filter((effect) => effect.op === 'put')
+    return [puts.length > 8, ...new Set(puts.map(({ pinned }) => pinned))]
+  })
+  expect(pins).toEqual([
+    [true, true],
+    [true, false],
+    [true, true],
+  ])
+})
+
 it('a collection under a lock prefix stays evictable', () => {
   expect(new Set(pinsOf(['rpush', 'lock:{a}', 'x']))).toEqual(new Set([false]))
 })

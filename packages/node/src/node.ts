@@ -171,7 +171,7 @@ export interface QuorateNode {
    */
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient
   /**
-   * Returns the link to the Redis ports of the other nodes. Throws if the node is not started.
+   * Returns the link to the Redis ports of the other nodes. May be called before `start`.
    * @internal
    */
   portLink(): PortLink

@@ -90,7 +90,7 @@ function change(context: CliContext, options: RedisOptions, flags: RedisFlags): 
       await requireEmptyDatabases(
         cache,
         call.timeout,
-        'add --force if Redis clients may lose sight of their keys, and database 0 may share those of database 16',
+        'add --force if Redis clients may lose sight of these keys, or reach those of other programs',
       )
     const { current } = featureLevelsOf(listNodes(await cache.status(call)))
     return {

@@ -4,7 +4,16 @@ import { copies } from './copies.ts'
 import { flushes } from './flushes.ts'
 import { fullCluster } from './full-cluster.ts'
 import { slotMove } from './slot-move.ts'
+import { standalone } from './standalone.ts'
 import { token } from './token.ts'
 import { upgrade } from './upgrade.ts'
 
-export const columns: readonly Column[] = [...copies, ...flushes, token, fullCluster, slotMove, upgrade]
+export const columns: readonly Column[] = [
+  ...copies,
+  ...flushes,
+  standalone,
+  token,
+  fullCluster,
+  slotMove,
+  upgrade,
+]

@@ -1,6 +1,7 @@
 // Listens for Redis clients.
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
+import type { CommandSettings } from '@quorate/commands'
 import { ClientPool, type Connect } from './client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { createListener, type ListenerTls } from './listener.ts'
@@ -67,7 +68,7 @@ const after = (ms: number, run: () => void): void => void setTimeout(run, ms).un
 
 /** Starts the server. Rejects with the network error if listening fails. */
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
-  const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
+  const { tls = null, ownAddress, endpointOf, failed } = options
   const { allowsAnonymous = () => true, isAway = () => false } = options
   const {
     plainEndpointOf = endpointOf,
@@ -83,22 +84,8 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const counters = new PortCounters()
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
-  const settings = new PortSettings({
-    isCluster,
-    watch: options.watchSettings,
-    changed: (changed) => {
-      for (const connection of connections) connection.settingsChanged(changed)
-    },
-    after,
-  })
   const deps = {
-    // Every command waits for its pooled client, so none runs before the settings are known.
-    clientPool: new ClientPool(async (token) => {
-      const cache = await connect(token)
-      await settings.whenKnown()
-      return cache
-    }),
-    settings: () => settings.current,
+    ...followSettings(options, connections),
     allowsAnonymous,
     hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
@@ -136,15 +123,8 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     connections.add(connection)
     socket.once('close', () => connections.delete(connection))
   })
-  bound?.(server)
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(port, host, resolve)
-  })
-  // Without this listener, a failure to accept a connection would crash the process.
-  server.on('error', failed)
-  const at = server.address() as AddressInfo
   return {
-    address: `${at.family === 'IPv6' ? `[${at.address}]` : at.address}:${at.port}`,
+    address: await listen(server, options),
     clients: () => [...connections].map(({ report }) => report),
     close: async () => {
       const closed = new Promise<void>((resolve) => void server.close(() => resolve()))
@@ -154,4 +134,33 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       await deps.clientPool.close()
     },
   }
+}
+
+/** Keeps the connections' settings up to date. Every command waits for its pooled client, so none runs before the settings are known. */
+function followSettings(
+  { connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
+  connections: ReadonlySet<Connection>,
+): Pick<ConnectionDeps, 'clientPool' | 'settings'> {
+  const changed = (settings: CommandSettings): void => {
+    for (const connection of connections) connection.settingsChanged(settings)
+  }
+  const settings = new PortSettings({ isCluster, watch, changed, after })
+  const clientPool = new ClientPool(async (token) => {
+    const cache = await connect(token)
+    await settings.whenKnown()
+    return cache
+  })
+  return { clientPool, settings: () => settings.current }
+}
+
+/** Resolves with the bound address. */
+async function listen(server: Server, { host, port, bound, failed }: RedisServerOptions): Promise<string> {
+  bound?.(server)
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject).listen(port, host, resolve)
+  })
+  // Without this listener, a failure to accept a connection would crash the process.
+  server.on('error', failed)
+  const at = server.address() as AddressInfo
+  return `${at.family === 'IPv6' ? `[${at.address}]` : at.address}:${at.port}`
 }

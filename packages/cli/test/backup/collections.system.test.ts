@@ -464,3 +464,23 @@ test.each([
     expect(featureLevelsOf(listNodes(await client.status())).current).toBe(levels.largePrograms)
   },
 )
+
+test.each([
+  { form: 'in its head', consumer: 'me' },
+  { form: 'in pages', consumer: 'x'.repeat(3_000) },
+])('a restore of a stream with a consumer group $form raises the level', async ({ consumer }) => {
+  const before = new MemoryHost()
+  before.send('XGROUP', 'CREATE', '{a}', 'g', '0', 'MKSTREAM')
+  before.send('XGROUP', 'CREATECONSUMER', '{a}', 'g', consumer)
+  const rows = [...before.entries].map(([name, { value }]) =>
+    saved(Buffer.from(name, 'latin1'), value.bytes, false),
+  )
+  save(rows)
+  const target = await startNode(`groups-${consumer.length}`, levels.programs)
+  onTestFinished(() => target.stop())
+  const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
+  expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
+  const client = await connect(target.status().clientAddress)
+  onTestFinished(() => client.close())
+  expect(featureLevelsOf(listNodes(await client.status())).current).toBe(levels.consumerGroups)
+})

@@ -46,7 +46,7 @@ it('a restore counts the other data of a database, unless the cluster is still f
 async function inspectLarge(write: readonly string[], supported: readonly number[], except: string[] = []) {
   const host = new MemoryHost().enlarge()
   host.send('HSET', '{a}small', 'one', 'x'.repeat(5_000), 'two', 'x'.repeat(5_000))
-  host.send(...write, 'x'.repeat(MIB + 1_000))
+  host.send(...write)
   const entries = [...host.entries]
     .map(([name, entry]) => ({ ...entry, key: Buffer.from(name, 'latin1'), value: encodeValue(entry.value) }))
     .toSorted((one, other) => Buffer.compare(one.key, other.key))
@@ -66,9 +66,10 @@ async function inspectLarge(write: readonly string[], supported: readonly number
 }
 
 it.each([
-  ['value', ['SET', '{a}large']],
-  ['member', ['HSET', '{a}large', 'field']],
-])('a restore of a large %s writes nothing while a node is too old for it', async (_, write) => {
+  ['large value', ['SET', '{a}large', 'x'.repeat(MIB + 1_000)]],
+  ['large member', ['HSET', '{a}large', 'field', 'x'.repeat(MIB + 1_000)]],
+  ['consumer group', ['XGROUP', 'CREATE', '{a}large', 'g', '0', 'MKSTREAM']],
+])('a restore of a %s writes nothing while a node is too old for it', async (_, write) => {
   await expect(inspectLarge(write, [12, 11, 12])).rejects.toMatchObject({
     code: 'MIXED_VERSIONS',
     message: expect.stringContaining('n2 must be upgraded first: nothing was restored'),

@@ -24,6 +24,7 @@ const PINNED_FILES = [
   'type/list-3',
   'type/stream',
   'hyperloglog',
+  'type/stream-cgroups',
   'multi',
   'scripting',
 ]

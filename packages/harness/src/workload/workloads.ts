@@ -1,6 +1,7 @@
 // The workloads that can be selected by name. Each runs on real processes, and in a configured fraction of the simulator's seeds.
 import { mixedShape } from './plan.ts'
 import { combined } from './combined.ts'
+import { consumerGroups } from './consumer-groups.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
@@ -68,6 +69,7 @@ export const workloads: readonly Workload[] = [
   tags,
   scripts,
   queues,
+  consumerGroups,
   locks,
   watch,
   large,

@@ -76,6 +76,13 @@ export const limits: readonly Limit[] = [
     sentence: 'Version 0.4.0 refuses such a call.',
   },
   {
+    columns: ['upgrade'],
+    rows: /consumer group/,
+    outcome: 'refused',
+    page: 'guide/job-queues.md',
+    sentence: 'Version 0.4.0 refuses these commands.',
+  },
+  {
     columns: ['FLUSHDB', 'FLUSHALL'],
     rows: /^lock$|One cron job|--once/,
     outcome: 'kept',

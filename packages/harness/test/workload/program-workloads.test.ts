@@ -1,7 +1,9 @@
-// The checker of queues on short histories, and the workloads `scripts` and `queues` on a simulated cluster.
+// The checkers of queues and consumer groups on short histories, and the workloads with programs on a simulated cluster.
 import { expect, test } from 'vitest'
+import { checkGroup, type Delivery } from '../../src/check/consumer-groups.ts'
 import { checkQueue, type Pop } from '../../src/check/queues.ts'
 import { runSeed } from '../../src/simulation/run-seed.ts'
+import { consumerGroups } from '../../src/workload/consumer-groups.ts'
 import { queues } from '../../src/workload/queues.ts'
 import { scripts } from '../../src/workload/scripts.ts'
 
@@ -27,6 +29,29 @@ test.each([
   expect(checkQueue('q', pushes, pops).map(({ message }) => message)).toEqual(
     problems.map((one) => `q: ${one}`),
   )
+})
+
+const delivery = (callMs: number, isNew = false): Delivery => ({ id: '1-0', job: 'a', isNew, callMs })
+
+test.each([
+  [[], [delivery(0, true), delivery(5)]],
+  [['a was lost'], []],
+  [['1-0 was delivered after its XACK'], [delivery(0, true), delivery(6)]],
+  [['1-0 was delivered twice as a new entry'], [delivery(0, true), delivery(1, true)]],
+])('the checker of consumer groups reports the problems %j', (problems, deliveries) => {
+  const violations = checkGroup({ confirmed: ['a'], deliveries, acknowledgedMs: new Map([['1-0', 5]]) })
+  expect(violations.map(({ message }) => message)).toEqual(problems)
+})
+
+test('a consumer group keeps its guarantees under faults and slot moves', { timeout: 120_000 }, async () => {
+  const { violations, tally } = await runSeed(3, {
+    workloads: [consumerGroups],
+    seconds: 2,
+    shards: 2,
+    slotMoves: true,
+  })
+  expect(violations).toEqual([])
+  expect(tally['stream entries acknowledged']).toBeGreaterThan(0)
 })
 
 test(

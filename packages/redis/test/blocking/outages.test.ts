@@ -49,6 +49,17 @@ it.each([
   expect(await producer.ask(`${length} q`)).toEqual([':1'])
 })
 
+it.each(['NOACK', 'NOACK BLOCK 0'])(
+  'XREADGROUP with %s gets its entry through an outage',
+  async (options) => {
+    const { worker, producer, outage } = await openWorker()
+    await producer.ask('XADD q 1 a job', 'XGROUP CREATE q g 0')
+    worker.send([`XREADGROUP GROUP g me ${options} STREAMS q >`])
+    await outage()
+    expect(await worker.answers()).toContain('job')
+  },
+)
+
 it('a blocked worker whose timeout ends while the outcome of its pop is open still gets the element', async () => {
   const { worker, producer, state, outage } = await openWorker()
   worker.send(['BRPOP q 0'])

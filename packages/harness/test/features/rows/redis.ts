@@ -108,6 +108,29 @@ function collections(number: number): Row {
   }
 }
 
+/** The pending entries of the larger stream need pages. */
+function consumerGroup(number: number, length: number): Row {
+  const prefix = `groups-${number}:`
+  const key = `${prefix}stream`
+  return {
+    name: `Redis database ${number}, consumer group, collections`,
+    prefix,
+    write: async (writer) => {
+      const connection = writer.redis(number)
+      const isAccepted = await Promise.all([
+        ...Array.from({ length }, (_, at) => connection.xadd(key, `${at + 1}-0`, 'job', 'x')),
+        connection.xgroup('CREATE', key, 'workers', '0'),
+        connection.xreadgroup('GROUP', 'workers', 'me', 'STREAMS', key, '>'),
+      ]).then(
+        () => true,
+        () => false,
+      )
+      return async (app) => (isAccepted ? app.redis(number).xack(key, 'workers', '1-0', `${length}-0`) : null)
+    },
+    outcomes: { kept: 2, lost: 0, refused: null },
+  }
+}
+
 export const redis: readonly Row[] = [
   mark,
   script,
@@ -117,4 +140,6 @@ export const redis: readonly Row[] = [
   database(31),
   collections(0),
   collections(16),
+  consumerGroup(0, 2),
+  consumerGroup(16, 40),
 ]

@@ -1,0 +1,33 @@
+// Checks the history of a consumer group (docs/contributing/testing.md, "Programs").
+import type { Violation } from './violation.ts'
+
+/** The answered calls of all consumers. Each entry has a job with a name of its own. */
+export interface GroupHistory {
+  /** The jobs whose XADD was confirmed. */
+  readonly confirmed: readonly string[]
+  readonly deliveries: readonly Delivery[]
+  /** When the first XACK of each id was answered. */
+  readonly acknowledgedMs: ReadonlyMap<string, number>
+}
+
+export interface Delivery {
+  readonly id: string
+  /** Null if the stream no longer had the entry. */
+  readonly job: string | null
+  /** True for a read with `>`. */
+  readonly isNew: boolean
+  readonly callMs: number
+}
+
+/** The consumers must have drained the group. */
+export function checkGroup({ confirmed, deliveries, acknowledgedMs }: GroupHistory): Violation[] {
+  const delivered = new Set(deliveries.map(({ job }) => job))
+  const problems = confirmed.filter((job) => !delivered.has(job)).map((job) => `${job} was lost`)
+  const deliveredAsNew = new Set<string>()
+  for (const { id, isNew, callMs } of deliveries) {
+    if (callMs > (acknowledgedMs.get(id) ?? Infinity)) problems.push(`${id} was delivered after its XACK`)
+    if (isNew && deliveredAsNew.has(id)) problems.push(`${id} was delivered twice as a new entry`)
+    if (isNew) deliveredAsNew.add(id)
+  }
+  return problems.map((message) => ({ checker: 'consumer-groups', message, operations: [] }))
+}

@@ -1,0 +1,79 @@
+// What the port sends for idle and blocked consumers (docs/internals/redis-port.md, "Consumer groups").
+import type { RawClient } from '@quorate/protocol'
+import { expect, it } from 'vitest'
+import { ClientPool } from '../../src/server/client-pool.ts'
+import { startNodes } from '../support/node-ports.ts'
+
+const { cluster, open } = await startNodes(['n1'])
+
+/** Opens a connection to a new stream `q` with the group `g`, and counts the writing programs that it sends from then on. */
+async function openConsumer() {
+  const consumer = await open()
+  await consumer.ask('SELECT 16', 'DEL q', 'XGROUP CREATE q g $ MKSTREAM')
+  const raw = consumer.cache as unknown as RawClient
+  const run = raw.runProgram.bind(raw)
+  const sent = { writes: 0 }
+  raw.runProgram = (program) => {
+    if (!program.isReadOnly) sent.writes += 1
+    return run(program)
+  }
+  return { ...consumer, sent }
+}
+
+async function openBlocked(options = '') {
+  const consumer = await openConsumer()
+  const producer = await open()
+  await producer.ask('SELECT 16')
+  consumer.send([`XREADGROUP GROUP g me ${options}BLOCK 0 STREAMS q >`])
+  await cluster.until('the consumer is blocked', () => consumer.client.unblock !== null)
+  return { consumer, producer }
+}
+
+it('a polling consumer sends no writing program until there is an entry, also in MULTI', async () => {
+  const { ask, sent } = await openConsumer()
+  const read = 'XREADGROUP GROUP g me STREAMS q >'
+  expect(await ask(read, 'XAUTOCLAIM q g me 0 0')).toEqual(['*-1', '*3', '0-0', '*0', '*0'])
+  expect(await ask('MULTI', read, 'XLEN q', 'EXEC')).toEqual(['+OK', '+QUEUED', '+QUEUED', '*2', '*-1', ':0'])
+  expect(sent.writes).toBe(0)
+  await ask('XADD q 1 a first', 'XADD q 2 a second')
+  expect(await ask('XREADGROUP GROUP g me COUNT 1 STREAMS q >')).toContain('first')
+  expect(await ask('MULTI', read, 'EXEC')).toContain('second')
+})
+
+it('a blocked consumer writes only once an entry has arrived, and keeps its options', async () => {
+  const { consumer, producer } = await openBlocked('COUNT 1 NOACK ')
+  expect(consumer.sent.writes).toBe(0)
+  await producer.ask('MULTI', 'XADD q 1 a first', 'XADD q 2 a second', 'EXEC')
+  expect(await consumer.answers()).toEqual(['*1', '*2', 'q', '*1', '*2', '1-0', '*2', 'a', 'first'])
+  expect(consumer.sent.writes).toBe(1)
+  expect((await producer.ask('XPENDING q g')).slice(0, 2)).toEqual(['*4', ':0'])
+})
+
+it('new entries wake only as many consumers as their counts need', async () => {
+  const { cache, sent } = await openConsumer()
+  const clientPool = new ClientPool(async () => cache)
+  const consumers = [
+    await open({ clientPool }),
+    await open({ clientPool }),
+    await open({ clientPool }),
+    await open({ clientPool }),
+  ]
+  for (const [at, consumer] of consumers.entries())
+    consumer.send(['SELECT 16', `XREADGROUP GROUP g c${at} COUNT 2 BLOCK 0 STREAMS q >`])
+  const blocked = (): number => consumers.filter(({ client }) => client.unblock !== null).length
+  await cluster.until('the consumers are blocked', () => blocked() === 4)
+  const producer = await open()
+  await producer.ask('SELECT 16', 'MULTI', 'XADD q 1 a b', 'XADD q 2 a b', 'XADD q 3 a b', 'EXEC')
+  await cluster.until('two consumers have their entries', () => blocked() === 2)
+  expect(sent.writes).toBe(2)
+})
+
+it.each([
+  ['DEL q', '-UNBLOCKED the stream key no longer exists'],
+  ['SET q text', '-UNBLOCKED the stream key no longer exists'],
+  ['XGROUP DESTROY q g', '-NOGROUP the consumer group this client was blocked on no longer exists'],
+])('after %s, a blocked consumer gets %s', async (command, error) => {
+  const { consumer, producer } = await openBlocked()
+  await producer.ask(command)
+  expect(await consumer.answers()).toEqual([error])
+})

@@ -13,7 +13,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { commandsLike, type Placeholders } from '../command-arbitrary.ts'
 import { bytes, MemoryHost } from '../memory-host.ts'
-import { checkRows, rowsOf, valueOf } from './rows.ts'
+import { checkRows, rowsOf } from './rows.ts'
 
 const range = (length: number, from = 0): string[] =>
   Array.from({ length }, (_, index) => String(from + index))

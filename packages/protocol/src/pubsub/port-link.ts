@@ -4,7 +4,7 @@
 export type PortRequestHandler = (request: Uint8Array) => Promise<Uint8Array>
 
 export interface PortLink {
-  /** Returns a number from 1 to 65,535 that no other member has. */
+  /** Returns a number from 1 to 65,535 that no other member has, or 0 until the node has started. */
   nodeNumber(): number
   /**
    * Sends the request to every reachable peer, and resolves with the responses that are not empty. With `first`, it resolves at the first

@@ -58,7 +58,8 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   Memory: (context) => {
     const { server, topology } = context
     const { bytesMax } = topology()
-    const [used, rss] = [server.numbers().bytes, process.memoryUsage.rss()]
+    const used = server.numbers().bytes
+    const { rss, heapUsed, external } = process.memoryUsage()
     return {
       ...sizeLines('used_memory', used),
       ...sizeLines('used_memory_rss', rss),
@@ -66,7 +67,8 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
       ...sizeLines('total_system_memory', os.totalmem()),
       ...sizeLines('maxmemory', bytesMax),
       maxmemory_policy: evictionPolicyOf(context),
-      mem_fragmentation_ratio: (used === 0 ? 0 : rss / used).toFixed(2),
+      // `used_memory` covers the whole cluster, so the process is compared with its own allocations.
+      mem_fragmentation_ratio: (rss / (heapUsed + external)).toFixed(2),
     }
   },
   Persistence: () => ({

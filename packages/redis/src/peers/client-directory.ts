@@ -15,7 +15,7 @@ const unblocked = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK'
 
 export interface DirectoryEntry {
   readonly token: string | null
-  readonly client: { readonly id: number }
+  readonly client: { id: number }
   readonly listed: ListedClient
 }
 
@@ -29,6 +29,8 @@ export class ClientDirectory {
   /** The connections of each port of this node. */
   readonly #ports = new Set<ReadonlySet<DirectoryEntry>>()
   #accepted = 0
+  /** True if a connection may have an id without the node's number. */
+  #hasEarlyIds = false
 
   constructor(peers: Peers, now: () => number = Date.now) {
     this.#peers = peers
@@ -51,7 +53,18 @@ export class ClientDirectory {
 
   nextId(): number {
     this.#accepted += 1
-    return this.#peers.nodeNumber * IDS_PER_NODE + (this.#accepted % IDS_PER_NODE)
+    const { nodeNumber } = this.#peers
+    this.#hasEarlyIds ||= nodeNumber === 0
+    return nodeNumber * IDS_PER_NODE + (this.#accepted % IDS_PER_NODE)
+  }
+
+  /** A port accepts connections before its node has started and knows its number. Call this before anyone can see their ids. */
+  completeEarlyIds(): void {
+    const nodeNumber = this.#hasEarlyIds ? this.#peers.nodeNumber : 0
+    if (nodeNumber === 0) return
+    this.#hasEarlyIds = false
+    for (const port of this.#ports)
+      for (const { client } of port) if (client.id < IDS_PER_NODE) client.id += nodeNumber * IDS_PER_NODE
   }
 
   /** Executes the query on those clients of one port that use the token. Returns a line for each client that it has affected. */
@@ -75,6 +88,7 @@ export class ClientDirectory {
     ports: Iterable<ReadonlySet<DirectoryEntry>>,
     isOwn: (token: string | null) => boolean,
   ): string[] {
+    this.completeEarlyIds()
     const wanted = ids === undefined ? null : new Set(ids)
     const clients = [...ports]
       .flatMap((port) => [...port])

@@ -85,7 +85,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
   const deps = {
-    ...followSettings(options, connections),
+    ...followSettings(options, connections, () => clientDirectory.completeEarlyIds()),
     allowsAnonymous,
     hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
@@ -140,6 +140,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
 function followSettings(
   { connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
   connections: ReadonlySet<Connection>,
+  nodeStarted: () => void,
 ): Pick<ConnectionDeps, 'clientPool' | 'settings'> {
   const changed = (settings: CommandSettings): void => {
     for (const connection of connections) connection.settingsChanged(settings)
@@ -148,6 +149,7 @@ function followSettings(
   const clientPool = new ClientPool(async (token) => {
     const cache = await connect(token)
     await settings.whenKnown()
+    nodeStarted()
     return cache
   })
   return { clientPool, settings: () => settings.current }

@@ -10,12 +10,18 @@ import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 
 /** Opens a node's port. Resolves with a function that connects to it with a token and a name. */
 async function startPort(mesh: PortMesh, number: number, isCluster = false) {
+  // As in a real node, the port accepts its first connection before the node knows its number.
+  let isStarted = false
+  const link = { ...mesh.link(number), nodeNumber: () => (isStarted ? number : 0) }
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     isCluster,
-    shared: createSharedState(undefined, { link: mesh.link(number) }),
-    connect: async () => ({ close: async () => undefined }) as Cache,
+    shared: createSharedState(undefined, { link }),
+    connect: async () => {
+      isStarted = true
+      return { close: async () => undefined } as Cache
+    },
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: 'n1:1',

@@ -16,7 +16,7 @@ export interface KeyFilter {
 export const reportedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[] =>
   clusterClient?.listedRanges(topology()) ?? ALL_SLOTS
 
-/** Yields the data keys in those of the slots that this port reports on. With `last`, `ranges` is one slot, which resumes after that key. */
+/** Yields the data keys in those of the slots that this port reports on. The first slot resumes after the key `last`. */
 export async function* listNames(
   context: Context,
   { literalPrefix = EMPTY_BUFFER, type, limit }: KeyFilter = {},

@@ -1,8 +1,7 @@
 // Makes loaded scripts known at every node, and after a restart. Scripts stay out of the log, so loading one needs no majority, no right to
 // write and no level (docs/internals/redis-port.md, "One server").
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
-import type { Request } from '../context.ts'
-import type { ScriptCache } from '../programs/script-cache.ts'
+import type { ScriptCache, ScriptRequest } from '../programs/script-cache.ts'
 import type { Peers } from './peers.ts'
 import { isSha, type ScriptFiles } from './script-files.ts'
 
@@ -48,7 +47,7 @@ export class SharedScripts {
   }
 
   /** Returns the SHA-1 with which the command calls a script, if that script is not in memory. */
-  missingIn({ definition, args }: Request): Buffer | null {
+  missingIn({ definition, args }: ScriptRequest): Buffer | null {
     const given = definition?.script === 'sha' ? args[0] : undefined
     return given !== undefined && this.#cache.find(given) === null ? given : null
   }

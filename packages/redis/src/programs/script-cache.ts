@@ -3,6 +3,7 @@
 import {
   CommandError,
   ErrorReply,
+  type EvalSpec,
   keywordOf,
   ProgramRunner,
   type Script,
@@ -10,7 +11,13 @@ import {
   shaOf,
   STRING_BYTES_MAX,
 } from '@quorate/commands'
-import type { Request } from '../context.ts'
+
+/** The part of a `Request` that says which script it uses. */
+export interface ScriptRequest {
+  readonly name: string
+  readonly args: readonly Buffer[]
+  readonly definition: { readonly script?: EvalSpec['script'] } | undefined
+}
 
 const EVALUATED_MAX = 1_000
 /** 32 MiB for each of the two kinds. Beyond that, the least recently used scripts are evicted. */
@@ -81,7 +88,7 @@ export class ScriptCache {
 export const scriptCache: ScriptCache = new ScriptCache()
 
 /** Caches a command's script before the command runs, because a later EVALSHA on another slot may run first. */
-export function cacheScriptOf({ name, args, definition }: Request): void {
+export function cacheScriptOf({ name, args, definition }: ScriptRequest): void {
   const isLoad = name === 'script' && keywordOf(args[0]) === 'LOAD'
   const source = isLoad ? args[1] : definition?.script === 'source' ? args[0] : undefined
   if (source !== undefined && source.length <= STRING_BYTES_MAX) scriptCache.addIfValid(source)

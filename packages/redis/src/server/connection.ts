@@ -225,7 +225,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     return hasAdded
   }
 
-  /** Returns true if the job calls a script that is not in memory. Later commands wait too while the node looks for it, to keep their order. */
+  /** Returns true if the job calls a script that is not in memory. Later commands wait behind it while the node searches. */
   #fetchesScript(job: Job): boolean {
     const sha = this.#deps.scripts.missingIn(job.request)
     if (sha === null) return false

@@ -1,4 +1,5 @@
 // Requests between the Redis ports of real nodes, in virtual time.
+import assert from 'node:assert/strict'
 import type { PortLink } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { nodeNumberOf } from '../../../src/server/pubsub/port-requests.ts'
@@ -7,13 +8,16 @@ import { TestCluster } from '../../support/cluster.ts'
 async function startLinks() {
   const cluster = new TestCluster({ names: ['n1', 'n2', 'n3'], shards: 1 })
   await cluster.formed()
-  const linkOf = (name: string): PortLink => cluster.machine(name).node?.portLink() ?? expect.unreachable()
+  const linkOf = (name: string): PortLink =>
+    cluster.machine(name).node?.portLink() ?? assert.fail(`${name} does not run`)
   const answer = (name: string): void =>
     linkOf(name).listen(async (request) => Buffer.from(`${Buffer.from(request).toString()} ${name}`))
   const ask = async (wanted: 'all' | 'first' = 'all') => {
     const before = cluster.time.nowMs
     const responses = await cluster.wait(linkOf('n1').ask(Buffer.from('hi'), wanted))
-    const texts = responses.map((response) => Buffer.from(response).toString()).toSorted()
+    const texts = responses
+      .map((response) => Buffer.from(response).toString())
+      .toSorted((left, right) => left.localeCompare(right))
     return { texts, hasWaited: cluster.time.nowMs - before > 500 }
   }
   return { cluster, linkOf, answer, ask }

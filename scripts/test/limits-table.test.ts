@@ -39,7 +39,7 @@ const rows = [
   ['`KEYS`, `DBSIZE`', 'redis/multi/plan', 'SPANNED_MAX'],
   ['keys that one connection', 'redis/commands/transactions', 'WATCHED_MAX'],
   ['pattern of', 'redis/keyspace/glob', 'PATTERN_BYTES_MAX'],
-  ['open `SCAN`s', 'redis/keyspace/cursors', 'CURSORS_MAX'],
+  ['`SCAN` cursors', 'redis/peers/scan-cursors', 'CURSORS_MAX'],
   ['sources of', 'commands/strings/bit-counts', 'SOURCE_BYTES_MAX'],
   ['operations of one `BITFIELD`', 'commands/strings/bit-fields', 'OPERATIONS_MAX'],
   ['names in', 'redis/commands/info', 'NAMES_MAX'],

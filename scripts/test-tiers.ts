@@ -87,6 +87,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/server/hostile-wire.test.ts',
   'node/test/server/native/map-pushes.test.ts',
   'node/test/server/node-service.test.ts',
+  'node/test/shard/database-eviction.test.ts',
   'node/test/shard/node-eviction.test.ts',
   'node/test/shard/node-expiry.test.ts',
   'node/test/shard/node-relaxed-reads.test.ts',

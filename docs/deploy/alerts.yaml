@@ -107,12 +107,16 @@ groups:
         annotations:
           summary: '{{ $labels.node }} is overloaded, and refuses requests.'
           task: docs/operations/tasks.md#when-the-cluster-is-slow
+      # A database with an eviction policy is meant to be nearly full, and stays below 95 % while it has keys to evict.
       - alert: QuorateDatabaseFull
-        expr: max by (job, database) (quorate_database_bytes / (quorate_database_limit_bytes > 0)) > 0.8
+        expr: >-
+          max by (job, database) (quorate_database_bytes / (quorate_database_limit_bytes > 0)) > 0.95
+          or max by (job, database) (quorate_database_bytes / (quorate_database_limit_bytes > 0)) > 0.8
+          unless max by (job, database) (quorate_database_evicts) == 1
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: Redis database {{ $labels.database }} is {{ $value | humanizePercentage }} full, and is never evicted.
+          summary: Redis database {{ $labels.database }} is {{ $value | humanizePercentage }} full, and evicts nothing.
           task: docs/operations/tasks.md#when-a-redis-database-is-full
       # Evictions are normal, but at this rate few entries stay long enough to be useful.
       - alert: QuorateEvictions

@@ -31,6 +31,7 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`quorate_low_on_space{${labels}}`, always(0)],
       [`quorate_database_bytes{${labels},database="16"}`, always(790)],
       [`quorate_database_limit_bytes{${labels},database="16"}`, always(1000)],
+      [`quorate_database_evicts{${labels},database="16"}`, always(0)],
       [`quorate_moves_paused{${labels}}`, always(0)],
       [`quorate_certificate_days{${labels},between="nodes"}`, always(100)],
       [`quorate_authority_days{${labels},between="nodes"}`, always(1000)],
@@ -83,6 +84,12 @@ const cases: readonly (readonly [
     changed(sound, /^quorate_database_bytes/, always(810)),
     5,
     { QuorateDatabaseFull: ['quorate'] },
+  ],
+  [
+    'a database is kept nearly full by its eviction policy',
+    changed(changed(sound, /^quorate_database_bytes/, always(940)), /^quorate_database_evicts/, always(1)),
+    5,
+    {},
   ],
   ['all is well', sound, 80, {}],
   [

@@ -307,6 +307,8 @@ export interface DatabaseStatus {
   readonly bytes: number
   /** Above this size, commands that add data fail; 0 is no limit. */
   readonly bytesMax: number
+  /** The eviction policy. Absent for `noeviction`. */
+  readonly policy?: 'volatile-lru' | 'allkeys-lru'
 }
 
 export type RequestKind = 'read' | 'write'

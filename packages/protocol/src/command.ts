@@ -260,6 +260,8 @@ export interface EvictSection {
   readonly group: GroupId
   /** 1 to `limits.evictEntries`. */
   readonly victims: readonly Victim[]
+  /** If true, the pinned entries of pinned databases are evictable too. It requires level `redisSettings`. */
+  readonly inDatabases?: true
 }
 
 /** An entry to evict, with the version that it had when the leader selected it. */

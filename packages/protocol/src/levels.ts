@@ -46,7 +46,7 @@ export const levels = {
   portRequests: 12,
   /** Streams may have consumer groups, which an older leader could not read. */
   consumerGroups: 12,
-  /** The plan can hold settings of the Redis port, which an older node would ignore. */
+  /** The plan can hold settings of the Redis port, which an older node would ignore, and logs may evict from pinned databases. */
   redisSettings: 12,
 } as const
 

@@ -3,7 +3,7 @@
 /** Each counter appears in the node's status and needs a metric. */
 export interface ShardCounts {
   /**
-   * Keys that reads found on this replica. This counter and the next five reset to 0 when state is loaded or a snapshot
+   * Keys that reads found on this replica. This counter and the next six reset to 0 when state is loaded or a snapshot
    * is installed.
    */
   hits: number
@@ -15,6 +15,8 @@ export interface ShardCounts {
   internalMisses: number
   /** Evicted entries. */
   evictions: number
+  /** The `evictions` of lists and streams that had no time to live. Missing up to 0.4.0. */
+  queueEvictions: number
   /** Expired entries. */
   expiries: number
 }
@@ -26,5 +28,6 @@ export const zeroShardCounts: Readonly<ShardCounts> = {
   internalHits: 0,
   internalMisses: 0,
   evictions: 0,
+  queueEvictions: 0,
   expiries: 0,
 }

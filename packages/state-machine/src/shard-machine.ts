@@ -102,7 +102,7 @@ export class ShardMachine implements ShardState {
     this.#deadlines = new DeadlineIndex(options.deadlineWindow ?? DEADLINE_WINDOW, this.#slots)
     this.#loader = new ShardLoader(this, this.#known, this.#slots, [policy, this.#databases])
     this.cache = new ShardCache(this.#known.hot, this.#loader, policy)
-    this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader)
+    this.eviction = new VictimSearch(this.#known, this.#slots, policy, this.#loader, this.#databases)
     this.#reads = new PointReads(this, this.#known, this.#slots, this.counts, policy)
     const counted = { databases: this.#databases, deadlines: this.#deadlines, loader: this.#loader }
     this.#pages = new PageReads(this, this.#known.overlay, this.#slots, (section, end, t) =>
@@ -287,6 +287,7 @@ export class ShardMachine implements ShardState {
       loader: this.#loader,
       databases: this.#databases,
       policy: this.#policy,
+      counts: this.counts,
       fetched: prepared.fetched,
       deadlines: this.#deadlines,
       removals: [],

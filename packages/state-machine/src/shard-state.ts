@@ -56,7 +56,7 @@ export interface ShardState extends ReplicatedState {
   /** The entries in memory. Not part of the replicated state. */
   readonly cache: ShardCache
   /** Chooses entries to evict. Not part of the replicated state. */
-  readonly eviction: Pick<VictimSearch, 'begin' | 'setUsage' | 'beginWarmUp'>
+  readonly eviction: Pick<VictimSearch, 'begin' | 'setUsage' | 'beginWarmUp' | 'handOf'>
   /**
    * Starts reading up to 1,000 keys at log time `t` (in ms). Returns one of:
    * - the answers, in the order of `keys`;

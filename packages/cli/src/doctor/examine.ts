@@ -26,6 +26,7 @@ import {
   blockedMoves,
 } from './plan-checks.ts'
 import {
+  evictedQueues,
   failingReplicas,
   fullDatabases,
   unassignedSlots,
@@ -52,8 +53,10 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes serve': nonServingNodes,
   /** A full disk. */
   'disks have space': fullDisks,
-  /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. */
+  /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
+  /** A list or stream without a time to live that was evicted since the nodes started. */
+  'queues are kept': evictedQueues,
   /** A disk that hangs or is damaged. */
   'disks are sound': unhealthyDisks,
   /** A disk that takes more than 100 ms per write. */

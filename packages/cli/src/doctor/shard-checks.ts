@@ -1,4 +1,5 @@
 // Checks the availability, replication and leader placement of shards.
+import type { ShardStatus } from '@quorate/node'
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import { humanBytes, pluralize } from '../operator/sizes.ts'
@@ -46,15 +47,40 @@ export const unassignedSlots: Check = ({ map }) =>
 const DATABASE_FILLING = 0.8
 const DATABASE_FULL = 0.95
 
+/** A database with an eviction policy is meant to be nearly full. Eviction keeps it below `DATABASE_FULL` while it has evictable keys. */
 export const fullDatabases: Check = ({ nodes }) =>
   listDatabases(nodes)
-    .filter(({ bytes, bytesMax }) => bytesMax > 0 && bytes >= bytesMax * DATABASE_FILLING)
-    .map(({ database, bytes, bytesMax }) => ({
+    .filter(
+      ({ bytes, bytesMax, policy }) =>
+        bytesMax > 0 && bytes >= bytesMax * (policy === undefined ? DATABASE_FILLING : DATABASE_FULL),
+    )
+    .map(({ database, bytes, bytesMax, policy }) => ({
       level: bytes >= bytesMax * DATABASE_FULL ? 'wrong' : 'advice',
       what: `Redis database ${database} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
-      means: 'its keys are never evicted, so commands that add data fail with OOM once it is full',
+      means:
+        policy === undefined
+          ? 'its keys are never evicted, so commands that add data fail with OOM once it is full'
+          : `${policy} finds too few keys to evict, so commands that add data may fail with OOM`,
       do: 'remove finished jobs, add workers, or raise the size limit: quorate rebalance set --max-bytes',
     }))
+
+/** Every replica counts each eviction that it applies, so a shard's count is the highest of its replicas. */
+export const evictedQueues: Check = ({ nodes }) => {
+  const counts = new Map<number, number>()
+  for (const { group, queueEvictions = 0 } of nodes.flatMap((node): readonly ShardStatus[] => node.shards))
+    if (queueEvictions > (counts.get(group) ?? 0)) counts.set(group, queueEvictions)
+  const total = [...counts.values()].reduce((sum, count) => sum + count, 0)
+  if (total === 0) return []
+  const groups = [...counts.keys()].toSorted((one, other) => one - other)
+  return [
+    {
+      level: 'advice',
+      what: `${formatShards(groups)} evicted ${total === 1 ? '1 list or stream' : `${total} lists or streams`} without a time to live`,
+      means: 'if such a key was a queue, its jobs are lost; the count starts again when the nodes restart',
+      do: 'keep queues in a Redis database from 16 to 31 (in standalone mode, in any) whose policy is noeviction or volatile-lru, and give cached lists a time to live',
+    },
+  ]
+}
 
 /** Reports stopped or quarantined replicas. */
 export const failingReplicas: Check = ({ shards }) =>

@@ -1,5 +1,5 @@
 // The form of a metric, and helpers that define one with the usual labels.
-import type { NodeMeasures, ShardMeasures } from '@quorate/node'
+import type { DatabaseStatus, NodeMeasures, ShardMeasures } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 
 interface Sample {
@@ -56,13 +56,17 @@ export const perThrottledToken = (
   read: ({ shares }) => shares.tokens.map((held) => ({ labels: { token: held.token }, value: value(held) })),
 })
 
-export const perDatabase = (name: string, help: string, field: 'bytes' | 'bytesMax'): MetricDefinition => ({
+export const perDatabase = (
+  name: string,
+  help: string,
+  valueOf: (database: DatabaseStatus) => number,
+): MetricDefinition => ({
   name,
   type: 'gauge',
   help,
   labels: ['database'],
   read: ({ databases }) =>
-    databases.map((one) => ({ labels: { database: String(one.database) }, value: one[field] })),
+    databases.map((one) => ({ labels: { database: String(one.database) }, value: valueOf(one) })),
 })
 
 export const shardLabel = (group: number): string => (group === META_GROUP ? 'meta' : String(group))

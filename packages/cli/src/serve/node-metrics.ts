@@ -1,9 +1,9 @@
 // Defines a node's metrics and how each is read from `NodeMeasures`. `npm run fix` lists them in docs/operations/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
+import { databaseMetrics } from './database-metrics.ts'
 import {
   type MetricDefinition,
   nodeMetric,
-  perDatabase,
   perShard,
   perThrottledToken,
   shardLabel,
@@ -361,6 +361,12 @@ const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag
     'Entries evicted to stay within the size limit',
     (shard) => shard.evictions,
   ),
+  queueEvictions: perShard(
+    'counter',
+    'quorate_shard_queue_evictions_total',
+    'Evicted lists and streams that had no time to live',
+    (shard) => shard.queueEvictions,
+  ),
   expiries: perShard(
     'counter',
     'quorate_shard_expiries_total',
@@ -458,8 +464,7 @@ export const metricDefinitions: readonly MetricDefinition[] = [
     'Runs of commands, scripts and values that were too large for the ordinary path',
     ({ largePrograms }) => largePrograms,
   ),
-  perDatabase('quorate_database_bytes', 'Size of each Redis database from 16 to 31 that is in use', 'bytes'),
-  perDatabase('quorate_database_limit_bytes', 'Size at which that database is full; 0: no limit', 'bytesMax'),
+  ...databaseMetrics,
   nodeMetric(
     'gauge',
     'quorate_watch_streams',

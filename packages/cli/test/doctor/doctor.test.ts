@@ -86,6 +86,17 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'Redis database 16 uses 80 MB of its 100 MB',
     '--max-bytes',
   ],
+  [
+    'queues are kept',
+    {
+      nodes: listNodes(reports).map((node, at) => ({
+        ...node,
+        shards: [shardStatus(2, 'follower', { queueEvictions: 3 - at })],
+      })),
+    },
+    'shard 2 evicted 3 lists or streams without a time to live',
+    'noeviction or volatile-lru',
+  ],
   ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'restart the node'],
   [
     'nodes are heard',
@@ -408,12 +419,12 @@ describe('the doctor command', () => {
   })
 
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 28 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 29 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 28 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 29 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }
@@ -437,4 +448,14 @@ describe('the doctor command', () => {
     expect(out).toContain('wrong: n1 runs an older version\n')
     expect(out).toContain('only from \\u001b[2Jhere\n')
   })
+})
+
+test('doctor reports a database with an eviction policy only when eviction does not keep it below 95 %', () => {
+  const findings = (bytes: number) => {
+    const databases = [{ database: 16, bytes, bytesMax: 100, policy: 'volatile-lru' } as const]
+    const nodes = withNode(1, { shards: [shardStatus(2, 'leader', { databases })] })
+    return checks['databases have space']?.(infoWith({ nodes }))
+  }
+  expect(findings(94)).toEqual([])
+  expect(findings(99)).toMatchObject([{ level: 'wrong', means: expect.stringContaining('volatile-lru') }])
 })

@@ -97,6 +97,7 @@ const measures: NodeMeasures = {
     internalMisses: 1,
     misses: 8,
     evictions: 9,
+    queueEvictions: 0,
     expiries: 1,
     sessions: 4,
     queuedBytes: 5,

@@ -308,6 +308,7 @@ export function shardStatus(group: number, role: string, fields: Partial<ShardSt
     internalHits: 0,
     internalMisses: 0,
     evictions: 0,
+    queueEvictions: 0,
     expiries: 0,
     lastVersion: 0,
     checkpointIndex: 9,

@@ -33,6 +33,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   scripts: { weight: 30, flagSets: programs },
   queues: { weight: 30, flagSets: programs },
   'consumer-groups': { weight: 10, flagSets: programs },
+  'evicting-database': { weight: 10, flagSets: programs },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

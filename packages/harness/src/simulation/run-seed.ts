@@ -27,6 +27,7 @@ import { SimulatedCluster } from './simulated-cluster.ts'
 import { wallMsAt } from './simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { Trace, type TraceLine } from './trace.ts'
+import { VirtualOperator } from './virtual-operator.ts'
 import { World } from './world.ts'
 
 const BOOT_BUDGET_MS = 30_000
@@ -155,6 +156,15 @@ class SeedRun {
 
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
     const mix = drawWorkloads(world.seed, plan, this.#options)
+    for (const { workload } of mix) {
+      const change = workload.simulated?.planChange
+      if (change !== undefined)
+        await this.#within(
+          BOOT_BUDGET_MS,
+          'the change of the plan',
+          new VirtualOperator(cluster).insist(change),
+        )
+    }
     clients.start(mix, evictions, plan.largeProgramShare)
     if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs

@@ -44,6 +44,14 @@ export class VirtualOperator implements Operator {
     return answer.code === 'UNKNOWN' ? 'unknown' : 'not-done'
   }
 
+  /** Repeats the change until it is confirmed. */
+  async insist(change: PlanChange): Promise<void> {
+    while ((await this.change(change)) !== 'done')
+      await new Promise<void>((resolve) =>
+        this.#cluster.world.process.schedule(ANSWER_MS_MAX, 'retry', resolve),
+      )
+  }
+
   #request(operation: Operation): Promise<OperationAnswer> {
     return new Promise((resolve) => {
       const leader = this.#cluster.metaLeader()

@@ -1,6 +1,7 @@
 // A workload defines the operations that clients run against a store, and how the results are checked. The same workload runs on real
 // processes and in the simulator, so it must take time and randomness from its context (docs/contributing/harness.md, "A workload for both
 // worlds").
+import type { PlanChange } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Feature, GroupLeader } from '../store/store.ts'
@@ -44,6 +45,8 @@ export interface SimulatedLoad {
    * pages and little memory, and omits `combined`.
    */
   readonly programSlots?: readonly number[]
+  /** A change that the operator makes before the workload starts. Simulated clients may not administer the cluster. Default: none. */
+  readonly planChange?: PlanChange
   /** Identifies its keys that may be evicted although they appear in no recorded operation. Default: none. */
   readonly toleratesEviction?: (key: string) => boolean
 }

@@ -9,6 +9,7 @@ import { largeCalls } from './large-calls.ts'
 import { limits } from './limits.ts'
 import { locks } from './locks.ts'
 import { overload } from './overload.ts'
+import { evictingDatabase } from './evicting-database.ts'
 import { queues } from './queues.ts'
 import { readers } from './readers.ts'
 import { scan } from './scan.ts'
@@ -70,6 +71,7 @@ export const workloads: readonly Workload[] = [
   scripts,
   queues,
   consumerGroups,
+  evictingDatabase,
   locks,
   watch,
   large,

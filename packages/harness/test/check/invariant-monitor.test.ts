@@ -93,6 +93,7 @@ const shard: ShardStatus = {
   internalHits: 0,
   internalMisses: 0,
   evictions: 0,
+  queueEvictions: 0,
   expiries: 0,
   lastVersion: 0,
   snapshotsInstalled: 0,

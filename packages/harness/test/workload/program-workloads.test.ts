@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { checkGroup, type Delivery } from '../../src/check/consumer-groups.ts'
 import { checkQueue, type Pop } from '../../src/check/queues.ts'
+import { evictingDatabase } from '../../src/workload/evicting-database.ts'
 import { runSeed } from '../../src/simulation/run-seed.ts'
 import { consumerGroups } from '../../src/workload/consumer-groups.ts'
 import { queues } from '../../src/workload/queues.ts'
@@ -67,6 +68,22 @@ test(
     })
     expect(violations).toEqual([])
     expect(slotsMoved).toBeGreaterThan(0)
+    expect(evictions).toBeGreaterThan(0)
+  },
+)
+
+test(
+  'a full database loses keys only by the evictions that its policy allows, under faults and slot moves',
+  { timeout: 120_000 },
+  async () => {
+    const { violations, evictions } = await runSeed(3, {
+      workloads: [evictingDatabase],
+      seconds: 3,
+      cache: true,
+      shards: 2,
+      slotMoves: true,
+    })
+    expect(violations).toEqual([])
     expect(evictions).toBeGreaterThan(0)
   },
 )

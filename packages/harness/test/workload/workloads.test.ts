@@ -157,7 +157,18 @@ async function findings(workload: Workload, bugs: Bugs): Promise<readonly string
 /** The memory store has no tags, programs or rate limits, so other files run those workloads on a simulated or real cluster. */
 const names = workloads
   .map(({ name }) => name)
-  .filter((name) => !['tags', 'scripts', 'queues', 'consumer-groups', 'limits', 'large-calls'].includes(name))
+  .filter(
+    (name) =>
+      ![
+        'tags',
+        'scripts',
+        'queues',
+        'evicting-database',
+        'consumer-groups',
+        'limits',
+        'large-calls',
+      ].includes(name),
+  )
 
 it('each workload has a test with a broken store', () => {
   expect(new Set(broken.map(([name]) => name))).toEqual(new Set(names))

@@ -369,6 +369,7 @@ export class NodeDeps implements NodeContext {
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
       mayLock: () => this.plan.record.plan.level >= levels.locks,
       mayRunPrograms: () => this.plan.record.plan.level >= levels.programs,
+      redisSettings: () => this.plan.record.plan.redis,
       now: this.now,
       draw: () => this.random.next(),
       leadershipChanged: (group) => this.#leadershipChanged(group),

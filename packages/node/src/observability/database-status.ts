@@ -11,5 +11,9 @@ export function databaseStatus({ shard }: HostedReplica, clusterBytesMax: number
   const bytesMax = Math.floor(clusterBytesMax * PINNED_DATABASE_FRACTION)
   return pinnedDatabases
     .filter(({ slot }) => state.pinnedBytesIn(slot) > 0 && isServed(state.slotOwner(slot).state))
-    .map(({ number, slot }) => ({ database: number, bytes: state.pinnedBytesIn(slot), bytesMax }))
+    .map(({ number, slot }) => {
+      const status = { database: number, bytes: state.pinnedBytesIn(slot), bytesMax }
+      const policy = shard.evictionPolicyOf(number)
+      return policy === 'noeviction' ? status : { ...status, policy }
+    })
 }

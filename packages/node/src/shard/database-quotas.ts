@@ -35,6 +35,10 @@ export const limitForDatabases = (state: PinnedState): number =>
     Math.max(...pinnedDatabases.map(({ slot }) => state.pinnedBytesIn(slot))) / PINNED_DATABASE_FRACTION,
   )
 
+/** Returns the quota of each pinned database in bytes, or 0 for no limit. */
+export const databaseQuotaOf = ({ bytesMax }: { readonly bytesMax: number }): number =>
+  bytesMax * PINNED_DATABASE_FRACTION
+
 export class DatabaseQuotas {
   readonly #map: { readonly bytesMax: number }
   readonly #replica: { readonly state: PinnedState }
@@ -47,7 +51,7 @@ export class DatabaseQuotas {
   }
 
   fits(slot: number, growth: number, removesFirst = false): boolean {
-    const quota = this.#map.bytesMax * PINNED_DATABASE_FRACTION * (removesFirst ? REMOVAL_HEADROOM : 1)
+    const quota = databaseQuotaOf(this.#map) * (removesFirst ? REMOVAL_HEADROOM : 1)
     return this.#replica.state.pinnedBytesIn(slot) + (this.#pending.get(slot) ?? 0) + growth <= quota
   }
 

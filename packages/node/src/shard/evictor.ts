@@ -23,6 +23,7 @@ import type { ReplicaHost } from '../replication/group/host.ts'
 import type { ShardBarriers } from './near/shard-barriers.ts'
 import type { Requester } from '../base/requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
+import { DatabaseEvictors } from './database-evictors.ts'
 import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
 import type { Rejection } from '../base/overloads.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
@@ -84,6 +85,7 @@ export type ProgramAdmission = (() => void) | 'pinnedFull' | 'databaseFull' | Re
 export interface Garbage {
   garbageBytes(): number
   pinnedGarbageBytes(slot: number): number
+  knownPinnedGarbageBytes(slot: number): number
 }
 
 interface Reservation {
@@ -103,6 +105,7 @@ export class Evictor {
   readonly #replica: Replica<ShardState>
   readonly #propose: () => void
   readonly #databases: DatabaseQuotas
+  readonly #databaseEvictors: DatabaseEvictors
   readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
   readonly #garbage: () => Garbage
@@ -139,6 +142,13 @@ export class Evictor {
     this.#replica = replica
     this.#propose = propose
     this.#databases = new DatabaseQuotas(host.map, replica)
+    this.#databaseEvictors = new DatabaseEvictors({
+      host,
+      replica,
+      propose,
+      garbageBytes: (slot) => garbage().knownPinnedGarbageBytes(slot),
+      isTracked: (key) => barriers.current?.isTracked(key) === true,
+    })
   }
 
   roleChanged(): void {
@@ -147,9 +157,11 @@ export class Evictor {
       this.#termStart = Number.POSITIVE_INFINITY
       this.#neededBytes = 0
       this.#shrinkThrottle.end()
+      this.#databaseEvictors.stop()
     } else if (this.#termStart === Number.POSITIVE_INFINITY) {
       this.#termStart = raft.lastIndex
       this.#state.eviction.beginWarmUp()
+      this.#databaseEvictors.beginWarmUp()
     }
     this.maybeEvict()
   }
@@ -179,7 +191,8 @@ export class Evictor {
     if (pinsInShard && pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction)
       return 'protected_entries'
     for (const [slot, added] of databases)
-      if (!isReserved && !this.#databases.fits(slot, added)) return 'protected_entries'
+      if (!isReserved && !this.#databases.fits(slot, added))
+        return this.#databaseEvictors.makeRoom(slot, added) ? 'eviction' : 'protected_entries'
     if (!this.#fitsOrEvicts(growth)) return 'eviction'
     const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
     const ended = this.#reserve({ growth, pinned, locks, databases })
@@ -198,6 +211,7 @@ export class Evictor {
     const growth = Math.max(0, bytes - inDatabase)
     const pinned = Math.max(0, pinnedBytes - inDatabase)
     if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned')) {
+      if (this.#databaseEvictors.makeRoom(slot, inDatabase)) return 'eviction'
       // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
       // quota if the pages turn out to be alive, as they do after RENAME.
       const garbageBytes = this.#garbage().pinnedGarbageBytes(slot)
@@ -253,6 +267,7 @@ export class Evictor {
     this.#state.eviction.setUsage({ keys, bytes, limit, isLeader: this.#replica.isLeader })
     if (limit === 0) return this.#shrinkThrottle.end()
     if (!this.#leads) return this.stop()
+    this.#databaseEvictors.maybeEvict()
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
     if (excess === 0) return
@@ -271,6 +286,7 @@ export class Evictor {
   }
 
   stop(): void {
+    this.#databaseEvictors.stop()
     this.#timer?.cancel()
     this.#timer = null
   }

@@ -3,6 +3,8 @@
 import {
   commandKeys,
   encodeSection,
+  type EvictionPolicy,
+  evictionPolicyOf,
   type LimitForecast,
   limits,
   type ProgramAttempt,
@@ -146,6 +148,10 @@ export class Shard implements ReplicaBehaviour {
     if (!this.replica.isLeader) return null
     const own = forecast(statsWithoutDatabases(this.state), maxBytes, this.#host.settings.shardBytesMin)
     return { ...own, maxBytesLeast: Math.max(own.maxBytesLeast, limitForDatabases(this.state)) }
+  }
+
+  evictionPolicyOf(database: number): EvictionPolicy {
+    return evictionPolicyOf({ redis: this.#host.redisSettings() }, database)
   }
 
   hasCapacityForLock(bytes: number): boolean {

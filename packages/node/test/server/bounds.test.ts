@@ -84,6 +84,7 @@ const shard = (group: number, state: 'live' | 'condemned'): NodeStatus['shards']
   internalHits: 0,
   internalMisses: 0,
   evictions: 0,
+  queueEvictions: 0,
   expiries: 0,
   lastVersion: 0,
   snapshotsInstalled: 0,

@@ -119,6 +119,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
   const host = {
     map: { shardBytesMax: BYTES_MAX, bytesMax: 0 },
     memory: { admission: 'open' },
+    now: () => 0,
     timers: {
       after: (delayMs: number, run: () => void) => {
         delays.push(delayMs)

@@ -55,6 +55,7 @@ export class BoundedShard {
         },
         bytesMax: 0,
       },
+      now: () => 0,
       memory: { admission: 'open' },
       turn: { at: () => {} },
       timers: {

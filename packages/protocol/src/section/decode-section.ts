@@ -11,6 +11,7 @@ import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readEffects } from './effects-section.ts'
 import { readLock } from './lock-section.ts'
 import {
+  EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
   type SectionHeader,
@@ -246,6 +247,8 @@ function decodeOther(payload: Uint8Array, offset: number): Decoded<OtherSection>
   if (reader.u16() !== 1) reader.fail('section count out of range')
   const section = readBody(reader, kind, group)
   if (reader.offset !== offset + bytes) reader.fail('section length does not match its header')
+  if (section.kind === 'evict' && payload[offset] === EVICT_IN_DATABASES)
+    return { section: { ...section, inDatabases: true }, end: reader.offset }
   return { section, end: reader.offset }
 }
 
@@ -297,6 +300,7 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
     case sectionKinds.sweep:
       return 'sweep'
     case sectionKinds.evict:
+    case EVICT_IN_DATABASES:
       return 'evict'
     case sectionKinds.move:
       return 'move'

@@ -8,6 +8,7 @@ import { EFFECTS_HEADER_BYTES, loggedProgramBytes, writeEffects } from './effect
 import { lockBodyBytes, writeLock } from './lock-section.ts'
 import {
   COMMANDS_HEADER_BYTES,
+  EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
   SESSION_BYTES,
@@ -72,7 +73,8 @@ export function encodeSection(section: Section): Uint8Array {
   const length = sectionBytes(section)
   if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
   const writer = new ByteWriter(length)
-  writer.u8(sectionKinds[section.kind], 'section kind')
+  const inDatabases = section.kind === 'evict' && section.inDatabases === true
+  writer.u8(inDatabases ? EVICT_IN_DATABASES : sectionKinds[section.kind], 'section kind')
   writer.u8(SECTION_VERSION, 'section version')
   writer.u32(section.group, 'group')
   writer.u32(length, 'section length')

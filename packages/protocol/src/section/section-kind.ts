@@ -32,6 +32,8 @@ export const sectionKinds = {
   watched: 14,
   effects: 15,
 } as const
+/** The wire code of an `evict` section with `inDatabases`. An older node must fail to decode it, or its state would diverge. */
+export const EVICT_IN_DATABASES = 16
 
 /** A summary of a section for the leader, which validates and copies the body without decoding it. */
 export interface SectionHeader {

@@ -20,8 +20,10 @@ type Lines = Readonly<Record<string, string | number>>
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
 /** Returns the eviction policy of the selected database. Job queues read it to check that their keys are never evicted. */
-export const evictionPolicyOf = ({ client, topology }: Context): string =>
-  isPinnedDatabase(client.database) || topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
+export const evictionPolicyOf = ({ client, server, topology }: Context): string => {
+  if (isPinnedDatabase(client.database)) return server.policyOf(client.database)
+  return topology().bytesMax === 0 ? 'noeviction' : 'allkeys-lru'
+}
 
 /** Returns a size both as a number and in the style of Redis, as in `1.50M`. */
 function sizeLines(name: string, bytes: number): Lines {

@@ -15,7 +15,7 @@ export const pinnedFull: ErrorReply = new ErrorReply(
   'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
 )
 export const databaseFull: ErrorReply = new ErrorReply(
-  'OOM this database is never evicted, and has reached its limit (half of --max-bytes); nothing was done',
+  'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more; nothing was done',
 )
 
 /**

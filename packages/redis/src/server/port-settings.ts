@@ -1,6 +1,11 @@
 // Follows the cluster's settings for one port (docs/internals/redis-port.md, "Standalone mode").
 import { type CommandSettings, defaultSettings } from '@quorate/commands'
-import type { RedisSettings } from '@quorate/protocol'
+import {
+  defaultRedisSettings,
+  type EvictionPolicy,
+  evictionPolicyOf,
+  type RedisSettings,
+} from '@quorate/protocol'
 
 /** Calls the listener with the node's stored settings, and after every change. `isConfirmed` is true once the cluster has sent them. */
 export type WatchSettings = (listener: (settings: RedisSettings, isConfirmed: boolean) => void) => void
@@ -21,6 +26,7 @@ export const PLAN_WAIT_MS = 2_500
 
 export class PortSettings {
   #current = defaultSettings
+  #redis = defaultRedisSettings
   readonly #after: PortSettingsDeps['after']
   #confirm: () => void = () => undefined
   readonly #confirmed = new Promise<void>((resolve) => (this.#confirm = resolve))
@@ -29,7 +35,9 @@ export class PortSettings {
   constructor({ isCluster, watch, changed, after }: PortSettingsDeps) {
     this.#after = after
     this.#isWaitOver = isCluster || watch === undefined
-    watch?.(({ standalone, lockPrefixes }, isConfirmed) => {
+    watch?.((redis, isConfirmed) => {
+      this.#redis = redis
+      const { standalone, lockPrefixes } = redis
       const isStandalone = standalone && !isCluster
       this.#current = { isStandalone, lockPrefixes: lockPrefixes?.map((one) => Buffer.from(one)) ?? null }
       changed(this.#current)
@@ -39,6 +47,11 @@ export class PortSettings {
 
   get current(): CommandSettings {
     return this.#current
+  }
+
+  /** Returns the policy of one of the stored databases 16 to 31. */
+  policyOf(database: number): EvictionPolicy {
+    return evictionPolicyOf({ redis: this.#redis }, database)
   }
 
   /** Resolves once `current` may be used for commands. The settings may have changed while this node was down. */

@@ -1,6 +1,6 @@
 // Information about a Redis port and its node, for the introspection commands that tools send.
 import type { CommandSettings } from '@quorate/commands'
-import type { TopicKind } from '@quorate/protocol'
+import type { EvictionPolicy, TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
 import type { SlowLogView } from './slow-log.ts'
 
@@ -95,6 +95,8 @@ export interface ServerInfo {
   readonly connectionsMax: () => number
   /** Returns the highest value of `bytes` that it has been given, on any connection of the port. */
   readonly peakOf: (bytes: number) => number
+  /** Returns the eviction policy of one of the stored databases 16 to 31. */
+  readonly policyOf: (database: number) => EvictionPolicy
   /** The master names that clients may look up on this port to get a server address, as with Redis Sentinel. */
   readonly masters: readonly string[]
 }

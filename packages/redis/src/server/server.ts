@@ -7,7 +7,7 @@ import { Connection, type ConnectionDeps, type ConnectionReport } from './connec
 import { createListener, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
-import { type ClientQuery, type KeyspaceStats, emptyStats } from './server-info.ts'
+import { type ClientQuery, type KeyspaceStats, emptyStats, type ServerInfo } from './server-info.ts'
 import { PortCounters } from './port-counters.ts'
 import { createSharedState, type SharedState } from './shared-state.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
@@ -84,8 +84,11 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const counters = new PortCounters()
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
+  const { policyOf, ...followed } = followSettings(options, connections, () =>
+    clientDirectory.completeEarlyIds(),
+  )
   const deps = {
-    ...followSettings(options, connections, () => clientDirectory.completeEarlyIds()),
+    ...followed,
     allowsAnonymous,
     hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
@@ -98,6 +101,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       port: (server.address() as AddressInfo).port,
       activity: () => counters.activity,
       connectionsMax: options.connectionsMax ?? (() => Infinity),
+      policyOf,
       peakOf: (bytes: number) => counters.peakOf(bytes),
       // A cluster client asks every node, and would see each connection several times.
       clients: async (query: ClientQuery) =>
@@ -141,7 +145,7 @@ function followSettings(
   { connect, watchSettings: watch, isCluster = false }: RedisServerOptions,
   connections: ReadonlySet<Connection>,
   nodeStarted: () => void,
-): Pick<ConnectionDeps, 'clientPool' | 'settings'> {
+): Pick<ConnectionDeps, 'clientPool' | 'settings'> & Pick<ServerInfo, 'policyOf'> {
   const changed = (settings: CommandSettings): void => {
     for (const connection of connections) connection.settingsChanged(settings)
   }
@@ -152,7 +156,7 @@ function followSettings(
     nodeStarted()
     return cache
   })
-  return { clientPool, settings: () => settings.current }
+  return { clientPool, settings: () => settings.current, policyOf: (database) => settings.policyOf(database) }
 }
 
 /** Resolves with the bound address. */

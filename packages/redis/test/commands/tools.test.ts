@@ -38,6 +38,7 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     peakOf: (bytes) => counters.peakOf(bytes),
     clients: async () => [],
     masters: [],
+    policyOf: (database: number) => (database === 17 ? 'volatile-lru' : 'noeviction'),
     ...server,
   }
   const layouts = { topology: () => layout, plainTopology: () => layout }
@@ -169,4 +170,14 @@ describe('Sentinel', () => {
     expect(await sendRequest(context, 'SENTINEL', 'sentinels', 'other')).toMatch(/^-ERR No such master/)
     expect(await sendRequest(context, 'ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n')
   })
+})
+
+it.each([
+  [16, 'noeviction'],
+  [17, 'volatile-lru'],
+])('INFO and CONFIG GET report that the selected database %i has the policy %s', async (database, policy) => {
+  const context = contextOf()
+  context.client.database = database
+  expect(await sendRequest(context, 'INFO', 'memory')).toContain(`maxmemory_policy:${policy}\r\n`)
+  expect(await sendRequest(context, 'CONFIG', 'GET', 'maxmemory-policy')).toContain(`\r\n${policy}\r\n`)
 })

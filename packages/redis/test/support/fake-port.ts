@@ -44,6 +44,7 @@ export async function connectFake(
         numbers: () => ({ ...emptyStats, keys: 7 }),
         activity: () => ({ connected: 1 }),
         connectionsMax: () => Infinity,
+        policyOf: () => 'noeviction' as const,
         peakOf: (bytes: number) => bytes,
         clients: async () => [],
       }),

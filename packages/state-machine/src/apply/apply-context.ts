@@ -11,6 +11,7 @@ import { keyName } from '../entries/key-name.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
+import type { ShardCounts } from '../shard-counts.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { type GarbageCandidate, garbageCandidateOf } from './collection-change.ts'
 import { type LockChange, reportLock } from './lock-change.ts'
@@ -35,6 +36,7 @@ export interface ApplyContext {
   readonly loader: ShardLoader
   readonly databases: DatabaseCounts
   readonly policy: S3Fifo
+  readonly counts: ShardCounts
   /** The entries fetched from the store for keys that are not in memory, by key name. */
   readonly fetched: ReadonlyMap<string, MaybeEntry>
   readonly deadlines: DeadlineIndex

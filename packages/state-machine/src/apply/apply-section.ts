@@ -48,7 +48,7 @@ function applySection(
       sweep(section.limit, entry.expiring, context)
       return [done(context)]
     case 'evict':
-      evict(section.victims, context)
+      evict(section, context)
       return [done(context)]
     case 'move':
       return [done(context, moveSlots(section, context))]

@@ -1,16 +1,20 @@
 // Evicts the entries that the leader chose (docs/internals/eviction.md). An entry is removed only if its version has not changed
 // since it was chosen, so that a newer write survives.
-import { slotOf, type Victim } from '@quorate/protocol'
+import { type EvictSection, keyKindOf, pinnedDatabaseOf, slotOf } from '@quorate/protocol'
+import { type Entry, entryValue } from '../entries/entry.ts'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 
-export function evict(victims: readonly Victim[], context: ApplyContext): void {
+export function evict({ victims, inDatabases }: EvictSection, context: ApplyContext): void {
   for (const { key, version } of victims) {
     const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
     // This shard must not modify slots that have moved away or are still arriving.
     if (!context.slots.isServed(hashedKey.slot)) continue
     const before = getEntry(hashedKey, context)
-    if (before === null || before.version !== version || before.pinned) continue
+    if (before === null || before.version !== version) continue
+    // Pages and owner records have no database prefix, so they stay pinned.
+    if (before.pinned && (inDatabases !== true || pinnedDatabaseOf(key) === undefined)) continue
+    if (isLastingQueue(key, before)) context.counts.queueEvictions += 1
     context.lastVersion += 1
     context.removals.push({
       cause: 'evicted',
@@ -25,4 +29,11 @@ export function evict(victims: readonly Victim[], context: ApplyContext): void {
     context.policy.evicted(hashedKey.hash, version)
     reportChange('evicted', hashedKey, before, null, context)
   }
+}
+
+/** Lists and streams without a deadline usually hold jobs or events, whose loss an operator should hear of. */
+function isLastingQueue(key: Uint8Array, entry: Entry): boolean {
+  if (entry.deadline !== 0) return false
+  const kind = keyKindOf(key, entryValue(entry))
+  return kind === 'list' || kind === 'stream'
 }

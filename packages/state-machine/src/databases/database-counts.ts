@@ -56,6 +56,12 @@ const BLOCK_SLOTS = 1 << BLOCK_BITS
 export class DatabaseCounts implements LoadListener {
   /** By database and block: two numbers for each slot, the keys and those of them with a deadline. Unserved slots are counted too. */
   readonly #blocks: ((Uint32Array | undefined)[] | undefined)[] = []
+  readonly #listeners: (((key: Uint8Array, weight: Weight) => void) | undefined)[] = []
+
+  /** Sets the function that is called when a key joins the database, or gets a deadline. The key may be a view. */
+  onGrowth(database: number, listener: (key: Uint8Array, weight: Weight) => void): void {
+    this.#listeners[database] = listener
+  }
 
   loaded(key: Uint8Array, _hash: number, slot: number, entry: WeighedEntry): void {
     this.change(key, slot, 0, weightOf(key, entry))
@@ -75,6 +81,13 @@ export class DatabaseCounts implements LoadListener {
       failInvariant(`slot ${slot}: database ${database} has ${keys} keys, of which ${expiring} expire`)
     block[at] = keys
     block[at + 1] = expiring
+    if (after > before) this.#listeners[database]?.(key, after)
+  }
+
+  /** Returns the number of the database's keys in one slot, or of those with a deadline. */
+  countIn(database: number, slot: number, counted: 'keys' | 'expiring'): number {
+    const at = 2 * (slot & (BLOCK_SLOTS - 1)) + (counted === 'keys' ? 0 : 1)
+    return this.#blocks[database]?.[slot >> BLOCK_BITS]?.[at] ?? 0
   }
 
   /** Adds up the slots of the bitmap below `end`, and omits the databases that have no keys there. */

@@ -7,11 +7,13 @@
  *     step.victims
  */
 import { isCollectionKey, slotOf, type Victim } from '@quorate/protocol'
+import type { DatabaseCounts } from '../databases/database-counts.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
 import type { ShardLoader } from '../loading/shard-loader.ts'
 import type { EntryWalk, WalkedEntries } from '../reads/shard-scan.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { DatabaseHand, type DatabaseRules } from './database-hand.ts'
 import { EvictionHand } from './eviction-hand.ts'
 import type { S3Fifo, ShardUsage } from './s3-fifo.ts'
 import type { QueuedKey } from './small-queue.ts'
@@ -37,6 +39,7 @@ export class VictimSearch {
   readonly #slots: SlotTable
   readonly #policy: S3Fifo
   readonly #loader: Pick<ShardLoader, 'hasLoaded'>
+  readonly #databases: DatabaseCounts
   readonly #hand: EvictionHand
   readonly #cursor: StoreCursor
   /** The revolutions of the clock since it last found a victim. */
@@ -47,7 +50,9 @@ export class VictimSearch {
     slots: SlotTable,
     policy: S3Fifo,
     loader: Pick<ShardLoader, 'hasLoaded'>,
+    databases: DatabaseCounts,
   ) {
+    this.#databases = databases
     this.#known = known
     this.#slots = slots
     this.#policy = policy
@@ -64,6 +69,24 @@ export class VictimSearch {
   /** Called when this replica becomes the leader. */
   beginWarmUp(): void {
     this.#policy.beginWarmUp()
+  }
+
+  /** Returns a new hand for a pinned database, whose entries `begin` never chooses. The database's previous hand becomes invalid. */
+  handOf(rules: DatabaseRules): DatabaseHand {
+    const { number, slot } = rules.database
+    const counted = rules.policy === 'volatile-lru' ? 'expiring' : 'keys'
+    const hand = new DatabaseHand(rules, {
+      // The counts of a database cover only the keys that the loader has passed.
+      countCandidates: () =>
+        this.#loader.hasLoaded
+          ? this.#databases.countIn(number, slot, counted)
+          : this.#slots.contentOf(slot).count,
+      age: (key) => this.#policy.age(this.#known.hash(key)),
+    })
+    this.#databases.onGrowth(number, (key, weight) => {
+      if (counted === 'keys' || weight === 3) hand.addCandidate(key)
+    })
+    return hand
   }
 
   /** Only one search may run at a time. */

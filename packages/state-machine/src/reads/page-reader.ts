@@ -124,13 +124,14 @@ export class PageReader {
 
   /** Builds an unfiltered page for a copy. It includes expired entries and ignores the state of their slots. */
   copy(
-    { slots, after, prefix = noKey, limit, bytesMax, values }: CopyRequest,
+    { slots, after, prefix = noKey, limit, bytesMax, values, areViews = false }: CopyRequest,
     { rows, isWhole }: WalkedEntries,
   ): CopiedPage {
     const section = { slots: bitmapOf(slots), after, prefix }
+    const take = areViews ? 'view' : 'copy'
     const entries: CopiedEntry[] = []
     let bytes = 0
-    for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole })) {
+    for (const { slot, key, entry } of this.#walk(section, limits.slots, { rows, isWhole }, take)) {
       const { version, deadline, pinned } = entry
       const copied = {
         key,

@@ -23,6 +23,8 @@ export interface CopyRequest {
   readonly bytesMax: number
   /** Whether to return complete entries instead of only keys and versions. */
   readonly values: boolean
+  /** If true, the values are not copied, and are valid only until the state changes. */
+  readonly areViews?: boolean
 }
 
 /** A copied entry. If the request's `values` is false, only the key and version are set. */

@@ -1,5 +1,11 @@
 // Applying evictions, and the sizes on which they depend (docs/internals/eviction.md).
-import type { Section } from '@quorate/protocol'
+import {
+  COLLECTION_HEADER_BYTES,
+  pageKey,
+  type Section,
+  slotOf,
+  writeCollectionHeader,
+} from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { createScrub, ENTRY_OVERHEAD_BYTES } from '../../src/index.ts'
 import { bytesOf, EvictionTestShard, textOf } from '../support/eviction-shard.ts'
@@ -42,6 +48,37 @@ describe('evictions', () => {
     expect(shard.replica.state.stats.pinnedBytes).toBe(0)
     expect(shard.evict({ key, version })).toEqual(['evicted k'])
   })
+
+  test('an eviction with inDatabases removes the pinned keys of a pinned database, but no other pinned entry', () => {
+    const shard = new EvictionTestShard()
+    const inDatabase = '\0db16\0{16}k'
+    const page = pageKey(slotOf(bytesOf(inDatabase)), new Uint8Array(8), 0)
+    const victims = [bytesOf(inDatabase), bytesOf('{16}lock'), page].map((key) => ({
+      key,
+      version: shard.set('', { key, evict: false }),
+    }))
+    expect(shard.evict(...victims)).toEqual([])
+    shard.replica.append(commandsEntry(1_000, { kind: 'evict', group: GROUP, victims, inDatabases: true }))
+    expect(shard.replica.state.removals).toMatchObject([
+      { cause: 'evicted', removedVersion: victims[0]?.version },
+    ])
+  })
+
+  test.each([
+    ['list', 0, 1],
+    ['stream', 0, 1],
+    ['list', 5_000, 0],
+    ['hash', 0, 0],
+  ] as const)(
+    'an evicted %s with a time to live of %i ms counts as %i evicted queues',
+    (type, ttl, count) => {
+      const shard = new EvictionTestShard()
+      const bytes = new Uint8Array(COLLECTION_HEADER_BYTES)
+      writeCollectionHeader(bytes, { type, id: new Uint8Array(8), length: 1, pageBytes: 0 })
+      shard.evict({ key: bytesOf('k'), version: shard.set('k', { value: { type: 'bytes', bytes }, ttl }) })
+      expect(shard.replica.state.counts).toMatchObject({ evictions: 1, queueEvictions: count })
+    },
+  )
 
   test('an eviction of 1,000 keys in slots that are not served removes nothing', () => {
     const replica = new StateTestReplica(0)

@@ -1,5 +1,5 @@
 // The interface between a replica and its node. Its members are the node's own components, shared by all replicas of the node.
-import type { ChannelMessage, DirId, GroupId, PeerFrame, ShardMap } from '@quorate/protocol'
+import type { ChannelMessage, DirId, GroupId, PeerFrame, RedisSettings, ShardMap } from '@quorate/protocol'
 import type { Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
@@ -124,6 +124,8 @@ export interface ReplicaHost {
   mayLock(): boolean
   /** True once every node supports programs. Until then, no shard holds a collection. */
   mayRunPrograms(): boolean
+  /** Returns the plan's settings of the Redis port. The object is the same until the plan changes. */
+  redisSettings(): RedisSettings
   /** Monotonic time in ms. */
   now(): number
   /** Returns a uniform random number in [0, 1). */

@@ -96,6 +96,11 @@ export class GarbageCollector {
   pinnedGarbageBytes(slot: number): number {
     if (this.#isFirstSearch) return Infinity
     for (const candidate of this.#unmeasured) if (candidate.slot === slot) return Infinity
+    return this.knownPinnedGarbageBytes(slot)
+  }
+
+  /** Like `pinnedGarbageBytes`, but leaves out the garbage of unknown size. */
+  knownPinnedGarbageBytes(slot: number): number {
     return this.#pinnedBytes.get(slot) ?? 0
   }
 

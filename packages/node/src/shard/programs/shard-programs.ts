@@ -74,6 +74,12 @@ export class ShardPrograms {
     return this.#collector?.pinnedGarbageBytes(slot) ?? 0
   }
 
+  /** Like `pinnedGarbageBytes`, but leaves out the garbage of unknown size. */
+  knownPinnedGarbageBytes(slot: number): number {
+    this.applied()
+    return this.#collector?.knownPinnedGarbageBytes(slot) ?? 0
+  }
+
   write(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
     this.#queue.add({ attempt, slot: request.slot, request, requester })
   }

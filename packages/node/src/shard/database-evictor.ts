@@ -1,0 +1,128 @@
+// Keeps a pinned database within its quota by its eviction policy (docs/internals/eviction.md, "Databases with a policy").
+import { encodeSection, limits, type Victim } from '@quorate/protocol'
+import { asError, type Timer } from '@quorate/runtime'
+import type { CopyStep, DatabaseHand, DatabaseRules, ShardState, VictimRequest } from '@quorate/state-machine'
+import type { ReplicaHost } from '../replication/group/host.ts'
+import type { Replica } from '../replication/group/replica.ts'
+import { databaseQuotaOf } from './database-quotas.ts'
+
+/** Eviction begins at this fraction of the quota, so that writes go on meanwhile. A database never exceeds its quota, unlike a shard. */
+export const EVICTION_START: number = 15 / 16
+/** Eviction continues down to this fraction, so that not every write causes one. */
+const EVICTION_END = 29 / 32
+/** The pause after a page without victims, which leaves the shard to its clients. */
+const PAUSE_MS = 1
+const RETRY_MS = 100
+
+export interface DatabaseEvictorDeps {
+  readonly host: Pick<ReplicaHost, 'map' | 'memory' | 'store' | 'timers' | 'turn' | 'now'>
+  readonly replica: Replica<ShardState>
+  readonly propose: () => void
+  /** Returns the size of the slot's pinned pages that the collector is known to free. */
+  readonly garbageBytes: (slot: number) => number
+  /** Until this time, in ms, the leader has counted too few reads, and evicts only for refused writes. */
+  readonly warmAt: number
+}
+
+/** An evictor lives until its leader's term ends, or the settings change. */
+export class DatabaseEvictor {
+  readonly #deps: DatabaseEvictorDeps
+  readonly #slot: number
+  readonly #hand: DatabaseHand
+  /** The size of the largest write that was refused for lack of space. Eviction frees enough space for it. */
+  #neededBytes = 0
+  /** True from `EVICTION_START` until the database is down to `EVICTION_END`. */
+  #isShrinking = false
+  /** True while a page is being read, an eviction is in the log, or the timer is set. */
+  #isBusy = false
+  #isStopped = false
+  #timer: Timer | null = null
+
+  constructor(deps: DatabaseEvictorDeps, rules: DatabaseRules) {
+    this.#deps = deps
+    this.#slot = rules.database.slot
+    this.#hand = deps.replica.state.eviction.handOf(rules)
+  }
+
+  /** Evicts for a write that does not fit. Returns false if that cannot help, so that the write should fail instead of being repeated. */
+  makeRoom(growth: number): boolean {
+    if (growth > databaseQuotaOf(this.#deps.host.map) || this.#hand.isExhausted) return false
+    this.#neededBytes = Math.max(this.#neededBytes, growth)
+    this.maybeEvict()
+    return true
+  }
+
+  maybeEvict(): void {
+    const { host, replica, warmAt } = this.#deps
+    const { state } = replica
+    if (this.#isBusy || this.#isStopped || state.isPartlyApplied) return
+    const bytes = this.#excess()
+    if (bytes === 0 || this.#hand.isExhausted) {
+      this.#neededBytes = 0
+      this.#isShrinking = false
+      return
+    }
+    const isUrgent = this.#neededBytes > 0
+    // Like any change, an eviction uses memory until the next checkpoint.
+    if (host.memory.admission === 'overloaded') return this.#pause(RETRY_MS)
+    if (!isUrgent && host.now() < warmAt) return this.#pause(RETRY_MS)
+    const slot = state.slotContent(this.#slot)
+    const count = Math.min(limits.evictEntries, Math.ceil((bytes * slot.count) / Math.max(1, slot.bytes)))
+    const request = { bytes, count: Math.max(1, count), isUrgent }
+    this.#isBusy = true
+    this.#search(state.beginCopy(this.#hand.nextPage(request)), request)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  /** Returns how many bytes to evict. */
+  #excess(): number {
+    const { host, replica, garbageBytes } = this.#deps
+    const quota = databaseQuotaOf(host.map)
+    // Known garbage counts as freed. Otherwise the database would be emptied while the collector works.
+    const kept = replica.state.pinnedBytesIn(this.#slot) - garbageBytes(this.#slot)
+    if (quota === 0 || kept <= 0) return 0
+    const wanted = kept + this.#neededBytes
+    this.#isShrinking ||= wanted > quota * EVICTION_START
+    return this.#isShrinking ? Math.max(0, wanted - quota * EVICTION_END) : 0
+  }
+
+  #search(step: CopyStep, request: VictimRequest): void {
+    const { host, replica } = this.#deps
+    const { group, generation, state } = replica
+    if (step.type === 'page') return this.#evict(this.#hand.examine(step.page, request, state.lastVersion))
+    host.store
+      .walk(group, generation, step.walk)
+      .then((walked) => {
+        if (this.#isStopped || replica.condition !== 'live' || replica.state !== state) return
+        // The state cannot be read between two parts of a log entry.
+        if (state.isPartlyApplied) return this.#pause(PAUSE_MS)
+        this.#search(state.completeCopy(step.ticket, walked), request)
+      })
+      .catch((error: unknown) => replica.failed(asError(error)))
+  }
+
+  #evict(victims: readonly Victim[]): void {
+    const { host, replica, propose } = this.#deps
+    if (victims.length === 0) return this.#pause(PAUSE_MS)
+    const failed = (): void => this.#pause(RETRY_MS)
+    replica.proposals.enqueue({
+      bytes: encodeSection({ kind: 'evict', group: replica.group, victims, inDatabases: true }),
+      requester: { answers: this.#resume, refused: failed, open: failed },
+    })
+    host.turn.at('propose', propose)
+  }
+
+  #pause(ms: number): void {
+    this.#isBusy = true
+    if (!this.#isStopped) this.#timer = this.#deps.host.timers.after(ms, this.#resume)
+  }
+
+  readonly #resume = (): void => {
+    this.#isBusy = false
+    this.maybeEvict()
+  }
+}

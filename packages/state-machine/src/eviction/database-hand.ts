@@ -1,0 +1,166 @@
+/**
+ * Chooses the victims of a pinned database that has an eviction policy (docs/internals/eviction.md, "Databases with a policy"). It is the
+ * hand of a clock over the database's keys, in key order. The host reads the page that `nextPage` describes, and passes it to `examine`.
+ */
+import {
+  decodeCollectionHeader,
+  type EvictionPolicy,
+  isDataKind,
+  keyKindOf,
+  type PinnedDatabase,
+  type StagedEntry,
+  startsWith,
+  valueLength,
+  type Victim,
+} from '@quorate/protocol'
+import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
+import type { CopiedPage, CopyRequest } from '../reads/shard-copy.ts'
+import { USES_MAX } from './use-counters.ts'
+import { VictimBatch, type VictimRequest } from './victim-batch.ts'
+
+export interface DatabaseRules {
+  readonly database: PinnedDatabase
+  readonly policy: Exclude<EvictionPolicy, 'noeviction'>
+  /** The keys that begin with one of these are never evicted. They include the prefix of the database. */
+  readonly lockPrefixes: readonly Uint8Array[]
+  /** Returns true if a near cache holds the key, whose hits the leader does not see. */
+  readonly isTracked: (key: Uint8Array) => boolean
+}
+
+export interface DatabaseHandDeps {
+  /** Returns an upper bound on the number of keys that the policy allows to evict. */
+  readonly countCandidates: () => number
+  /** Lowers the key's use counter, and returns its previous value. */
+  readonly age: (key: Uint8Array) => number
+}
+
+/** The limits of one page. Within them, a page has three times as many rows as victims are wanted. */
+const PAGE_ROWS = { min: 64, max: 2_048 }
+const PAGE_BYTES = 2_097_152
+/** An urgent search does not wait for the end of the revolution once it has spared this many keys in a row. */
+const URGENT_SPARED_MAX = 65_536
+
+/**
+ * The first revolution judges only one in this many evictable keys. A new leader has seen few reads, and hot keys often share a
+ * prefix, so it could otherwise evict all of them at once.
+ */
+const FIRST_STRIDE = 8
+
+/** Keys of a lower rank are evicted first. A used key has the rank `recent` plus its uses. */
+const ranks = { unused: 0, recent: 1, tracked: 2 + USES_MAX }
+
+const noKey: Uint8Array = new Uint8Array(0)
+
+export class DatabaseHand {
+  readonly #rules: DatabaseRules
+  readonly #deps: DatabaseHandDeps
+  /** The last key that was examined, or empty before a revolution. */
+  #after = noKey
+  /** The highest rank that is evicted. Invariant: it is above `unused` only if the hand has lately seen no lower rank. */
+  #rankMax = ranks.unused
+  /** The lowest rank in this revolution, and the lowest since the last victim. Infinity if there was no evictable key. */
+  #lowestInRevolution = Infinity
+  #lowestSpared = Infinity
+  #spared = 0
+  /** The number of evictable keys so far, or null after the first revolution. */
+  #firstKeys: number | null = 0
+  /** True if an evictable key has been written during this revolution, possibly behind the hand. */
+  #hasNewCandidate = false
+  /** True if a whole revolution has found no evictable key, and none has been written since it began. */
+  #isEmpty = false
+  /** True if the last page had few victims, so that the next one should be large. */
+  #isSkipping = false
+
+  constructor(rules: DatabaseRules, deps: DatabaseHandDeps) {
+    this.#rules = rules
+    this.#deps = deps
+  }
+
+  /** True if the database is known to have no evictable key. */
+  get isExhausted(): boolean {
+    return this.#isEmpty || this.#deps.countCandidates() === 0
+  }
+
+  /** Called when the policy begins to allow the eviction of a key, which may still be a lock. */
+  addCandidate(key: Uint8Array): void {
+    if (this.#isLock(key)) return
+    this.#hasNewCandidate = true
+    this.#isEmpty = false
+  }
+
+  nextPage({ count }: VictimRequest): CopyRequest {
+    const { slot, prefix } = this.#rules.database
+    const limit = Math.min(PAGE_ROWS.max, this.#isSkipping ? Infinity : Math.max(PAGE_ROWS.min, 3 * count))
+    const after = this.#after
+    return { slots: [slot], after, prefix, limit, bytesMax: PAGE_BYTES, values: true, areViews: true }
+  }
+
+  /** Returns the page's victims, and moves the hand past the keys that it has examined. `lastVersion` is that of the shard. */
+  examine({ entries, next }: CopiedPage, request: VictimRequest, lastVersion: number): readonly Victim[] {
+    // Each write has a version of its own, so at most half of the candidates are recent.
+    const recentAfter = lastVersion - this.#deps.countCandidates() / 2
+    const batch = new VictimBatch(request)
+    for (const entry of entries as readonly StagedEntry[]) {
+      if (this.#mayEvict(entry) && !this.#skips()) this.#judge(entry, this.#rankOf(entry, recentAfter), batch)
+      if (!batch.isFull) continue
+      this.#after = Uint8Array.from(entry.key)
+      this.#isSkipping = false
+      return batch.victims
+    }
+    this.#isSkipping = batch.victims.length === 0 || this.#firstKeys !== null
+    this.#after = next === null ? noKey : Uint8Array.from(next.after)
+    if (next === null) this.#endRevolution()
+    return batch.victims
+  }
+
+  /** An entry that is not pinned does not count against the database. Pages and owner records lie outside its prefix. */
+  #mayEvict({ key, value, expiresAt, pinned }: StagedEntry): boolean {
+    if (!pinned || (this.#rules.policy === 'volatile-lru' && expiresAt === 0)) return false
+    return isDataKind(keyKindOf(key, value)) && !this.#isLock(key)
+  }
+
+  #isLock(key: Uint8Array): boolean {
+    return this.#rules.lockPrefixes.some((prefix) => startsWith(key, prefix))
+  }
+
+  /** Returns true if the first revolution passes over this evictable key, which may well be unused. */
+  #skips(): boolean {
+    if (this.#firstKeys === null || (this.#firstKeys += 1) % FIRST_STRIDE === 0) return false
+    this.#lowestInRevolution = ranks.unused
+    return true
+  }
+
+  #rankOf({ key, version }: StagedEntry, recentAfter: number): number {
+    if (this.#rules.isTracked(key)) return ranks.tracked
+    const uses = this.#deps.age(key)
+    return uses > 0 || version > recentAfter ? ranks.recent + uses : ranks.unused
+  }
+
+  #judge(entry: StagedEntry, rank: number, batch: VictimBatch): void {
+    this.#lowestInRevolution = Math.min(this.#lowestInRevolution, rank)
+    this.#lowestSpared = Math.min(this.#lowestSpared, rank)
+    const isOverdue = batch.request.isUrgent && this.#spared >= URGENT_SPARED_MAX
+    this.#rankMax = isOverdue ? this.#lowestSpared : Math.min(this.#rankMax, rank)
+    this.#spared += 1
+    if (rank > this.#rankMax) return
+    this.#spared = 0
+    this.#lowestSpared = Infinity
+    batch.add(Uint8Array.from(entry.key), entry.version, bytesFreedBy(entry))
+  }
+
+  /** If all keys are in use, the next revolution takes the least used ones. Otherwise constant reads could keep the database full. */
+  #endRevolution(): void {
+    const foundNone = this.#lowestInRevolution === Infinity
+    this.#isEmpty = foundNone && !this.#hasNewCandidate
+    this.#hasNewCandidate = false
+    this.#firstKeys = null
+    this.#rankMax = foundNone ? ranks.unused : this.#lowestInRevolution
+    this.#lowestInRevolution = Infinity
+  }
+}
+
+/** The pages of a collection go with its head. */
+function bytesFreedBy({ key, value }: StagedEntry): number {
+  const pageBytes = value.type === 'bytes' ? (decodeCollectionHeader(value.bytes)?.pageBytes ?? 0) : 0
+  return key.length + valueLength(value) + ENTRY_OVERHEAD_BYTES + pageBytes
+}

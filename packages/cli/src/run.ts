@@ -8,6 +8,7 @@ import { addCertificate } from './commands/certificate.ts'
 import { addClients } from './commands/clients.ts'
 import { addCompletion } from './commands/completion.ts'
 import { addConfig } from './commands/config.ts'
+import { addCopy } from './commands/copy.ts'
 import { addDel } from './commands/del.ts'
 import { addDev } from './commands/dev.ts'
 import { addDoctor } from './commands/doctor.ts'
@@ -67,6 +68,7 @@ const data = [
   addImport,
   addBackup,
   addRestore,
+  addCopy,
 ]
 const reading = [
   addStatus,

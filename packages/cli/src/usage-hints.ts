@@ -18,6 +18,7 @@ const foreignCommandNames: Readonly<Record<string, readonly string[]>> = {
   watch: ['follow', 'tail'],
   export: ['dump'],
   import: ['load', 'seed'],
+  copy: ['migrate', 'sync'],
   dev: ['start', 'up', 'run'],
   status: ['info', 'cluster', 'ping', 'members'],
   top: ['monitor', 'stats'],

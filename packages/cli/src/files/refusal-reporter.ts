@@ -1,11 +1,11 @@
-// Reports the lines that an import refused and the entries that an export could not write.
+// Reports the lines that an import refused, and the keys that an export or a copy could not write.
 import type { Outcome } from '@quorate/protocol'
 import type { CliContext } from '../context.ts'
 import { keyName, type OutputFormat, toJson } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 
 export interface Refusal {
-  /** Null in an export. */
+  /** Null in an export or a copy. */
   readonly line: number | null
   /** Null if the line has no readable key. A key that is not UTF-8 is shown in hex with a `0x` prefix. */
   readonly key: string | null
@@ -51,7 +51,7 @@ export class RefusalReporter {
       this.#context.err(`and ${this.#count - KEPT_MAX} more; add 2> refused.txt for the whole list\n`)
   }
 
-  /** @json export, import: a refusal on standard error */
+  /** @json export, import, copy: a refusal on standard error */
   #print(refusal: Refusal): void {
     if (this.#output === 'json' || this.#output === 'jsonl') return this.#context.err(`${toJson(refusal)}\n`)
     const { line, key, reason } = refusal

@@ -26,6 +26,7 @@ import { bullmqSuite } from './queues/bullmq-suite.ts'
 import { confirmedJobs } from './queues/confirmed-jobs.ts'
 import { redisLibraries } from './redis-libraries.ts'
 import { redisCompare } from './redis-compare.ts'
+import { redisCopy } from './redis-copy.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { rows } from './rows.ts'
@@ -50,6 +51,7 @@ const checks = [
   install,
   redisAnswers,
   redisCompare,
+  redisCopy,
   redisSuite,
   redisPackages,
   redisLibraries,

@@ -39,6 +39,8 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     redis_mode: modeOf(server),
     os: `${os.type()} ${os.release()} ${os.machine()}`,
     arch_bits: ARCH_BITS,
+    // Valkey has the same field. `quorate copy` reads it.
+    server_name: 'quorate',
     process_id: process.pid,
     run_id: RUN_ID,
     tcp_port: server.port,

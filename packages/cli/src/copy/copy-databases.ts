@@ -1,0 +1,146 @@
+// Chooses the databases of a copy, and runs the passes over them.
+import { DATABASES } from '@quorate/commands'
+import type { CallOptions } from '../context.ts'
+import { UsageError } from '../exit-code.ts'
+import { Database, type KeySelection } from './database.ts'
+import type { DatabasePair, Passes } from './passes.ts'
+import { formatAddress, type RedisUrl } from './redis-url.ts'
+import {
+  bytesNeeded,
+  evictsAnyKey,
+  lackOfMemory,
+  lackOfQuota,
+  type MissingCommand,
+  missingCommands,
+} from './target-checks.ts'
+
+export interface Mapping {
+  readonly from: number
+  readonly to: number
+}
+
+export interface Ends {
+  readonly from: RedisUrl
+  readonly to: RedisUrl
+  readonly call: CallOptions
+}
+
+export interface CheckFindings {
+  /** With `--check`, the commands in the source's statistics that the target lacks. Null if no statistics were read. */
+  readonly missingCommands: readonly MissingCommand[] | null
+  /** With `--check`, the limits on memory that the keys exceed. */
+  readonly exceededLimits: readonly string[]
+}
+
+/** Returns the databases that the flags or the URLs name, or null for all databases. */
+export function namedMappings({ from, to }: Ends, given: readonly Mapping[]): readonly Mapping[] | null {
+  const isInUrl = from.database !== null || to.database !== null
+  if (isInUrl && given.length > 0) throw new UsageError('name databases in the URLs or with --db, not both')
+  const mappings = isInUrl ? [{ from: from.database ?? 0, to: to.database ?? from.database ?? 0 }] : given
+  if (new Set(mappings.map((one) => one.to)).size < mappings.length)
+    throw new UsageError('--db names a database of the target twice')
+  const isCircular =
+    mappings.length === 0 || mappings.some((one) => mappings.some((other) => other.to === one.from))
+  if (isCircular && formatAddress(from) === formatAddress(to))
+    throw new UsageError('FROM and TO are the same database')
+  return mappings.length === 0 ? null : mappings
+}
+
+export class DatabaseCopy {
+  readonly #ends: Ends
+  readonly #passes: Passes
+  readonly warnings: string[] = []
+  mappings: readonly Mapping[] = []
+  phase: 'connecting' | 'checking' | 'copying' | 'comparing' = 'connecting'
+
+  constructor(ends: Ends, passes: Passes) {
+    this.#ends = ends
+    this.#passes = passes
+  }
+
+  /** Chooses the databases and opens each once, so that a wrong number fails before anything is written. */
+  async prepare(named: readonly Mapping[] | null, selection: KeySelection): Promise<void> {
+    const candidates = await this.#withPair(named?.[0] ?? { from: 0, to: 0 }, async ({ source }) => {
+      const listed = source.infos.flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
+      const numbers = [...new Set(listed.map((name) => Number(name.slice(2))))]
+      if (!source.isQuorate || named !== null) return numbers
+      // Quorate's INFO may list all keys under db0, for example for a token with a prefix. Standalone mode has half the databases.
+      return Array.from({ length: source.isSharded ? DATABASES : DATABASES / 2 }, (_, at) => at)
+    })
+    const used: Mapping[] = []
+    for (const from of candidates.toSorted((one, other) => one - other))
+      if (named === null) {
+        if (await this.#hasKeys(from, selection)) used.push({ from, to: from })
+      } else if (!named.some((one) => one.from === from))
+        this.warnings.push(`database ${from} of the source has keys, and is left out`)
+    this.mappings = named ?? used
+    await this.#forEachPair(async () => undefined)
+  }
+
+  async check(): Promise<CheckFindings> {
+    this.phase = 'checking'
+    const { counts } = this.#passes
+    const neededSoFar = (): number => bytesNeeded(counts.copied, counts.bytes)
+    const lacks: (string | null)[] = []
+    await this.#forEachPair(async (pair) => {
+      const before = neededSoFar()
+      await this.#passes.check(pair)
+      lacks.push(lackOfQuota(pair.target, neededSoFar() - before))
+      this.#warnOfEviction(pair)
+    })
+    return this.#withPair(this.mappings[0] ?? { from: 0, to: 0 }, async ({ source, target }) => {
+      const missing = await missingCommands(source, target)
+      if (missing === null)
+        this.warnings.push('the source has no statistics of commands, so none were checked')
+      lacks.push(lackOfMemory(target, neededSoFar()))
+      return { missingCommands: missing, exceededLimits: lacks.filter((lack) => lack !== null) }
+    })
+  }
+
+  async copy(): Promise<void> {
+    this.phase = 'copying'
+    await this.#forEachPair(async (pair) => {
+      await this.#passes.copy(pair)
+      this.#warnOfEviction(pair)
+    })
+    // The comparison begins after the last write, because a write to one database can evict keys of another.
+    this.phase = 'comparing'
+    await this.#forEachPair(async (pair) => {
+      await this.#passes.sweep(pair)
+      await this.#passes.compare(pair)
+    })
+  }
+
+  #warnOfEviction({ target }: DatabasePair): void {
+    if (this.#passes.databasesWithQueues.has(target.number) && evictsAnyKey(target))
+      this.warnings.push(
+        `database ${target.number} of the target may evict its lists and streams; queues need a database that never evicts`,
+      )
+  }
+
+  async #hasKeys(number: number, selection: KeySelection): Promise<boolean> {
+    const source = await Database.open(this.#ends.from, number, this.#ends.call)
+    try {
+      return (await source.scan(selection).next()).done !== true
+    } finally {
+      source.close()
+    }
+  }
+
+  async #forEachPair(work: (pair: DatabasePair) => Promise<void>): Promise<void> {
+    for (const mapping of this.mappings) await this.#withPair(mapping, work)
+  }
+
+  async #withPair<Result>(mapping: Mapping, work: (pair: DatabasePair) => Promise<Result>): Promise<Result> {
+    const { from, to, call } = this.#ends
+    const source = await Database.open(from, mapping.from, call)
+    let target: Database | undefined
+    try {
+      target = await Database.open(to, mapping.to, call)
+      return await work({ source, target })
+    } finally {
+      source.close()
+      target?.close()
+    }
+  }
+}

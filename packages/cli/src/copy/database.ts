@@ -1,0 +1,173 @@
+// One database of a single server or of a Redis Cluster, with a connection to each primary.
+import assert from 'node:assert/strict'
+import { prefixOf } from '@quorate/commands'
+import { limits, slotOf } from '@quorate/protocol'
+import type { CallOptions } from '../context.ts'
+import { HintedError } from '../exit-code.ts'
+import { ConnectionPool } from './connection-pool.ts'
+import { RedisConnection } from './redis-connection.ts'
+import { formatAddress, type RedisUrl } from './redis-url.ts'
+import { bytesOf, type Command, KeyError, listOf, type Reply, textOf, textsOf } from './resp.ts'
+
+/** The fields of an INFO reply. */
+export type Info = ReadonlyMap<string, string>
+
+/** Both lists hold prefixes of keys. No `prefixes` means all keys. */
+export interface KeySelection {
+  readonly prefixes: readonly string[]
+  readonly excepted: readonly string[]
+}
+
+const SCAN_COUNT = '1000'
+
+export class Database {
+  readonly number: number
+  readonly #primaries: RedisConnection[] = []
+  /** Empty for a single server. */
+  readonly #bySlot: RedisConnection[] = []
+  #infos: readonly Info[] = []
+  #slotPrefix = ''
+  /** Null for Redis, which is fast with one connection, and whose provider may allow only a few. */
+  #pool: ConnectionPool | null = null
+
+  private constructor(number: number) {
+    this.number = number
+  }
+
+  static async open(url: RedisUrl, number: number, call: CallOptions): Promise<Database> {
+    const database = new Database(number)
+    try {
+      await database.#connect(url, call)
+      return database
+    } catch (error) {
+      database.close()
+      if (!(error instanceof KeyError)) throw error
+      throw new HintedError(
+        `${formatAddress(url)}, database ${number}: ${error.message}`,
+        /DB index|SELECT/.test(error.message) ? `map the databases, as in --db ${number}:0` : undefined,
+      )
+    }
+  }
+
+  async #connect(url: RedisUrl, call: CallOptions): Promise<void> {
+    const seed = await RedisConnection.open(url, call)
+    this.#primaries.push(seed)
+    const server = parseInfo(await seed.send(['INFO', 'server']))
+    if ((server.get('redis_mode') ?? server.get('server_mode')) === 'cluster') {
+      await this.#connectPrimaries(listOf(await seed.send(['CLUSTER', 'SLOTS'])), url, call)
+      this.#primaries.shift()?.close()
+    }
+    if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
+    this.#infos = await this.info()
+    if (!this.isQuorate) return
+    this.#slotPrefix = prefixOf(this.number).toString('latin1')
+    this.#pool = new ConnectionPool(async () => {
+      const connection = await RedisConnection.open(url, call)
+      await connection.send(['SELECT', String(this.number)]).catch((error: unknown) => {
+        connection.close()
+        throw error
+      })
+      return connection
+    })
+  }
+
+  async #connectPrimaries(ranges: readonly Reply[], url: RedisUrl, call: CallOptions): Promise<void> {
+    const byAddress = new Map<string, RedisConnection>()
+    for (const [first, last, primary] of ranges.map(listOf)) {
+      const [host, port] = listOf(primary)
+      // A node that does not know its own address leaves the host out.
+      const node = { ...url, host: textOf(host ?? '') || url.host, port: Number(port) }
+      let connection = byAddress.get(formatAddress(node))
+      if (connection === undefined) {
+        connection = await RedisConnection.open(node, call)
+        byAddress.set(formatAddress(node), connection)
+        this.#primaries.push(connection)
+      }
+      for (let slot = Number(first); slot <= Math.min(Number(last), limits.slots - 1); slot += 1)
+        this.#bySlot[slot] = connection
+    }
+    if (Object.keys(this.#bySlot).length < limits.slots) throw new KeyError('some slots have no node')
+  }
+
+  /** The INFO of each primary, as it was when the database was opened. */
+  get infos(): readonly Info[] {
+    return this.#infos
+  }
+
+  /** Quorate hashes the prefix of a database together with the key, so the same name has a different slot in each database. */
+  get slotPrefix(): string {
+    return this.#slotPrefix
+  }
+
+  /** True for a cluster, and for Quorate unless it is set to behave as a standalone Redis. */
+  get isSharded(): boolean {
+    return this.field('cluster_enabled') === '1'
+  }
+
+  /** Release 0.4.0 gives no name, but no other server claims to be both standalone and a cluster. */
+  get isQuorate(): boolean {
+    return (
+      this.field('server_name') === 'quorate' || (this.isSharded && this.field('redis_mode') === 'standalone')
+    )
+  }
+
+  /** Returns a field of the first primary's INFO, or an empty string. */
+  field(name: string): string {
+    return this.#infos[0]?.get(name) ?? ''
+  }
+
+  async info(...section: readonly string[]): Promise<Info[]> {
+    return (await this.sendToAll(['INFO', ...section])).map(parseInfo)
+  }
+
+  sendToAll(command: Command): Promise<Reply[]> {
+    return Promise.all(this.#primaries.map((connection) => connection.send(command)))
+  }
+
+  /** Returns the connection to the node that serves the key. */
+  nodeOf(key: string): RedisConnection {
+    const node =
+      this.#bySlot.length === 0 ? this.#primaries[0] : this.#bySlot[slotOf(bytesOf(this.#slotPrefix + key))]
+    return node ?? assert.fail('every slot has a node')
+  }
+
+  /** Runs commands on the key's slot in one transaction. Resolves with their replies, or rejects with the first error among them. */
+  async transact(key: string, commands: readonly Command[]): Promise<readonly Reply[]> {
+    const replies = listOf(await (this.#pool ?? this.nodeOf(key)).send(['MULTI'], ...commands, ['EXEC']))
+    const error = replies.find((reply) => reply instanceof KeyError)
+    if (error !== undefined) throw error
+    return replies
+  }
+
+  /** Yields the selected keys. As with any SCAN, a key may come twice. */
+  async *scan({ prefixes, excepted }: KeySelection): AsyncGenerator<string> {
+    const distinct = [...new Set(prefixes.length === 0 ? [''] : prefixes)]
+    const shortest = distinct.filter(
+      (one) => !distinct.some((other) => other !== one && one.startsWith(other)),
+    )
+    for (const connection of this.#primaries)
+      for (const prefix of shortest) {
+        const match = prefix === '' ? [] : ['MATCH', `${prefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`]
+        let cursor = '0'
+        do {
+          const [next, keys] = listOf(await connection.send(['SCAN', cursor, ...match, 'COUNT', SCAN_COUNT]))
+          yield* textsOf(keys).filter((key) => !excepted.some((one) => key.startsWith(one)))
+          cursor = textOf(next)
+        } while (cursor !== '0')
+      }
+  }
+
+  close(): void {
+    this.#pool?.close()
+    for (const connection of this.#primaries) connection.close()
+  }
+}
+
+function parseInfo(reply: Reply): Info {
+  const lines = textOf(reply).matchAll(/^([^#:\r\n]+):(.*)$/gm)
+  return new Map([...lines].map(([, name = '', value = '']) => [name, value]))
+}
+
+/** Returns a number from an INFO value such as `keys=3,expires=0`, or 0. */
+export const numberIn = (value: string | undefined, name: string): number =>
+  Number(new RegExp(`(?:^|,)${name}=(\\d+)`).exec(value ?? '')?.[1] ?? 0)

@@ -1,0 +1,123 @@
+// Describes a key of the source, reads its pages, and compares it with the target's key.
+import { limits } from '@quorate/protocol'
+import { type Database, numberIn } from './database.ts'
+import { changedWhileRead, type Page, PAGE_BYTES, type PagedKey } from './page.ts'
+import { KeyError, textOf } from './resp.ts'
+import { streamPages } from './stream-pages.ts'
+import { hashPages, listPages, setPages, sortedSetPages, stringPages } from './value-pages.ts'
+
+interface ValueType {
+  readonly lengthCommand: string
+  readonly pages: (key: PagedKey) => AsyncGenerator<Page>
+}
+
+const valueTypes: ReadonlyMap<string, ValueType> = new Map([
+  ['string', { lengthCommand: 'STRLEN', pages: stringPages }],
+  ['hash', { lengthCommand: 'HLEN', pages: hashPages }],
+  ['set', { lengthCommand: 'SCARD', pages: setPages }],
+  ['zset', { lengthCommand: 'ZCARD', pages: sortedSetPages }],
+  ['list', { lengthCommand: 'LLEN', pages: listPages }],
+  ['stream', { lengthCommand: 'XLEN', pages: streamPages }],
+])
+
+export interface SourceKey extends PagedKey, ValueType {
+  readonly type: string
+  /** In ms since 1970, or null if the key does not expire. */
+  readonly deadline: number | null
+  /** The estimated size of one page. */
+  readonly pageBytes: number
+}
+
+const STRING_BYTES_MAX = 16_777_216
+const PAGE_MEMBERS_MAX = 1_000
+/** The assumed size of a member if the server refuses MEMORY USAGE. */
+const MEMBER_BYTES_DEFAULT = 4_096
+/** Quorate keeps deadlines on its own clock, which can differ a little from the clock of the other server. */
+const DEADLINE_TOLERANCE_MS = 2_000
+/** Quorate shortens a time to live to ten years, so all deadlines beyond nine years count as equal. */
+const DISTANT_MS = 0.9 * limits.ttlMs
+
+/**
+ * Resolves with null if the key is gone.
+ * @throws KeyError if the key exceeds a limit of Quorate. One end of a copy is Quorate, so these limits apply in both directions.
+ */
+export async function describeKey(database: Database, key: string): Promise<SourceKey | null> {
+  const source = database.nodeOf(key)
+  const [type, deadline] = await typeAndDeadline(database, key)
+  if (type === 'none') return null
+  const valueType = valueTypes.get(type)
+  if (valueType === undefined) throw new KeyError(`Quorate does not support the type ${type}`)
+  if (key.length === 0 || key.length > limits.keyBytes)
+    throw new KeyError(`its name has ${key.length} bytes, and Quorate takes 1 to ${limits.keyBytes}`)
+  const [lengthReply, usage] = await Promise.all([
+    source.send([valueType.lengthCommand, key]),
+    type === 'string' ? null : source.send(['MEMORY', 'USAGE', key]).catch(() => null),
+  ])
+  const length = Number(lengthReply)
+  if (type === 'string' && length > STRING_BYTES_MAX)
+    throw new KeyError(`it has ${length} bytes, and Quorate takes 16 MiB (limit: value_bytes)`)
+  const memberBytes = usage === null ? MEMBER_BYTES_DEFAULT : Number(usage) / Math.max(1, length)
+  const count = Math.min(PAGE_MEMBERS_MAX, Math.ceil(PAGE_BYTES / memberBytes))
+  const pageBytes = type === 'string' ? length : Math.ceil(memberBytes * Math.min(count, length))
+  const mayHaveFieldExpiry = type === 'hash' && hasFieldExpiry(database)
+  return { source, key, type, deadline, length, count, pageBytes, mayHaveFieldExpiry, ...valueType }
+}
+
+/** Yields all pages. Throws after the last one if the collection has grown or shrunk, because the pages may then miss members. */
+export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
+  const { source, key, type, length, lengthCommand } = described
+  let [pages, members] = [0, 0]
+  for await (const page of described.pages(described)) {
+    if (page.members > 0) pages += 1
+    members += page.members
+    yield page
+  }
+  if (type === 'string') return
+  if (members < length || (members === 0 && type !== 'stream')) throw changedWhileRead()
+  const isWhole = pages <= 1 && members === length
+  if (!isWhole && Number(await source.send([lengthCommand, key])) !== length) throw changedWhileRead()
+}
+
+/** Resolves with a description of the first difference, or with null if the target has the same type, deadline and contents. */
+export async function differenceOf(described: SourceKey, target: Database): Promise<string | null> {
+  const { key, length, lengthCommand } = described
+  const node = target.nodeOf(key)
+  const [type, deadline] = await typeAndDeadline(target, key)
+  if (type === 'none') return 'it is missing in the target'
+  if (type !== described.type) return `it is a ${described.type} in the source, and a ${type} in the target`
+  if (!isSameDeadline(described.deadline, deadline)) return 'it differs in its deadline'
+  const targetLength = Number(await node.send([lengthCommand, key]))
+  if (targetLength !== length)
+    return `its length is ${length} in the source, and ${targetLength} in the target`
+  for await (const page of pagesOf(described)) {
+    const part = await page.difference(node)
+    if (part !== null) return `it differs in its ${part}`
+  }
+  return null
+}
+
+/** Returns true if the key may have expired at either server. */
+export const isExpiring = ({ deadline }: SourceKey): boolean =>
+  deadline !== null && deadline <= Date.now() + DEADLINE_TOLERANCE_MS
+
+function isSameDeadline(one: number | null, other: number | null): boolean {
+  if (one === null || other === null) return one === other
+  return Math.abs(one - other) <= DEADLINE_TOLERANCE_MS || Math.min(one, other) > Date.now() + DISTANT_MS
+}
+
+async function typeAndDeadline(database: Database, key: string): Promise<[string, number | null]> {
+  const node = database.nodeOf(key)
+  const isAbsolute = Number.parseInt(database.field('redis_version'), 10) >= 7
+  const [type, reply] = await Promise.all([
+    node.send(['TYPE', key]),
+    node.send([isAbsolute ? 'PEXPIRETIME' : 'PTTL', key]),
+  ])
+  // The key can expire between the two commands.
+  if (reply === '-2') return ['none', null]
+  const deadline = Math.min(Number(reply) + (isAbsolute ? 0 : Date.now()), Number.MAX_SAFE_INTEGER)
+  return [textOf(type), reply === '-1' ? null : deadline]
+}
+
+/** Redis and Valkey count hashes with expiring fields under different names. */
+const hasFieldExpiry = ({ infos, number }: Database): boolean =>
+  infos.some((info) => numberIn(info.get(`db${number}`), '(?:subexpiry|keys_with_volatile_items)') > 0)

@@ -1,0 +1,220 @@
+// Reads a stream in pages: first its groups and consumers, then ranges of ids with their entries and pending entries, then its counters.
+import { areEqual, checkMemberSize, type Page, type PagedKey } from './page.ts'
+import type { RedisConnection } from './redis-connection.ts'
+import { type Command, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
+
+/** The milliseconds in the upper 64 bits, and the sequence number in the lower ones. */
+type StreamId = bigint
+
+interface Group {
+  readonly name: string
+  readonly lastDeliveredId: string
+  /** Null if the server does not know it. */
+  readonly entriesRead: string | null
+  readonly hasPending: boolean
+  /** Sorted. */
+  readonly consumers: readonly string[]
+}
+
+interface Header {
+  readonly lastId: string
+  /** Null in an empty stream. */
+  readonly firstId: StreamId | null
+  /** Null before Redis 7. */
+  readonly counters: readonly [entriesAdded: string, maxDeletedId: string] | null
+  readonly groups: readonly Group[]
+}
+
+interface Entry {
+  readonly id: StreamId
+  readonly fields: readonly string[]
+}
+
+interface PendingEntry {
+  readonly id: StreamId
+  readonly group: string
+  readonly consumer: string
+  readonly deliveredAt: number
+  readonly deliveries: string
+}
+
+/** Both ends are included. */
+interface Range {
+  readonly start: StreamId
+  readonly end: StreamId
+}
+
+const ID_MAX = 2n ** 128n - 1n
+/** XPENDING reports an idle time, so a delivery time is off by the time that the reply was under way. */
+const DELIVERY_TOLERANCE_MS = 10_000
+const PLACEHOLDER_FIELDS = ['', '']
+
+export async function* streamPages({ source, key, count }: PagedKey): AsyncGenerator<Page> {
+  const header = await readHeader(source, key)
+  const groups = header.groups.filter(({ hasPending }) => hasPending).map(({ name }) => name)
+  yield groupsPage(key, header)
+  for (let start = 0n; start <= ID_MAX;) {
+    const lists = await readRange(source, key, groups, { start, end: ID_MAX }, count)
+    // The page ends where the first of its lists was cut off, so it has everything within its range.
+    const cuts = [lists.entries, ...lists.pending].map((list) => list[count - 1]?.id ?? ID_MAX)
+    const end = cuts.reduce((lowest, id) => (id < lowest ? id : lowest))
+    const entries = lists.entries.filter(({ id }) => id <= end)
+    const pending = lists.pending.flat().filter(({ id }) => id <= end)
+    for (const { fields } of entries) checkMemberSize(sizeOf(fields))
+    const range = { start, end }
+    yield {
+      members: entries.length,
+      bytes: entries.reduce((sum, { fields }) => sum + sizeOf(fields), 0),
+      writes: (name) => rangeWrites(name, header, entries, pending),
+      difference: async (target) =>
+        rangeDifference(entries, pending, await readRange(target, key, groups, range, count + 1)),
+    }
+    start = end + 1n
+  }
+  yield { members: 0, bytes: 0, writes: (name) => finalWrites(name, header), difference: async () => null }
+}
+
+function groupsPage(key: string, header: Header): Page {
+  return {
+    members: 0,
+    bytes: 0,
+    writes: (name) =>
+      header.groups.flatMap((group) => [
+        ['XGROUP', 'CREATE', name, group.name, group.lastDeliveredId, 'MKSTREAM'],
+        ...group.consumers.map((consumer) => ['XGROUP', 'CREATECONSUMER', name, group.name, consumer]),
+      ]),
+    difference: async (target) => headerDifference(header, await readHeader(target, key)),
+  }
+}
+
+/** XCLAIM accepts only an entry that exists. So a pending entry whose entry was deleted gets a placeholder for a moment. */
+function rangeWrites(
+  key: string,
+  { firstId }: Header,
+  entries: readonly Entry[],
+  pending: readonly PendingEntry[],
+): Command[] {
+  const existing = new Set(entries.map(({ id }) => id))
+  const deleted = [...new Set(pending.map(({ id }) => id))].filter((id) => !existing.has(id))
+  const added = [...entries, ...deleted.map((id) => ({ id, fields: PLACEHOLDER_FIELDS }))]
+  return [
+    ...added
+      .toSorted((one, other) => (one.id < other.id ? -1 : 1))
+      .map(({ id, fields }) => ['XADD', key, formatId(id), ...fields]),
+    ...pending.map(({ id, group, consumer, deliveredAt, deliveries }) => {
+      const options = ['TIME', String(deliveredAt), 'RETRYCOUNT', deliveries, 'FORCE', 'JUSTID']
+      return ['XCLAIM', key, group, consumer, '0', formatId(id), ...options]
+    }),
+    // XDEL raises the highest deleted id, and XSETID cannot reset it to 0-0. So `finalWrites` trims the leading placeholders.
+    ...deleted.filter((id) => firstId !== null && id > firstId).map((id) => ['XDEL', key, formatId(id)]),
+  ]
+}
+
+function finalWrites(key: string, { firstId, lastId, counters, groups }: Header): Command[] {
+  const isMissing = firstId === null && groups.length === 0
+  return [
+    ...(isMissing ? [['XADD', key, '0-1', ...PLACEHOLDER_FIELDS]] : []),
+    ['XTRIM', key, ...(firstId === null ? ['MAXLEN', '0'] : ['MINID', formatId(firstId)])],
+    ['XSETID', key, lastId, ...(counters ? ['ENTRIESADDED', counters[0], 'MAXDELETEDID', counters[1]] : [])],
+    // This comes last, because a server may cap the entries read at the entries added.
+    ...groups.flatMap(({ name, lastDeliveredId, entriesRead }) =>
+      entriesRead === null
+        ? []
+        : [['XGROUP', 'SETID', key, name, lastDeliveredId, 'ENTRIESREAD', entriesRead]],
+    ),
+  ]
+}
+
+function headerDifference(source: Header, target: Header): string | null {
+  if (source.lastId !== target.lastId) return 'last id'
+  if (source.counters !== null && !areEqual(source.counters, target.counters ?? []))
+    return 'entries added or highest deleted id'
+  const wordsOf = ({ groups }: Header): unknown[] =>
+    groups.flatMap((one) => [
+      one.name,
+      one.lastDeliveredId,
+      one.entriesRead,
+      one.hasPending,
+      ...one.consumers,
+    ])
+  return areEqual(wordsOf(source), wordsOf(target)) ? null : 'groups or consumers'
+}
+
+function rangeDifference(
+  entries: readonly Entry[],
+  pending: readonly PendingEntry[],
+  target: Awaited<ReturnType<typeof readRange>>,
+): string | null {
+  if (!areEqual(entries.flatMap(wordsOfEntry), target.entries.flatMap(wordsOfEntry))) return 'entries'
+  const others = target.pending.flat()
+  const isSame =
+    areEqual(pending.flatMap(wordsOfPending), others.flatMap(wordsOfPending)) &&
+    pending.every(
+      (one, at) => Math.abs(one.deliveredAt - (others[at]?.deliveredAt ?? 0)) <= DELIVERY_TOLERANCE_MS,
+    )
+  return isSame ? null : 'pending entries'
+}
+
+const wordsOfEntry = ({ id, fields }: Entry): unknown[] => [id, ...fields]
+const wordsOfPending = (one: PendingEntry): unknown[] => [one.id, one.group, one.consumer, one.deliveries]
+
+async function readHeader(server: RedisConnection, key: string): Promise<Header> {
+  const info = fieldsOf(await server.send(['XINFO', 'STREAM', key]))
+  const first = info.get('first-entry') ?? null
+  const described = info.get('groups') === '0' ? [] : listOf(await server.send(['XINFO', 'GROUPS', key]))
+  const groups = await Promise.all(described.map((group) => readGroup(server, key, fieldsOf(group))))
+  return {
+    lastId: textOf(info.get('last-generated-id')),
+    firstId: first === null ? null : parseId(listOf(first)[0]),
+    counters: info.has('entries-added')
+      ? [textOf(info.get('entries-added')), textOf(info.get('max-deleted-entry-id'))]
+      : null,
+    groups: groups.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+  }
+}
+
+async function readGroup(server: RedisConnection, key: string, info: Map<Reply, Reply>): Promise<Group> {
+  const name = textOf(info.get('name'))
+  const entriesRead = info.get('entries-read') ?? null
+  const consumers = listOf(await server.send(['XINFO', 'CONSUMERS', key, name]))
+  return {
+    name,
+    lastDeliveredId: textOf(info.get('last-delivered-id')),
+    entriesRead: entriesRead === null ? null : textOf(entriesRead),
+    hasPending: info.get('pending') !== '0',
+    consumers: consumers.map((consumer) => textOf(fieldsOf(consumer).get('name'))).toSorted(),
+  }
+}
+
+/** Reads up to `count` entries, and as many pending entries of each group. */
+async function readRange(
+  server: RedisConnection,
+  key: string,
+  groups: readonly string[],
+  { start, end }: Range,
+  count: number,
+): Promise<{ entries: Entry[]; pending: PendingEntry[][] }> {
+  const bounds = [formatId(start), formatId(end)]
+  const readPending = async (group: string): Promise<PendingEntry[]> => {
+    const rows = listOf(await server.send(['XPENDING', key, group, ...bounds, String(count)]))
+    const now = Date.now()
+    return rows.map(textsOf).map(([id, consumer = '', idleMs, deliveries = '']) => {
+      return { id: parseId(id), group, consumer, deliveredAt: now - Number(idleMs), deliveries }
+    })
+  }
+  const [rows, pending] = await Promise.all([
+    server.send(['XRANGE', key, ...bounds, 'COUNT', String(count)]),
+    Promise.all(groups.map(readPending)),
+  ])
+  const entries = listOf(rows).map(listOf)
+  return { entries: entries.map(([id, fields]) => ({ id: parseId(id), fields: textsOf(fields) })), pending }
+}
+
+const fieldsOf = (reply: Reply): Map<Reply, Reply> => new Map(pairsOf(listOf(reply)))
+
+function parseId(reply: Reply | undefined): StreamId {
+  const [ms = '', sequence = ''] = textOf(reply).split('-')
+  return (BigInt(ms) << 64n) | BigInt(sequence)
+}
+
+const formatId = (id: StreamId): string => `${id >> 64n}-${BigInt.asUintN(64, id)}`

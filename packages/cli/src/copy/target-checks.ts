@@ -1,0 +1,63 @@
+// Finds the commands and the memory that the target lacks.
+import { isPinnedDatabase } from '@quorate/commands'
+import { humanBytes } from '../operator/sizes.ts'
+import { type Database, numberIn } from './database.ts'
+import { KeyError, listOf } from './resp.ts'
+
+export interface MissingCommand {
+  /** A subcommand follows a bar, as in `client|tracking`. */
+  readonly name: string
+  /** The calls since the source started, or since its statistics were reset. */
+  readonly calls: number
+}
+
+/** Commands of replicas, operators and monitors. An application does not need them. */
+const administrative = new Set(
+  `acl bgrewriteaof bgsave cluster command commandlog config debug failover lastsave latency lolwut memory module monitor psync replconf
+  replicaof save shutdown slaveof slowlog sync`.split(/\s+/),
+)
+const PREFIX = 'cmdstat_'
+/** Quorate counts about this much for each key, besides its name and data. */
+const KEY_OVERHEAD_BYTES = 100
+
+/** Resolves with the commands in the source's statistics that the target lacks, most used first, or with null without statistics. */
+export async function missingCommands(source: Database, target: Database): Promise<MissingCommand[] | null> {
+  const infos = await source.info('commandstats').catch((error: unknown) => {
+    if (error instanceof KeyError) return []
+    throw error
+  })
+  const calls = new Map<string, number>()
+  for (const [field, value] of infos.flatMap((info) => [...info])) {
+    const name = field.slice(PREFIX.length)
+    if (field.startsWith(PREFIX)) calls.set(name, (calls.get(name) ?? 0) + numberIn(value, 'calls'))
+  }
+  if (calls.size === 0) return null
+  const used = [...calls]
+    .map(([name, count]) => ({ name, calls: count }))
+    .filter((one) => one.calls > 0 && !administrative.has(one.name.replace(/\|.*/, '')))
+  if (used.length === 0) return []
+  const described = listOf(await target.nodeOf('').send(['COMMAND', 'INFO', ...used.map(({ name }) => name)]))
+  return used.filter((_, at) => described[at] === null).toSorted((one, other) => other.calls - one.calls)
+}
+
+export const bytesNeeded = (keys: number, bytes: number): number => bytes + keys * KEY_OVERHEAD_BYTES
+
+/** Describes the lack of memory if the target has a limit and the keys exceed it. */
+export function lackOfMemory(target: Database, needed: number): string | null {
+  const sum = (name: string): number =>
+    target.infos.reduce((all, info) => all + Number(info.get(name) ?? 0), 0)
+  const free = Math.max(0, sum('maxmemory') - sum('used_memory'))
+  if (sum('maxmemory') === 0 || needed <= free) return null
+  return `the keys need at least ${humanBytes(needed)}, and the target has ${humanBytes(free)} free`
+}
+
+/** Describes the lack of memory if the keys exceed the quota of one of Quorate's databases 16 to 31. */
+export function lackOfQuota(target: Database, needed: number): string | null {
+  const quota = Number(target.field('maxmemory')) / 2
+  const hasQuota = target.isQuorate && (isPinnedDatabase(target.number) || !target.isSharded)
+  if (!hasQuota || quota === 0 || needed <= quota) return null
+  return `database ${target.number} needs at least ${humanBytes(needed)}, and may take ${humanBytes(quota)}: half of --max-bytes`
+}
+
+export const evictsAnyKey = (target: Database): boolean =>
+  Number(target.field('maxmemory')) > 0 && target.field('maxmemory_policy').startsWith('allkeys')

@@ -1,0 +1,43 @@
+// Names the key in which a value is built before RENAME makes it visible.
+import { randomBytes } from 'node:crypto'
+import { crc16, limits, slotOf } from '@quorate/protocol'
+import { bytesOf } from './resp.ts'
+
+const MARKER = ':quorate-copy:'
+const PATTERN = new RegExp(`${MARKER}[0-9a-f]{12}-[0-9a-z]+-+[^]{2}$`)
+/** Leaves room for the suffix, and for the prefix of a database, within Quorate's limit for keys. */
+const KEPT_BYTES_MAX = limits.keyBytes - 100
+
+/** Two copies that run at once must never write into the same temporary key. */
+const runId = randomBytes(6).toString('hex')
+let count = 0
+/** For each CRC-16, the two bytes that have it. */
+let preimages: Uint16Array | undefined
+
+export const isTemporaryKey = (key: string): boolean => key.includes(MARKER) && PATTERN.test(key)
+
+/**
+ * Returns an unused name in the key's slot, as RENAME requires in a cluster. The name begins with the key, so that a token or ACL with a
+ * prefix allows it. A hash tag cannot select the slot of every key, for example of `a{}`, so the last two bytes adjust the CRC instead.
+ */
+export function temporaryKeyFor(key: string, slotPrefix: string): string {
+  preimages ??= invertCrc()
+  count += 1
+  const slot = slotOf(bytesOf(slotPrefix + key))
+  for (let stem = `${key.slice(0, KEPT_BYTES_MAX)}${MARKER}${runId}-${count.toString(36)}-`; ; stem += '-') {
+    const tail = (preimages[slot] ?? 0) ^ crc16(bytesOf(slotPrefix + stem))
+    const name = stem + String.fromCodePoint(tail >> 8, tail & 0xff)
+    // This fails only if the two bytes happen to close a hash tag.
+    if (slotOf(bytesOf(slotPrefix + name)) === slot) return name
+  }
+}
+
+function invertCrc(): Uint16Array {
+  const table = new Uint16Array(0x1_00_00)
+  const bytes = Buffer.alloc(2)
+  for (let tail = 0; tail < table.length; tail += 1) {
+    bytes.writeUInt16BE(tail)
+    table[crc16(bytes)] = tail
+  }
+  return table
+}

@@ -1,0 +1,86 @@
+// The parts of `quorate copy` that need no server. packages/harness/test/redis-port has the tests with servers.
+import { limits, slotOf } from '@quorate/protocol'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { Semaphore } from '../../src/copy/semaphore.ts'
+import { parseRedisUrl } from '../../src/copy/redis-url.ts'
+import { bytesOf, encodeCommand, KeyError, ReplyParser } from '../../src/copy/resp.ts'
+import { isTemporaryKey, temporaryKeyFor } from '../../src/copy/temporary-key.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+
+const binary = fc.string({ unit: fc.constantFrom('{', '}', 'a', '\r', '\n', '\0', '\xff', '$') })
+
+test('the parser returns the same replies wherever the chunks end', () => {
+  fc.assert(
+    fc.property(fc.array(binary), fc.integer({ min: 1, max: 40 }), (words, size) => {
+      const bytes = bytesOf(`*3\r\n${encodeCommand(words)}$-1\r\n:9007199254740993\r\n-ERR no\r\n+OK\r\n`)
+      const parser = new ReplyParser()
+      const replies = []
+      for (let at = 0; at < bytes.length; at += size)
+        replies.push(...parser.push(bytes.subarray(at, at + size)))
+      expect(replies).toEqual([[words, null, '9007199254740993'], new KeyError('ERR no'), 'OK'])
+    }),
+  )
+})
+
+test('the parser refuses the answer of an HTTP server', () => {
+  expect(() => new ReplyParser().push(bytesOf('HTTP/1.1 400'))).toThrow('does not speak the Redis protocol')
+})
+
+test('a temporary key has the slot and the prefix of its key, and fits the limit for keys', () => {
+  fc.assert(
+    fc.property(
+      binary,
+      fc.constantFrom(0, 920, 1_000),
+      binary,
+      fc.constantFrom('', '\0db7\0'),
+      (head, padding, tail, prefix) => {
+        const key = `${head}${'k'.repeat(padding)}${tail}`
+        const name = temporaryKeyFor(key, prefix)
+        expect(slotOf(bytesOf(prefix + name))).toBe(slotOf(bytesOf(prefix + key)))
+        expect(name.slice(0, Math.min(900, key.length))).toBe(key.slice(0, 900))
+        expect(name.length).toBeLessThan(limits.keyBytes - 32)
+        expect([isTemporaryKey(name), isTemporaryKey(key)]).toEqual([true, false])
+      },
+    ),
+  )
+})
+
+test('tasks stay within the budget, and a task larger than the budget runs alone', async () => {
+  const budget = new Semaphore(10)
+  const seen: number[] = []
+  let held = 0
+  const hold = async (bytes: number): Promise<void> => {
+    seen.push((held += bytes))
+    await new Promise(setImmediate)
+    held -= bytes
+  }
+  await Promise.all([4, 6, 30, 1].map((bytes) => budget.run(bytes, () => hold(bytes))))
+  expect(seen).toEqual([4, 10, 30, 1])
+})
+
+test('a URL gives the user, the decoded password, the IPv6 host and the database', () => {
+  expect(parseRedisUrl('rediss://ada:p%40ss@[::1]/16', 'TO')).toEqual({
+    host: '::1',
+    port: 6379,
+    isTls: true,
+    user: 'ada',
+    password: 'p@ss',
+    database: 16,
+  })
+})
+
+test.each([
+  ['redis://:hunter2/x@127.0.0.1:1', [], 'FROM is not a URL'],
+  ['redis://:hunter2%@127.0.0.1:1', [], 'FROM is not a URL'],
+  ['quorate://hunter2@127.0.0.1:1', [], "name Quorate's Redis port"],
+  ['redis://:hunter2@127.0.0.1:2', [], 'the same database'],
+  ['redis://:hunter2@127.0.0.1:1/1', ['--db', '0'], 'not both'],
+  ['redis://:hunter2@127.0.0.1:1', ['--db', '0:2', '--db', '1:2'], 'twice'],
+  ['redis://:hunter2@127.0.0.1:1', ['--from-ca', 'ca.pem'], 'needs a rediss:// URL'],
+])('copy from %s with %j is a usage error that does not print the password', async (from, flags, message) => {
+  const { code, err } = await openTerminal().type('copy', from, 'redis://127.0.0.1:2', ...flags)
+  expect(err).toContain(message)
+  expect(err).not.toContain('hunter2')
+  expect(code).toBe(2)
+})

@@ -1,0 +1,187 @@
+// `quorate copy` with Debian's redis-server: to Quorate and back, with TLS and passwords, and from a Redis Cluster.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { createAuthority, createCertificate } from '@quorate/certificates'
+import { Cluster, Redis } from 'ioredis'
+import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { freePort } from '../../../cli/test/support/shell.ts'
+import { redisPackage } from '../../src/answers/redis-server.ts'
+import { startTestServer } from '../support/redis-test-server.ts'
+import { runCopy } from '../support/run-copy.ts'
+import { INSTALL_MS_MAX, skipWithout } from '../support/skip.ts'
+
+const directory = mkdtempSync(path.join(tmpdir(), 'quorate-copy-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+beforeEach((context) => skipWithout(context, redisPackage), INSTALL_MS_MAX)
+
+const WAIT = { timeout: 60_000 }
+
+interface Server {
+  readonly url: string
+  readonly port: number
+  readonly redis: Redis
+}
+
+function clientOf(port: number): Server {
+  const redis = new Redis(port, '127.0.0.1')
+  onTestFinished(() => redis.disconnect())
+  return { url: `redis://127.0.0.1:${port}`, port, redis }
+}
+
+async function startRedis(...flags: string[]): Promise<Server> {
+  const port = await freePort()
+  const own = ['--bind', '127.0.0.1', '--port', String(port), '--save', '']
+  const child = spawn('redis-server', [...own, ...flags], {
+    cwd: mkdtempSync(path.join(directory, 'redis-')),
+  })
+  const exit = once(child, 'exit')
+  onTestFinished(async () => {
+    child.kill('SIGKILL')
+    await exit
+  })
+  let log = ''
+  child.stdout.on('data', (chunk) => (log += String(chunk)))
+  await vi.waitFor(() => expect(log).toContain('Ready to accept connections'), WAIT)
+  return clientOf(port)
+}
+
+async function startQuorate(maxBytes?: number): Promise<Server> {
+  const server = await startTestServer(maxBytes === undefined ? {} : { maxBytes })
+  onTestFinished(() => server.close())
+  return clientOf(server.port)
+}
+
+function fileWith(name: string, text: string): string {
+  writeFileSync(path.join(directory, name), text)
+  return path.join(directory, name)
+}
+
+async function send(redis: Redis, lines: string): Promise<void> {
+  for (const line of lines.trim().split(/\s*\n\s*/)) {
+    const [name = '', ...args] = line.split(' ')
+    await redis.call(name, ...args)
+  }
+}
+
+/** Returns XINFO STREAM FULL without its layout in memory, and with all times as "now" or "old". */
+async function streamState(redis: Redis, key: string): Promise<string> {
+  return JSON.stringify(await redis.xinfo('STREAM', key, 'FULL', 'COUNT', 0))
+    .replaceAll(/"radix-tree-\w+",\d+,/g, '')
+    .replaceAll(/\b\d{13}\b/g, (time) => (Date.now() - Number(time) > 3_000_000 ? 'old' : 'now'))
+}
+
+test('streams keep their counters, groups, consumers and pending entries on the way to Quorate and back', async () => {
+  const [first, quorate, last] = [await startRedis(), await startQuorate(), await startRedis()]
+  const ids = Array.from({ length: 2_500 }, (_, at) => `${at + 1}-0`)
+  await Promise.all(ids.map((id) => first.redis.xadd('long', id, 'job', id)))
+  await send(
+    first.redis,
+    `XGROUP CREATE long all 0
+    XGROUP CREATE long late 900-0
+    XGROUP CREATE long idle $
+    XGROUP CREATECONSUMER long idle nobody
+    XREADGROUP GROUP all ada COUNT 1200 STREAMS long >
+    XREADGROUP GROUP all bob STREAMS long >
+    XREADGROUP GROUP late cy COUNT 300 STREAMS long >
+    XCLAIM long all bob 0 7-0 1000-0 IDLE 3600000 RETRYCOUNT 5
+    XACK long all 8-0
+    XDEL long 1000-0 1001-0 2500-0
+    XTRIM long MINID 5-0
+    XGROUP CREATE trimmed all 0 MKSTREAM
+    XADD trimmed 1-1 job x
+    XREADGROUP GROUP all ada STREAMS trimmed >
+    XTRIM trimmed MAXLEN 0
+    XGROUP CREATE unused all $ MKSTREAM
+    XADD emptied 18446744073709551615-18446744073709551615 job x
+    XTRIM emptied MAXLEN 0
+    XGROUP CREATE bare all $ MKSTREAM
+    XGROUP DESTROY bare all`,
+  )
+  expect(await runCopy(first.url, quorate.url)).toMatchObject({ err: '', code: 0, identical: 5 })
+  expect(await runCopy(quorate.url, last.url)).toMatchObject({ err: '', code: 0, identical: 5 })
+  for (const key of ['long', 'trimmed', 'unused', 'emptied', 'bare'])
+    expect(await streamState(last.redis, key)).toBe(await streamState(first.redis, key))
+
+  await send(last.redis, 'XACK long late 1100-0\nXGROUP CREATECONSUMER unused all eve')
+  expect(await runCopy(first.url, last.url)).toMatchObject({ code: 1, different: 2 })
+})
+
+test('--check writes nothing, and lists the keys, the memory and the commands that Quorate lacks', async () => {
+  const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(16_777_216)]
+  await Promise.all([
+    redis.set('k'.repeat(1_025), 'long name'),
+    redis.set('', 'no name'),
+    redis.setrange('value', 16_777_216, 'x'),
+    redis.rpush('member', 'x'.repeat(9_000_000)),
+    redis.geoadd('places', 1, 2, 'here'),
+    ...Array.from({ length: 18 }, (_, at) => redis.setrange(`big:${at}`, 1_000_000, 'x')),
+  ])
+  expect(await runCopy('--check', url, quorate.url, '--db', '0:16')).toMatchObject({
+    code: 1,
+    copied: 19,
+    skipped: 4,
+    missingCommands: [{ name: 'geoadd', calls: 1 }],
+    exceededLimits: [expect.stringContaining('half of --max-bytes'), expect.stringContaining('free')],
+  })
+  expect(await quorate.redis.info('keyspace')).not.toContain('keys=')
+  const copied = await runCopy(url, quorate.url, '--except', 'big:')
+  expect(copied).toMatchObject({ code: 1, copied: 1, skipped: 4, identical: 1, different: 0 })
+})
+
+test('all databases are copied, and a database that the target lacks fails before anything is written', async () => {
+  const [quorate, { url, redis }] = [await startQuorate(), await startRedis()]
+  await send(quorate.redis, 'SET zero 0\nSELECT 3\nSET three 3\nSELECT 16\nRPUSH jobs 1')
+  expect(await runCopy(quorate.url, url)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('--db 16:0'),
+  })
+  expect(await redis.dbsize()).toBe(0)
+  const mapped = await runCopy(quorate.url, url, '--db', '3', '--db', '16:1')
+  expect(mapped).toMatchObject({ code: 0, copied: 2, warnings: [expect.stringContaining('database 0 ')] })
+  const databases = [1, 3].map((number) => ({ from: number, to: number }))
+  expect(await runCopy(url, quorate.url)).toMatchObject({ code: 0, databases, copied: 1, identical: 2 })
+})
+
+test('a copy over TLS needs the right authority and password, and prints no password', async () => {
+  const authority = await createAuthority({ name: 'ca', days: 1 })
+  const { cert, key } = await createCertificate(authority, { name: 'redis', hosts: ['127.0.0.1'], days: 1 })
+  const tlsPort = String(await freePort())
+  const files = ['--tls-cert-file', fileWith('cert.pem', cert), '--tls-key-file', fileWith('key.pem', key)]
+  const { redis } = await startRedis('--tls-port', tlsPort, '--tls-auth-clients', 'no', ...files)
+  await send(redis, 'SET key value\nCONFIG SET requirepass hunter2')
+  const [from, to] = [`rediss://:hunter3@127.0.0.1:${tlsPort}`, (await startQuorate()).url]
+  const ca = ['--from-ca', fileWith('ca.pem', authority.cert)]
+  const password = ['--from-password-file', fileWith('password', 'hunter2\n')]
+  expect(await runCopy(from, to, ...password)).toMatchObject({
+    code: 4,
+    err: expect.stringContaining('certificate'),
+  })
+  const refused = await runCopy(from, to, ...ca)
+  expect(refused).toMatchObject({ code: 4, err: expect.stringContaining('WRONGPASS') })
+  expect(refused.err).not.toContain('hunter')
+  expect(await runCopy(from, to, ...ca, ...password)).toMatchObject({ code: 0, copied: 1 })
+  vi.stubEnv('QUORATE_FROM_PASSWORD', 'hunter2')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(await runCopy(`rediss://127.0.0.1:${tlsPort}`, to, ...ca)).toMatchObject({ code: 0, identical: 1 })
+})
+
+test('one URL of a Redis Cluster reaches the keys of all its primaries, in both directions', async () => {
+  const busPorts = [String(await freePort()), String(await freePort())] as const
+  const flags = ['--cluster-enabled', 'yes', '--cluster-port']
+  const [one, other] = [await startRedis(...flags, busPorts[0]), await startRedis(...flags, busPorts[1])]
+  await send(other.redis, 'CLUSTER ADDSLOTSRANGE 8192 16383')
+  await send(one.redis, `CLUSTER ADDSLOTSRANGE 0 8191\nCLUSTER MEET 127.0.0.1 ${other.port} ${busPorts[1]}`)
+  const quorate = await startQuorate()
+  for (const { redis } of [one, other])
+    await vi.waitFor(async () => expect(await redis.cluster('INFO')).toContain('cluster_state:ok'), WAIT)
+  const cluster = new Cluster([{ host: '127.0.0.1', port: one.port }])
+  onTestFinished(() => cluster.disconnect())
+  await Promise.all(Array.from({ length: 50 }, (_, at) => cluster.sadd(`{}set:${at}`, at)))
+  expect(await runCopy(one.url, quorate.url)).toMatchObject({ code: 0, copied: 50 })
+  await Promise.all([one.redis.flushall(), other.redis.flushall()])
+  expect(await runCopy(quorate.url, other.url)).toMatchObject({ code: 0, copied: 50 })
+  expect(await cluster.smembers('{}set:7')).toEqual(['7'])
+})

@@ -1,0 +1,117 @@
+// `quorate copy` between two databases of one node. copy.system.test.ts has the tests with redis-server.
+import assert from 'node:assert/strict'
+import { Redis } from 'ioredis'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { Database } from '../../../cli/src/copy/database.ts'
+import { parseRedisUrl } from '../../../cli/src/copy/redis-url.ts'
+import { describeKey, type SourceKey } from '../../../cli/src/copy/source-key.ts'
+import { temporaryKeyFor } from '../../../cli/src/copy/temporary-key.ts'
+import { writeKey } from '../../../cli/src/copy/write-key.ts'
+import { startMemoryServer, type TestRedisServer } from '../support/redis-test-server.ts'
+import { type CopyResult, runCopy } from '../support/run-copy.ts'
+
+let server: TestRedisServer
+let source: Redis
+let target: Redis
+beforeAll(async () => {
+  server = await startMemoryServer()
+  source = new Redis(server.port, { db: 1 })
+  target = new Redis(server.port, { db: 2 })
+})
+afterAll(async () => {
+  source.disconnect()
+  target.disconnect()
+  await server.close()
+})
+
+const urlOf = (database: number): string => `redis://127.0.0.1:${server.port}/${database}`
+const copy = (prefix: string, ...flags: string[]): Promise<CopyResult> =>
+  runCopy(urlOf(1), urlOf(2), '--prefix', prefix, ...flags)
+/** Together, they need several transactions. */
+const elements = Array.from({ length: 8 }, (_, at) => String(at).repeat(100_000))
+
+test('a copy keeps types, bytes and deadlines, and a second run finds all keys identical', async () => {
+  const [key, deadline] = [Buffer.from('a*{}\xff', 'latin1'), Date.now() + 3_600_000]
+  await Promise.all([
+    source.set(key, key, 'PXAT', deadline),
+    source.hset('a*hash', 'field', ''),
+    source.zadd('a*zset', '-inf', 'low', 0.1, 'high'),
+    source.rpush('a*list', ...elements),
+    source.xadd('a*stream', '5-1', 'job', 'x'),
+    source.set('a*not', 'excepted'),
+    source.set('ab', 'not selected'),
+  ])
+  expect(await copy('a*', '--except', 'a*not')).toMatchObject({ code: 0, copied: 5, identical: 5 })
+  expect(await target.getBuffer(key)).toEqual(key)
+  expect(Math.abs((await target.pexpiretime(key)) - deadline)).toBeLessThan(2_000)
+  expect(await target.lrange('a*list', 0, -1)).toEqual(elements)
+  expect(await target.pttl('a*list')).toBe(-1)
+  expect(await target.xrange('a*stream', '-', '+')).toEqual([['5-1', ['job', 'x']]])
+
+  await target.set(Buffer.from(temporaryKeyFor('a*list', ''), 'latin1'), 'left by a killed copy')
+  const again = await copy('a*', '--except', 'a*not')
+  expect(again).toMatchObject({ code: 0, copied: 0, existing: 5, skipped: 0, identical: 5 })
+  expect(await target.keys('a*')).toHaveLength(5)
+})
+
+test('a key that differs in the target is reported, and is overwritten only with --replace', async () => {
+  for (const [redis, word, score] of [
+    [source, 'new', 1],
+    [target, 'old', 2],
+  ] as const)
+    await Promise.all([
+      redis.set('b:string', word),
+      redis.hset('b:hash', 'field', word),
+      redis.sadd('b:set', word),
+      redis.rpush('b:list', word),
+      redis.zadd('b:zset', score, 'member'),
+      redis.xadd('b:stream', '1-1', 'field', word),
+      redis.set('b:deadline', 'same', 'EX', 1_000 * score),
+      redis.sadd('b:longer', ...['one', 'two'].slice(0, score)),
+      redis.set(`b:only-${word}`, word),
+    ])
+  expect(await copy('b:', '--check')).toMatchObject({ code: 1, copied: 1, different: 8 })
+  expect(await target.exists('b:only-new')).toBe(0)
+  expect(await copy('b:')).toMatchObject({ code: 1, copied: 1, different: 8, onlyInTarget: 1 })
+  expect(await target.get('b:string')).toBe('old')
+  expect(await copy('b:', '--replace')).toMatchObject({ code: 0, copied: 9, identical: 9 })
+  expect(await target.smembers('b:set')).toEqual(['new'])
+})
+
+/** Writes a list to the target, and calls `disturb` before its page with the given number, which counts from 0. */
+async function writeDisturbed(key: string, page: number, disturb: () => Promise<unknown>): Promise<unknown> {
+  await source.rpush(key, ...elements)
+  const open = async (number: number): Promise<Database> => {
+    const call = { timeout: 60_000, signal: new AbortController().signal }
+    const database = await Database.open(parseRedisUrl(urlOf(number), 'TO'), number, call)
+    onTestFinished(() => database.close())
+    return database
+  }
+  const described = (await describeKey(await open(1), key)) ?? assert.fail('the list is missing')
+  const pages: SourceKey['pages'] = async function* (paged) {
+    let at = 0
+    for await (const one of described.pages({ ...paged, count: 1 })) {
+      if (at === page) await disturb()
+      at += 1
+      yield one
+    }
+  }
+  return writeKey({ ...described, pages }, await open(2), false)
+}
+
+test('a list does not appear if the target loses its temporary key halfway', async () => {
+  const evict = async (): Promise<void> => expect(await target.del(await target.keysBuffer('c:*'))).toBe(1)
+  await expect(writeDisturbed('c:list', 4, evict)).rejects.toThrow('evicted or deleted')
+  expect(await target.keys('c:*')).toEqual([])
+})
+
+test('a list does not appear if the source pops from it between two pages', async () => {
+  await expect(writeDisturbed('d:list', 4, () => source.lpop('d:list'))).rejects.toThrow('changed while')
+  expect(await target.keys('d:*')).toEqual([])
+})
+
+test('a key that another program writes during the copy is not overwritten', async () => {
+  expect(await writeDisturbed('e:list', 4, () => target.set('e:list', 'theirs'))).toBeNull()
+  expect(await target.keys('e:*')).toEqual(['e:list'])
+  expect(await target.get('e:list')).toBe('theirs')
+})

@@ -70,12 +70,8 @@ const after = (ms: number, run: () => void): void => void setTimeout(run, ms).un
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
   const { tls = null, ownAddress, endpointOf, failed } = options
   const { allowsAnonymous = () => true, isAway = () => false } = options
-  const {
-    plainEndpointOf = endpointOf,
-    isCluster = false,
-    numbers = () => emptyStats,
-    masters = [],
-  } = options
+  const { plainEndpointOf = endpointOf, isCluster = false } = options
+  const { numbers = () => emptyStats, masters = [] } = options
   const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
   const topologies = new TopologyCache({ ownAddress, endpointOf, isAway })
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })

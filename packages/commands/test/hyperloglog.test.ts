@@ -7,6 +7,7 @@ import { Draft } from '../src/draft.ts'
 import { murmurHash64A } from '../src/hyperloglog/murmur-hash.ts'
 import type { Reply } from '../src/reply.ts'
 import { callCommand, keyCommands } from '../src/table.ts'
+import { defaultSettings } from '../src/settings.ts'
 import { bytes, MemoryHost } from './memory-host.ts'
 
 const elements = (count: number): string[] => Array.from({ length: count }, (_, at) => `e${at}`)
@@ -80,7 +81,14 @@ it.each([
   const host = hostWith(count)
   const call = (repetitions: number): Reply => {
     const budget = new WorkBudget(1_000)
-    const context = { draft: new Draft(host, budget), host, budget, database: 0, scriptArgs: null }
+    const context = {
+      draft: new Draft(host, budget),
+      host,
+      budget,
+      database: 0,
+      scriptArgs: null,
+      settings: defaultSettings,
+    }
     const args = ['{a}', ...Array.from({ length: repetitions }, () => word)].map(bytes)
     return callCommand(keyCommands[name] ?? assert.fail(name), args, context)
   }

@@ -11,8 +11,7 @@ import {
 import { expect } from 'vitest'
 import { bytes, type MemoryHost } from '../memory-host.ts'
 
-const valueOf = ({ value }: ProgramEntry): Buffer =>
-  Buffer.from(value.type === 'bytes' ? value.bytes : [])
+const valueOf = ({ value }: ProgramEntry): Buffer => Buffer.from(value.type === 'bytes' ? value.bytes : [])
 export const rowsOf = (host: MemoryHost) =>
   [...host.entries].map(([name, entry]) => ({ name, key: bytes(name), value: valueOf(entry) }))
 

@@ -47,6 +47,7 @@ async function open(
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
       portLink: () => node.portLink(),
+      watchRedisSettings: (listener) => node.watchRedisSettings(listener),
       openShare: (address, resume) => node.openShare(address, resume),
     },
     log: (event) => void events.push(event),

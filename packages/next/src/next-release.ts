@@ -44,7 +44,8 @@ export function findNextRelease(serverDistDir: string, report: Reporter): NextRe
 
 function release15(load: () => unknown, report: Reporter): NextRelease {
   try {
-    const lifetimes = new (load() as CacheControlsModule).SharedCacheControls({})
+    const { SharedCacheControls } = load() as CacheControlsModule
+    const lifetimes = new SharedCacheControls({})
     return { rendersExpiredEntries: false, shareLifetime: (key, lifetime) => lifetimes.set(key, lifetime) }
   } catch (error) {
     report('cannot share the lifetimes of pages', error)

@@ -44,7 +44,8 @@ export class TestTime {
     if (remainingMs === 0) return
     // A client still renews a lock or watches, and stepping through days would take minutes. Entries expire by the log clock, but locks and
     // connections by the monotonic clock, so only the log clock jumps.
-    this.#nodeAheadMs += Math.max(0, remainingMs - AFTER_JUMP_MS)
+    // A stall of the process can have put the log clock ahead of the wall clock, by up to the tolerated skew. The jump must cover that too.
+    if (remainingMs > AFTER_JUMP_MS) this.#nodeAheadMs += remainingMs - AFTER_JUMP_MS + limits.clockSkewMs
     await this.#step(Math.min(remainingMs, AFTER_JUMP_MS))
   }
 

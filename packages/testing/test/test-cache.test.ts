@@ -132,3 +132,20 @@ test('the test cache refuses an invalid argument with an error that names the ar
   await expect(cache.connect({ token: 'secret' } as never)).rejects.toThrow('the option token')
   await expect(createTestCache('quorate://cache' as never)).rejects.toThrow('no endpoints')
 })
+
+test('advanceTime expires a due entry although a stall has put the log clock ahead of the wall clock', async () => {
+  const cache = await open()
+  await cache.lock('busy')
+  await cache.advanceTime(100)
+  // A stall between reading the monotonic clock and the wall clock makes the wall clock seem this much later.
+  const later = performance.timeOrigin + 200
+  const origin = vi.spyOn(performance, 'timeOrigin', 'get').mockReturnValue(later)
+  try {
+    await cache.advanceTime(100)
+    await cache.set('due', 1, { ttl: DAY_MS })
+  } finally {
+    origin.mockRestore()
+  }
+  await cache.advanceTime(DAY_MS)
+  expect(await cache.get('due')).toBeUndefined()
+})

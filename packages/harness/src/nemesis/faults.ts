@@ -4,7 +4,7 @@ import { away } from './away.ts'
 import { clientCrash } from './client-crash.ts'
 import { clock, leaderClock } from './clocks.ts'
 import { crashAtStep } from './crash-at-step.ts'
-import { crashBetweenParts } from './crash-between-parts.ts'
+import { crashDuringApply } from './crash-during-apply.ts'
 import { crash, crashAll, crashAtBoundary, crashThenPowerLoss, powerLoss, powerLossAll } from './crashes.ts'
 import { bitRot, oldCopy, wipe } from './directories.ts'
 import { diskError, diskFull, disksFull, diskSlow } from './disks.ts'
@@ -28,7 +28,7 @@ export const faults: readonly Fault[] = [
   powerLossAll,
   crashThenPowerLoss,
   crashAtStep,
-  crashBetweenParts,
+  crashDuringApply,
   relocate,
   away,
   pause,

@@ -124,7 +124,7 @@ export class Nemesis {
     if (clientFaultPauseMsMean !== undefined)
       attempts.push(...this.#drawAttempts('clients', CLIENT_FAULT_KINDS, clientFaultPauseMsMean))
     if (this.#plan.largeProgramShare !== undefined)
-      attempts.push(...this.#drawAttempts('parts', ['crash-between-parts'], PARTS_PAUSE_MS_MEAN))
+      attempts.push(...this.#drawAttempts('parts', ['crash-during-apply'], PARTS_PAUSE_MS_MEAN))
     // An attempt's position selects its random stream, so those that only an extended run reaches come last.
     const isExtra = ({ atMs }: Attempt): number => Number(atMs >= this.#plan.durationMs)
     return attempts.toSorted((one, other) => isExtra(one) - isExtra(other))

@@ -42,7 +42,7 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
     power: yesNo,
     for: count,
   }),
-  'crash-between-parts': fc.record({ ...ofNode, power: yesNo }),
+  'crash-during-apply': fc.record({ ...ofNode, power: yesNo }),
   move: fc.record({ ...ofNodes, to: names }),
   plan: fc.record({ ...ofNode, operation: operations }),
   slots: fc.record({ ...ofNode, operation: operations }),

@@ -3,8 +3,8 @@ import { flag, nodeArguments } from '../schedule/argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 import { claimOne } from './victims.ts'
 
-export const crashBetweenParts: Fault = virtualFault({
-  name: 'crash-between-parts',
+export const crashDuringApply: Fault = virtualFault({
+  name: 'crash-during-apply',
   about: 'a node crashes as soon as it has applied a part of a large log entry',
   family: 'crash',
   isOnRequest: true,

@@ -16,8 +16,8 @@ declare global {
 export const foreignModules = `
 declare module 'pg' {
   export class Pool {
-    // The real rows are untyped too.
-    query(text: string, values?: unknown[]): Promise<{ rows: any[] }>
+    // These are the columns that the example reads. The real rows are untyped.
+    query(text: string, values?: unknown[]): Promise<{ rows: { warranty: { toPostgres(): string }; picture: Buffer }[] }>
     end(): Promise<void>
   }
 }

@@ -124,7 +124,7 @@ export interface GetEntryOptions<Time extends Duration = number> extends ReadOpt
   readonly allowStale?: boolean | undefined
 }
 
-/** A point in the history of a tag scope's invalidations. Of two moments of one scope, the earlier one is the smaller string. */
+/** A point in the history of a tag scope's invalidations. An earlier moment sorts before a later moment of the same scope. */
 export type Moment = string
 
 /** The tags of a write. */

@@ -7,6 +7,8 @@ import { isSha, type ScriptFiles } from './script-files.ts'
 
 /** A command goes on after this long if the disk hangs. */
 const DISK_MS = 1_000
+/** Some libraries load their script before every call, so a node sends a script to its peers at most once in this time. */
+const RESEND_MS = 1_000
 /** The first byte of a response with a script says which command brought the script. */
 const [FROM_EVAL, FROM_LOAD] = [0, 1]
 
@@ -16,8 +18,18 @@ export class SharedScripts {
   readonly #files: ScriptFiles | null
   /** A search that began before a flush must not bring its script back. */
   #flushes = 0
+  readonly #now: () => number
+  /** The SHA-1s of the scripts that this node has sent to its peers since `#sentSince`. */
+  readonly #sent = new Set<string>()
+  #sentSince = -Infinity
 
-  constructor(cache: ScriptCache, peers: Peers, files: ScriptFiles | null) {
+  constructor(
+    cache: ScriptCache,
+    peers: Peers,
+    files: ScriptFiles | null,
+    now: () => number = () => performance.now(),
+  ) {
+    this.#now = now
     this.#cache = cache
     this.#peers = peers
     this.#files = files
@@ -36,10 +48,23 @@ export class SharedScripts {
    */
   async load(source: Buffer): Promise<string> {
     const script = this.#cache.load(source)
-    // Some libraries load their script before every call. A script that has a file was sent to the peers when it was new.
-    if (this.#files?.has(script.sha) !== true)
-      await Promise.all([this.#store(script), this.#peers.askAll('loadScript', source)])
+    await Promise.all([
+      this.#store(script),
+      this.#shouldSend(script.sha) ? this.#peers.askAll('loadScript', source) : null,
+    ])
     return script.sha
+  }
+
+  /** A file here does not prove that the peers have the script: they may have been down, or this node may have missed a flush. */
+  #shouldSend(sha: string): boolean {
+    const now = this.#now()
+    if (now - this.#sentSince >= RESEND_MS) {
+      this.#sent.clear()
+      this.#sentSince = now
+    }
+    if (this.#sent.has(sha)) return false
+    this.#sent.add(sha)
+    return true
   }
 
   async flush(): Promise<void> {
@@ -79,12 +104,13 @@ export class SharedScripts {
   }
 
   async #store(script: Script): Promise<void> {
-    await unlessDiskHangs(this.#files?.write(script))
+    if (this.#files?.has(script.sha) === false) await unlessDiskHangs(this.#files.write(script))
   }
 
   async #flushHere(): Promise<void> {
     this.#flushes += 1
     this.#cache.clear()
+    this.#sent.clear()
     await unlessDiskHangs(this.#files?.clear())
   }
 }

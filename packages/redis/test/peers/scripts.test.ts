@@ -24,10 +24,10 @@ function createNodes() {
     rmSync(root, { recursive: true, force: true })
   })
   const directoryOf = (number: number): string => path.join(root, String(number))
-  const start = (number: number, options: Partial<ScriptFilesOptions> = {}): SharedScripts => {
+  const start = (number: number, options: Partial<ScriptFilesOptions> = {}, now = () => 0): SharedScripts => {
     const files = new ScriptFiles({ directory: directoryOf(number), hasSpace: () => true, ...options })
     started.push(files)
-    return new SharedScripts(new ScriptCache(), new Peers(mesh.link(number)), files)
+    return new SharedScripts(new ScriptCache(), new Peers(mesh.link(number)), files, now)
   }
   return { mesh, start, directoryOf }
 }
@@ -51,6 +51,20 @@ it('a node that was down during SCRIPT LOAD gets the script from a peer, and a k
   const { requests } = mesh
   await Promise.all([one.load(source), one.fetch(sha), other.fetch(sha)])
   expect(mesh.requests).toBe(requests)
+})
+
+it('a node that has missed SCRIPT FLUSH sends its script to the peers when a client loads it again', async () => {
+  const { mesh, start } = createNodes()
+  let now = 0
+  const [one, other] = [start(1), start(2, {}, () => now)]
+  await other.load(source)
+  mesh.down.add(2)
+  await one.flush()
+  mesh.down.clear()
+  now += 1_000
+  await other.load(source)
+  mesh.down.add(2)
+  expect(await one.fetch(sha)).toBe(true)
 })
 
 it('SCRIPT FLUSH removes a script from the memory and the files of all nodes, also during a search for it', async () => {

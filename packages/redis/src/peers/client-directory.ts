@@ -1,14 +1,16 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
-import { createHash } from 'node:crypto'
 import { ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
-import { limits, topicKinds } from '@quorate/protocol'
+import { limits, tokenHash, topicKinds } from '@quorate/protocol'
+import { TimeSlice } from '../dispatch/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../server/server-info.ts'
 import type { Peers } from './peers.ts'
 
 /** An id is the node's number followed by ten digits that count its connections. It stays below 2^53. */
 const IDS_PER_NODE = 10_000_000_000
 
-/** Client libraries expect every field, so the fields about the buffers of Redis are 0. */
+const CLIENTS_PER_CHECK = 128
+
+/** Client libraries expect every field, so the fields about the buffers of Redis are 0. A peer leaves them out, so that more lines fit. */
 const CONSTANT_FIELDS = 'qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r'
 
 const unblocked = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK')
@@ -20,14 +22,15 @@ export interface DirectoryEntry {
 }
 
 /** Peers learn only the hash of the caller's token. */
-const ownerOf = (token: string | null): string =>
-  token === null ? '' : createHash('sha256').update(token).digest('hex')
+const ownerOf = (token: string | null): string => (token === null ? '' : tokenHash(token))
 
 export class ClientDirectory {
   readonly #peers: Peers
   readonly #now: () => number
   /** The connections of each port of this node. */
   readonly #ports = new Set<ReadonlySet<DirectoryEntry>>()
+  /** All queries share one slice, because a thousand clients may send CLIENT LIST at once. */
+  readonly #slice = new TimeSlice()
   #accepted = 0
   /** True if a connection may have an id without the node's number. */
   #hasEarlyIds = false
@@ -35,14 +38,14 @@ export class ClientDirectory {
   constructor(peers: Peers, now: () => number = Date.now) {
     this.#peers = peers
     this.#now = now
-    peers.serve('clients', (body) => {
+    peers.serve('clients', async (body) => {
       const [owner, query] = JSON.parse(body.toString()) as [string, ClientQuery]
       const owners = new Map<string | null, string>()
       const isOwn = (token: string | null): boolean => {
         if (!owners.has(token)) owners.set(token, ownerOf(token))
         return owners.get(token) === owner
       }
-      const text = Buffer.from(this.#execute(query, this.#ports, isOwn).join(''))
+      const text = Buffer.from((await this.#execute(query, this.#ports, isOwn)).join(''))
       return text.subarray(0, text.lastIndexOf('\n', limits.publishedBytes - 1) + 1)
     })
   }
@@ -67,48 +70,71 @@ export class ClientDirectory {
       for (const { client } of port) if (client.id < IDS_PER_NODE) client.id += nodeNumber * IDS_PER_NODE
   }
 
-  /** Executes the query on those clients of one port that use the token. Returns a line for each client that it has affected. */
-  queryPort(query: ClientQuery, token: string | null, port: ReadonlySet<DirectoryEntry>): string[] {
-    return this.#execute(query, [port], (other) => other === token)
+  /** Executes the query on those clients of one port that use the token. Resolves with a line for each client that it has affected. */
+  async queryPort(
+    query: ClientQuery,
+    token: string | null,
+    port: ReadonlySet<DirectoryEntry>,
+  ): Promise<string[]> {
+    return this.#completed(await this.#execute(query, [port], (other) => other === token))
   }
 
   /** Like `queryPort`, for all ports of the nodes in reach. */
   async queryCluster(query: ClientQuery, token: string | null): Promise<string[]> {
-    const own = this.#execute(query, this.#ports, (other) => other === token)
-    if (own.length === query.ids?.length) return own
-    const responses = await this.#peers.askAll(
-      'clients',
-      Buffer.from(JSON.stringify([ownerOf(token), query])),
-    )
-    return [...own, ...responses.flatMap((response) => response.toString().match(/[^\n]*\n/g) ?? [])]
+    let lines = await this.#execute(query, this.#ports, (other) => other === token)
+    if (lines.length === query.ids?.length) return this.#completed(lines)
+    const request = Buffer.from(JSON.stringify([ownerOf(token), query]))
+    for (const response of await this.#peers.askAll('clients', request)) {
+      await this.#slice.yieldIfOver()
+      lines = lines.concat(response.toString().match(/[^\n]*\n/g) ?? [])
+    }
+    return this.#completed(lines)
   }
 
-  #execute(
-    { action, ids, address, localAddress, type, except }: ClientQuery,
+  /** Adds the constant fields to the lines. */
+  async #completed(lines: readonly string[]): Promise<string[]> {
+    const completed: string[] = []
+    await this.#slice.forEach(lines, (line) =>
+      completed.push(line.replace(' cmd=', ` ${CONSTANT_FIELDS} cmd=`)),
+    )
+    return completed
+  }
+
+  /** Works in time slices, because describing 10,000 clients in one step would delay heartbeats (docs/correctness.md, rule 20). */
+  async #execute(
+    query: ClientQuery,
     ports: Iterable<ReadonlySet<DirectoryEntry>>,
     isOwn: (token: string | null) => boolean,
-  ): string[] {
+  ): Promise<string[]> {
     this.completeEarlyIds()
-    const wanted = ids === undefined ? null : new Set(ids)
-    const clients = [...ports]
-      .flatMap((port) => [...port])
-      .filter(
-        ({ client: { id }, token }) => (wanted?.has(String(id)) ?? true) && id !== except && isOwn(token),
-      )
-      .map(({ listed }) => listed)
-      .filter((one) => (address ?? one.address) === one.address)
-      .filter((one) => (localAddress ?? one.localAddress) === one.localAddress)
-      .filter((one) => type === undefined || typeOf(one) === type)
-      .filter((one) => !action.startsWith('unblock') || one.unblock !== null)
+    const { action, ids, except } = query
+    const wanted = ids === undefined ? null : new Set(ids.map(Number))
     const now = this.#now()
-    const lines = clients.map((one) => lineOf(one, now))
-    for (const client of clients)
-      if (action === 'kill') client.end()
-      else if (action === 'unblock') client.unblock?.(NULL_ARRAY)
-      else if (action === 'unblockWithError') client.unblock?.(unblocked)
+    const lines: string[] = []
+    let visited = 0
+    for (const port of ports)
+      // The copy leaves out clients that connect meanwhile. Otherwise CLIENT KILL would never end while its victims reconnect.
+      for (const entry of Array.from(port)) {
+        const { id } = entry.client
+        if (wanted?.has(id) === false || id === except) continue
+        visited += 1
+        if (visited % CLIENTS_PER_CHECK === 0) await this.#slice.yieldIfOver()
+        const client = port.has(entry) && isOwn(entry.token) ? entry.listed : null
+        if (client === null || !matches(client, query)) continue
+        lines.push(lineOf(client, now))
+        if (action === 'kill') client.end()
+        else if (action === 'unblock') client.unblock?.(NULL_ARRAY)
+        else if (action === 'unblockWithError') client.unblock?.(unblocked)
+      }
     return lines
   }
 }
+
+const matches = (client: ListedClient, { action, address, localAddress, type }: ClientQuery): boolean =>
+  (address === undefined || address === client.address) &&
+  (localAddress === undefined || localAddress === client.localAddress) &&
+  (type === undefined || type === typeOf(client)) &&
+  (client.unblock !== null || !action.startsWith('unblock'))
 
 export const isSubscriber = ({ count }: Pick<ListedClient, 'count'>): boolean =>
   topicKinds.some((kind) => count(kind) > 0)
@@ -122,7 +148,7 @@ function lineOf(client: ListedClient, now: number): string {
   const fields = [
     `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
     `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
-    `${CONSTANT_FIELDS} cmd=${command} user=default redir=-1 resp=${version} lib-name=${library}`,
+    `cmd=${command} user=default redir=-1 resp=${version} lib-name=${library}`,
   ]
   return `${fields.join(' ')}\n`
 }

@@ -139,8 +139,19 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   }
 
   get listed(): ListedClient {
+    // Spreading the client's state would take several times as long.
+    const { id, address, since, version, name, library, database, settings, unblock, end } = this.client
     return {
-      ...this.client,
+      id,
+      address,
+      since,
+      version,
+      name,
+      library,
+      database,
+      settings,
+      unblock,
+      end,
       count: (kind) => this.subscriber.count(kind),
       localAddress: `${this.#socket.localAddress}:${this.#socket.localPort}`,
       activeAt: this.#activeAt,

@@ -100,7 +100,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       policyOf,
       peakOf: (bytes: number) => counters.peakOf(bytes),
       // A cluster client asks every node, and would see each connection several times.
-      clients: async (query: ClientQuery) =>
+      clients: (query: ClientQuery) =>
         isCluster
           ? clientDirectory.queryPort(query, token, connections)
           : clientDirectory.queryCluster(query, token),

@@ -108,6 +108,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
     hasLevel: (level) => node.hasLevel(level),
     watchSettings: (listener) => node.watchRedisSettings(listener),
     readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
+    mayResetStats: (token) => node.admits(token ?? undefined, 'write'),
     allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),

@@ -1,5 +1,13 @@
 // CONFIG. Clients can change only `notify-keyspace-events`. All other settings are startup flags of the node.
-import { CommandError, DATABASES, keywordOf, MapReply, OK, type Reply } from '@quorate/commands'
+import {
+  CommandError,
+  DATABASES,
+  keywordOf,
+  MapReply,
+  OK,
+  type Reply,
+  wrongArgumentCount,
+} from '@quorate/commands'
 import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
@@ -40,9 +48,16 @@ async function configGet(patterns: readonly Buffer[], context: Context): Promise
   return new MapReply([...found])
 }
 
+function resetStats(args: readonly Buffer[], { server }: Context): Reply {
+  if (args.length > 0) throw new CommandError(wrongArgumentCount('config|resetstat'))
+  if (server.resetStats()) return OK
+  throw new CommandError('NOPERM CONFIG RESETSTAT needs a token that may write all keys')
+}
+
 async function config([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
   const wanted = keywordOf(subcommand)
   if (wanted === 'GET') return configGet(args, context)
+  if (wanted === 'RESETSTAT') return resetStats(args, context)
   const [name, value] = args
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || args.length > 2)
     throw new CommandError(

@@ -84,16 +84,19 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   }),
   Stats: ({ server }) => {
     const { hits, misses, evictions, expiries } = server.numbers()
-    const { accepted, commands, inputBytes, outputBytes } = server.activity()
+    const { accepted, callsPerSecond, inputBytes, outputBytes } = server.activity()
+    const { calls, errors } = server.commandStats
     return {
       total_connections_received: accepted,
-      total_commands_processed: commands,
+      total_commands_processed: calls,
+      instantaneous_ops_per_sec: callsPerSecond,
       total_net_input_bytes: inputBytes,
       total_net_output_bytes: outputBytes,
       expired_keys: expiries,
       evicted_keys: evictions,
       keyspace_hits: hits,
       keyspace_misses: misses,
+      total_error_replies: [...errors.values()].reduce((sum, count) => sum + count, 0),
     }
   },
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
@@ -102,7 +105,19 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
     return { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) }
   },
   Modules: () => ({}),
-  // Outside standalone mode, the plain port reports the slot map through CLUSTER too.
+  // The port does not time commands. The Prometheus exporter reads the values by their position, so the two times must be present.
+  Commandstats: ({ server }) =>
+    Object.fromEntries(
+      server.commandStats.used.map(({ name, calls, rejected, failed }) => [
+        `cmdstat_${name}`,
+        `calls=${calls},usec=0,usec_per_call=0.00,rejected_calls=${rejected},failed_calls=${failed}`,
+      ]),
+    ),
+  Errorstats: ({ server }) =>
+    Object.fromEntries(
+      [...server.commandStats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
+    ),
+  // Outside standalone mode, the plain port serves cluster clients too, and some of them check this field (decision 76).
   Cluster: ({ client }) => ({ cluster_enabled: Number(!client.settings.isStandalone) }),
 }
 
@@ -131,14 +146,14 @@ async function keyspaceLines(context: Context, isNamed: boolean): Promise<Lines>
 /** The maximum number of section names in one INFO. A million names would block the node for over a second. */
 const NAMES_MAX = 1_000
 
-const ALL = new Set(['all', 'default', 'everything'])
-
-/** Returns the named sections (case-insensitive), or all sections if no name is given. */
+/** Returns the named sections (case-insensitive), or the default sections if no name is given. */
 export async function info(args: readonly Buffer[], context: Context): Promise<string> {
   if (args.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
   const wanted = new Set(args.map((name) => name.toString('latin1').toLowerCase()))
+  const wantsAll = wanted.has('all') || wanted.has('everything')
+  const wantsDefault = wanted.size === 0 || wanted.has('default')
   const isWanted = (name: string): boolean =>
-    wanted.size === 0 || wanted.has(name.toLowerCase()) || [...wanted].some((one) => ALL.has(one))
+    wantsAll || wanted.has(name.toLowerCase()) || (wantsDefault && name !== 'Commandstats')
   const found = Object.entries(sections)
     .filter(([name]) => isWanted(name))
     .map(([name, linesOf]): [string, Lines] => [name, linesOf(context)])

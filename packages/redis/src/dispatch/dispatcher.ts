@@ -12,10 +12,11 @@ import {
 import type { RawClient } from '@quorate/protocol'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
-import type { ClientState, Context, Request } from '../context.ts'
+import type { ClientState, Context, MultiQueue, Request } from '../context.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { ClientPool } from '../server/client-pool.ts'
+import type { CommandStats } from '../server/command-stats.ts'
 import type { ServerInfo } from '../server/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../server/slow-log.ts'
 import { type DirectOwner, startDirect } from './direct.ts'
@@ -30,6 +31,7 @@ export interface DispatcherDeps extends Pick<
 > {
   readonly clientPool: ClientPool
   readonly slowLog: SlowLog
+  readonly commandStats: CommandStats
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
   /** Returns the server information that a client with this token is allowed to see. */
@@ -148,12 +150,23 @@ export class Dispatcher implements DirectOwner {
 
   run(job: Job, context: Context): void {
     job.startedAt = performance.now()
+    const { queue } = context.client
     const end = (reply: PortReply): void => {
+      if (queue !== null) this.#countTransaction(job, queue, reply)
       this.finish(job, reply)
       this.proceed()
     }
     const own = job.key === null ? context : { ...context, earlierAnswered: () => this.earlierAnswered(job) }
     executeCommand(job.request, own).then(end, (error: unknown) => end(this.errorReply(error)))
+  }
+
+  /** As in Redis, a queued command counts only when EXEC has executed it. */
+  #countTransaction(job: Job, { commands }: MultiQueue, reply: PortReply): void {
+    const { commandStats } = this.#deps
+    if (commands.at(-1) === job.request) job.counter = null
+    else if (job.request.name === 'exec' && Array.isArray(reply))
+      for (const [at, request] of commands.entries())
+        commandStats.count(commandStats.counterOf(request), reply[at])
   }
 
   /** Ends the job's timing for the slow log. A job that blocks counts only until then. */
@@ -178,7 +191,9 @@ export class Dispatcher implements DirectOwner {
       reply instanceof ErrorReply &&
       this.#owner.client.settings.isStandalone &&
       reply.text.startsWith(crossSlot.text)
-    this.#owner.finish(job, isCrossDatabase ? CROSS_DATABASE : reply)
+    const sent = isCrossDatabase ? CROSS_DATABASE : reply
+    if (job.counter !== null) this.#deps.commandStats.count(job.counter, sent)
+    this.#owner.finish(job, sent)
   }
 
   #report(request: Request, error: ErrorReply): void {

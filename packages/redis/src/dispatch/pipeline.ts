@@ -9,6 +9,7 @@
 //   wait for each other.
 import type { Request } from '../context.ts'
 import type { PortReply } from '../protocol/reply.ts'
+import type { CommandCounter } from '../server/command-stats.ts'
 
 /** The initial and maximum number of commands in flight per connection. The limit grows as long as the replies are small. */
 const IN_FLIGHT_INITIAL = 16
@@ -57,6 +58,8 @@ export class Job {
   period = 0
   /** When the job began, for the slow log. A direct command is not timed, because reading the clock would slow it down. */
   startedAt: number | null = null
+  /** The statistics of the job's command. The connection sets this when it adds the job. Null again once MULTI has queued the command. */
+  counter: CommandCounter | null = null
 
   constructor(request: Request, key: Job['key'], lane: Lane | null, isProgram = false) {
     this.isProgram = isProgram

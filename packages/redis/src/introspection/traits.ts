@@ -1,4 +1,4 @@
-// What Redis 7.0 reports about commands beyond the facts in their definitions. Only COMMAND reads these tables, and
+// What Redis 7.0 reports about commands beyond the facts in their definitions. Only COMMAND reads the traits, and
 // test/introspection/command.test.ts compares them with a real server. Each row has traits, and the commands that have them.
 
 /** Turns rows into the traits of each command, in the order of the rows. */
@@ -29,18 +29,18 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     rpush lpushx rpushx lpop rpop llen xadd xsetid xdel xlen xack xclaim xautoclaim`,
     write: 'function|flush',
     admin: `sentinel client|no-evict client|kill client|unblock client|list config|get config|set
-    slowlog|get slowlog|len slowlog|reset`,
+    config|resetstat slowlog|get slowlog|len slowlog|reset`,
     pubsub: `pubsub|channels pubsub|shardchannels pubsub|numsub pubsub|shardnumsub pubsub|numpat`,
     noscript: `role wait subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe multi exec discard
     watch unwatch blpop brpop brpoplpush blmove bzpopmin bzpopmax client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
-    client|reply client|list config|get config|set script|load script|exists script|kill script|flush
+    client|reply client|list config|get config|set config|resetstat script|load script|exists script|kill script|flush
     function|flush function|list`,
     'loading stale': `echo select info role time readonly readwrite sentinel multi exec discard watch unwatch command
     command|count command|list command|getkeys command|docs command|info client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
-    client|reply client|list config|get config|set pubsub|channels pubsub|shardchannels pubsub|numsub
-    pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help`,
+    client|reply client|list config|get config|set config|resetstat pubsub|channels pubsub|shardchannels
+    pubsub|numsub pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help`,
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
     stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
     skip_slowlog: 'exec',
@@ -128,7 +128,7 @@ export const subcommands: Readonly<Record<string, Readonly<Record<string, number
   },
   cluster: { keyslot: 3, slots: 2, shards: 2, nodes: 2, info: 2, myid: 2 },
   command: { count: 2, list: -2, getkeys: -4, docs: -2, info: -2 },
-  config: { get: -3, set: -4 },
+  config: { get: -3, set: -4, resetstat: 2 },
   function: { flush: -2, list: -2 },
   memory: { usage: -3 },
   object: { encoding: 3, refcount: 3, idletime: 3 },

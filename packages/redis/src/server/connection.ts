@@ -7,7 +7,6 @@ import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispat
 import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
 import { jobOf } from '../dispatch/job-of.ts'
 import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
-import { commandNameOf } from '../introspection/command-name.ts'
 import { cacheScriptOf } from '../programs/script-cache.ts'
 import {
   CommandReader,
@@ -226,7 +225,8 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
-      this.#lastCommand = commandNameOf(job.request)
+      job.counter = this.#deps.commandStats.counterOf(job.request)
+      this.#lastCommand = job.counter.name
       if (this.#large.hasRoom && this.#reader.room === Infinity) this.#large.lastJob = job.number
       if (job.isProgram && !isUnauthenticated) cacheScriptOf(job.request)
       this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
@@ -336,7 +336,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     if (job.request.name === 'quit') {
       this.#hasQuit = true
       this.subscriber.unsubscribeAll()
-      return this.finish(job, OK)
+      return this.#dispatcher.finish(job, OK)
     }
     if (this.#socket.destroyed) return this.finish(job, null)
     if (job.lane?.name === 'subscribe') this.subscriber.pushes.holdUntil(job.number)

@@ -2,6 +2,7 @@
 import type { CommandSettings } from '@quorate/commands'
 import type { EvictionPolicy, TopicKind } from '@quorate/protocol'
 import type { PortReply, RespVersion } from '../protocol/reply.ts'
+import type { CommandStats } from './command-stats.ts'
 import type { SlowLogView } from './slow-log.ts'
 
 /** Statistics for the whole cluster, as far as this node knows them. */
@@ -70,13 +71,13 @@ export interface ClientQuery {
   readonly except?: number | undefined
 }
 
-/** What the clients of one port are doing, and what they have done since it opened. */
+/** What the clients of one port are doing, and what they have done since it opened or since CONFIG RESETSTAT. */
 export interface PortActivity {
   readonly connected: number
   readonly blocked: number
   readonly subscribers: number
   readonly accepted: number
-  readonly commands: number
+  readonly callsPerSecond: number
   readonly inputBytes: number
   readonly outputBytes: number
 }
@@ -91,6 +92,9 @@ export interface ServerInfo {
   readonly slowLog: SlowLogView
   /** Covers the clients of all tokens. */
   readonly activity: () => PortActivity
+  readonly commandStats: Pick<CommandStats, 'calls' | 'errors' | 'used'>
+  /** Resets the statistics of the port. Returns false if the caller's token may not. */
+  readonly resetStats: () => boolean
   /** Returns the number of connections that the port accepts, or Infinity. */
   readonly connectionsMax: () => number
   /** Returns the highest value of `bytes` that it has been given, on any connection of the port. */

@@ -8,7 +8,7 @@ import { createListener, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
 import { type ClientQuery, type KeyspaceStats, emptyStats, type ServerInfo } from './server-info.ts'
-import { PortCounters } from './port-counters.ts'
+import { PortCounters, SAMPLE_MS } from './port-counters.ts'
 import { createSharedState, type SharedState } from './shared-state.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
 import type { SubscriberDeps } from '../pubsub/subscriber.ts'
@@ -36,6 +36,8 @@ export interface RedisServerOptions
   readonly allowsAnonymous?: () => boolean
   /** Returns true if the token may read every key, and so the slow commands of other tokens. By default, none may. */
   readonly readsAllKeys?: (token: string | null) => boolean
+  /** Returns true if the token may reset the statistics that all tokens share. By default, every token may. */
+  readonly mayResetStats?: (token: string | null) => boolean
   /** Returns true if the cluster is known to have the level. By default, each program asks its leader. */
   readonly hasLevel?: (level: number) => boolean
   /** By default, the settings keep their defaults. */
@@ -77,7 +79,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
   const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
-  const counters = new PortCounters()
+  const counters = new PortCounters(numbers)
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
   const { policyOf, ...followed } = followSettings(options, connections, () =>
@@ -89,22 +91,21 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     hasLevel: options.hasLevel ?? (() => true),
     topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
     plainTopologyOf: (cache: Cache) => plainTopologies.of(cache.shardMap()),
-    serverInfoFor: (token: string | null) => ({
+    serverInfoFor: (token: string | null): ServerInfo => ({
+      ...statisticsFor(token, counters, options),
       isCluster,
       masters,
-      numbers,
       slowLog: shared.slowLog.viewFor(token, () => options.readsAllKeys?.(token) ?? false),
       port: (server.address() as AddressInfo).port,
-      activity: () => counters.activity,
       connectionsMax: options.connectionsMax ?? (() => Infinity),
       policyOf,
-      peakOf: (bytes: number) => counters.peakOf(bytes),
       // A cluster client asks every node, and would see each connection several times.
       clients: (query: ClientQuery) =>
         isCluster
           ? clientDirectory.queryPort(query, token, connections)
           : clientDirectory.queryCluster(query, token),
     }),
+    commandStats: counters.commands,
     keyMutex: new KeyMutex(),
     ...shared,
     now: () => Date.now(),
@@ -123,15 +124,36 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     connections.add(connection)
     socket.once('close', () => connections.delete(connection))
   })
+  const address = await listen(server, options)
+  const sampler = setInterval(() => counters.sample(performance.now()), SAMPLE_MS).unref()
   return {
-    address: await listen(server, options),
+    address,
     clients: () => [...connections].map(({ report }) => report),
     close: async () => {
+      clearInterval(sampler)
       const closed = new Promise<void>((resolve) => void server.close(() => resolve()))
       close()
       await Promise.all([...connections].map((connection) => connection.stop()))
       await closed
       await deps.clientPool.close()
+    },
+  }
+}
+
+function statisticsFor(
+  token: string | null,
+  counters: PortCounters,
+  { mayResetStats = () => true }: RedisServerOptions,
+): Pick<ServerInfo, 'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats'> {
+  return {
+    activity: () => counters.activity,
+    commandStats: counters.commands,
+    numbers: () => counters.numbers,
+    peakOf: (bytes) => counters.peakOf(bytes),
+    resetStats: () => {
+      const isAllowed = mayResetStats(token)
+      if (isAllowed) counters.reset()
+      return isAllowed
     },
   }
 }

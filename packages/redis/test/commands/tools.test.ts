@@ -28,12 +28,14 @@ const messages: Pick<PubSubClient, 'subscribers'> = {
 
 function contextOf(server: Partial<Context['server']> = {}): Context {
   const client = newClient(7, '10.0.0.9:1234', 0)
-  const counters = new PortCounters()
+  const counters = new PortCounters(() => emptyStats)
   const facts: Context['server'] = {
     isCluster: false,
     port: 7450,
     numbers: () => ({ ...emptyStats, keys: 100 }),
     activity: () => ({ ...counters.activity, connected: 3 }),
+    commandStats: counters.commands,
+    resetStats: () => false,
     connectionsMax: () => 900,
     peakOf: (bytes) => counters.peakOf(bytes),
     clients: async () => [],
@@ -78,6 +80,11 @@ describe('INFO', () => {
     ])
       expect(text).toContain(`${line}\r\n`)
     expect(text).toMatch(/^arch_bits:(?:32|64)\r$/m)
+  })
+
+  it('INFO has the statistics of commands only if the client asks for them or for all sections', async () => {
+    expect(await sendRequest(contextOf(), 'INFO')).toMatch(/# Modules\s+# Errorstats/)
+    expect(await sendRequest(contextOf(), 'INFO', 'all')).toMatch(/# Modules\s+# Commandstats\s+# Errorstats/)
   })
 
   it('CONFIG GET has the same limits as INFO', async () => {

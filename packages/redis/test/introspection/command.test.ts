@@ -73,7 +73,12 @@ const list = async (...args: string[]) => ((await send('command', 'list', ...arg
 
 it('COMMAND LIST names all commands and subcommands, or those that pass its filter', async () => {
   expect(await list()).toEqual(names.toSorted())
-  expect(await list('filterby', 'pattern', 'CONFIG*')).toEqual(['config', 'config|get', 'config|set'])
+  expect(await list('filterby', 'pattern', 'CONFIG*')).toEqual([
+    'config',
+    'config|get',
+    'config|resetstat',
+    'config|set',
+  ])
   expect(await list('filterby', 'module', 'json')).toEqual([])
   expect(await list('filterby', 'aclcat', 'nosuch')).toEqual([])
   const blocking = recorded.filter((line) => line.includes('@blocking')).map(nameIn)

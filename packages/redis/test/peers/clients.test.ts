@@ -24,6 +24,7 @@ async function startPort(mesh: PortMesh, number: number, isCluster = false) {
     },
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
+    mayResetStats: (token) => token === 'app',
     ownAddress: 'n1:1',
     endpointOf: () => expect.unreachable(),
     failed: (error) => expect.unreachable(String(error)),
@@ -105,4 +106,45 @@ it('INFO counts the connections and commands of all tokens, also those of closed
   let polls = 1
   while (!(await worker.ask('INFO clients')).includes('connected_clients:1\r\n')) polls += 1
   expect(await worker.ask('INFO stats')).toContain(`received:2\r\ntotal_commands_processed:${5 + polls}\r\n`)
+})
+
+it('INFO counts the calls and errors of each command, and those of a transaction only at EXEC', async () => {
+  const { web } = await startClients()
+  await web.ask('CONFIG RESETSTAT')
+  const discarded = ['MULTI', 'TIME', 'DISCARD']
+  for (const command of [
+    'ECHO',
+    'SECRET',
+    'HELLO 9',
+    ...discarded,
+    'MULTI',
+    'PING',
+    'CLIENT SETNAME "a b"',
+    'EXEC',
+  ])
+    await web.ask(command)
+  const text = await web.ask('INFO stats commandstats errorstats')
+  const counts = [...text.matchAll(/^cmdstat_(.*):calls=(\d+),.*,rejected_calls=(\d+),failed_calls=(\d+)/gm)]
+  expect(Object.fromEntries(counts.map(([, name, ...numbers]) => [name, numbers.map(Number)]))).toEqual({
+    'config|resetstat': [1, 0, 0],
+    echo: [0, 1, 0],
+    hello: [1, 0, 1],
+    multi: [2, 0, 0],
+    discard: [1, 0, 0],
+    ping: [1, 0, 0],
+    'client|setname': [1, 0, 1],
+    exec: [1, 0, 0],
+  })
+  expect(text).toContain('# Errorstats\r\nerrorstat_ERR:count=3\r\nerrorstat_NOPROTO:count=1\r\n')
+  expect(text).toMatch(/total_commands_processed:8\r\n.*total_error_replies:4\r\n/s)
+})
+
+it('CONFIG RESETSTAT resets the connections, bytes and errors, unless the token lacks the right', async () => {
+  const { worker, stranger } = await startClients()
+  expect(await stranger.ask('CONFIG RESETSTAT')).toMatch(/^-NOPERM/)
+  expect(await worker.ask('INFO stats')).toMatch(/received:2\r\n.*total_error_replies:1\r\n/s)
+  expect(await worker.ask('CONFIG RESETSTAT')).toBe('+OK\r\n')
+  expect(await worker.ask('INFO stats')).toMatch(
+    /received:0\r\n.*input_bytes:12\r\ntotal_net_output_bytes:5\r\n.*total_error_replies:0\r\n/s,
+  )
 })

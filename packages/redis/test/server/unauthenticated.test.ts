@@ -4,6 +4,7 @@ import { Duplex } from 'node:stream'
 import { defaultSettings } from '@quorate/commands'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { CommandStats } from '../../src/server/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
@@ -41,6 +42,7 @@ test('an unauthenticated command gets NOAUTH at once, without a request to the n
     clientPool,
     pushWriter,
     ...createSharedState(),
+    commandStats: new CommandStats(),
     openShare: unthrottledFlow,
     allowsAnonymous: () => false,
     settings: () => defaultSettings,

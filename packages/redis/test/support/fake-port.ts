@@ -8,6 +8,7 @@ import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { CommandStats } from '../../src/server/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { emptyStats } from '../../src/server/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
@@ -33,6 +34,7 @@ export async function connectFake(
       written()
     },
   })
+  const { commandStats = new CommandStats() } = deps
   const connection = new Connection(
     Object.assign(socket, { setNoDelay: () => socket }) as unknown as Socket,
     1,
@@ -43,6 +45,7 @@ export async function connectFake(
         isCluster: false,
         numbers: () => ({ ...emptyStats, keys: 7 }),
         activity: () => ({ connected: 1 }),
+        commandStats,
         connectionsMax: () => Infinity,
         policyOf: () => 'noeviction' as const,
         peakOf: (bytes: number) => bytes,
@@ -51,6 +54,7 @@ export async function connectFake(
       topologyOf: () => ({ bytesMax: 0 }),
       keyMutex: new KeyMutex(),
       ...createSharedState(),
+      commandStats,
       hasLevel: () => true,
       settings: () => defaultSettings,
       now: () => time.nowMs,

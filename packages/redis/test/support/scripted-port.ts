@@ -12,6 +12,7 @@ import type { Store } from '../../src/keyspace/store.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { ClientPool } from '../../src/server/client-pool.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
+import { CommandStats } from '../../src/server/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
@@ -41,6 +42,7 @@ export function scriptedPort(cache: Partial<Store>, { level = 12, commandBytesMa
   const exceeded: string[] = []
   const deps = {
     ...shared,
+    commandStats: new CommandStats(),
     clientPool: new ClientPool(async () => ({ close: async () => undefined, ...cache }) as Cache),
     allowsAnonymous: () => true,
     serverInfoFor: (token: string | null) => ({

@@ -99,14 +99,16 @@ export class DatabaseCopy {
 
   async copy(): Promise<void> {
     this.phase = 'copying'
+    const emptyTargets = new Set<number>()
     await this.#forEachPair(async (pair) => {
-      await this.#passes.copy(pair)
+      if (await pair.target.isEmpty()) emptyTargets.add(pair.target.number)
+      await this.#passes.copy(pair, emptyTargets.has(pair.target.number))
       this.#warnOfEviction(pair)
     })
     // The comparison begins after the last write, because a write to one database can evict keys of another.
     this.phase = 'comparing'
     await this.#forEachPair(async (pair) => {
-      await this.#passes.sweep(pair)
+      if (!emptyTargets.has(pair.target.number)) await this.#passes.sweep(pair)
       await this.#passes.compare(pair)
     })
   }
@@ -121,7 +123,8 @@ export class DatabaseCopy {
   async #hasKeys(number: number, selection: KeySelection): Promise<boolean> {
     const source = await Database.open(this.#ends.from, number, this.#ends.call)
     try {
-      return (await source.scan(selection).next()).done !== true
+      // In Quorate, a scan of an empty database still visits every slot.
+      return !(await source.isEmpty()) && (await source.scan(selection).next()).done !== true
     } finally {
       source.close()
     }

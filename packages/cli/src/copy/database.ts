@@ -4,10 +4,19 @@ import { prefixOf } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
 import type { CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
-import { ConnectionPool } from './connection-pool.ts'
 import { RedisConnection } from './redis-connection.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
-import { bytesOf, type Command, KeyError, listOf, type Reply, textOf, textsOf } from './resp.ts'
+import {
+  bytesOf,
+  type Command,
+  KeyError,
+  listOf,
+  nullForKeyError,
+  type Reply,
+  textOf,
+  textsOf,
+} from './resp.ts'
+import { TransactionBatcher } from './transaction-batcher.ts'
 
 /** The fields of an INFO reply. */
 export type Info = ReadonlyMap<string, string>
@@ -27,8 +36,8 @@ export class Database {
   readonly #bySlot: RedisConnection[] = []
   #infos: readonly Info[] = []
   #slotPrefix = ''
-  /** Null for Redis, which is fast with one connection, and whose provider may allow only a few. */
-  #pool: ConnectionPool | null = null
+  /** Null for Redis, which is fast with a MULTI for each key, and which in a cluster allows only one slot in each. */
+  #batcher: TransactionBatcher | null = null
 
   private constructor(number: number) {
     this.number = number
@@ -61,7 +70,7 @@ export class Database {
     this.#infos = await this.info()
     if (!this.isQuorate) return
     this.#slotPrefix = prefixOf(this.number).toString('latin1')
-    this.#pool = new ConnectionPool(async () => {
+    this.#batcher = new TransactionBatcher(async () => {
       const connection = await RedisConnection.open(url, call)
       await connection.send(['SELECT', String(this.number)]).catch((error: unknown) => {
         connection.close()
@@ -133,10 +142,18 @@ export class Database {
 
   /** Runs commands on the key's slot in one transaction. Resolves with their replies, or rejects with the first error among them. */
   async transact(key: string, commands: readonly Command[]): Promise<readonly Reply[]> {
-    const replies = listOf(await (this.#pool ?? this.nodeOf(key)).send(['MULTI'], ...commands, ['EXEC']))
+    const replies =
+      (await this.#batcher?.run(commands)) ??
+      listOf(await this.nodeOf(key).send(['MULTI'], ...commands, ['EXEC']))
     const error = replies.find((reply) => reply instanceof KeyError)
     if (error !== undefined) throw error
     return replies
+  }
+
+  /** Resolves with false also if the server refuses DBSIZE. */
+  async isEmpty(): Promise<boolean> {
+    const sizes = await this.sendToAll(['DBSIZE']).catch(nullForKeyError)
+    return sizes?.every((size) => size === '0') === true
   }
 
   /** Yields the selected keys. As with any SCAN, a key may come twice. */
@@ -158,7 +175,7 @@ export class Database {
   }
 
   close(): void {
-    this.#pool?.close()
+    this.#batcher?.close()
     for (const connection of this.#primaries) connection.close()
   }
 }

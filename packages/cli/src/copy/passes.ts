@@ -1,7 +1,7 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
 import { Semaphore } from './semaphore.ts'
 import type { Database, KeySelection } from './database.ts'
-import { KeyError } from './resp.ts'
+import { KeyError, nullForKeyError } from './resp.ts'
 import { describeKey, differenceOf, isExpiring, pagesOf, type SourceKey } from './source-key.ts'
 import { isTemporaryKey } from './temporary-key.ts'
 import { writeKey } from './write-key.ts'
@@ -76,11 +76,11 @@ export class Passes {
     })
   }
 
-  copy(pair: DatabasePair): Promise<void> {
+  /** `isTargetEmpty` only saves a question for each key. RENAMENX protects a key that appears later. */
+  copy(pair: DatabasePair, isTargetEmpty: boolean): Promise<void> {
     return this.#forEachSourceKey(pair, 'skipped', (key) =>
       this.#withKey(pair, key, async (described) => {
-        // This question only saves work. RENAMENX protects a key that appears later.
-        const isKept = !this.#replaces && (await exists(pair.target, key))
+        const isKept = !this.#replaces && !isTargetEmpty && (await exists(pair.target, key))
         const bytes = isKept ? null : await writeKey(described, pair.target, this.#replaces)
         if (bytes === null) this.counts.existing += 1
         else this.#countCopied(pair, described, bytes)
@@ -100,7 +100,8 @@ export class Passes {
     return forEach(target.scan({ prefixes, excepted: [] }), async (key) => {
       if (isTemporaryKey(key)) await target.nodeOf(key).send(['DEL', key])
       else if (excepted.some((prefix) => key.startsWith(prefix))) return
-      else if (!(await exists(source, key).catch(falseForKeyError))) this.counts.onlyInTarget += 1
+      // A server cannot have a key whose name it refuses.
+      else if ((await exists(source, key).catch(nullForKeyError)) !== true) this.counts.onlyInTarget += 1
     })
   }
 
@@ -156,12 +157,6 @@ export class Passes {
 
 const exists = async (database: Database, key: string): Promise<boolean> =>
   (await database.nodeOf(key).send(['EXISTS', key])) !== '0'
-
-/** A server cannot have a key whose name it refuses. */
-function falseForKeyError(error: unknown): false {
-  if (error instanceof KeyError) return false
-  throw error
-}
 
 async function forEach(keys: AsyncGenerator<string>, work: (key: string) => Promise<void>): Promise<void> {
   const worker = async (): Promise<void> => {

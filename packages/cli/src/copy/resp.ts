@@ -8,6 +8,12 @@ export type Reply = string | null | KeyError | readonly Reply[]
 /** A failure that concerns one key, such as an error reply. The copy reports the key and goes on. */
 export class KeyError extends Error {}
 
+/** For `catch`: turns an error reply into null, but not a lost connection. */
+export function nullForKeyError(error: unknown): null {
+  if (error instanceof KeyError) return null
+  throw error
+}
+
 export function encodeCommand(command: Command): string {
   let text = `*${command.length}\r\n`
   for (const argument of command) text += `$${argument.length}\r\n${argument}\r\n`

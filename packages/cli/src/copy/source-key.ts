@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { type Database, numberIn } from './database.ts'
 import { changedWhileRead, type Page, PAGE_BYTES, type PagedKey } from './page.ts'
-import { KeyError, textOf } from './resp.ts'
+import { KeyError, nullForKeyError, textOf } from './resp.ts'
 import { streamPages } from './stream-pages.ts'
 import { hashPages, listPages, setPages, sortedSetPages, stringPages } from './value-pages.ts'
 
@@ -51,7 +51,7 @@ export async function describeKey(database: Database, key: string): Promise<Sour
     throw new KeyError(`its name has ${key.length} bytes, and Quorate takes 1 to ${limits.keyBytes}`)
   const [lengthReply, usage] = await Promise.all([
     source.send([valueType.lengthCommand, key]),
-    type === 'string' ? null : source.send(['MEMORY', 'USAGE', key]).catch(() => null),
+    type === 'string' ? null : source.send(['MEMORY', 'USAGE', key]).catch(nullForKeyError),
   ])
   const length = Number(lengthReply)
   if (type === 'string' && length > STRING_BYTES_MAX)
@@ -80,20 +80,42 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
 
 /** Resolves with a description of the first difference, or with null if the target has the same type, deadline and contents. */
 export async function differenceOf(described: SourceKey, target: Database): Promise<string | null> {
-  const { key, length, lengthCommand } = described
-  const node = target.nodeOf(key)
-  const [type, deadline] = await typeAndDeadline(target, key)
-  if (type === 'none') return 'it is missing in the target'
-  if (type !== described.type) return `it is a ${described.type} in the source, and a ${type} in the target`
-  if (!isSameDeadline(described.deadline, deadline)) return 'it differs in its deadline'
-  const targetLength = Number(await node.send([lengthCommand, key]))
-  if (targetLength !== length)
-    return `its length is ${length} in the source, and ${targetLength} in the target`
+  let isFirst = true
   for await (const page of pagesOf(described)) {
-    const part = await page.difference(node)
+    // Quorate answers commands on one key with a single read if they arrive together.
+    const [header, contents] = await Promise.allSettled([
+      isFirst ? headerDifference(described, target) : null,
+      page.difference(target.nodeOf(described.key)),
+    ])
+    isFirst = false
+    // The header goes first, because the commands of a page fail on a key of another type.
+    const difference = valueOf(header)
+    if (difference !== null) return difference
+    const part = valueOf(contents)
     if (part !== null) return `it differs in its ${part}`
   }
   return null
+}
+
+/** Compares the type, the deadline and the length. */
+async function headerDifference(described: SourceKey, target: Database): Promise<string | null> {
+  const { key, length, lengthCommand } = described
+  const [[type, deadline], targetLength] = await Promise.all([
+    typeAndDeadline(target, key),
+    target.nodeOf(key).send([lengthCommand, key]).catch(nullForKeyError),
+  ])
+  if (type === 'none') return 'it is missing in the target'
+  if (type !== described.type) return `it is a ${described.type} in the source, and a ${type} in the target`
+  if (!isSameDeadline(described.deadline, deadline)) return 'it differs in its deadline'
+  if (targetLength === null) return 'the target did not tell its length'
+  return Number(targetLength) === length
+    ? null
+    : `its length is ${length} in the source, and ${textOf(targetLength)} in the target`
+}
+
+function valueOf<Value>(result: PromiseSettledResult<Value>): Value {
+  if (result.status === 'rejected') throw result.reason
+  return result.value
 }
 
 /** Returns true if the key may have expired at either server. */

@@ -2,7 +2,7 @@
 import { isPinnedDatabase } from '@quorate/commands'
 import { humanBytes } from '../operator/sizes.ts'
 import { type Database, numberIn } from './database.ts'
-import { KeyError, listOf } from './resp.ts'
+import { listOf, nullForKeyError } from './resp.ts'
 
 export interface MissingCommand {
   /** A subcommand follows a bar, as in `client|tracking`. */
@@ -22,10 +22,7 @@ const KEY_OVERHEAD_BYTES = 100
 
 /** Resolves with the commands in the source's statistics that the target lacks, most used first, or with null without statistics. */
 export async function missingCommands(source: Database, target: Database): Promise<MissingCommand[] | null> {
-  const infos = await source.info('commandstats').catch((error: unknown) => {
-    if (error instanceof KeyError) return []
-    throw error
-  })
+  const infos = (await source.info('commandstats').catch(nullForKeyError)) ?? []
   const calls = new Map<string, number>()
   for (const [field, value] of infos.flatMap((info) => [...info])) {
     const name = field.slice(PREFIX.length)

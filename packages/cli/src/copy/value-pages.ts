@@ -14,7 +14,9 @@ export async function* stringPages({ source, key }: PagedKey): AsyncGenerator<Pa
     bytes: value.length,
     // Without NX, because Quorate would take a short value for a lock.
     writes: (name) => [['SET', name, value]],
-    difference: async (target) => ((await target.send(['GET', key])) === value ? null : 'value'),
+    // Unlike GET, GETRANGE bounds the reply if the target has a far longer value.
+    difference: async (target) =>
+      (await target.send(['GETRANGE', key, '0', String(value.length)])) === value ? null : 'value',
   }
 }
 

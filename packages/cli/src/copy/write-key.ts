@@ -4,10 +4,10 @@ import { PAGE_BYTES } from './page.ts'
 import { type Command, KeyError, sizeOf } from './resp.ts'
 import { pagesOf, type SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
+import { MULTI_COMMANDS_MAX } from './transaction-batcher.ts'
 
 /** Each transaction renews it, so only the temporary key of a copy that has died expires. */
 const TEMPORARY_TTL_MS = String(10 * 60_000)
-const TRANSACTION_COMMANDS_MAX = 500
 
 /** Resolves with the bytes written, or with null if the target has the key and `replaces` is false. */
 export async function writeKey(
@@ -51,7 +51,7 @@ class TemporaryKey {
   async add(commands: readonly Command[]): Promise<void> {
     for (const command of commands) {
       const bytes = sizeOf(command)
-      const isFull = this.#queuedBytes + bytes > PAGE_BYTES || this.#queued.length >= TRANSACTION_COMMANDS_MAX
+      const isFull = this.#queuedBytes + bytes > PAGE_BYTES || this.#queued.length >= MULTI_COMMANDS_MAX
       if (isFull && this.#queued.length > 0) await this.#flush()
       this.#queued.push(command)
       this.#queuedBytes += bytes

@@ -78,15 +78,40 @@ test('a key that differs in the target is reported, and is overwritten only with
   expect(await target.smembers('b:set')).toEqual(['new'])
 })
 
+test('a key of another type or length in the target is reported with that reason', async () => {
+  await Promise.all([source.hset('f:type', 'field', 'value'), source.set('f:length', 'short')])
+  await Promise.all([target.set('f:type', 'value'), target.set('f:length', 'shorter')])
+  const reasons = JSON.stringify((await copy('f:')).refusals)
+  expect(reasons).toContain('it is a hash in the source, and a string in the target')
+  expect(reasons).toContain('its length is 5 in the source, and 7 in the target')
+})
+
+async function open(number: number): Promise<Database> {
+  const call = { timeout: 60_000, signal: new AbortController().signal }
+  const database = await Database.open(parseRedisUrl(urlOf(number), 'TO'), number, call)
+  onTestFinished(() => database.close())
+  return database
+}
+
+test('transactions that share a MULTI get their own replies, and run once even if the server refuses another', async () => {
+  const database = await open(2)
+  const keys = Array.from({ length: 600 }, (_, at) => `g:${at}`)
+  const results = await Promise.allSettled(
+    keys.map((key, at) =>
+      database.transact(key, [['INCRBY', key, String(at)], at === 7 ? ['NOSUCH'] : ['GET', key]]),
+    ),
+  )
+  expect(
+    results.map((result) => (result.status === 'fulfilled' ? result.value : String(result.reason))),
+  ).toEqual(
+    keys.map((_, at) => (at === 7 ? expect.stringContaining('unknown command') : [String(at), String(at)])),
+  )
+  expect(await target.exists('g:7')).toBe(0)
+})
+
 /** Writes a list to the target, and calls `disturb` before its page with the given number, which counts from 0. */
 async function writeDisturbed(key: string, page: number, disturb: () => Promise<unknown>): Promise<unknown> {
   await source.rpush(key, ...elements)
-  const open = async (number: number): Promise<Database> => {
-    const call = { timeout: 60_000, signal: new AbortController().signal }
-    const database = await Database.open(parseRedisUrl(urlOf(number), 'TO'), number, call)
-    onTestFinished(() => database.close())
-    return database
-  }
   const described = (await describeKey(await open(1), key)) ?? assert.fail('the list is missing')
   const pages: SourceKey['pages'] = async function* (paged) {
     let at = 0

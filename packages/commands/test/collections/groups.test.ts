@@ -215,6 +215,37 @@ it('XREADGROUP without a count delivers a long stream in ordinary programs, and 
   }
 })
 
+it.each([
+  ['few', 3, 297],
+  ['most', 297, 3],
+])(
+  'DELCONSUMER of a consumer with %s of the pending entries keeps those of the other',
+  (consumer, count, rest) => {
+    const host = streamOf(300, 200)
+    for (let turn = 0; turn < 3; turn += 1) {
+      host.send(...read('few', 'COUNT', '1', 'STREAMS', KEY, '>'))
+      host.send(...read('most', 'COUNT', '99', 'STREAMS', KEY, '>'))
+    }
+    const kept = send(host, 'XPENDING', KEY, 'g', '-', '+', 300, consumer === 'few' ? 'most' : 'few')
+    expect(send(host, 'XGROUP', 'DELCONSUMER', KEY, 'g', consumer)).toBe(count)
+    expect(kept).toHaveLength(rest)
+    expect(send(host, 'XPENDING', KEY, 'g', '-', '+', 300)).toEqual(kept)
+    expect(checkRows(host)).toBe(0)
+  },
+)
+
+it('a read of the history returns an entry of each stream that has one, even after the reply is full', () => {
+  const host = streamOf(2)
+  const full = '{a}full'
+  send(host, 'XGROUP', 'CREATE', full, 'g', 0, 'MKSTREAM')
+  for (const id of [1, 2, 3]) send(host, 'XADD', full, id, 'job', 'x'.repeat(700_000))
+  for (const key of [full, full, KEY]) host.send(...read('a', 'STREAMS', key, '>'))
+  expect(send(host, ...read('a', 'STREAMS', full, KEY, '0', '0'))).toMatchObject([
+    [full, { length: 2 }],
+    [KEY, [['1-0', ['job', 'x']]]],
+  ])
+})
+
 it('consumers can read a stream that has reached its size limit, and count as removing', () => {
   const host = streamOf(100)
   host.collectionBytesMax = Number(send(host, 'MEMORY', 'USAGE', KEY)) - 200

@@ -64,8 +64,10 @@ function deliverPending(group: Group, key: Buffer, after: StreamId, reader: Read
     const expected = Math.min(count, partial?.likelyCount(group.stream) ?? Infinity)
     for (const pending of group.pending({ owner, start: after + 1n, expected, readsEntries: true })) {
       const entry = group.stream.entryAt(pending.id)
-      if (partial?.admit(entry ?? [formatId(pending.id), []], entries.length === 0 ? key : null) === false)
-        break
+      const isFirst = entries.length === 0
+      const fits = partial?.admit(entry ?? [formatId(pending.id), []], isFirst ? key : null) !== false
+      // An empty list tells the consumer that its history has ended, so the first entry is returned even if that needs a large program.
+      if (!fits && !isFirst) break
       if (entry !== null)
         group.setPending({ ...pending, deliveredAt: now, deliveries: pending.deliveries + 1n })
       if (entries.push(entry ?? [formatId(pending.id), NULL_ARRAY]) === count) break

@@ -48,7 +48,7 @@ export class PartialRead {
 
   /** A leader fetches all pages of a pass together, so a pass asks for no more entries than are likely to fit. */
   likelyCount({ collection }: Stream): number {
-    return Math.min(PASS_ENTRIES, 1 + Math.floor(Math.max(0, this.#bytesLeft) / collection.memberBytes))
+    return this.#isFull ? 1 : Math.min(PASS_ENTRIES, 1 + Math.floor(this.#bytesLeft / collection.memberBytes))
   }
 
   /** Returns false if the entry must wait for the next command. The first entry of a stream comes with the stream's key. */

@@ -7,6 +7,7 @@ import {
   type Consumer,
   decodeConsumer,
   decodeNumber,
+  decodeOwner,
   decodePending,
   decodeProgress,
   encodeConsumer,
@@ -24,6 +25,8 @@ import { Records } from './records.ts'
 
 /** The work of encoding or decoding one record, beside that of the tree. */
 const RECORD_WORK = 1.5
+/** Visiting this many neighbouring records costs no more than finding one by its key. */
+const VISITS_PER_SEEK = 8
 
 type Ranks = readonly [from: number, to: number]
 
@@ -198,18 +201,13 @@ export class Group {
   deleteConsumer({ number, name }: Consumer): void {
     const { tree } = this.#records
     const ownedFrom = (owner: number): number => this.#rankOf(this.#key(kinds.owned, encodeNumber(owner)))
-    const [from, to] = [ownedFrom(number), ownedFrom(number + 1)]
-    const rankOfStored = (key: Buffer): number => {
-      const { rank, value } = tree.seek(key)
-      if (value === null) throw UNREADABLE_PAGE
-      return rank
-    }
-    // A consumer may have a million entries, so this keeps no more than an id and a rank for each. Later ranks go first.
-    const ids = tree.slice(from, to, ({ key }) => idAtEndOf(key))
-    this.#charge(ids.length)
-    tree.removeEach(readAll(ids, (id) => rankOfStored(this.#pendingKey(id))))
-    tree.remove(from, to)
-    tree.removeEach([this.#key(kinds.consumerName, name), this.#consumerKey(number)].map(rankOfStored))
+    const owned: Ranks = [ownedFrom(number), ownedFrom(number + 1)]
+    // Later ranks go first, so that the earlier ones stay valid.
+    tree.removeEach(this.#pendingRanksOf(number, owned))
+    tree.remove(...owned)
+    tree.removeEach(
+      [this.#key(kinds.consumerName, name), this.#consumerKey(number)].map((key) => this.#rankOfStored(key)),
+    )
     this.stream.save({ isDraining: true })
   }
 
@@ -219,6 +217,25 @@ export class Group {
     tree.remove(this.#rankOf(encodeNumber(this.#number)), this.#rankOf(encodeNumber(this.#number + 1)))
     tree.removeEach([this.#rankOf(nameKeyOf(this.name))])
     this.stream.save({ isDraining: true })
+  }
+
+  /** Returns the ranks of a consumer's `pending` records. It may have a million, so this keeps at most an id and a rank for each. */
+  #pendingRanksOf(owner: number, owned: Ranks): number[] {
+    const { tree } = this.#records
+    const count = owned[1] - owned[0]
+    const [from, to] = this.#ranksOf(kinds.pending)
+    this.#charge(count)
+    if (count * VISITS_PER_SEEK < to - from) {
+      const ids = tree.slice(...owned, ({ key }) => idAtEndOf(key))
+      return readAll(ids, (id) => this.#rankOfStored(this.#pendingKey(id)))
+    }
+    this.stream.collection.reserveMembers(count)
+    this.#charge((to - from) / VISITS_PER_SEEK)
+    const ranks: number[] = []
+    tree.forEach(from, to, ({ value }, rank) => {
+      if (decodeOwner(value) === owner) ranks.push(rank)
+    })
+    return ranks
   }
 
   #nameConsumer(name: Buffer): Consumer {
@@ -247,6 +264,12 @@ export class Group {
 
   #rankOf(key: Buffer): number {
     return this.#records.tree.seek(key).rank
+  }
+
+  #rankOfStored(key: Buffer): number {
+    const { rank, value } = this.#records.tree.seek(key)
+    if (value === null) throw UNREADABLE_PAGE
+    return rank
   }
 
   #ranksOf(kind: number): Ranks {

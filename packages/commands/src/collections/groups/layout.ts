@@ -107,9 +107,11 @@ export function encodePending({ owner, deliveredAt, deliveries }: PendingEntry):
   return bytes
 }
 
+export const decodeOwner = (value: Buffer): number => decodeNumber(value)
+
 export function decodePending(id: StreamId, value: Buffer | null): PendingEntry {
   const bytes = atLeast(DELIVERIES_AT + 8, value)
-  const [owner, deliveredAt] = [decodeNumber(bytes), decodeNumber(bytes, NUMBER_BYTES)]
+  const [owner, deliveredAt] = [decodeOwner(bytes), decodeNumber(bytes, NUMBER_BYTES)]
   return { id, owner, deliveredAt, deliveries: bytes.readBigInt64BE(DELIVERIES_AT) }
 }
 

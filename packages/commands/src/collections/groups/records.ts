@@ -3,9 +3,6 @@ import { readAll } from '../tree/page-store.ts'
 import { type Item, itemOf } from '../tree/page.ts'
 import { compareEdits, type Position, type Tree } from '../tree/tree.ts'
 
-/** A scan that may end early reads at most this many records at once. */
-const PASS_RECORDS = 4_096
-
 export class Records {
   /** It lacks the changes that wait for `flush`. */
   readonly tree: Tree
@@ -27,10 +24,13 @@ export class Records {
     this.#changes.set(key.toString('latin1'), { key, value })
   }
 
-  /** Yields the records with the ranks `[from, to)` in passes: `expected` records first, and twice as many in each later pass. */
+  /**
+   * Yields the records with the ranks `[from, to)` in passes: `expected` records first, and twice as many in each later pass. A pass that
+   * misses a page makes the leader run the command again, so passes of one length would need quadratic work after a restart.
+   */
   *scan(from: number, to: number, expected: number): Generator<Item[], void> {
     for (let start = from, length = Math.max(1, expected); start < to; length *= 2) {
-      const end = Math.min(to, start + Math.min(length, PASS_RECORDS))
+      const end = Math.min(to, start + length)
       yield this.tree.slice(start, end, itemOf)
       start = end
     }

@@ -12,7 +12,15 @@ export interface CommandContext {
   readonly draft: Draft
   readonly host: Pick<
     ProgramHost,
-    'now' | 'slot' | 'random' | 'pageBytes' | 'rowBytes' | 'collectionBytesMax' | 'large' | 'hasLevel'
+    | 'now'
+    | 'slot'
+    | 'random'
+    | 'pageBytes'
+    | 'rowBytes'
+    | 'collectionBytesMax'
+    | 'isReadOnly'
+    | 'large'
+    | 'hasLevel'
   >
   /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */
   readonly budget: WorkBudget

@@ -73,25 +73,38 @@ it.each([
   expect(host.entries.get('{a}')?.pinned).toBe(false)
 })
 
+function callWithLittleWork(host: MemoryHost, name: string, words: readonly string[]): Reply {
+  const budget = new WorkBudget(1_000)
+  const context = {
+    draft: new Draft(host, budget),
+    host,
+    budget,
+    database: 0,
+    scriptArgs: null,
+    settings: defaultSettings,
+  }
+  return callCommand(keyCommands[name] ?? assert.fail(name), ['{a}', ...words].map(bytes), context)
+}
+
+it('a PFADD in a read-only program ends at its first change', () => {
+  const host = hostWith(1)
+  expect(() => callWithLittleWork(host, 'pfadd', elements(1_000))).toThrow('(limit: command_work)')
+  host.isReadOnly = true
+  expect(() => callWithLittleWork(host, 'pfadd', elements(1_000))).toThrow('NOPERM')
+})
+
 it.each([
   ['pfcount', 3_000, '{a}'],
   ['pfmerge', 3_000, '{a}'],
   ['pfadd', 1_000, 'e1'],
 ])('%s stops at the limit of work, although its arguments are short', (name, count, word) => {
   const host = hostWith(count)
-  const call = (repetitions: number): Reply => {
-    const budget = new WorkBudget(1_000)
-    const context = {
-      draft: new Draft(host, budget),
+  const call = (repetitions: number): Reply =>
+    callWithLittleWork(
       host,
-      budget,
-      database: 0,
-      scriptArgs: null,
-      settings: defaultSettings,
-    }
-    const args = ['{a}', ...Array.from({ length: repetitions }, () => word)].map(bytes)
-    return callCommand(keyCommands[name] ?? assert.fail(name), args, context)
-  }
+      name,
+      Array.from({ length: repetitions }, () => word),
+    )
   expect(() => call(2)).not.toThrow()
   expect(() => call(100)).toThrow('(limit: command_work)')
 })

@@ -29,6 +29,8 @@ function pfadd([name = EMPTY_BUFFER, ...elements]: readonly Buffer[], context: C
       if (value === stored) value = Buffer.from(value)
       writeDenseRank(value, observation)
     }
+    // The port's read-only attempt fails at the write below, so the other elements would be wasted work.
+    if (value !== stored && context.host.isReadOnly) break
   }
   if (value === stored) return 0
   markCountStale(value)

@@ -8,6 +8,8 @@ export interface GroupHistory {
   readonly deliveries: readonly Delivery[]
   /** When the first XACK of each id was answered. */
   readonly acknowledgedMs: ReadonlyMap<string, number>
+  /** The ids of all XACKs, including those without an answer. */
+  readonly sentToAcknowledge: ReadonlySet<string>
 }
 
 export interface Delivery {
@@ -19,10 +21,17 @@ export interface Delivery {
   readonly callMs: number
 }
 
-/** The consumers must have drained the group. */
-export function checkGroup({ confirmed, deliveries, acknowledgedMs }: GroupHistory): Violation[] {
+/** The consumers must have drained the group, which includes claiming and acknowledging all pending entries. */
+export function checkGroup({
+  confirmed,
+  deliveries,
+  acknowledgedMs,
+  sentToAcknowledge,
+}: GroupHistory): Violation[] {
   const delivered = new Set(deliveries.map(({ job }) => job))
   const problems = confirmed.filter((job) => !delivered.has(job)).map((job) => `${job} was lost`)
+  for (const id of new Set(deliveries.map((delivery) => delivery.id)))
+    if (!sentToAcknowledge.has(id)) problems.push(`${id} left the pending entries without an XACK`)
   const deliveredAsNew = new Set<string>()
   for (const { id, isNew, callMs } of deliveries) {
     if (callMs > (acknowledgedMs.get(id) ?? Infinity)) problems.push(`${id} was delivered after its XACK`)

@@ -33,6 +33,7 @@ class ConsumedStream {
   readonly confirmed: string[] = []
   readonly deliveries: Delivery[] = []
   readonly acknowledgedMs = new Map<string, number>()
+  readonly sentToAcknowledge = new Set<string>()
   #hasGroup = false
   #lastJob = 0
   /** Acknowledged entries stay in the stream for a while, so that a group which forgot its position would deliver them again. */
@@ -104,6 +105,7 @@ class ConsumedStream {
   /** Resolves with undefined if the call was not answered. */
   async #acknowledge(worker: Worker, ids: readonly string[]): Promise<true | undefined> {
     if (ids.length === 0) return true
+    for (const id of ids) this.sentToAcknowledge.add(id)
     const old = this.#deletable.splice(0, Math.max(0, this.#deletable.length - BATCH_MAX))
     const commands = [...(old.length === 0 ? [] : [['XDEL', KEY, ...old]]), ['XACK', KEY, GROUP, ...ids]]
     if ((await this.#call(worker, 'del', commands)) === undefined) {

@@ -37,10 +37,16 @@ const delivery = (callMs: number, isNew = false): Delivery => ({ id: '1-0', job:
 test.each([
   [[], [delivery(0, true), delivery(5)]],
   [['a was lost'], []],
+  [['2-0 left the pending entries without an XACK'], [{ ...delivery(0, true), id: '2-0' }]],
   [['1-0 was delivered after its XACK'], [delivery(0, true), delivery(6)]],
   [['1-0 was delivered twice as a new entry'], [delivery(0, true), delivery(1, true)]],
 ])('the checker of consumer groups reports the problems %j', (problems, deliveries) => {
-  const violations = checkGroup({ confirmed: ['a'], deliveries, acknowledgedMs: new Map([['1-0', 5]]) })
+  const violations = checkGroup({
+    confirmed: ['a'],
+    deliveries,
+    acknowledgedMs: new Map([['1-0', 5]]),
+    sentToAcknowledge: new Set(['1-0']),
+  })
   expect(violations.map(({ message }) => message)).toEqual(problems)
 })
 

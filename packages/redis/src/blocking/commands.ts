@@ -15,6 +15,7 @@ import type { Command, CommandHandler, Context, Request } from '../context.ts'
 import { errorReplyOf } from '../dispatch/failure-of.ts'
 import { runAtLeader } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
+import { probe } from '../programs/probe.ts'
 import { runAsProgram, runCommands } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient, isNothing } from './blocked-client.ts'
@@ -135,16 +136,21 @@ const WOKEN_COUNT_DEFAULT = 1_000
 const isGone = (reply: CommandReply): boolean =>
   reply instanceof ErrorReply && /^(?:NOGROUP|WRONGTYPE) /.test(reply.text)
 
+/** Runs XREADGROUP once. A busy consumer skips the read-only attempt. */
+async function readFirst(context: Context, read: PreparedCommand): Promise<CommandReply> {
+  const unchanged = context.client.hasJustPopped ? null : await probe(context, programOf([read]))
+  if (unchanged !== null) return unchanged.replies[0] ?? null
+  // The attempt can last as long as an outage. If the consumer has died meanwhile, entries that it reads with NOACK would be lost.
+  return context.isEnding() ? null : runOne(context, read)
+}
+
 const xreadgroup: CommandHandler = async (args, context, request) => {
   const { keys, ids, count, timeoutMs, group, consumer, needsAck } = parseGroupRead(args)
   if (timeoutMs === null) return runAsProgram(request, context)
   if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
   const { client } = context
-  // A busy consumer skips the read-only attempt. A read of its history always has a reply, which says nothing about the next read.
-  const first = await runOne(context, {
-    ...commandOf(context, request.argv, keys, false),
-    polls: !client.hasJustPopped,
-  })
+  const first = await readFirst(context, commandOf(context, request.argv, keys, false))
+  // A read of the history always has a reply, which says nothing about the next read.
   client.hasJustPopped = !isNothing(first) && !isGone(first) && ids.every((id) => id.equals(NEW_ENTRIES))
   if (!isNothing(first)) return first
   const blocked = new BlockedClient(context, timeoutMs)

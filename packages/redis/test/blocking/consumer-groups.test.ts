@@ -40,6 +40,22 @@ it('a polling consumer sends no writing program until there is an entry, also in
   expect(await ask('MULTI', read, 'EXEC')).toContain('second')
 })
 
+it('a consumer that disconnects during its read-only attempt takes no entry', async () => {
+  const consumer = await openConsumer()
+  const producer = await open()
+  await producer.ask('SELECT 16', 'XADD q 1 a job')
+  const raw = consumer.cache as unknown as RawClient
+  const run = raw.runProgram.bind(raw)
+  raw.runProgram = (program) => {
+    consumer.socket.destroy()
+    return run(program)
+  }
+  consumer.send(['XREADGROUP GROUP g me NOACK BLOCK 0 STREAMS q >'])
+  await cluster.until('the consumer has disconnected', () => consumer.socket.destroyed)
+  await cluster.run(1_000)
+  expect(await producer.ask('XREADGROUP GROUP g other STREAMS q >')).toContain('job')
+})
+
 it('a blocked consumer writes only once an entry has arrived, and keeps its options', async () => {
   const { consumer, producer } = await openBlocked('COUNT 1 NOACK ')
   expect(consumer.sent.writes).toBe(0)

@@ -18,6 +18,7 @@ import {
 import { largeProgramLimits, levels, pinnedDatabaseOf, type Program, programLimits } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
+import { explainUnknownCommands } from './consumer-groups.ts'
 import { onlyReads, type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { type PortProgramReply, TRANSCODED_BYTES_MIN, transcodeProgramReply } from './transcode.ts'
 
@@ -60,6 +61,7 @@ export async function runAtLeader(
     result.reply.length < TRANSCODED_BYTES_MIN
       ? decodeProgramReply(result.reply)
       : await transcodeProgramReply(result.reply, program.commands, context.client)
+  if (reply.type === 'ran' && !context.hasLevel(levels.consumerGroups)) return explainUnknownCommands(reply)
   if (reply.type !== 'scriptMissing') return reply
   assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
   return runAtLeader(context, program, options, withScripts(program))

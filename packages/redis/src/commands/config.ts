@@ -30,6 +30,8 @@ const settings: Readonly<Record<string, (context: Context) => string | null | Pr
   timeout: () => '0',
   databases: ({ client }) => String(client.settings.isStandalone ? pinnedDatabases.length : DATABASES),
   'maxmemory-policy': evictionPolicyOf,
+  'latency-monitor-threshold': () => '0',
+  'latency-tracking': () => 'no',
   'slowlog-log-slower-than': () => String(SLOW_MS * 1_000),
   'slowlog-max-len': () => String(SLOW_ENTRIES_MAX),
   [EVENTS]: async ({ subscriber }) => formatKeyspaceEvents(await subscriber.client.events()),

@@ -21,6 +21,7 @@ import { blockingPaths } from '../blocking/commands.ts'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
 import { connectionCommands } from '../commands/connection.ts'
+import { latencyCommands } from '../commands/latency.ts'
 import { splitPaths } from '../commands/multi-key.ts'
 import { nativePaths } from '../commands/native.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
@@ -72,6 +73,7 @@ export const commands: Commands = {
   ...introspectionCommands(() => commands),
   ...sentinelCommands,
   ...slowlogCommands,
+  ...latencyCommands,
   ...transactionCommands(executor),
   ...clusterCommands,
   ...scanCommands,

@@ -13,6 +13,8 @@ function byCommand(
   return traits
 }
 
+const LATENCY_REPORTS = 'latency|doctor latency|graph latency|histogram latency|history latency|latest'
+
 /** Flags, and ACL categories with their `@`. */
 export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
   {
@@ -40,9 +42,11 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     command|count command|list command|getkeys command|docs command|info client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set config|resetstat pubsub|channels pubsub|shardchannels
-    pubsub|numsub pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help`,
+    pubsub|numsub pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help
+    latency|help`,
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
     stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
+    'admin noscript loading stale': `${LATENCY_REPORTS} latency|reset`,
     skip_slowlog: 'exec',
     allow_busy: 'multi discard watch unwatch script|kill',
     '@connection': `ping echo hello auth select reset quit wait readonly readwrite command command|count command|list
@@ -61,18 +65,19 @@ export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
   {
     nondeterministic_output: `info time scan randomkey ttl pttl hrandfield spop srandmember zrandmember hscan sscan zscan xadd
     xtrim xpending xclaim xautoclaim xinfo|consumers client|info client|list cluster|slots cluster|shards cluster|nodes cluster|info
-    object|encoding object|refcount object|idletime slowlog|get slowlog|len`,
-    'request_policy:all_nodes': 'config|set script|load script|flush slowlog|get slowlog|len slowlog|reset',
+    object|encoding object|refcount object|idletime slowlog|get slowlog|len ${LATENCY_REPORTS}`,
+    'request_policy:all_nodes': `config|set script|load script|flush slowlog|get slowlog|len slowlog|reset
+    ${LATENCY_REPORTS} latency|reset`,
     'request_policy:all_shards': `ping info wait keys randomkey dbsize flushdb flushall script|exists script|kill function|flush`,
     'request_policy:multi_shard': 'del unlink exists touch mget mset msetnx',
     'request_policy:special': 'scan',
     'response_policy:all_succeeded':
-      'ping flushdb flushall mset config|set script|load script|flush function|flush slowlog|reset',
+      'ping flushdb flushall mset config|set script|load script|flush function|flush slowlog|reset latency|reset',
     'response_policy:one_succeeded': 'script|kill',
     'response_policy:agg_logical_and': 'script|exists',
     'response_policy:agg_min': 'wait msetnx',
     'response_policy:agg_sum': 'dbsize del unlink exists touch slowlog|len',
-    'response_policy:special': 'info',
+    'response_policy:special': `info ${LATENCY_REPORTS}`,
     nondeterministic_output_order: `keys hkeys hvals hgetall smembers sinter sunion sdiff command command|docs command|list command|info
     function|list`,
   },
@@ -130,6 +135,7 @@ export const subcommands: Readonly<Record<string, Readonly<Record<string, number
   command: { count: 2, list: -2, getkeys: -4, docs: -2, info: -2 },
   config: { get: -3, set: -4, resetstat: 2 },
   function: { flush: -2, list: -2 },
+  latency: { doctor: 2, graph: 3, histogram: -2, history: 3, latest: 2, reset: -2, help: 2 },
   memory: { usage: -3 },
   object: { encoding: 3, refcount: 3, idletime: 3 },
   pubsub: { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2, help: 2 },

@@ -1,7 +1,7 @@
 // The Redis port with the cluster's settings, on a real node in memory.
 import { once } from 'node:events'
 import type { Cache, RedisSettings } from '@quorate/client'
-import { Redis } from 'ioredis'
+import { type ChainableCommander, Redis } from 'ioredis'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startMemoryServer, withoutPrograms } from '../support/redis-test-server.ts'
 
@@ -50,7 +50,31 @@ describe('in standalone mode', () => {
       ['connect', 'reset'],
       ['copy', 'multi', 'script'],
     ])
-    await expect(redis.copy('reset', 'other', 'DB', 1)).rejects.toThrow('only one database')
+  })
+
+  it('every way to use the keys of two databases together fails with an error that says so', async () => {
+    const { redis } = await open({ standalone: true })
+    const script = (call: string) =>
+      `redis.call('get', 'a') redis.call('select', 1) return redis.${call}('get', 'b')`
+    const lastOf = async (transaction: ChainableCommander) => (await transaction.exec())?.at(-1)?.[0]
+    const attempts = [
+      () => redis.copy('a', 'b', 'DB', 1),
+      () => redis.eval(script('call'), 0),
+      () => redis.eval(script('pcall'), 1, 'a'),
+      () => lastOf(redis.multi().copy('a', 'b', 'DB', 1)),
+      () => lastOf(redis.multi().set('a', 1).eval(script('call'), 0)),
+      () => lastOf(redis.multi().select(2).set('a', 1).select(0).set('a', 1).eval(script('call'), 1, 'a')),
+      () => redis.watch('a').then(() => lastOf(redis.multi().select(1).set('b', 1))),
+      async () => {
+        await redis.pipeline().watch('a').select(1).exec()
+        return redis.watch('b').then(() => lastOf(redis.multi().set('b', 1)))
+      },
+    ]
+    const errors: string[] = []
+    for (const attempt of attempts) errors.push(String(await attempt().catch(String)))
+    expect(errors).toEqual(
+      attempts.map(() => expect.stringMatching(/^ReplyError: ERR .* only one database$/)),
+    )
   })
 
   it("INFO and FLUSHALL leave out the keys of Quorate's client, and CLUSTER is refused", async () => {

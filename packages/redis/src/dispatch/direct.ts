@@ -2,8 +2,8 @@
 // batched: reads become one read, and writes become one *series* that commits together (docs/internals/redis-port.md, "Order").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import { CommandError, isUnderLockPrefix, OK, overflow } from '@quorate/commands'
-import type { CommandBody, RawClient, Result } from '@quorate/protocol'
+import { CommandError, isUnderLockPrefix, OK, overflow, prefixOf } from '@quorate/commands'
+import { type CommandBody, limits, type RawClient, type Result } from '@quorate/protocol'
 import { type Context, type Direct, keyOf, type Request } from '../context.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
@@ -51,6 +51,13 @@ export function startDirect(job: Job, context: Context, cache: RawClient, owner:
   }
   return true
 }
+
+/**
+ * Returns true for a GET in a pinned database that has no command to share a program with. It takes its slot like any command there, so a
+ * plain read keeps the order (decision 73). A key that is too long with its prefix gets its error from the program's path.
+ */
+export const isLoneGet = ({ request: { name, bytes }, nextOfKey }: Job, { client }: Context): boolean =>
+  name === 'get' && nextOfKey === null && bytes + prefixOf(client.database).length <= limits.keyBytes
 
 function directOf({ request, mayBeDirect }: Job, context: Context): Direct | null {
   const direct = request.definition?.direct

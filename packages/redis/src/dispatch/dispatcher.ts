@@ -2,7 +2,6 @@
 import { type Cache, QuorateError } from '@quorate/client'
 import {
   CommandError,
-  crossSlot,
   EMPTY_BUFFER,
   ErrorReply,
   type LimitName,
@@ -19,7 +18,8 @@ import type { ClientPool } from '../server/client-pool.ts'
 import type { CommandStats } from '../server/command-stats.ts'
 import type { ServerInfo } from '../server/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../server/slow-log.ts'
-import { type DirectOwner, startDirect } from './direct.ts'
+import { withoutCrossSlot } from './cross-database.ts'
+import { type DirectOwner, isLoneGet, startDirect } from './direct.ts'
 import { executeCommand } from './execute-command.ts'
 import { errorReplyOf, failureOf } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
@@ -63,10 +63,6 @@ interface AcquiredClient {
 const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
 const MODE_CHANGED = new ErrorReply(
   'ERR standalone mode was turned on or off; connect again; nothing was done',
-)
-/** In standalone mode, only keys of different databases are in different slots, and the advice of `crossSlot` would mislead. */
-const CROSS_DATABASE = new ErrorReply(
-  'ERR a command, a script or a watched transaction can use the keys of only one database',
 )
 /** The number of HELLO arguments to search for AUTH and its token. */
 const HELLO_ARGUMENTS = 7
@@ -141,7 +137,10 @@ export class Dispatcher implements DirectOwner {
       const mayShare =
         job.key !== null && context.client.replies === 'on' && !context.subscriber.isInSubscriberMode
       const isStarted =
-        mayShare && (job.isProgram ? startShared(job, context, this) : startDirect(job, context, cache, this))
+        mayShare &&
+        (job.isProgram && !isLoneGet(job, context)
+          ? startShared(job, context, this)
+          : startDirect(job, context, cache, this))
       if (!isStarted) this.run(job, context)
     } catch (error) {
       this.finish(job, this.errorReply(error))
@@ -187,11 +186,7 @@ export class Dispatcher implements DirectOwner {
     if (reply instanceof ErrorReply) this.#report(job.request, reply)
     else if (job.request.name === 'exec' && Array.isArray(reply))
       for (const one of reply) if (one instanceof ErrorReply) this.#reportLimit(job.request, one)
-    const isCrossDatabase =
-      reply instanceof ErrorReply &&
-      this.#owner.client.settings.isStandalone &&
-      reply.text.startsWith(crossSlot.text)
-    const sent = isCrossDatabase ? CROSS_DATABASE : reply
+    const sent = this.#owner.client.settings.isStandalone ? withoutCrossSlot(job.request, reply) : reply
     if (job.counter !== null) this.#deps.commandStats.count(job.counter, sent)
     this.#owner.finish(job, sent)
   }

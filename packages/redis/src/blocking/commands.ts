@@ -151,7 +151,8 @@ const xreadgroup: CommandHandler = async (args, context, request) => {
   const { client } = context
   const first = await readFirst(context, commandOf(context, request.argv, keys, false))
   // A read of the history always has a reply, which says nothing about the next read.
-  client.hasJustPopped = !isNothing(first) && !isGone(first) && ids.every((id) => id.equals(NEW_ENTRIES))
+  const hasEntries = !isNothing(first) && !(first instanceof ErrorReply)
+  client.hasJustPopped = hasEntries && ids.every((id) => id.equals(NEW_ENTRIES))
   if (!isNothing(first)) return first
   const blocked = new BlockedClient(context, timeoutMs)
   const takes = count === Infinity ? WOKEN_COUNT_DEFAULT : Math.min(count, Number.MAX_SAFE_INTEGER)

@@ -1,4 +1,4 @@
-// What the port sends for a polling command whose read-only attempt is too large for an ordinary program.
+// When the port tries a polling command as a read-only program.
 import { ErrorReply, programLimitError, type Reply } from '@quorate/commands'
 import type { Program } from '@quorate/protocol'
 import { expect, it } from 'vitest'
@@ -18,4 +18,17 @@ it.each<[string, Reply, string[]]>([
   const { send } = scriptedPort({ runProgram } as unknown as Store).connect()
   expect(await send('xautoclaim q g me 60000 0\r\n')).toMatch(/^\*3\r\n/)
   expect(sent).toEqual(['ordinary read', 'large read', ...writes])
+})
+
+it('a consumer that repeats a blocking read after an error sends no writing program', async () => {
+  const sent: boolean[] = []
+  const runProgram = async ({ isReadOnly }: Program) => {
+    sent.push(isReadOnly)
+    return replied(new ErrorReply('ERR the collection is damaged'))
+  }
+  const { send } = scriptedPort({ runProgram } as unknown as Store).connect()
+  const read = 'xreadgroup group g me block 0 streams q >\r\n'
+  await send(read)
+  await send(read)
+  expect(sent).toEqual([true, true])
 })

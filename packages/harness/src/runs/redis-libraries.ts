@@ -1,14 +1,19 @@
 // Runs rate limiters, locks and job queues against a cluster of the smallest size. The programs are in packages/redis/suite/libraries.
+// Their arguments are the Redis port, the number of visitors, and the database for job queues.
 import { cpSync } from 'node:fs'
 import path from 'node:path'
+import { connect } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
+import { Redis } from 'ioredis'
 import { checkRun } from '../command/check-run.ts'
-import { count, text } from '../command/flags.ts'
+import { count, text, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto } from '../install/package.ts'
+import { waitFor } from '../lab/wait-for.ts'
 import { printLine, progress } from '../process/report.ts'
 import { outputOf } from '../process/restartable-process.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { portOf } from '../store/redis.ts'
 import { startWithRedisPorts } from '../store/redis-port-cluster.ts'
 
@@ -41,6 +46,9 @@ const PROGRAMS = [
 /** Only Debian's own Python finds Debian's Python packages. */
 const INTERPRETERS: Readonly<Record<string, string>> = { '.py': '/usr/bin/python3', '.rb': 'ruby' }
 const PROGRAM_TIMEOUT_MS = 600_000
+const SETTINGS_TIMEOUT_MS = 60_000
+/** The first database that lies in one slot. Standalone mode shows it as database 0. */
+const QUEUE_DATABASE = 16
 
 export const redisLibraries: NamedRun = checkRun({
   name: 'redis-libraries',
@@ -49,9 +57,10 @@ export const redisLibraries: NamedRun = checkRun({
   flags: {
     visitors: count('visitors of each rate limiter', 100_000),
     only: text('comma-separated programs to run', PROGRAMS.join()),
+    standalone: toggle('turn on standalone mode, and run every program in database 0'),
   },
   packages: { celery: 'celery', 'python3-rq': 'rq', 'ruby-sidekiq': 'sidekiq' },
-  check: async ({ visitors, only }, directory) => {
+  check: async ({ visitors, only, standalone }, directory) => {
     const project = path.join(directory, 'project')
     progress(`installing ${PACKAGES.join(' ')}`)
     await installInto(project, '--ignore-scripts', ...PACKAGES)
@@ -60,7 +69,9 @@ export const redisLibraries: NamedRun = checkRun({
       { nodes: 3, shards: 1, directory },
       { 'max-bytes': limits.shardBytesMin },
     )
-    const args = [portOf(cluster.machine('n1'), 'redis').port, visitors].map(String)
+    if (standalone) await turnOnStandaloneMode(cluster)
+    const { port } = portOf(cluster.machine('n1'), 'redis')
+    const args = [port, visitors, standalone ? 0 : QUEUE_DATABASE].map(String)
     const violations: string[] = []
     for (const name of only.split(',')) {
       const interpreter = INTERPRETERS[path.extname(name)] ?? process.execPath
@@ -73,3 +84,29 @@ export const redisLibraries: NamedRun = checkRun({
     return violations
   },
 })
+
+/** The counters of the rate limiters exceed database 0, so it evicts keys that have a time to live, except for locks. */
+async function turnOnStandaloneMode(cluster: QuorateCluster): Promise<void> {
+  const cache = await connect(cluster.endpoints, { timeout: SETTINGS_TIMEOUT_MS })
+  try {
+    await cache.admin.apply({
+      redis: { standalone: true, policies: { [QUEUE_DATABASE]: 'volatile-lru' }, lockPrefixes: ['lock:'] },
+    })
+  } finally {
+    await cache.close()
+  }
+  const isOn = await waitFor(
+    async () => ((await reportsStandalone(cluster)) ? true : null),
+    SETTINGS_TIMEOUT_MS,
+  )
+  if (isOn === null) throw new Error(`n1 is not in standalone mode after ${SETTINGS_TIMEOUT_MS} ms`)
+}
+
+async function reportsStandalone(cluster: QuorateCluster): Promise<boolean> {
+  const redis = new Redis({ ...portOf(cluster.machine('n1'), 'redis'), retryStrategy: null })
+  // The node closes its connections when it hears of the change, which fails the command.
+  redis.on('error', () => undefined)
+  const info = await redis.info('cluster').catch(() => '')
+  redis.disconnect()
+  return info.includes('cluster_enabled:0')
+}

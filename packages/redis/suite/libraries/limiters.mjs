@@ -1,4 +1,4 @@
-// The checks that every rate limiter must pass. The arguments of a program are the Redis port and the number of visitors.
+// The checks that every rate limiter must pass.
 import assert from 'node:assert/strict'
 import { get } from 'node:http'
 import process from 'node:process'

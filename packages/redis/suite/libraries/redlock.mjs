@@ -1,12 +1,12 @@
-// redlock 5, with one resource in database 0 and two in database 16.
+// redlock 5, with one resource in database 0 and two in the database for job queues.
 import assert from 'node:assert/strict'
 import process from 'node:process'
 import { Redis } from 'ioredis'
 import Redlock from 'redlock'
 
 for (const [database, ...resources] of [
-  [0, 'a'],
-  [16, 'a', 'b'],
+  [0, 'lock:a'],
+  [process.argv[4], 'lock:a', 'lock:b'],
 ]) {
   const redlock = new Redlock([new Redis(`redis://127.0.0.1:${process.argv[2]}/${database}`)], {
     retryCount: 0,

@@ -1,6 +1,5 @@
 // Counts the calls and errors of a port's commands, for INFO (docs/internals/redis-port.md, "Statistics").
 import { ErrorReply, keywordOf } from '@quorate/commands'
-import type { Request } from '../context.ts'
 import { subcommands } from '../introspection/traits.ts'
 import type { PortReply } from '../protocol/reply.ts'
 
@@ -10,6 +9,15 @@ const ERROR_CODES_MAX = 128
 const ERROR_CODE = /^[A-Z][A-Z_]{0,31}(?= |$)/
 /** Redis gives these errors before it executes a command, so it counts no call. */
 const REJECTION = /^(?:NOAUTH|NOPERM|OOM|MOVED|CROSSSLOT|ERR wrong number of arguments|ERR Can't execute)\b/
+
+/** The part of a `Request` that says which command it is. */
+interface NamedCommand {
+  /** In lower case. It is empty for a command that was too large to read. */
+  readonly name: string
+  readonly args: readonly Buffer[]
+  /** Undefined if the command is unknown. */
+  readonly definition: object | undefined
+}
 
 export class CommandCounter {
   /** A name such as `get` or `client|list`. */
@@ -38,7 +46,7 @@ export class CommandStats {
   readonly #errors = new Map<string, number>()
   #callsBeforeReset = 0
 
-  counterOf({ name, definition, args }: Request): CommandCounter {
+  counterOf({ name, definition, args }: NamedCommand): CommandCounter {
     let counter = this.#counters.get(name)
     if (counter === undefined) {
       // The connection handles QUIT itself, so that command has no definition.

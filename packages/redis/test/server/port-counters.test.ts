@@ -2,12 +2,11 @@
 import type { Socket } from 'node:net'
 import { ErrorReply, OK } from '@quorate/commands'
 import { expect, it } from 'vitest'
-import type { Request } from '../../src/context.ts'
 import type { Connection } from '../../src/server/connection.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
 import { emptyStats } from '../../src/server/server-info.ts'
 
-const get = { name: 'get', definition: {}, args: [] } as unknown as Request
+const get = { name: 'get', definition: {}, args: [] }
 
 it('the rate of commands is that between the last two samples, also across a reset', () => {
   const counters = new PortCounters(() => emptyStats)

@@ -61,6 +61,8 @@ export class DatabaseCopy {
   /** Chooses the databases and opens each once, so that a wrong number fails before anything is written. */
   async prepare(named: readonly Mapping[] | null, selection: KeySelection): Promise<void> {
     const candidates = await this.#withPair(named?.[0] ?? { from: 0, to: 0 }, async ({ source }) => {
+      if (Number(source.field('number_of_functions')) > 0)
+        this.warnings.push('the source has functions, which are not copied; Quorate runs only Lua scripts')
       const listed = source.infos.flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
       const numbers = [...new Set(listed.map((name) => Number(name.slice(2))))]
       if (!source.isQuorate || named !== null) return numbers
@@ -81,6 +83,10 @@ export class DatabaseCopy {
     this.phase = 'checking'
     const { counts } = this.#passes
     const neededSoFar = (): number => bytesNeeded(counts.copied, counts.bytes)
+    const first = this.mappings[0] ?? { from: 0, to: 0 }
+    // The statistics are read first, because the check's own commands enter them.
+    const missing = await this.#withPair(first, ({ source, target }) => missingCommands(source, target))
+    if (missing === null) this.warnings.push('the source has no statistics of commands, so none were checked')
     const lacks: (string | null)[] = []
     await this.#forEachPair(async (pair) => {
       const before = neededSoFar()
@@ -88,13 +94,8 @@ export class DatabaseCopy {
       lacks.push(lackOfQuota(pair.target, neededSoFar() - before))
       this.#warnOfEviction(pair)
     })
-    return this.#withPair(this.mappings[0] ?? { from: 0, to: 0 }, async ({ source, target }) => {
-      const missing = await missingCommands(source, target)
-      if (missing === null)
-        this.warnings.push('the source has no statistics of commands, so none were checked')
-      lacks.push(lackOfMemory(target, neededSoFar()))
-      return { missingCommands: missing, exceededLimits: lacks.filter((lack) => lack !== null) }
-    })
+    lacks.push(await this.#withPair(first, async ({ target }) => lackOfMemory(target, neededSoFar())))
+    return { missingCommands: missing, exceededLimits: lacks.filter((lack) => lack !== null) }
   }
 
   async copy(): Promise<void> {

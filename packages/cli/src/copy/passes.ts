@@ -1,4 +1,5 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
+import { limits } from '@quorate/protocol'
 import { Semaphore } from './semaphore.ts'
 import type { Database, KeySelection } from './database.ts'
 import { KeyError, nullForKeyError } from './resp.ts'
@@ -33,6 +34,8 @@ const KEYS_IN_FLIGHT = 512
 const BYTES_IN_FLIGHT = 8_388_608
 /** Bounds the memory for names. Beyond it, a skipped key is reported again by the comparison. */
 const SKIPPED_BYTES_MAX = 8_388_608
+/** A report shows this much of a name that is too long for Quorate. */
+const SHOWN_BYTES = 60
 
 export class Passes {
   readonly counts: CopyCounts = {
@@ -148,7 +151,10 @@ export class Passes {
 
   #fail({ source }: DatabasePair, key: string, failure: 'skipped' | 'different', reason: string): void {
     this.counts[failure] += 1
-    this.#report(key, `${reason} (database ${source.number})`)
+    this.#report(
+      key.length > limits.keyBytes ? `${key.slice(0, SHOWN_BYTES)}...` : key,
+      `${reason} (database ${source.number})`,
+    )
     if (failure !== 'skipped' || this.#skippedBytes > SKIPPED_BYTES_MAX) return
     this.#skipped.add(`${source.number}:${key}`)
     this.#skippedBytes += key.length + 1

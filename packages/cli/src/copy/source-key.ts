@@ -73,7 +73,7 @@ export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
     yield page
   }
   if (type === 'string') return
-  if (members < length || (members === 0 && type !== 'stream')) throw changedWhileRead()
+  if (hasReliableLength(type) && (members < length || members === 0)) throw changedWhileRead()
   const isWhole = pages <= 1 && members === length
   if (!isWhole && Number(await source.send([lengthCommand, key])) !== length) throw changedWhileRead()
 }
@@ -107,11 +107,15 @@ async function headerDifference(described: SourceKey, target: Database): Promise
   if (type === 'none') return 'it is missing in the target'
   if (type !== described.type) return `it is a ${described.type} in the source, and a ${type} in the target`
   if (!isSameDeadline(described.deadline, deadline)) return 'it differs in its deadline'
+  if (!hasReliableLength(type)) return null
   if (targetLength === null) return 'the target did not tell its length'
   return Number(targetLength) === length
     ? null
     : `its length is ${length} in the source, and ${textOf(targetLength)} in the target`
 }
+
+/** A stream from an old RDB file can report more entries than it has. Its pages cover all ids, so they need no length to be compared. */
+const hasReliableLength = (type: string): boolean => type !== 'stream'
 
 function valueOf<Value>(result: PromiseSettledResult<Value>): Value {
   if (result.status === 'rejected') throw result.reason

@@ -100,8 +100,8 @@ test('streams keep their counters, groups, consumers and pending entries on the 
     XGROUP CREATE bare all $ MKSTREAM
     XGROUP DESTROY bare all`,
   )
-  expect(await runCopy(first.url, quorate.url)).toMatchObject({ err: '', code: 0, identical: 5 })
-  expect(await runCopy(quorate.url, last.url)).toMatchObject({ err: '', code: 0, identical: 5 })
+  expect(await runCopy(first.url, quorate.url)).toMatchObject({ refusals: [], code: 0, identical: 5 })
+  expect(await runCopy(quorate.url, last.url)).toMatchObject({ refusals: [], code: 0, identical: 5 })
   for (const key of ['long', 'trimmed', 'unused', 'emptied', 'bare'])
     expect(await streamState(last.redis, key)).toBe(await streamState(first.redis, key))
 
@@ -117,13 +117,16 @@ test('--check writes nothing, and lists the keys, the memory and the commands th
     redis.setrange('value', 16_777_216, 'x'),
     redis.rpush('member', 'x'.repeat(9_000_000)),
     redis.geoadd('places', 1, 2, 'here'),
+    redis.function('LOAD', "#!lua name=lib\nredis.register_function('one', function() return 1 end)"),
     ...Array.from({ length: 18 }, (_, at) => redis.setrange(`big:${at}`, 1_000_000, 'x')),
   ])
   expect(await runCopy('--check', url, quorate.url, '--db', '0:16')).toMatchObject({
     code: 1,
     copied: 19,
     skipped: 4,
-    missingCommands: [{ name: 'geoadd', calls: 1 }],
+    refusals: expect.arrayContaining([expect.objectContaining({ key: `${'k'.repeat(60)}...` })]),
+    warnings: [expect.stringContaining('functions')],
+    missingCommands: expect.arrayContaining([{ name: 'geoadd', calls: 1 }]),
     exceededLimits: [expect.stringContaining('half of --max-bytes'), expect.stringContaining('free')],
   })
   expect(await quorate.redis.info('keyspace')).not.toContain('keys=')

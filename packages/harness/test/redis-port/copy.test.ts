@@ -4,7 +4,7 @@ import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../../cli/src/copy/database.ts'
 import { parseRedisUrl } from '../../../cli/src/copy/redis-url.ts'
-import { describeKey, type SourceKey } from '../../../cli/src/copy/source-key.ts'
+import { describeKey, differenceOf, type SourceKey } from '../../../cli/src/copy/source-key.ts'
 import { temporaryKeyFor } from '../../../cli/src/copy/temporary-key.ts'
 import { writeKey } from '../../../cli/src/copy/write-key.ts'
 import { startMemoryServer, type TestRedisServer } from '../support/redis-test-server.ts'
@@ -107,6 +107,18 @@ test('transactions that share a MULTI get their own replies, and run once even i
     keys.map((_, at) => (at === 7 ? expect.stringContaining('unknown command') : [String(at), String(at)])),
   )
   expect(await target.exists('g:7')).toBe(0)
+})
+
+test('a stream that reports more entries than it has is copied, and compares as equal', async () => {
+  await source.xadd('h:stream', '1-1', 'job', 'x')
+  const [from, to] = [await open(1), await open(2)]
+  const described = (await describeKey(from, 'h:stream')) ?? assert.fail('the stream is missing')
+  const miscounted = { ...described, length: 3 }
+  const send = described.source.send.bind(described.source)
+  described.source.send = async (...commands) => (commands[0]?.[0] === 'XLEN' ? '3' : send(...commands))
+  expect(await writeKey(miscounted, to, false)).toBe(4)
+  expect(await differenceOf(miscounted, to)).toBeNull()
+  expect(await target.xrange('h:stream', '-', '+')).toEqual([['1-1', ['job', 'x']]])
 })
 
 /** Writes a list to the target, and calls `disturb` before its page with the given number, which counts from 0. */

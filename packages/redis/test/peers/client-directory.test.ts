@@ -39,14 +39,14 @@ it('CLIENT LIST shows all 10,000 clients of a peer, although their names have 64
 })
 
 it('a node lets the event loop turn while it describes its clients', async () => {
-  let visits = 0
+  const count = { visits: 0 }
   const directory = directoryBeside(1_000, () => {
-    visits += 1
+    count.visits += 1
     // The first client takes longer than a time slice.
-    if (visits === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+    if (count.visits === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
   })
   const lines = directory.queryCluster({ action: 'list' }, null)
-  while (visits === 0) await nextTurn()
-  expect(visits).toBeLessThan(1_000)
+  while (count.visits === 0) await nextTurn()
+  expect(count.visits).toBeLessThan(1_000)
   expect(await lines).toHaveLength(1_000)
 })

@@ -216,15 +216,15 @@ it('XREADGROUP without a count delivers a long stream in ordinary programs, and 
 })
 
 it.each([
-  ['few', 3, 297],
-  ['most', 297, 3],
+  ['few', 12, 288],
+  ['most', 288, 12],
 ])(
   'DELCONSUMER of a consumer with %s of the pending entries keeps those of the other',
   (consumer, count, rest) => {
     const host = streamOf(300, 200)
-    for (let turn = 0; turn < 3; turn += 1) {
+    for (let turn = 0; turn < 12; turn += 1) {
       host.send(...read('few', 'COUNT', '1', 'STREAMS', KEY, '>'))
-      host.send(...read('most', 'COUNT', '99', 'STREAMS', KEY, '>'))
+      host.send(...read('most', 'COUNT', '24', 'STREAMS', KEY, '>'))
     }
     const kept = send(host, 'XPENDING', KEY, 'g', '-', '+', 300, consumer === 'few' ? 'most' : 'few')
     expect(send(host, 'XGROUP', 'DELCONSUMER', KEY, 'g', consumer)).toBe(count)
@@ -233,6 +233,49 @@ it.each([
     expect(checkRows(host)).toBe(0)
   },
 )
+
+it("XPENDING filters 30,000 entries of one consumer within an ordinary program's work, and needs few fetches", () => {
+  const host = streamOf(1)
+  const fill =
+    "for id = 2, 30000 do redis.call('XADD', KEYS[1], id, 'a', 'b') end return #redis.call(unpack(ARGV))"
+  expect(send(host.enlarge(), 'EVAL', fill, 1, KEY, ...read('a', 'STREAMS', KEY, '>'))).toBe(1)
+  host.large = null
+  const fetched = new Set<string>()
+  const missed: string[] = []
+  host.read = (key) => {
+    const name = Buffer.from(key).toString('latin1')
+    if (!fetched.has(name)) missed.push(name)
+    return fetched.has(name) ? (host.entries.get(name) ?? null) : null
+  }
+  let [runs, reply]: [number, unknown] = [0, null]
+  do {
+    for (const name of missed.splice(0)) fetched.add(name)
+    reply = send(host, 'XPENDING', KEY, 'g', 'IDLE', 1, '-', '+', 1_000, 'a')
+    runs += 1
+  } while (missed.length > 0)
+  expect(reply).toEqual([])
+  expect(runs).toBeLessThan(30)
+})
+
+it('an XAUTOCLAIM that finds only large entries that are not idle returns its cursor after 16 MiB', () => {
+  const host = streamOf(0)
+  for (let id = 1; id <= 20; id += 1) {
+    send(host, 'XADD', KEY, id, 'job', 'x'.repeat(1_000_000))
+    host.send(...read('a', 'STREAMS', KEY, '>'))
+  }
+  expect(send(host, 'XAUTOCLAIM', KEY, 'g', 'b', 1, 0, 'COUNT', 2)).toEqual(['17-0', [], []])
+  expect(send(host, 'XAUTOCLAIM', KEY, 'g', 'b', 1, 17, 'COUNT', 2)).toEqual(['0-0', [], []])
+})
+
+it('a listing of 13,000 consumers needs a large program, because sorting them would hold up the node', () => {
+  const host = streamOf(1)
+  const fill = "for at = 1, 13000 do redis.call('XGROUP', 'CREATECONSUMER', KEYS[1], 'g', at) end"
+  send(host.enlarge(), 'EVAL', fill, 1, KEY)
+  const list = ['XINFO', 'CONSUMERS', KEY, 'g']
+  expect(host.send(...list)).toHaveLength(13_000)
+  host.large = null
+  expect(exceededLimit(host.run([list]))).toBe('command_work')
+})
 
 it('a read of the history returns an entry of each stream that has one, even after the reply is full', () => {
   const host = streamOf(2)

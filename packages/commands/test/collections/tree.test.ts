@@ -1,7 +1,6 @@
 // The B+tree against a sorted array, with pages so small that a few items make several levels.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { Records } from '../../src/collections/groups/records.ts'
 import type { Edit } from '../../src/collections/tree/edit.ts'
 import type { PageStore } from '../../src/collections/tree/page-store.ts'
 import {
@@ -179,14 +178,4 @@ it('a truncated page is reported as unreadable instead of being read as a shorte
     }
     store.write(number, page)
   }
-})
-
-it('a scan of 40,000 records takes a dozen passes, because each pass may run its command again', () => {
-  const tree = new Tree(new MemoryPages(2_048), EMPTY_LEAF, 0)
-  tree.insert(
-    0,
-    Array.from({ length: 40_000 }, () => ({ key: NO_BYTES, value: NO_BYTES })),
-  )
-  const passes = [...new Records(tree).scan(0, tree.length, 10)]
-  expect([passes.length, passes.flat().length]).toEqual([12, 40_000])
 })

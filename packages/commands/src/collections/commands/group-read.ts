@@ -62,7 +62,13 @@ function deliverPending(group: Group, key: Buffer, after: StreamId, reader: Read
   const entries: Reply[] = []
   if (owner !== null) {
     const expected = Math.min(count, partial?.likelyCount(group.stream) ?? Infinity)
-    for (const pending of group.pending({ owner, start: after + 1n, expected, readsEntries: true })) {
+    for (const pending of group.pending({
+      owner,
+      start: after + 1n,
+      expected,
+      limit: count,
+      readsEntries: true,
+    })) {
       const entry = group.stream.entryAt(pending.id)
       const isFirst = entries.length === 0
       const fits = partial?.admit(entry ?? [formatId(pending.id), []], isFirst ? key : null) !== false

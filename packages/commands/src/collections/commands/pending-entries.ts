@@ -16,6 +16,9 @@ const AUTOCLAIM_COUNT_DEFAULT = 100
 const AUTOCLAIM_COUNT_MAX = Number(LONG_MAX / 16n)
 /** XAUTOCLAIM examines at most this many pending entries for each one that it may return. */
 const ATTEMPTS_PER_COUNT = 10
+/** An ordinary program can look up this many entries of a stream, even if each has its own page, and this many bytes of them (16 MiB). */
+const ATTEMPTS_MAX = 3_000
+const ATTEMPTED_BYTES_MAX = 16_777_216
 
 const idleOf = ({ deliveredAt }: PendingEntry, now: number): number => Math.max(0, now - deliveredAt)
 
@@ -137,18 +140,29 @@ function parseAutoClaimOptions(options: readonly Buffer[]): { count: number; ret
   return parsed
 }
 
+/** Returns how many pending entries XAUTOCLAIM examines outside a script. A poll that needed a large program would write to the log. */
+function attemptsOf({ collection, tree }: Stream, count: number): number {
+  const fitting = Math.floor((ATTEMPTED_BYTES_MAX * tree.length) / collection.openedBytes)
+  return Math.max(count, Math.min(count * ATTEMPTS_PER_COUNT, ATTEMPTS_MAX, fitting))
+}
+
 const autoClaim: Handler = ([key = NO_BYTES, name = NO_BYTES, consumer = NO_BYTES, ...rest], host) => {
   const idleMin = longOf(rest[0], 'ERR Invalid min-idle-time argument for XAUTOCLAIM')
   const start = parseBound(textOf(rest[1]), 'start')
   const { count, returnsIds } = parseAutoClaimOptions(rest.slice(2))
   const group = openGroup(host, key, name)
-  const attempts = count * ATTEMPTS_PER_COUNT
+  const attempts = host.isInScript ? count * ATTEMPTS_PER_COUNT : attemptsOf(group.stream, count)
   const taken: PendingEntry[] = []
   const deleted: StreamId[] = []
   let examined = 0
   let cursor = 0n
   // The entry after the last examined one is the cursor.
-  for (const entry of group.pending({ start, expected: count + 1, readsEntries: true })) {
+  for (const entry of group.pending({
+    start,
+    expected: count + 1,
+    limit: attempts + 1,
+    readsEntries: true,
+  })) {
     if (examined === attempts || taken.length + deleted.length === count) {
       cursor = entry.id
       break

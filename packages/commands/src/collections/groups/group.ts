@@ -2,7 +2,7 @@
 import { checkNameSize } from '../limits.ts'
 import { ID_MAX, idBytesOf, type Stream, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
-import { itemOf, NO_BYTES, UNREADABLE_PAGE } from '../tree/page.ts'
+import { type Item, itemOf, NO_BYTES, UNREADABLE_PAGE } from '../tree/page.ts'
 import {
   type Consumer,
   decodeConsumer,
@@ -25,8 +25,11 @@ import { Records } from './records.ts'
 
 /** The work of encoding or decoding one record, beside that of the tree. */
 const RECORD_WORK = 1.5
+/** The work of decoding a consumer, sorting it by its name and describing it in a reply. */
+const CONSUMER_WORK = 8
 /** Visiting this many neighbouring records costs no more than finding one by its key. */
 const VISITS_PER_SEEK = 8
+const PASS_GROWTH = 4
 
 type Ranks = readonly [from: number, to: number]
 
@@ -37,11 +40,26 @@ export interface PendingRange {
   readonly end?: StreamId
   /** How many entries the caller is likely to take. */
   readonly expected: number
+  /** How many entries the caller takes at most. */
+  readonly limit?: number
   /** Set if the caller looks up each id in the stream. The leader then fetches those pages together. */
   readonly readsEntries?: boolean
 }
 
+const idOf = ({ key }: Item): StreamId => idAtEndOf(key)
+const pendingOf = (record: Item): PendingEntry => decodePending(idOf(record), record.value)
 const nameKeyOf = (name: Buffer): Buffer => recordKey(0, kinds.groupName, name)
+
+/**
+ * Splits a range that the caller may leave early into passes that grow, beginning with `expected` ranks. A pass that misses a page makes
+ * the leader run the command again, so passes of one length would need quadratic work after a restart.
+ */
+function* passesOf([from, to]: Ranks, expected: number): Generator<Ranks, void> {
+  for (let start = from, length = Math.max(1, expected); start < to; length *= PASS_GROWTH) {
+    yield [start, Math.min(to, start + length)]
+    start += length
+  }
+}
 
 /** Counts and listings show the group as it was opened, whereas lookups also see the command's changes. */
 export class Group {
@@ -109,9 +127,10 @@ export class Group {
 
   /** Returns the consumers in the order of their names. */
   consumers(): Consumer[] {
-    const records = this.#records.tree.slice(...this.#ranksOf(kinds.consumer), itemOf)
-    this.#charge(records.length)
-    return records
+    const [from, to] = this.#ranksOf(kinds.consumer)
+    this.stream.collection.charge((to - from) * CONSUMER_WORK)
+    return this.#records.tree
+      .slice(from, to, itemOf)
       .map(({ key, value }) => decodeConsumer(decodeNumber(key, REST_AT), value))
       .toSorted((left, right) => left.name.compare(right.name))
   }
@@ -145,25 +164,27 @@ export class Group {
 
   /** Yields pending entries in the order of their ids. */
   *pending(range: PendingRange): Generator<PendingEntry, void> {
-    const { owner, start = 0n, end = ID_MAX, expected, readsEntries = false } = range
+    const { owner, start = 0n, end = ID_MAX, expected, limit = Infinity, readsEntries = false } = range
     const keyOf = (id: StreamId): Buffer =>
       owner === undefined ? this.#pendingKey(id) : this.#ownedKey(owner.number, id)
+    const from = this.#rankOf(keyOf(start))
     const last = this.#records.tree.seek(keyOf(end))
     const to = last.rank + (last.value === null ? 0 : 1)
-    for (const records of this.#records.scan(this.#rankOf(keyOf(start)), to, expected)) {
-      this.#charge(records.length)
-      yield* readAll(records, ({ key, value }) => {
-        const id = idAtEndOf(key)
-        if (readsEntries) this.stream.has(id)
-        return decodePending(id, owner === undefined ? value : this.#records.get(this.#pendingKey(id)))
-      })
+    for (const pass of passesOf([from, Math.min(to, from + limit)], expected)) {
+      this.#charge(pass[1] - pass[0])
+      const entries =
+        owner === undefined
+          ? this.#records.tree.slice(...pass, pendingOf)
+          : this.#mapOwned(owner.number, pass, pendingOf)
+      if (readsEntries) readAll(entries, ({ id }) => this.stream.has(id))
+      yield* entries
     }
   }
 
   /** Returns the least and the greatest pending id, or null if nothing is pending. */
   pendingBounds(): [first: StreamId, last: StreamId] | null {
     const [from, to] = this.#ranksOf(kinds.pending)
-    const idAt = (rank: number): StreamId => this.#records.tree.at(rank, ({ key }) => idAtEndOf(key))
+    const idAt = (rank: number): StreamId => this.#records.tree.at(rank, idOf)
     return from === to ? null : [idAt(from), idAt(to - 1)]
   }
 
@@ -202,11 +223,12 @@ export class Group {
     const { tree } = this.#records
     const ownedFrom = (owner: number): number => this.#rankOf(this.#key(kinds.owned, encodeNumber(owner)))
     const owned: Ranks = [ownedFrom(number), ownedFrom(number + 1)]
-    // Later ranks go first, so that the earlier ones stay valid.
-    tree.removeEach(this.#pendingRanksOf(number, owned))
+    this.#charge(owned[1] - owned[0])
+    // A consumer may have a million entries, so this keeps only their ranks. Later ranks go first, so that the earlier ones stay valid.
+    tree.removeEach(this.#mapOwned(number, owned, (_, rank) => rank))
     tree.remove(...owned)
     tree.removeEach(
-      [this.#key(kinds.consumerName, name), this.#consumerKey(number)].map((key) => this.#rankOfStored(key)),
+      [this.#key(kinds.consumerName, name), this.#consumerKey(number)].map((key) => this.#stored(key).rank),
     )
     this.stream.save({ isDraining: true })
   }
@@ -219,23 +241,31 @@ export class Group {
     this.stream.save({ isDraining: true })
   }
 
-  /** Returns the ranks of a consumer's `pending` records. It may have a million, so this keeps at most an id and a rank for each. */
-  #pendingRanksOf(owner: number, owned: Ranks): number[] {
+  /** Decodes the `pending` record of each of a consumer's `owned` records with the ranks `[from, to)`. */
+  #mapOwned<Decoded>(
+    owner: number,
+    [from, to]: Ranks,
+    decode: (record: Item, rank: number) => Decoded,
+  ): Decoded[] {
     const { tree } = this.#records
-    const count = owned[1] - owned[0]
-    const [from, to] = this.#ranksOf(kinds.pending)
-    this.#charge(count)
-    if (count * VISITS_PER_SEEK < to - from) {
-      const ids = tree.slice(...owned, ({ key }) => idAtEndOf(key))
-      return readAll(ids, (id) => this.#rankOfStored(this.#pendingKey(id)))
+    const pendingRankAt = (rank: number): number => this.#stored(this.#pendingKey(tree.at(rank, idOf))).rank
+    if (to - from > VISITS_PER_SEEK) {
+      const [first = 0, last = 0] = readAll([from, to - 1], pendingRankAt)
+      if (last - first < (to - from) * VISITS_PER_SEEK) {
+        this.stream.collection.reserveMembers(to - from)
+        this.#charge((last - first) / VISITS_PER_SEEK)
+        const decoded: Decoded[] = []
+        tree.forEach(first, last + 1, (record, rank) => {
+          if (decodeOwner(record.value) === owner) decoded.push(decode(record, rank))
+        })
+        return decoded
+      }
     }
-    this.stream.collection.reserveMembers(count)
-    this.#charge((to - from) / VISITS_PER_SEEK)
-    const ranks: number[] = []
-    tree.forEach(from, to, ({ value }, rank) => {
-      if (decodeOwner(value) === owner) ranks.push(rank)
+    this.#charge(to - from)
+    return readAll(tree.slice(from, to, idOf), (id) => {
+      const record = this.#stored(this.#pendingKey(id))
+      return decode(record, record.rank)
     })
-    return ranks
   }
 
   #nameConsumer(name: Buffer): Consumer {
@@ -266,10 +296,11 @@ export class Group {
     return this.#records.tree.seek(key).rank
   }
 
-  #rankOfStored(key: Buffer): number {
+  /** Returns a record that must exist, as it was when the group was opened. */
+  #stored(key: Buffer): Item & { readonly rank: number } {
     const { rank, value } = this.#records.tree.seek(key)
     if (value === null) throw UNREADABLE_PAGE
-    return rank
+    return { key, value, rank }
   }
 
   #ranksOf(kind: number): Ranks {

@@ -1,6 +1,5 @@
 // A tree as a map from keys to values during one command. Changes wait until `flush`, which applies them in one pass.
 import { readAll } from '../tree/page-store.ts'
-import { type Item, itemOf } from '../tree/page.ts'
 import { compareEdits, type Position, type Tree } from '../tree/tree.ts'
 
 export class Records {
@@ -22,18 +21,6 @@ export class Records {
   /** Null deletes the record. */
   set(key: Buffer, value: Buffer | null): void {
     this.#changes.set(key.toString('latin1'), { key, value })
-  }
-
-  /**
-   * Yields the records with the ranks `[from, to)` in passes: `expected` records first, and twice as many in each later pass. A pass that
-   * misses a page makes the leader run the command again, so passes of one length would need quadratic work after a restart.
-   */
-  *scan(from: number, to: number, expected: number): Generator<Item[], void> {
-    for (let start = from, length = Math.max(1, expected); start < to; length *= 2) {
-      const end = Math.min(to, start + length)
-      yield this.tree.slice(start, end, itemOf)
-      start = end
-    }
   }
 
   /** Returns false if nothing has changed. */

@@ -3,7 +3,7 @@
 import { ErrorReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
-import { runAsLarge, runAtLeader } from './leader.ts'
+import { runAtLeader } from './leader.ts'
 import type { PortProgram } from './prepare.ts'
 import type { ProgramReplies } from './transcode.ts'
 
@@ -13,12 +13,7 @@ export const isWorthProbing = ({ commands }: PortProgram): boolean =>
 
 /** Resolves with the replies if the program has nothing to write, and otherwise with null. */
 export async function probe(context: Context, program: PortProgram): Promise<ProgramReplies | null> {
-  let reply = await runAtLeader(context, program, { isReadOnly: true })
-  // XAUTOCLAIM may read many megabytes and find nothing. As a large writing program, each poll would hold up the shard's writes.
-  if (reply?.type === 'tooLarge' && program.commands.length === 1) {
-    const commands = program.commands.map((command) => ({ ...command, isReadOnly: true }))
-    reply = await runAsLarge(context, { ...program, commands }, reply)
-  }
+  const reply = await runAtLeader(context, program, { isReadOnly: true })
   return reply?.type === 'ran' && !reply.replies.some(mayBeRefusedWrite) ? reply : null
 }
 

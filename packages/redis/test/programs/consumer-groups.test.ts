@@ -1,7 +1,6 @@
 // The commands of consumer groups at a port whose leader runs 0.4.0.
 import { ErrorReply } from '@quorate/commands'
 import { expect, it } from 'vitest'
-import type { Store } from '../../src/keyspace/store.ts'
 import { replied, scriptedPort } from '../support/scripted-port.ts'
 
 it.each([
@@ -10,7 +9,7 @@ it.each([
 ])('the error of a leader that does not know %s asks for the upgrade', async (name, args) => {
   const error = `ERR unknown command '${name}'`
   const cache = { runProgram: async () => replied(new ErrorReply(error)) }
-  const { send } = scriptedPort(cache as unknown as Store, { level: 11 }).connect()
+  const { send } = scriptedPort(cache, { level: 11 }).connect()
   expect(await send(`${name} ${args}\r\n`)).toBe(
     `-${error}: consumer groups need a newer release on every node\r\n`,
   )

@@ -88,9 +88,10 @@ export const errorCodes = [
    */
   'KEY_INVALID',
   /**
-   * The value would not survive encoding (a function, class instance or cycle), or cannot be decoded, or `limit` found another kind of value.
+   * The value would not survive encoding (a function, a cycle or an instance of an unregistered class), or cannot be decoded, or `limit`
+   * found another kind of value.
    * @outcome not-done
-   * @do Store plain data or bytes, and give a rate limit its own key.
+   * @do Store plain data or bytes, or register the class. Give a rate limit its own key.
    */
   'VALUE_INVALID',
   /**
@@ -197,7 +198,7 @@ export const errorCodes = [
    */
   'UNSAFE',
   /**
-   * Some nodes are too old for this `admin` change, or for `transact`, `limit`, `lock`, `watch`, Redis collections or databases 16 to 31.
+   * Some nodes are too old for this `admin` change, or for a feature such as `transact`, `limit`, `lock`, `watch` or Redis collections.
    * @outcome not-done
    * @do Upgrade all nodes.
    */

@@ -27,7 +27,7 @@ export async function applyRedisFlags(
       await requireEmptyDatabases(
         cache,
         TIMEOUT_MS,
-        'add --fresh to delete the data, or start without the flag and run "quorate redis --standalone"',
+        'add --fresh to delete the data, or start without the flag and use "quorate redis" with --force',
       )
     const { redis = defaultRedisSettings } = await cache.admin.apply({ redis: change }, call)
     if (!isDefaultRedisSettings(redis))

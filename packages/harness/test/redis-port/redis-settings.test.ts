@@ -37,6 +37,12 @@ describe('in standalone mode', () => {
     expect(await redis.eval("return redis.call('mget', 'b', 'c')", 0)).toEqual(['2', '1'])
   })
 
+  it('the error for a long key says how many of its bytes the database takes', async () => {
+    const { redis } = await open({ standalone: true })
+    expect(await redis.sadd('k'.repeat(1_014), 'member')).toBe(1)
+    await expect(redis.sadd('k'.repeat(1_015), 'member')).rejects.toThrow('this database takes 10')
+  })
+
   it('the databases 0 to 15 are the databases 16 to 31 in SELECT, RESET, MULTI, COPY and scripts', async () => {
     const { redis, client } = await open({ standalone: true })
     await redis.set('connect', 1)

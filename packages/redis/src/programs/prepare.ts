@@ -45,12 +45,17 @@ export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)
 
 const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
 
+/** The prefix of the database counts towards the length of a key. */
+const keyTooLong = (database: number): ErrorReply =>
+  database === 0
+    ? wrongKeyLength
+    : new ErrorReply(`${wrongKeyLength.text}, of which this database takes ${prefixOf(database).length}`)
+
 /** The request must be valid. Returns the reply if the command fails without a program. */
 export function prepareCommand(request: Request, database: number): PreparedCommand | ErrorReply {
   const { argv, args, definition } = request
   const keys = storedKeysOf(request, database)
-  // The prefix of the database counts towards the length of a key.
-  if (keys.some(({ length }) => length > limits.keyBytes)) return wrongKeyLength
+  if (keys.some(({ length }) => length > limits.keyBytes)) return keyTooLong(database)
   const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
   if (definition?.script === undefined)
     return {

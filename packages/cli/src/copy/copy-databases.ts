@@ -10,8 +10,10 @@ import {
   evictsAnyKey,
   lackOfMemory,
   lackOfQuota,
-  type MissingCommand,
+  mayCrossSlots,
   missingCommands,
+  type UsedCommand,
+  usedCommands,
 } from './target-checks.ts'
 
 export interface Mapping {
@@ -27,7 +29,7 @@ export interface Ends {
 
 export interface CheckFindings {
   /** With `--check`, the commands in the source's statistics that the target lacks. Null if no statistics were read. */
-  readonly missingCommands: readonly MissingCommand[] | null
+  readonly missingCommands: readonly UsedCommand[] | null
   /** With `--check`, the limits on memory that the keys exceed. */
   readonly exceededLimits: readonly string[]
 }
@@ -85,17 +87,23 @@ export class DatabaseCopy {
     const neededSoFar = (): number => bytesNeeded(counts.copied, counts.bytes)
     const first = this.mappings[0] ?? { from: 0, to: 0 }
     // The statistics are read first, because the check's own commands enter them.
-    const missing = await this.#withPair(first, ({ source, target }) => missingCommands(source, target))
-    if (missing === null) this.warnings.push('the source has no statistics of commands, so none were checked')
+    const used = await this.#withPair(first, ({ source }) => usedCommands(source))
+    if (used === null) this.warnings.push('the source has no statistics of commands, so none were checked')
     const lacks: (string | null)[] = []
     await this.#forEachPair(async (pair) => {
       const before = neededSoFar()
       await this.#passes.check(pair)
       lacks.push(lackOfQuota(pair.target, neededSoFar() - before))
+      if (pair.target.isQuorate && mayCrossSlots(used ?? [], pair.source, pair.target))
+        this.warnings.push(
+          `the source runs scripts or commands on several keys, which may fail with CROSSSLOT in database ${pair.target.number} of the target; run "quorate redis --standalone on" before the copy`,
+        )
       this.#warnOfEviction(pair)
     })
-    lacks.push(await this.#withPair(first, async ({ target }) => lackOfMemory(target, neededSoFar())))
-    return { missingCommands: missing, exceededLimits: lacks.filter((lack) => lack !== null) }
+    return this.#withPair(first, async ({ target }) => ({
+      missingCommands: used === null ? null : await missingCommands(used, target),
+      exceededLimits: [...lacks, lackOfMemory(target, neededSoFar())].filter((lack) => lack !== null),
+    }))
   }
 
   async copy(): Promise<void> {

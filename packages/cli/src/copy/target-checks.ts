@@ -1,10 +1,10 @@
-// Finds the commands and the memory that the target lacks.
+// Finds the commands and the memory that the target lacks, and the commands that may fail there.
 import { isPinnedDatabase } from '@quorate/commands'
 import { humanBytes } from '../operator/sizes.ts'
 import { type Database, numberIn } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'
 
-export interface MissingCommand {
+export interface UsedCommand {
   /** A subcommand follows a bar, as in `client|tracking`. */
   readonly name: string
   /** The calls since the source started, or since its statistics were reset. */
@@ -16,12 +16,16 @@ const administrative = new Set(
   `acl bgrewriteaof bgsave cluster command commandlog config debug failover lastsave latency lolwut memory module monitor psync replconf
   replicaof save shutdown slaveof slowlog sync`.split(/\s+/),
 )
+/** Client libraries send it when they connect, and ignore an error. */
+const OPTIONAL = 'client|setinfo'
+/** The usual commands that need all their keys in one slot. */
+const MULTI_KEY = /^(?:eval|rename|b?rpoplpush|b?lmove|smove|watch|[sz](?:union|inter|diff))/
 const PREFIX = 'cmdstat_'
 /** Quorate counts about this much for each key, besides its name and data. */
 const KEY_OVERHEAD_BYTES = 100
 
-/** Resolves with the commands in the source's statistics that the target lacks, most used first, or with null without statistics. */
-export async function missingCommands(source: Database, target: Database): Promise<MissingCommand[] | null> {
+/** Resolves with the commands of applications in the source's statistics, most used first, or with null without statistics. */
+export async function usedCommands(source: Database): Promise<UsedCommand[] | null> {
   const infos = (await source.info('commandstats').catch(nullForKeyError)) ?? []
   const calls = new Map<string, number>()
   for (const [field, value] of infos.flatMap((info) => [...info])) {
@@ -29,12 +33,28 @@ export async function missingCommands(source: Database, target: Database): Promi
     if (field.startsWith(PREFIX)) calls.set(name, (calls.get(name) ?? 0) + numberIn(value, 'calls'))
   }
   if (calls.size === 0) return null
-  const used = [...calls]
+  return [...calls]
     .map(([name, count]) => ({ name, calls: count }))
-    .filter((one) => one.calls > 0 && !administrative.has(one.name.replace(/\|.*/, '')))
+    .filter(
+      (one) => one.calls > 0 && one.name !== OPTIONAL && !administrative.has(one.name.replace(/\|.*/, '')),
+    )
+    .toSorted((one, other) => other.calls - one.calls)
+}
+
+export async function missingCommands(
+  used: readonly UsedCommand[],
+  target: Database,
+): Promise<UsedCommand[]> {
   if (used.length === 0) return []
   const described = listOf(await target.nodeOf('').send(['COMMAND', 'INFO', ...used.map(({ name }) => name)]))
-  return used.filter((_, at) => described[at] === null).toSorted((one, other) => other.calls - one.calls)
+  return used.filter((_, at) => described[at] === null)
+}
+
+/** Returns true if commands that work at the source may fail with CROSSSLOT in this database of the target. */
+export function mayCrossSlots(used: readonly UsedCommand[], source: Database, target: Database): boolean {
+  const hasSlots = (database: Database): boolean =>
+    database.isSharded && !(database.isQuorate && isPinnedDatabase(database.number))
+  return !hasSlots(source) && hasSlots(target) && used.some(({ name }) => MULTI_KEY.test(name))
 }
 
 export const bytesNeeded = (keys: number, bytes: number): number => bytes + keys * KEY_OVERHEAD_BYTES

@@ -129,6 +129,11 @@ test('--check writes nothing, and lists the keys, the memory and the commands th
     missingCommands: expect.arrayContaining([{ name: 'geoadd', calls: 1 }]),
     exceededLimits: [expect.stringContaining('half of --max-bytes'), expect.stringContaining('free')],
   })
+  await redis.eval('return 1', 0)
+  const warningsFor = async (database: string): Promise<string> =>
+    String((await runCopy('--check', url, quorate.url, '--db', database, '--prefix', 'places')).warnings)
+  expect(await warningsFor('0:0')).toContain('CROSSSLOT in database 0')
+  expect(await warningsFor('0:16')).not.toContain('CROSSSLOT')
   expect(await quorate.redis.info('keyspace')).not.toContain('keys=')
   const copied = await runCopy(url, quorate.url, '--except', 'big:')
   expect(copied).toMatchObject({ code: 1, copied: 1, skipped: 4, identical: 1, different: 0 })

@@ -86,6 +86,13 @@ test('a key of another type or length in the target is reported with that reason
   expect(reasons).toContain('its length is 5 in the source, and 7 in the target')
 })
 
+test('a key that is too long only for the database of the target is skipped with that reason', async () => {
+  const key = `i:${'k'.repeat(1_016)}`
+  await source.sadd(key, 'member')
+  const { code, refusals } = await runCopy(urlOf(1), urlOf(16), '--prefix', 'i:', '--check')
+  expect([code, refusals]).toMatchObject([1, [{ reason: expect.stringContaining('1024 bytes') }]])
+})
+
 async function open(number: number): Promise<Database> {
   const call = { timeout: 60_000, signal: new AbortController().signal }
   const database = await Database.open(parseRedisUrl(urlOf(number), 'TO'), number, call)

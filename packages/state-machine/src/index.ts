@@ -22,6 +22,7 @@ export type { EntryWalk, ScanStep, ScanTicket, WalkedEntries } from './reads/sha
 export { isServed, type SlotOwner, type SlotState } from './slots/slot-owner.ts'
 export { awaitsReconciliation } from './slots/slot-steps.ts'
 export { ChunkPool } from './entries/chunk-pool.ts'
+export { VictimBatch } from './eviction/victim-batch.ts'
 export type { DatabaseHand, DatabaseRules } from './eviction/database-hand.ts'
 export { EVICTION_SLACK } from './eviction/s3-fifo.ts'
 export type { VictimRequest } from './eviction/victim-batch.ts'

@@ -52,3 +52,6 @@ export interface ProgramCaller {
   /** See `ProgramHost.hasLevel`. */
   hasLevel?(level: number): boolean
 }
+
+/** The requester for a section that the leader proposes by itself, and whose outcome it ignores. */
+export const noopRequester: Requester = { answers: () => {}, refused: () => {}, open: () => {} }

@@ -27,7 +27,13 @@ import type { NearCaller } from './near/invalidation-barrier.ts'
 import { ShardBarriers } from './near/shard-barriers.ts'
 import type { NearClient } from './near/near-client.ts'
 import type { NearClients } from './near/near-clients.ts'
-import type { ProgramRequest, QueuedRead, ReadRequest, Requester } from '../base/requests.ts'
+import {
+  noopRequester,
+  type ProgramRequest,
+  type QueuedRead,
+  type ReadRequest,
+  type Requester,
+} from '../base/requests.ts'
 import type { MovingShard } from './moving-shard.ts'
 import { KeyspaceNotifier } from './keyspace-notifier.ts'
 import { admitUnderBackpressure } from './answer-backpressure.ts'
@@ -492,6 +498,3 @@ export class Shard implements ReplicaBehaviour {
 function keysOf(bytes: Uint8Array, { kind, settles }: SectionHeader): readonly Uint8Array[] {
   return kind === 'commands' && !settles ? commandKeys(bytes) : []
 }
-
-/** The requester for an acknowledgement that the leader proposes by itself. The outcome is ignored. */
-const noopRequester: Requester = { answers: () => {}, refused: () => {}, open: () => {} }

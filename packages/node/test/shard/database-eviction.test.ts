@@ -4,6 +4,7 @@ import {
   type Effect,
   encodeOwnerRecord,
   type EvictionPolicy,
+  limits,
   ownerKey,
   pageKey,
   slotOf,
@@ -39,11 +40,11 @@ function list(name: string, number: number, pages: number, isVolatile: boolean):
   ]
 }
 
-async function start(policy: EvictionPolicy) {
+async function start(policy: EvictionPolicy, quota = QUOTA) {
   /** The names of the evicted keys, by the version of the removal. */
   const evicted = new Map<number, string>()
   const world = await ProgramWorld.start({
-    maxBytes: 2 * QUOTA,
+    maxBytes: 2 * quota,
     removed: (_, removals) => {
       for (const { version, key } of removals)
         evicted.set(version, Buffer.from(key).toString().replace(DB, ''))
@@ -198,4 +199,54 @@ it('a key that takes the place of a lock in a full database is evicted for the n
   expect(await write(string('new', true, 20_000))).toBe('databaseFull')
   await write([{ op: 'delete', key: bytes(`${DB}lock:a`) }, ...string('cached', true, 45_000)])
   expect(await write(string('new', true, 20_000))).toBe('OK')
+})
+
+/** Counts the rows that the stores return from walks, once the nodes have restarted. */
+function countWalkedRows({ cluster }: ProgramWorld): { rows: number } {
+  const count = { rows: 0 }
+  for (const { states } of cluster.machines) {
+    const open = states.open.bind(states)
+    states.open = async (...where) => {
+      const store = await open(...where)
+      const walk = store.walk.bind(store)
+      store.walk = async (...what) => {
+        const walked = await walk(...what)
+        count.rows += walked.rows.length
+        return walked
+      }
+      return store
+    }
+  }
+  return count
+}
+
+it('volatile-lru does not read the whole database again for each eviction if few keys have a time to live', async () => {
+  const { world, write, existing, evicted } = await start('volatile-lru')
+  const lasting = names('k', 1_000)
+  await write([...lasting.flatMap((name) => string(name, false, 10)), ...string('k5-old', true)])
+  const walked = countWalkedRows(world)
+  await world.restart()
+  // The leader reads the whole database once. The keys with a time to live lie scattered among the others.
+  const fresh = Array.from({ length: 40 }, (_, at) => `k${(at * 379) % 1_000}-new`)
+  for (const [at, name] of fresh.entries()) {
+    if (at === 10) walked.rows = 0
+    expect(await write(string(name, true, 5_000))).toBe('OK')
+    await world.cluster.run(100)
+  }
+  expect(walked.rows).toBeLessThan(lasting.length)
+  expect([...evicted.values()]).toEqual(expect.arrayContaining(['k5-old', ...fresh.slice(0, 30)]))
+  expect(await existing(lasting)).toEqual(lasting)
+  // The hand must also notice when none of the keys that it remembers is left.
+  expect(await write(string('large', false, 30_000))).toBe('databaseFull')
+  expect(await existing(fresh)).toEqual([])
+})
+
+it('after a refused write, one commit evicts more keys than a page or a section holds, also in the first revolution', async () => {
+  const { world, write, evicted } = await start('allkeys-lru', 1_600_000)
+  const keysOf = (round: number) => names('', 4_000).flatMap((name) => string(`${name}-${round}`, false, 10))
+  for (let round = 0; round < 4; round += 1) await write(keysOf(round))
+  expect(await world.wait(world.write(DB, () => ({ effects: keysOf(4) })))).toBe('refused OVERLOADED')
+  await world.cluster.until('keys are evicted', () => evicted.size > 0)
+  expect(evicted.size).toBeGreaterThan(limits.evictEntries)
+  expect(await write(keysOf(4))).toBe('OK')
 })

@@ -1,6 +1,7 @@
 /**
  * Chooses the victims of a pinned database that has an eviction policy (docs/internals/eviction.md, "Databases with a policy"). It is the
  * hand of a clock over the database's keys, in key order. The host reads the page that `nextPage` describes, and passes it to `examine`.
+ * If few keys are evictable, the hand remembers them. The host then looks up `nextKeys` instead, and calls `examineKeys`.
  */
 import {
   decodeCollectionHeader,
@@ -8,15 +9,16 @@ import {
   isDataKind,
   keyKindOf,
   type PinnedDatabase,
+  type ProgramEntry,
   type StagedEntry,
   startsWith,
   valueLength,
-  type Victim,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { CopiedPage, CopyRequest } from '../reads/shard-copy.ts'
+import { CandidateList } from './candidate-list.ts'
 import { USES_MAX } from './use-counters.ts'
-import { VictimBatch, type VictimRequest } from './victim-batch.ts'
+import type { VictimBatch, VictimRequest } from './victim-batch.ts'
 
 export interface DatabaseRules {
   readonly database: PinnedDatabase
@@ -37,14 +39,18 @@ export interface DatabaseHandDeps {
 /** The limits of one page. Within them, a page has three times as many rows as victims are wanted. */
 const PAGE_ROWS = { min: 64, max: 2_048 }
 const PAGE_BYTES = 2_097_152
+/** The number of remembered keys that are looked up at a time. */
+const LISTED_KEYS = 1_024
+/** The hand turns to its list if a revolution has read more than this many rows for each evictable key. A lookup costs more than a row. */
+const SPARSE_ROWS = 4
 /** An urgent search does not wait for the end of the revolution once it has spared this many keys in a row. */
 const URGENT_SPARED_MAX = 65_536
 
 /**
  * The first revolution judges only one in this many evictable keys. A new leader has seen few reads, and hot keys often share a
- * prefix, so it could otherwise evict all of them at once.
+ * prefix, so it could otherwise evict all of them at once. An urgent search skips fewer, or it would not keep up with the writers.
  */
-const FIRST_STRIDE = 8
+const FIRST_STRIDE = { usual: 8, urgent: 2 }
 
 /** Keys of a lower rank are evicted first. A used key has the rank `recent` plus its uses. */
 const ranks = { unused: 0, recent: 1, tracked: 2 + USES_MAX }
@@ -70,6 +76,14 @@ export class DatabaseHand {
   #isEmpty = false
   /** True if the last page had few victims, so that the next one should be large. */
   #isSkipping = false
+  /**
+   * Null from an overflow until the next revolution. Invariant: it has every evictable key that this revolution has passed or that was
+   * written meanwhile, and while `#isListed`, every evictable key.
+   */
+  #list: CandidateList | null = new CandidateList()
+  /** True if the hand passes only over the keys of `#list`. */
+  #isListed = false
+  #rowsInRevolution = 0
 
   constructor(rules: DatabaseRules, deps: DatabaseHandDeps) {
     this.#rules = rules
@@ -81,11 +95,48 @@ export class DatabaseHand {
     return this.#isEmpty || this.#deps.countCandidates() === 0
   }
 
+  /** True between two revolutions. */
+  get isAtStart(): boolean {
+    return this.#after.length === 0
+  }
+
   /** Called when the policy begins to allow the eviction of a key, which may still be a lock. */
   addCandidate(key: Uint8Array): void {
     if (this.#isLock(key)) return
     this.#hasNewCandidate = true
     this.#isEmpty = false
+    this.#remember(key)
+  }
+
+  /** Returns the keys to look up, or null if the host must read `nextPage`. */
+  nextKeys(): readonly Uint8Array[] | null {
+    return this.#isListed ? (this.#list?.keysAfter(this.#after, LISTED_KEYS) ?? null) : null
+  }
+
+  /** Like `examine`, for the keys from `nextKeys`. `peek` returns a key's present entry, or undefined if its row is not at hand. */
+  examineKeys(
+    keys: readonly Uint8Array[],
+    peek: (key: Uint8Array) => ProgramEntry | null | undefined,
+    batch: VictimBatch,
+    lastVersion: number,
+  ): void {
+    const entries: StagedEntry[] = []
+    let after = this.#after
+    // The list may have overflowed during the lookup. Pages then continue the revolution.
+    let isLast = this.#isListed && keys.length < LISTED_KEYS
+    for (const key of keys) {
+      const found = peek(key)
+      if (found === undefined) {
+        isLast = false
+        break
+      }
+      after = key
+      const entry = found === null ? null : { ...found, key }
+      if (entry !== null && this.#mayEvict(entry)) entries.push(entry)
+      else this.#list?.delete(key)
+    }
+    const next = isLast ? null : { slot: this.#rules.database.slot, after }
+    this.examine({ entries, next }, batch, lastVersion)
   }
 
   nextPage({ count }: VictimRequest): CopyRequest {
@@ -95,22 +146,23 @@ export class DatabaseHand {
     return { slots: [slot], after, prefix, limit, bytesMax: PAGE_BYTES, values: true, areViews: true }
   }
 
-  /** Returns the page's victims, and moves the hand past the keys that it has examined. `lastVersion` is that of the shard. */
-  examine({ entries, next }: CopiedPage, request: VictimRequest, lastVersion: number): readonly Victim[] {
+  /** Adds the page's victims to the batch, and moves the hand past the keys that it has examined. `lastVersion` is that of the shard. */
+  examine({ entries, next }: CopiedPage, batch: VictimBatch, lastVersion: number): void {
     // Each write has a version of its own, so at most half of the candidates are recent.
     const recentAfter = lastVersion - this.#deps.countCandidates() / 2
-    const batch = new VictimBatch(request)
     for (const entry of entries as readonly StagedEntry[]) {
-      if (this.#mayEvict(entry) && !this.#skips()) this.#judge(entry, this.#rankOf(entry, recentAfter), batch)
+      this.#rowsInRevolution += 1
+      if (!this.#mayEvict(entry)) continue
+      this.#remember(entry.key)
+      if (!this.#skips(batch.request)) this.#judge(entry, this.#rankOf(entry, recentAfter), batch)
       if (!batch.isFull) continue
       this.#after = Uint8Array.from(entry.key)
       this.#isSkipping = false
-      return batch.victims
+      return
     }
     this.#isSkipping = batch.victims.length === 0 || this.#firstKeys !== null
     this.#after = next === null ? noKey : Uint8Array.from(next.after)
     if (next === null) this.#endRevolution()
-    return batch.victims
   }
 
   /** An entry that is not pinned does not count against the database. Pages and owner records lie outside its prefix. */
@@ -119,13 +171,20 @@ export class DatabaseHand {
     return isDataKind(keyKindOf(key, value)) && !this.#isLock(key)
   }
 
+  #remember(key: Uint8Array): void {
+    if (this.#list === null || this.#list.add(key)) return
+    this.#list = null
+    this.#isListed = false
+  }
+
   #isLock(key: Uint8Array): boolean {
     return this.#rules.lockPrefixes.some((prefix) => startsWith(key, prefix))
   }
 
   /** Returns true if the first revolution passes over this evictable key, which may well be unused. */
-  #skips(): boolean {
-    if (this.#firstKeys === null || (this.#firstKeys += 1) % FIRST_STRIDE === 0) return false
+  #skips({ isUrgent }: VictimRequest): boolean {
+    const stride = isUrgent ? FIRST_STRIDE.urgent : FIRST_STRIDE.usual
+    if (this.#firstKeys === null || (this.#firstKeys += 1) % stride === 0) return false
     this.#lowestInRevolution = ranks.unused
     return true
   }
@@ -156,6 +215,10 @@ export class DatabaseHand {
     this.#firstKeys = null
     this.#rankMax = foundNone ? ranks.unused : this.#lowestInRevolution
     this.#lowestInRevolution = Infinity
+    this.#isListed ||= this.#list !== null && this.#rowsInRevolution > SPARSE_ROWS * this.#list.size
+    this.#rowsInRevolution = 0
+    if (this.#isListed) this.#list?.sort()
+    else this.#list = new CandidateList()
   }
 }
 

@@ -66,6 +66,20 @@ export class ProgramRows {
     }
   }
 
+  /** Like `read`, but does not count as a use. The value is valid only until the state changes. */
+  peek(key: Uint8Array): ProgramEntry | null | undefined {
+    assert(this.isCurrent && !this.#state.isPartlyApplied, 'outdated rows are read')
+    const known = this.#known
+    const hash = known.hash(key)
+    const { table, ref } = known.locate(key, 0, key.length, hash)
+    known.clearLastResult()
+    if (ref !== 0 && table.records.isAbsent(ref)) return null
+    const entry = ref !== 0 ? table.view(ref) : known.mayBeCold(hash) ? this.#fetched.get(keyName(key)) : null
+    if (entry === null || entry === undefined) return entry
+    const { version, deadline, pinned } = entry
+    return { value: entryValue(entry), version, expiresAt: deadline, pinned }
+  }
+
   /** Returns true if the key was fetched and has no row. */
   isAbsent(name: string): boolean {
     return this.#fetched.get(name) === null

@@ -1,5 +1,5 @@
 // A node's reports about itself: its status document and its readiness.
-import type { HealthCheck } from '@quorate/protocol'
+import type { HealthCheck, RedisSettings } from '@quorate/protocol'
 import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
 
@@ -35,6 +35,8 @@ export interface NodeStatus {
   readonly mapEpoch: number
   /** The cluster's size limit; 0 is no limit. */
   readonly maxBytes?: number
+  /** The settings of the Redis port, as this node knows them. Absent while they are the defaults. */
+  readonly redis?: RedisSettings
   /** True while the disk is so full that writes are refused. */
   readonly lowOnSpace: boolean
   /** The write-ahead log, counted since the process started. */

@@ -147,6 +147,7 @@ export {
   evictionPolicies,
   evictionPolicyOf,
   isDefaultRedisSettings,
+  parseRedisSettings,
   type RedisSettings,
 } from './operator/redis-settings.ts'
 export { noSlotPlan, type SlotOrder, type SlotPlan } from './operator/slot-plan.ts'

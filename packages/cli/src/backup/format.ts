@@ -43,6 +43,8 @@ export interface BackupHeader {
   /** If set, the file contains only keys with these prefixes. */
   readonly prefixes?: readonly string[]
   readonly except?: readonly string[]
+  /** The settings of the cluster's Redis port, unless they were the defaults. A reader must validate them. */
+  readonly redis?: unknown
 }
 
 /** The header of a point-in-time copy of one shard. */

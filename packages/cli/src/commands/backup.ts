@@ -1,10 +1,12 @@
 // `quorate backup FILE`
+import { isDefaultRedisSettings } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT_VERSION } from '../backup/format.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
+import { fetchRedisSettings } from '../backup/redis-settings.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
@@ -63,9 +65,10 @@ async function backup(
   options: BackupFlags,
   file: string,
   cache: Cache,
-  { signal }: CallOptions,
+  { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
   const { prefix, except, rate, force = false } = options
+  const redis = await fetchRedisSettings(cache, { signal, timeout })
   const destination = await openDestination(context, file, force)
   const counts = emptyBackupCounts()
   const startedAt = performance.now()
@@ -85,6 +88,7 @@ async function backup(
             quorate: buildVersion,
             ...(prefix === undefined ? {} : { prefixes: prefix }),
             ...(except === undefined ? {} : { except }),
+            ...(redis === null || isDefaultRedisSettings(redis) ? {} : { redis }),
           },
           select: selectionOf(options),
           rateLimiter: new EntryRateLimiter(rate, () => performance.now()),

@@ -13,6 +13,7 @@ import {
   type RestoreCounts,
   restoreEntries,
 } from '../backup/restore-entries.ts'
+import { fetchRedisSettings, redisSettingsWarnings } from '../backup/redis-settings.ts'
 import { restoreCollections } from '../backup/restore-collections.ts'
 import { inspectTarget } from '../backup/restore-target.ts'
 import { restoredSelectionOf, type SelectionFlags, selectionOf } from '../backup/selection.ts'
@@ -151,6 +152,9 @@ async function restore(
   for (const { number } of target.occupied)
     context.err(`warning: database ${number} is not empty, so nothing is restored into it\n`)
   warnIfOverLimit(context, checked, bytesMax)
+  const redis = await fetchRedisSettings(cache, { signal, timeout })
+  for (const warning of redis === null ? [] : redisSettingsWarnings(checked.header, redis))
+    context.err(`warning: ${escapeLine(warning)}\n`)
   const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
   try {

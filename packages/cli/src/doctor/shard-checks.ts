@@ -1,6 +1,7 @@
 // Checks the availability, replication and leader placement of shards.
 import type { ShardStatus } from '@quorate/node'
-import { META_GROUP, unservedGroups } from '@quorate/protocol'
+import { META_GROUP, pinnedDatabases, unservedGroups } from '@quorate/protocol'
+import type { ListedNode } from '../cluster-status.ts'
 import { nodesOf } from '../ring.ts'
 import { humanBytes, pluralize } from '../operator/sizes.ts'
 import { listDatabases } from '../pinned-databases.ts'
@@ -56,13 +57,20 @@ export const fullDatabases: Check = ({ nodes }) =>
     )
     .map(({ database, bytes, bytesMax, policy }) => ({
       level: bytes >= bytesMax * DATABASE_FULL ? 'wrong' : 'advice',
-      what: `Redis database ${database} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
+      what: `Redis database ${nameOfDatabase(database, nodes)} uses ${humanBytes(bytes)} of its ${humanBytes(bytesMax)}`,
       means:
         policy === undefined
           ? 'its keys are never evicted, so commands that add data fail with OOM once it is full'
-          : `${policy} finds too few keys to evict, so commands that add data may fail with OOM`,
+          : `${policy} finds too few keys to evict, or the writers outrun it, so commands that add data may fail with OOM`,
       do: 'remove finished jobs, add workers, or raise the size limit: quorate rebalance set --max-bytes',
     }))
+
+/** Adds the number by which the clients of a standalone port know the database. */
+function nameOfDatabase(database: number, nodes: readonly ListedNode[]): string {
+  const isStandalone = nodes.some((node) => node.state !== 'unreachable' && node.redis?.standalone === true)
+  const shown = pinnedDatabases.findIndex(({ number }) => number === database)
+  return isStandalone ? `${database} (${shown} in standalone mode)` : String(database)
+}
 
 /** Every replica counts each eviction that it applies, so a shard's count is the highest of its replicas. */
 export const evictedQueues: Check = ({ nodes }) => {

@@ -22,7 +22,7 @@ import {
   startsWith,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { MemoryHost } from '../../../commands/test/memory-host.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
@@ -365,6 +365,18 @@ test('a restore of collections into an upgraded cluster writes nothing until the
   expect(upgraded.status().level?.cluster).toBe(levels.plan)
   expect(await typedAt(upgraded, 'finalize-upgrade', '--yes')).toMatchObject({ code: 0 })
   expect(await typedAt(upgraded, 'restore', file)).toMatchObject({ code: 0 })
+})
+
+test('a restore warns if the cluster of the backup was in standalone mode, and this one is not', async () => {
+  const source = await startNode('standalone', levels.redisSettings)
+  onTestFinished(() => source.stop())
+  expect(await typedAt(source, 'redis', '--standalone', 'on', '--yes')).toMatchObject({ code: 0 })
+  await vi.waitFor(() => expect(source.status().redis).toMatchObject({ standalone: true }))
+  expect(await typedAt(source, 'backup', file, '--force')).toMatchObject({ code: 0 })
+  expect(await typed('restore', file)).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('run: quorate redis --standalone on --force'),
+  })
 })
 
 test('clients can neither read nor change pages and owner records', async () => {

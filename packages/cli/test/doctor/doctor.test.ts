@@ -87,6 +87,18 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     '--max-bytes',
   ],
   [
+    'databases have space',
+    {
+      nodes: listNodes(reports).map((node) => ({
+        ...node,
+        redis: { standalone: true, policies: {}, lockPrefixes: null },
+        shards: [shardStatus(2, 'leader', { databases: [{ database: 17, bytes: 80e6, bytesMax: 100e6 }] })],
+      })),
+    },
+    'Redis database 17 (1 in standalone mode) uses 80 MB of its 100 MB',
+    '--max-bytes',
+  ],
+  [
     'queues are kept',
     {
       nodes: listNodes(reports).map((node, at) => ({

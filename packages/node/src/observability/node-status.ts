@@ -1,5 +1,5 @@
 // Builds the node's status document on demand.
-import { LEVEL, NODE_FEATURES } from '@quorate/protocol'
+import { isDefaultRedisSettings, LEVEL, NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
@@ -145,6 +145,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     state: info.state,
     mapEpoch: deps.map.epoch,
     maxBytes: deps.map.bytesMax,
+    ...(!isDefaultRedisSettings(deps.plan.record.plan.redis) && { redis: deps.plan.record.plan.redis }),
     lowOnSpace: storage.lowOnSpace,
     log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),

@@ -1,0 +1,47 @@
+// A backup records the settings of the Redis port, and a restore warns if its cluster has others. It does not change them, because they
+// also apply to the keys and clients that the cluster already has.
+import { isDeepStrictEqual } from 'node:util'
+import { defaultRedisSettings, parseRedisSettings, type RedisSettings } from '@quorate/protocol'
+import { listNodes } from '../cluster-status.ts'
+import type { Cache, CallOptions } from '../context.ts'
+import type { BackupHeader } from './format.ts'
+
+/** One node's answer is enough, so a silent node delays the command only this long. */
+const FIRST_TIMEOUT_MS = 1_000
+
+/** Asks for the nodes' status, because a token that may only read cannot view the plan. Resolves with null if no serving node answers. */
+export async function fetchRedisSettings(
+  cache: Pick<Cache, 'status'>,
+  call: CallOptions,
+): Promise<RedisSettings | null> {
+  for (const timeout of [Math.min(FIRST_TIMEOUT_MS, call.timeout), call.timeout])
+    for (const node of listNodes(await cache.status({ ...call, timeout })))
+      if (node.state === 'serving') return node.redis ?? defaultRedisSettings
+  return null
+}
+
+/** Returns a sentence for each setting of the backup that `here` lacks. */
+export function redisSettingsWarnings(header: Pick<BackupHeader, 'redis'>, here: RedisSettings): string[] {
+  const saved = parseRedisSettings(header.redis) ?? defaultRedisSettings
+  const warnings: string[] = []
+  if (saved.standalone && !here.standalone)
+    warnings.push(
+      'the backup was made in standalone mode, which is off here, so Redis clients will not find their keys; run: quorate redis --standalone on --force',
+    )
+  if (!saved.standalone && here.standalone)
+    warnings.push(
+      'the backup was made without standalone mode, which is on here, so the --redis port will not show the keys of its databases 0 to 15',
+    )
+  const policies = Object.entries(saved.policies)
+    .filter(([database, policy]) => here.policies[Number(database)] !== policy)
+    .map(([database, policy]) => `${database}=${policy}`)
+  if (policies.length > 0)
+    warnings.push(
+      `the backup was made with other eviction policies; to get them back, run: quorate redis --eviction-policy ${policies.join(',')}`,
+    )
+  if (saved.lockPrefixes !== null && !isDeepStrictEqual(saved.lockPrefixes, here.lockPrefixes))
+    warnings.push(
+      `the backup was made with the lock prefixes ${JSON.stringify(saved.lockPrefixes)}; set them with: quorate redis --lock-prefixes`,
+    )
+  return warnings
+}

@@ -19,13 +19,15 @@ import { requireCoverage, type Workload } from './workload.ts'
 
 const KEY = 'group-stream'
 const GROUP = 'workers'
-const CONSUMERS = ['a', 'b', 'c']
+const CONSUMERS = ['a', 'b', 'c'] as const
 const BATCH_MAX = 6
 const DRAIN_COUNT = 20
-/** Producers pause while this many jobs are unacknowledged, so that the database stays within its quota. */
+/** Producers pause while this many jobs are unacknowledged, so that the database is full only now and then. */
 const BACKLOG_MAX = 30
 /** An earlier attempt without an answer may have created the group. */
 const CREATE = `redis.pcall('XGROUP', 'CREATE', KEYS[1], ARGV[1], '0', 'MKSTREAM') return #redis.call('XINFO', 'GROUPS', KEYS[1])`
+
+type Way = 'new' | 'history' | 'claim'
 
 const listOf = (reply: Reply | undefined): readonly Reply[] => (Array.isArray(reply) ? reply : [])
 
@@ -47,7 +49,8 @@ class ConsumedStream {
     } else if (this.confirmed.length - this.acknowledgedMs.size < BACKLOG_MAX && random.chance(0.4))
       await this.#add(worker, count)
     else {
-      const ids = await this.#receive(worker, random.pick(['new', 'new', 'history', 'claim'] as const), count)
+      const way = random.pick(['new', 'new', 'history', 'claim'] as const)
+      const ids = await this.#receive(worker, way, random.pick(CONSUMERS), count)
       // A consumer that fails leaves its entries pending.
       if (ids !== undefined && random.chance(0.7)) await this.#acknowledge(worker, ids)
     }
@@ -55,18 +58,26 @@ class ConsumedStream {
 
   /** Drains the group, and checks its history. */
   async judge(worker: Worker): Promise<Violation[]> {
-    for (const way of this.#hasGroup ? (['new', 'claim'] as const) : [])
-      // A group that never empties must not hold up the verdict.
-      for (let left = this.#lastJob; left >= 0; left -= DRAIN_COUNT) {
-        const ids = await untilAnswered(worker, () => this.#receive(worker, way, DRAIN_COUNT))
-        await untilAnswered(worker, () => this.#acknowledge(worker, ids))
-        if (ids.length < DRAIN_COUNT) break
-      }
+    if (this.#hasGroup) {
+      // The database may be full. A read of the history needs no room, and acknowledging its entries makes room for the other reads.
+      for (const consumer of CONSUMERS) await this.#drain(worker, 'history', consumer, DRAIN_COUNT)
+      await this.#drain(worker, 'new', CONSUMERS[0], 1)
+      await this.#drain(worker, 'claim', CONSUMERS[0], DRAIN_COUNT)
+    }
     return checkGroup(this)
   }
 
   async clear(worker: Worker): Promise<void> {
     await this.#call(worker, 'del', [['DEL', KEY]])
+  }
+
+  async #drain(worker: Worker, way: Way, consumer: string, count: number): Promise<void> {
+    // A group that never empties must not hold up the verdict.
+    for (let left = this.#lastJob; left >= 0; left -= count) {
+      const ids = await untilAnswered(worker, () => this.#receive(worker, way, consumer, count))
+      await untilAnswered(worker, () => this.#acknowledge(worker, ids))
+      if (ids.length < count) return
+    }
   }
 
   async #add(worker: Worker, count: number): Promise<void> {
@@ -76,12 +87,7 @@ class ConsumedStream {
   }
 
   /** Resolves with the ids that a consumer has received, or with undefined if the call was not answered. */
-  async #receive(
-    worker: Worker,
-    way: 'new' | 'history' | 'claim',
-    count: number,
-  ): Promise<string[] | undefined> {
-    const consumer = worker.random.pick(CONSUMERS)
+  async #receive(worker: Worker, way: Way, consumer: string, count: number): Promise<string[] | undefined> {
     const callMs = worker.clock.nowMs()
     const reply = await this.#call(worker, 'set', [
       way === 'claim'

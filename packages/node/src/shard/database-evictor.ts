@@ -95,6 +95,7 @@ export class DatabaseEvictor {
   stop(): void {
     this.#isStopped = true
     this.#timer?.cancel()
+    this.#hand.stop()
   }
 
   /** Returns how many bytes to evict. */

@@ -250,3 +250,12 @@ it('after a refused write, one commit evicts more keys than a page or a section 
   expect(evicted.size).toBeGreaterThan(limits.evictEntries)
   expect(await write(keysOf(4))).toBe('OK')
 })
+
+it('allkeys-lru evicts keys that a native client has created, once Redis clients have overwritten them', async () => {
+  const { write } = await start('allkeys-lru')
+  const keys = names('k', 300)
+  await write(keys.map((name) => put(DB + name, 'not pinned')))
+  // These writes take the hand through whole revolutions, in which few of the rows are evictable.
+  for (const name of [...names('new', 40), ...keys.slice(0, 40)])
+    expect(await write(string(name, false, 5_000))).toBe('OK')
+})

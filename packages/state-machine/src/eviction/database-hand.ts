@@ -77,8 +77,8 @@ export class DatabaseHand {
   /** True if the last page had few victims, so that the next one should be large. */
   #isSkipping = false
   /**
-   * Null from an overflow until the next revolution. Invariant: it has every evictable key that this revolution has passed or that was
-   * written meanwhile, and while `#isListed`, every evictable key.
+   * Null from an overflow until the next revolution, and after `stop`. Invariant: it has every evictable key that this revolution has
+   * passed or that was written meanwhile, and while `#isListed`, every evictable key.
    */
   #list: CandidateList | null = new CandidateList()
   /** True if the hand passes only over the keys of `#list`. */
@@ -108,6 +108,11 @@ export class DatabaseHand {
     this.#remember(key)
   }
 
+  /** Frees the list. The shard goes on calling `addCandidate` until the database gets another hand, which may never happen. */
+  stop(): void {
+    this.#dropList()
+  }
+
   /** Returns the keys to look up, or null if the host must read `nextPage`. */
   nextKeys(): readonly Uint8Array[] | null {
     return this.#isListed ? (this.#list?.keysAfter(this.#after, LISTED_KEYS) ?? null) : null
@@ -132,7 +137,7 @@ export class DatabaseHand {
       }
       after = key
       const entry = found === null ? null : { ...found, key }
-      if (entry !== null && this.#mayEvict(entry)) entries.push(entry)
+      if (entry !== null && (!entry.pinned || this.#mayEvict(entry))) entries.push(entry)
       else this.#list?.delete(key)
     }
     const next = isLast ? null : { slot: this.#rules.database.slot, after }
@@ -152,6 +157,8 @@ export class DatabaseHand {
     const recentAfter = lastVersion - this.#deps.countCandidates() / 2
     for (const entry of entries as readonly StagedEntry[]) {
       this.#rowsInRevolution += 1
+      // An overwrite can pin an entry without a call of `addCandidate`, so the list keeps the entries that are not pinned too.
+      if (!entry.pinned) this.#remember(entry.key)
       if (!this.#mayEvict(entry)) continue
       this.#remember(entry.key)
       if (!this.#skips(batch.request)) this.#judge(entry, this.#rankOf(entry, recentAfter), batch)
@@ -172,7 +179,10 @@ export class DatabaseHand {
   }
 
   #remember(key: Uint8Array): void {
-    if (this.#list === null || this.#list.add(key)) return
+    if (this.#list?.add(key) === false) this.#dropList()
+  }
+
+  #dropList(): void {
     this.#list = null
     this.#isListed = false
   }

@@ -51,3 +51,13 @@ test.each([
   evictUntilExhausted()
   expect([hand.isExhausted, entries.size]).toEqual([true, 50])
 })
+
+test('a stopped hand no longer lists the new keys of its database', () => {
+  const { hand, put, evictUntilExhausted } = createDatabase()
+  for (let at = 0; at < 50; at += 1) put(`${at}`, 0)
+  evictUntilExhausted()
+  expect(hand.nextKeys()).toEqual([])
+  hand.stop()
+  put('new', 1)
+  expect(hand.nextKeys()).toBeNull()
+})

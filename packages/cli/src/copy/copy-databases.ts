@@ -1,8 +1,8 @@
 // Chooses the databases of a copy, and runs the passes over them.
 import { DATABASES } from '@quorate/commands'
 import type { CallOptions } from '../context.ts'
-import { UsageError } from '../exit-code.ts'
-import { Database, type KeySelection } from './database.ts'
+import { HintedError, UsageError } from '../exit-code.ts'
+import { Database, type KeySelection, NoSuchDatabaseError } from './database.ts'
 import type { DatabasePair, Passes } from './passes.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import {
@@ -15,6 +15,9 @@ import {
   type UsedCommand,
   usedCommands,
 } from './target-checks.ts'
+
+/** The default number of databases in Redis. */
+const REDIS_DATABASES = 16
 
 export interface Mapping {
   readonly from: number
@@ -48,6 +51,8 @@ export function namedMappings({ from, to }: Ends, given: readonly Mapping[]): re
   return mappings.length === 0 ? null : mappings
 }
 
+const numbersBelow = (length: number): number[] => Array.from({ length }, (_, at) => at)
+
 export class DatabaseCopy {
   readonly #ends: Ends
   readonly #passes: Passes
@@ -62,23 +67,53 @@ export class DatabaseCopy {
 
   /** Chooses the databases and opens each once, so that a wrong number fails before anything is written. */
   async prepare(named: readonly Mapping[] | null, selection: KeySelection): Promise<void> {
-    const candidates = await this.#withPair(named?.[0] ?? { from: 0, to: 0 }, async ({ source }) => {
-      if (Number(source.field('number_of_functions')) > 0)
-        this.warnings.push('the source has functions, which are not copied; Quorate runs only Lua scripts')
+    let areGuessed = false
+    const candidates = await this.#withPair(named?.[0] ?? { from: 0, to: 0 }, async ({ source, target }) => {
+      this.#checkServers({ source, target })
+      areGuessed = !source.hasFullInfo && named === null
+      if (areGuessed) return numbersBelow(REDIS_DATABASES)
       const listed = source.infos.flatMap((info) => [...info.keys()].filter((name) => /^db\d+$/.test(name)))
       const numbers = [...new Set(listed.map((name) => Number(name.slice(2))))]
       if (!source.isQuorate || named !== null) return numbers
       // Quorate's INFO may list all keys under db0, for example for a token with a prefix. Standalone mode has half the databases.
-      return Array.from({ length: source.isSharded ? DATABASES : DATABASES / 2 }, (_, at) => at)
+      return numbersBelow(source.isSharded ? DATABASES : DATABASES / 2)
     })
     const used: Mapping[] = []
     for (const from of candidates.toSorted((one, other) => one - other))
       if (named === null) {
-        if (await this.#hasKeys(from, selection)) used.push({ from, to: from })
+        if (await this.#hasKeys(from, selection, areGuessed)) used.push({ from, to: from })
       } else if (!named.some((one) => one.from === from))
         this.warnings.push(`database ${from} of the source has keys, and is left out`)
     this.mappings = named ?? used
-    await this.#forEachPair(async () => undefined)
+    await this.#forEachPair(async ({ target }) => this.#refuseMerge(target))
+  }
+
+  #checkServers({ source, target }: DatabasePair): void {
+    if (target.isReplica)
+      throw new HintedError(
+        `the target ${formatAddress(this.#ends.to)} is a replica`,
+        'name its primary as TO',
+      )
+    if (source.field('master_link_status') === 'down')
+      this.warnings.push(
+        'the source is a replica without a link to its primary, so its keys may be old or missing',
+      )
+    if (!source.hasFullInfo)
+      this.warnings.push(
+        `the source refuses INFO, so databases above ${REDIS_DATABASES - 1} are copied only with --db`,
+      )
+    if (Number(source.field('number_of_functions')) > 0)
+      this.warnings.push('the source has functions, which are not copied; Quorate runs only Lua scripts')
+  }
+
+  /** In standalone mode, the numbers 0 and 16 name one database, and so do 1 and 17. */
+  #refuseMerge({ isQuorate, isSharded, number }: Database): void {
+    const alias = number + DATABASES / 2
+    if (isQuorate && !isSharded && this.mappings.some(({ to }) => to === alias))
+      throw new HintedError(
+        `the target is in standalone mode, where ${number} and ${alias} are the same database`,
+        'give each database its own number below 16 with --db',
+      )
   }
 
   async check(): Promise<CheckFindings> {
@@ -100,10 +135,13 @@ export class DatabaseCopy {
         )
       this.#warnOfEviction(pair)
     })
-    return this.#withPair(first, async ({ target }) => ({
-      missingCommands: used === null ? null : await missingCommands(used, target),
-      exceededLimits: [...lacks, lackOfMemory(target, neededSoFar())].filter((lack) => lack !== null),
-    }))
+    return this.#withPair(first, async ({ target }) => {
+      if (!target.hasFullInfo) this.warnings.push('the target refuses INFO, so its memory was not checked')
+      return {
+        missingCommands: used === null ? null : await missingCommands(used, target),
+        exceededLimits: [...lacks, lackOfMemory(target, neededSoFar())].filter((lack) => lack !== null),
+      }
+    })
   }
 
   async copy(): Promise<void> {
@@ -129,13 +167,18 @@ export class DatabaseCopy {
       )
   }
 
-  async #hasKeys(number: number, selection: KeySelection): Promise<boolean> {
-    const source = await Database.open(this.#ends.from, number, this.#ends.call)
+  /** If the number is a guess, the source may lack the database. */
+  async #hasKeys(number: number, selection: KeySelection, isGuess: boolean): Promise<boolean> {
+    let source: Database | undefined
     try {
+      source = await Database.open(this.#ends.from, number, this.#ends.call)
       // In Quorate, a scan of an empty database still visits every slot.
       return !(await source.isEmpty()) && (await source.scan(selection).next()).done !== true
+    } catch (error) {
+      if (isGuess && error instanceof NoSuchDatabaseError) return false
+      throw error
     } finally {
-      source.close()
+      source?.close()
     }
   }
 

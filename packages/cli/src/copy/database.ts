@@ -16,10 +16,8 @@ import {
   textOf,
   textsOf,
 } from './resp.ts'
+import { type Info, isFromHello, modeOf, parseInfo, readInfo } from './server-info.ts'
 import { TransactionBatcher } from './transaction-batcher.ts'
-
-/** The fields of an INFO reply. */
-export type Info = ReadonlyMap<string, string>
 
 /** Both lists hold prefixes of keys. No `prefixes` means all keys. */
 export interface KeySelection {
@@ -29,8 +27,13 @@ export interface KeySelection {
 
 const SCAN_COUNT = '1000'
 
+/** The server has no database with this number. */
+export class NoSuchDatabaseError extends HintedError {}
+
 export class Database {
   readonly number: number
+  /** The server and the database, for messages. */
+  readonly name: string
   readonly #primaries: RedisConnection[] = []
   /** Empty for a single server. */
   readonly #bySlot: RedisConnection[] = []
@@ -39,35 +42,42 @@ export class Database {
   /** Null for Redis, which is fast with a MULTI for each key, and which in a cluster allows only one slot in each. */
   #batcher: TransactionBatcher | null = null
 
-  private constructor(number: number) {
+  private constructor(url: RedisUrl, number: number) {
     this.number = number
+    this.name = `${formatAddress(url)}, database ${number}`
   }
 
   static async open(url: RedisUrl, number: number, call: CallOptions): Promise<Database> {
-    const database = new Database(number)
+    const database = new Database(url, number)
     try {
       await database.#connect(url, call)
       return database
     } catch (error) {
       database.close()
       if (!(error instanceof KeyError)) throw error
-      throw new HintedError(
-        `${formatAddress(url)}, database ${number}: ${error.message}`,
-        /DB index|SELECT/.test(error.message) ? `map the databases, as in --db ${number}:0` : undefined,
-      )
+      const message = `${database.name}: ${error.message}`
+      throw /DB index|SELECT/.test(error.message)
+        ? new NoSuchDatabaseError(message, `map the databases, as in --db ${number}:0`)
+        : new HintedError(message)
     }
   }
 
   async #connect(url: RedisUrl, call: CallOptions): Promise<void> {
     const seed = await RedisConnection.open(url, call)
     this.#primaries.push(seed)
-    const server = parseInfo(await seed.send(['INFO', 'server']))
-    if ((server.get('redis_mode') ?? server.get('server_mode')) === 'cluster') {
+    this.#infos = [await readInfo(seed)]
+    const [mode] = this.#infos.map(modeOf)
+    if (mode === 'sentinel')
+      throw new HintedError(
+        `${formatAddress(url)} is a Sentinel, which holds no keys`,
+        'name the primary; "SENTINEL GET-MASTER-ADDR-BY-NAME NAME" tells its address',
+      )
+    if (mode === 'cluster') {
       await this.#connectPrimaries(listOf(await seed.send(['CLUSTER', 'SLOTS'])), url, call)
       this.#primaries.shift()?.close()
+      this.#infos = await Promise.all(this.#primaries.map(readInfo))
     }
     if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
-    this.#infos = await this.info()
     if (!this.isQuorate) return
     this.#slotPrefix = prefixOf(this.number).toString('latin1')
     this.#batcher = new TransactionBatcher(async () => {
@@ -120,13 +130,27 @@ export class Database {
     )
   }
 
+  /** False if the server refuses INFO. Only its version, mode and role are known then. */
+  get hasFullInfo(): boolean {
+    return !this.#infos.some(isFromHello)
+  }
+
+  get isReplica(): boolean {
+    return this.field('role') === 'slave'
+  }
+
+  /** Redis 7 added PEXPIRETIME, and the counters of streams and of their groups. */
+  get isBeforeRedis7(): boolean {
+    return Number.parseInt(this.field('redis_version'), 10) < 7
+  }
+
   /** Returns a field of the first primary's INFO, or an empty string. */
   field(name: string): string {
     return this.#infos[0]?.get(name) ?? ''
   }
 
-  async info(...section: readonly string[]): Promise<Info[]> {
-    return (await this.sendToAll(['INFO', ...section])).map(parseInfo)
+  async info(section: string): Promise<Info[]> {
+    return (await this.sendToAll(['INFO', section])).map(parseInfo)
   }
 
   sendToAll(command: Command): Promise<Reply[]> {
@@ -167,11 +191,33 @@ export class Database {
         const match = prefix === '' ? [] : ['MATCH', `${prefix.replaceAll(/[*?[\]\\]/g, String.raw`\$&`)}*`]
         let cursor = '0'
         do {
-          const [next, keys] = listOf(await connection.send(['SCAN', cursor, ...match, 'COUNT', SCAN_COUNT]))
+          const [next, keys] = await this.#scanOnce(connection, [
+            'SCAN',
+            cursor,
+            ...match,
+            'COUNT',
+            SCAN_COUNT,
+          ])
           yield* textsOf(keys).filter((key) => !excepted.some((one) => key.startsWith(one)))
           cursor = textOf(next)
         } while (cursor !== '0')
       }
+  }
+
+  /** A refused SCAN ends the copy, because it concerns no single key. */
+  async #scanOnce(connection: RedisConnection, command: Command): Promise<readonly Reply[]> {
+    try {
+      return listOf(await connection.send(command))
+    } catch (error) {
+      if (!(error instanceof KeyError)) throw error
+      const needsPrefix = this.isQuorate && error.message.startsWith('NOPERM')
+      throw new HintedError(
+        `${this.name}: cannot list the keys: ${error.message}`,
+        needsPrefix
+          ? 'the token needs the right to read; if it has a prefix, pass that as --prefix'
+          : undefined,
+      )
+    }
   }
 
   close(): void {
@@ -179,12 +225,3 @@ export class Database {
     for (const connection of this.#primaries) connection.close()
   }
 }
-
-function parseInfo(reply: Reply): Info {
-  const lines = textOf(reply).matchAll(/^([^#:\r\n]+):(.*)$/gm)
-  return new Map([...lines].map(([, name = '', value = '']) => [name, value]))
-}
-
-/** Returns a number from an INFO value such as `keys=3,expires=0`, or 0. */
-export const numberIn = (value: string | undefined, name: string): number =>
-  Number(new RegExp(`(?:^|,)${name}=(\\d+)`).exec(value ?? '')?.[1] ?? 0)

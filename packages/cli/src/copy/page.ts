@@ -8,7 +8,7 @@ export interface Page {
   /** The size of its data. */
   readonly bytes: number
   /** Returns the commands that add this page to `key`, after all earlier pages. */
-  writes(key: string): Command[]
+  writes(key: string, target: { readonly isBeforeRedis7: boolean }): Command[]
   /** Resolves with the name of a part that differs in the target's key of the same name, or with null. */
   difference(target: RedisConnection): Promise<string | null>
 }
@@ -20,7 +20,7 @@ export interface PagedKey {
   readonly length: number
   /** The number of members to ask for at a time. */
   readonly count: number
-  /** True if some hash in the database has fields that expire. */
+  /** False if no hash in the database has fields that expire. */
   readonly mayHaveFieldExpiry: boolean
 }
 

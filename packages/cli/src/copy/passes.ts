@@ -2,9 +2,16 @@
 import { limits } from '@quorate/protocol'
 import { Semaphore } from './semaphore.ts'
 import type { Database, KeySelection } from './database.ts'
-import { KeyError, nullForKeyError } from './resp.ts'
-import { describeKey, differenceOf, isExpiring, pagesOf, type SourceKey } from './source-key.ts'
-import { isTemporaryKey } from './temporary-key.ts'
+import { bytesOf, KeyError, nullForKeyError } from './resp.ts'
+import {
+  describeKey,
+  differenceOf,
+  isExpiring,
+  pagesOf,
+  type SourceKey,
+  typeAndDeadline,
+} from './source-key.ts'
+import { isTemporaryKey, withoutTemporarySuffix } from './temporary-key.ts'
 import { writeKey } from './write-key.ts'
 
 export interface DatabasePair {
@@ -98,13 +105,14 @@ export class Passes {
   }
 
   /** Deletes the temporary keys of interrupted copies, and counts the keys that the source lacks. */
-  sweep({ source, target }: DatabasePair): Promise<void> {
+  sweep(pair: DatabasePair): Promise<void> {
+    const { target } = pair
     const { prefixes, excepted } = this.#selection
     return forEach(target.scan({ prefixes, excepted: [] }), async (key) => {
-      if (isTemporaryKey(key)) await target.nodeOf(key).send(['DEL', key])
+      // An error for one key must not prevent the comparison. A temporary key that stays expires by itself.
+      if (isTemporaryKey(key)) await target.nodeOf(key).send(['DEL', key]).catch(nullForKeyError)
       else if (excepted.some((prefix) => key.startsWith(prefix))) return
-      // A server cannot have a key whose name it refuses.
-      else if ((await exists(source, key).catch(nullForKeyError)) !== true) this.counts.onlyInTarget += 1
+      else if (await isOnlyInTarget(pair, key)) this.counts.onlyInTarget += 1
     })
   }
 
@@ -112,7 +120,7 @@ export class Passes {
     return this.#withKey(pair, key, async (described) => {
       const difference = await differenceOf(described, pair.target)
       if (difference === null) this.counts.identical += 1
-      else if (!isExpiring(described)) this.#fail(pair, key, 'different', difference)
+      else if (!isExpiring(described.deadline)) this.#fail(pair, key, 'different', difference)
     })
   }
 
@@ -126,7 +134,7 @@ export class Passes {
         if (!isTemporaryKey(key)) await work(key)
       } catch (error) {
         if (!(error instanceof KeyError)) throw error
-        this.#fail(pair, key, failure, error.message)
+        this.#fail(pair, key, failure, bytesOf(withoutTemporarySuffix(error.message)).toString())
       }
     })
   }
@@ -138,7 +146,7 @@ export class Passes {
     try {
       await this.#budget.run(described.pageBytes, () => work(described))
     } catch (error) {
-      if (!(error instanceof KeyError && isExpiring(described))) throw error
+      if (!(error instanceof KeyError && isExpiring(described.deadline))) throw error
     }
   }
 
@@ -163,6 +171,14 @@ export class Passes {
 
 const exists = async (database: Database, key: string): Promise<boolean> =>
   (await database.nodeOf(key).send(['EXISTS', key])) !== '0'
+
+/** A key that has just expired at the source does not count, although the target may still have it. */
+async function isOnlyInTarget({ source, target }: DatabasePair, key: string): Promise<boolean> {
+  // A server cannot have a key whose name it refuses.
+  if ((await exists(source, key).catch(nullForKeyError)) === true) return false
+  const [type, deadline = null] = (await typeAndDeadline(target, key).catch(nullForKeyError)) ?? []
+  return type !== 'none' && !isExpiring(deadline)
+}
 
 async function forEach(keys: AsyncGenerator<string>, work: (key: string) => Promise<void>): Promise<void> {
   const worker = async (): Promise<void> => {

@@ -39,6 +39,8 @@ export class RedisConnection {
       .setTimeout(timeout)
       .on('timeout', () => {
         if (this.#requests.length > 0) this.#fail(`no reply within ${timeout / 1_000} s`)
+        // A server with the setting `timeout` closes idle connections, and a primary of a cluster is idle while another one is scanned.
+        else this.send(['PING']).catch(() => null)
       })
       .on('error', (error: NodeJS.ErrnoException) => this.#fail(error.message.trim() || String(error.code)))
       .on('close', () => {
@@ -65,11 +67,12 @@ export class RedisConnection {
       return connection
     } catch (error) {
       connection.close()
-      const isRefused = error instanceof KeyError
+      const isRefused = error instanceof KeyError && !error.message.includes('requires TLS')
       // A server that lacks AUTH repeats the arguments in its error.
-      const reason = isRefused
-        ? `${formatAddress(url)}: ${error.message.replace(/, with args.*/s, '')}`
-        : messageOf(error)
+      const reason =
+        error instanceof KeyError
+          ? `${formatAddress(url)}: ${error.message.replace(/, with args.*/s, '')}`
+          : messageOf(error)
       throw new QuorateError(isRefused ? 'NOT_ALLOWED' : 'CANNOT_CONNECT', 'not-done', reason, {
         hint: isRefused
           ? 'pass the password or token with --from-password-file or --to-password-file'

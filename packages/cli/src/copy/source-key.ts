@@ -1,8 +1,9 @@
 // Describes a key of the source, reads its pages, and compares it with the target's key.
 import { limits } from '@quorate/protocol'
-import { type Database, numberIn } from './database.ts'
+import type { Database } from './database.ts'
 import { changedWhileRead, type Page, PAGE_BYTES, type PagedKey } from './page.ts'
 import { KeyError, nullForKeyError, textOf } from './resp.ts'
+import { numberIn } from './server-info.ts'
 import { streamPages } from './stream-pages.ts'
 import { hashPages, listPages, setPages, sortedSetPages, stringPages } from './value-pages.ts'
 
@@ -59,7 +60,7 @@ export async function describeKey(database: Database, key: string): Promise<Sour
   const memberBytes = usage === null ? MEMBER_BYTES_DEFAULT : Number(usage) / Math.max(1, length)
   const count = Math.min(PAGE_MEMBERS_MAX, Math.ceil(PAGE_BYTES / memberBytes))
   const pageBytes = type === 'string' ? length : Math.ceil(memberBytes * Math.min(count, length))
-  const mayHaveFieldExpiry = type === 'hash' && hasFieldExpiry(database)
+  const mayHaveFieldExpiry = type === 'hash' && mayExpireFields(database)
   return { source, key, type, deadline, length, count, pageBytes, mayHaveFieldExpiry, ...valueType }
 }
 
@@ -123,7 +124,7 @@ function valueOf<Value>(result: PromiseSettledResult<Value>): Value {
 }
 
 /** Returns true if the key may have expired at either server. */
-export const isExpiring = ({ deadline }: SourceKey): boolean =>
+export const isExpiring = (deadline: number | null): boolean =>
   deadline !== null && deadline <= Date.now() + DEADLINE_TOLERANCE_MS
 
 function isSameDeadline(one: number | null, other: number | null): boolean {
@@ -131,9 +132,10 @@ function isSameDeadline(one: number | null, other: number | null): boolean {
   return Math.abs(one - other) <= DEADLINE_TOLERANCE_MS || Math.min(one, other) > Date.now() + DISTANT_MS
 }
 
-async function typeAndDeadline(database: Database, key: string): Promise<[string, number | null]> {
+/** The type of a missing key is `none`. */
+export async function typeAndDeadline(database: Database, key: string): Promise<[string, number | null]> {
   const node = database.nodeOf(key)
-  const isAbsolute = Number.parseInt(database.field('redis_version'), 10) >= 7
+  const isAbsolute = !database.isBeforeRedis7
   const [type, reply] = await Promise.all([
     node.send(['TYPE', key]),
     node.send([isAbsolute ? 'PEXPIRETIME' : 'PTTL', key]),
@@ -144,6 +146,7 @@ async function typeAndDeadline(database: Database, key: string): Promise<[string
   return [textOf(type), reply === '-1' ? null : deadline]
 }
 
-/** Redis and Valkey count hashes with expiring fields under different names. */
-const hasFieldExpiry = ({ infos, number }: Database): boolean =>
+/** Redis and Valkey count hashes with expiring fields under different names. Without INFO, any hash may have such fields. */
+const mayExpireFields = ({ infos, number, hasFullInfo }: Database): boolean =>
+  !hasFullInfo ||
   infos.some((info) => numberIn(info.get(`db${number}`), '(?:subexpiry|keys_with_volatile_items)') > 0)

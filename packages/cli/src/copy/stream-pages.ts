@@ -71,7 +71,12 @@ export async function* streamPages({ source, key, count }: PagedKey): AsyncGener
     }
     start = end + 1n
   }
-  yield { members: 0, bytes: 0, writes: (name) => finalWrites(name, header), difference: async () => null }
+  yield {
+    members: 0,
+    bytes: 0,
+    writes: (name, target) => finalWrites(name, target.isBeforeRedis7 ? withoutCounters(header) : header),
+    difference: async () => null,
+  }
 }
 
 function groupsPage(key: string, header: Header): Page {
@@ -83,7 +88,12 @@ function groupsPage(key: string, header: Header): Page {
         ['XGROUP', 'CREATE', name, group.name, group.lastDeliveredId, 'MKSTREAM'],
         ...group.consumers.map((consumer) => ['XGROUP', 'CREATECONSUMER', name, group.name, consumer]),
       ]),
-    difference: async (target) => headerDifference(header, await readHeader(target, key)),
+    difference: async (target) => {
+      const other = await readHeader(target, key)
+      return header.counters === null || other.counters === null
+        ? headerDifference(withoutCounters(header), withoutCounters(other))
+        : headerDifference(header, other)
+    },
   }
 }
 
@@ -125,10 +135,18 @@ function finalWrites(key: string, { firstId, lastId, counters, groups }: Header)
   ]
 }
 
+/** Returns the header as a server before Redis 7 would report it. */
+function withoutCounters(header: Header): Header {
+  return {
+    ...header,
+    counters: null,
+    groups: header.groups.map((group) => ({ ...group, entriesRead: null })),
+  }
+}
+
 function headerDifference(source: Header, target: Header): string | null {
   if (source.lastId !== target.lastId) return 'last id'
-  if (source.counters !== null && !areEqual(source.counters, target.counters ?? []))
-    return 'entries added or highest deleted id'
+  if (!areEqual(source.counters ?? [], target.counters ?? [])) return 'entries added or highest deleted id'
   const wordsOf = ({ groups }: Header): unknown[] =>
     groups.flatMap((one) => [
       one.name,

@@ -1,8 +1,9 @@
 // Finds the commands and the memory that the target lacks, and the commands that may fail there.
 import { isPinnedDatabase } from '@quorate/commands'
 import { humanBytes } from '../operator/sizes.ts'
-import { type Database, numberIn } from './database.ts'
+import type { Database } from './database.ts'
 import { listOf, nullForKeyError } from './resp.ts'
+import { numberIn } from './server-info.ts'
 
 export interface UsedCommand {
   /** A subcommand follows a bar, as in `client|tracking`. */
@@ -52,10 +53,11 @@ export async function missingCommands(
 
 /** Returns true if commands that work at the source may fail with CROSSSLOT in this database of the target. */
 export function mayCrossSlots(used: readonly UsedCommand[], source: Database, target: Database): boolean {
-  const hasSlots = (database: Database): boolean =>
-    database.isSharded && !(database.isQuorate && isPinnedDatabase(database.number))
   return !hasSlots(source) && hasSlots(target) && used.some(({ name }) => MULTI_KEY.test(name))
 }
+
+const hasSlots = (database: Database): boolean =>
+  database.isSharded && !(database.isQuorate && isPinnedDatabase(database.number))
 
 export const bytesNeeded = (keys: number, bytes: number): number => bytes + keys * KEY_OVERHEAD_BYTES
 

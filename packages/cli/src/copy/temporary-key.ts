@@ -5,6 +5,8 @@ import { bytesOf } from './resp.ts'
 
 const MARKER = ':quorate-copy:'
 const PATTERN = new RegExp(`${MARKER}[0-9a-f]{12}-[0-9a-z]+-+[^]{2}$`)
+/** The server may have escaped the last two bytes. */
+const QUOTED_SUFFIX = new RegExp(`${MARKER}[0-9a-f]{12}-[^]*(?=["'])`)
 /** Leaves room for the suffix, and for the prefix of a database, within Quorate's limit for keys. */
 const KEPT_BYTES_MAX = limits.keyBytes - 100
 
@@ -15,6 +17,9 @@ let count = 0
 let preimages: Uint16Array | undefined
 
 export const isTemporaryKey = (key: string): boolean => key.includes(MARKER) && PATTERN.test(key)
+
+/** In a server's error, turns the quoted name of a temporary key into that of the user's key. */
+export const withoutTemporarySuffix = (message: string): string => message.replace(QUOTED_SUFFIX, '')
 
 /**
  * Returns an unused name in the key's slot, as RENAME requires in a cluster. The name begins with the key, so that a token or ACL with a

@@ -21,18 +21,25 @@ export async function* stringPages({ source, key }: PagedKey): AsyncGenerator<Pa
 }
 
 export async function* hashPages(paged: PagedKey): AsyncGenerator<Page> {
-  const { source, key } = paged
+  const { key } = paged
   for await (const words of scanMembers('HSCAN', paged)) {
     const pairs = pairsOf(words)
     const [fields, values] = [pairs.map(([field]) => field), pairs.map(([, value]) => value)]
-    if (paged.mayHaveFieldExpiry) {
-      const deadlines = await source.send(['HPEXPIRETIME', key, 'FIELDS', String(fields.length), ...fields])
-      if (textsOf(deadlines).some((deadline) => Number(deadline) > 0))
-        throw new KeyError('Quorate does not support the expiry of single fields')
-    }
+    if (paged.mayHaveFieldExpiry && (await hasExpiringField(paged, fields)))
+      throw new KeyError('Quorate does not support the expiry of single fields')
     yield pageOf('HSET', pairs, async (target) =>
       areEqual(listOf(await target.send(['HMGET', key, ...fields])), values) ? null : 'fields',
     )
+  }
+}
+
+async function hasExpiringField({ source, key }: PagedKey, fields: readonly string[]): Promise<boolean> {
+  try {
+    const deadlines = await source.send(['HPEXPIRETIME', key, 'FIELDS', String(fields.length), ...fields])
+    return textsOf(deadlines).some((deadline) => Number(deadline) > 0)
+  } catch (error) {
+    if (error instanceof KeyError && error.message.startsWith('ERR unknown command')) return false
+    throw error
   }
 }
 

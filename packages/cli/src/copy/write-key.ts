@@ -20,7 +20,7 @@ export async function writeKey(
   try {
     for await (const page of pagesOf(described)) {
       bytes += page.bytes
-      await temporary.add(page.writes(temporary.name))
+      await temporary.add(page.writes(temporary.name, target))
     }
     return (await temporary.rename(described.deadline, replaces)) ? bytes : null
   } catch (error) {

@@ -1,11 +1,14 @@
-// The parts of `quorate copy` that need no server. packages/harness/test/redis-port has the tests with servers.
+// The parts of `quorate copy` that need no Redis server. packages/harness/test/redis-port has the tests with servers.
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { limits, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Semaphore } from '../../src/copy/semaphore.ts'
+import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
 import { bytesOf, encodeCommand, KeyError, ReplyParser } from '../../src/copy/resp.ts'
-import { isTemporaryKey, temporaryKeyFor } from '../../src/copy/temporary-key.ts'
+import { isTemporaryKey, temporaryKeyFor, withoutTemporarySuffix } from '../../src/copy/temporary-key.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
 const binary = fc.string({ unit: fc.constantFrom('{', '}', 'a', '\r', '\n', '\0', '\xff', '$') })
@@ -83,4 +86,39 @@ test.each([
   expect(err).toContain(message)
   expect(err).not.toContain('hunter2')
   expect(code).toBe(2)
+})
+
+test("an error of the server names the user's key instead of the temporary key", () => {
+  const messageFor = (key: string): string =>
+    `NOPERM may not write the key ${JSON.stringify(key)}; nothing was done`
+  expect(withoutTemporarySuffix(messageFor(temporaryKeyFor('app:1', '')))).toBe(messageFor('app:1'))
+})
+
+/** Starts a server that sends the same reply to each request. */
+async function startServer(reply: string, onRequest?: () => void): Promise<string> {
+  const server = createServer((socket) =>
+    socket
+      .on('error', () => socket.destroy())
+      .on('data', () => {
+        onRequest?.()
+        socket.write(reply)
+      }),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  return `redis://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test('a port that requires TLS gets the hint to use rediss://', async () => {
+  const url = await startServer('-ERR this port requires TLS\r\n')
+  const { err } = await openTerminal().type('copy', `${url}/0`, `${url}/1`)
+  expect(err).toMatch(/requires TLS\nhint: .*rediss:/)
+})
+
+test('an idle connection sends PING, so that the server does not close it', async () => {
+  let requests = 0
+  const url = parseRedisUrl(await startServer('+PONG\r\n', () => (requests += 1)), 'FROM')
+  const connection = await RedisConnection.open(url, { timeout: 500, signal: new AbortController().signal })
+  onTestFinished(() => connection.close())
+  await vi.waitFor(() => expect(requests).toBeGreaterThan(1), { timeout: 4_000 })
 })

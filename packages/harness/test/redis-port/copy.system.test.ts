@@ -34,9 +34,12 @@ function clientOf(port: number): Server {
 async function startRedis(...flags: string[]): Promise<Server> {
   const port = await freePort()
   const own = ['--bind', '127.0.0.1', '--port', String(port), '--save', '']
-  const child = spawn('redis-server', [...own, ...flags], {
-    cwd: mkdtempSync(path.join(directory, 'redis-')),
-  })
+  await spawnRedis([...own, ...flags], 'Ready to accept connections')
+  return clientOf(port)
+}
+
+async function spawnRedis(args: readonly string[], readyLine: string): Promise<void> {
+  const child = spawn('redis-server', args, { cwd: mkdtempSync(path.join(directory, 'redis-')) })
   const exit = once(child, 'exit')
   onTestFinished(async () => {
     child.kill('SIGKILL')
@@ -44,8 +47,7 @@ async function startRedis(...flags: string[]): Promise<Server> {
   })
   let log = ''
   child.stdout.on('data', (chunk) => (log += String(chunk)))
-  await vi.waitFor(() => expect(log).toContain('Ready to accept connections'), WAIT)
-  return clientOf(port)
+  await vi.waitFor(() => expect(log).toContain(readyLine), WAIT)
 }
 
 async function startQuorate(maxBytes?: number): Promise<Server> {
@@ -192,4 +194,45 @@ test('one URL of a Redis Cluster reaches the keys of all its primaries, in both 
   await Promise.all([one.redis.flushall(), other.redis.flushall()])
   expect(await runCopy(quorate.url, other.url)).toMatchObject({ code: 0, copied: 50 })
   expect(await cluster.smembers('{}set:7')).toEqual(['7'])
+})
+
+test('a user without INFO, MEMORY and DBSIZE copies its prefix from all databases', async () => {
+  const [{ port, redis }, quorate] = [await startRedis('--databases', '4'), await startQuorate()]
+  await send(
+    redis,
+    `ACL SETUSER app on >secret ~app:* +@all -info -memory -dbsize
+    HSET app:hash field value
+    SET other value
+    SELECT 3
+    RPUSH app:list element`,
+  )
+  expect(
+    await runCopy(`redis://app:secret@127.0.0.1:${port}`, quorate.url, '--prefix', 'app:'),
+  ).toMatchObject({
+    code: 0,
+    identical: 2,
+    warnings: expect.arrayContaining([expect.stringContaining('refuses INFO')]),
+  })
+  await send(redis, 'ACL SETUSER app -scan')
+  const { err } = await runCopy(`redis://app:secret@127.0.0.1:${port}`, quorate.url)
+  expect(err).toContain(`${port}, database 0: cannot list the keys: NOPERM`)
+})
+
+test('a Sentinel is refused, a replica is refused as the target, and a replica without its primary gets a warning', async () => {
+  const [replica, quorate] = [await startRedis(), await startQuorate()]
+  await send(replica.redis, `REPLICAOF 127.0.0.1 ${await freePort()}`)
+  expect(await runCopy('--check', quorate.url, replica.url)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('is a replica'),
+  })
+  expect((await runCopy(replica.url, quorate.url)).warnings).toEqual([
+    expect.stringContaining('without a link'),
+  ])
+
+  const port = await freePort()
+  await spawnRedis([fileWith('sentinel.conf', `bind 127.0.0.1\nport ${port}\n`), '--sentinel'], 'Sentinel ID')
+  expect(await runCopy(`redis://127.0.0.1:${port}`, quorate.url)).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('is a Sentinel'),
+  })
 })

@@ -1,9 +1,11 @@
 // `quorate copy` between two databases of one node. copy.system.test.ts has the tests with redis-server.
 import assert from 'node:assert/strict'
+import type { Cache } from '@quorate/client'
 import { Redis } from 'ioredis'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Database } from '../../../cli/src/copy/database.ts'
 import { parseRedisUrl } from '../../../cli/src/copy/redis-url.ts'
+import { listOf } from '../../../cli/src/copy/resp.ts'
 import { describeKey, differenceOf, type SourceKey } from '../../../cli/src/copy/source-key.ts'
 import { temporaryKeyFor } from '../../../cli/src/copy/temporary-key.ts'
 import { writeKey } from '../../../cli/src/copy/write-key.ts'
@@ -102,6 +104,7 @@ async function open(number: number): Promise<Database> {
 
 test('transactions that share a MULTI get their own replies, and run once even if the server refuses another', async () => {
   const database = await open(2)
+  const refusal: unknown = expect.stringContaining('unknown command')
   const keys = Array.from({ length: 600 }, (_, at) => `g:${at}`)
   const results = await Promise.allSettled(
     keys.map((key, at) =>
@@ -110,9 +113,7 @@ test('transactions that share a MULTI get their own replies, and run once even i
   )
   expect(
     results.map((result) => (result.status === 'fulfilled' ? result.value : String(result.reason))),
-  ).toEqual(
-    keys.map((_, at) => (at === 7 ? expect.stringContaining('unknown command') : [String(at), String(at)])),
-  )
+  ).toEqual(keys.map((_, at) => (at === 7 ? refusal : [String(at), String(at)])))
   expect(await target.exists('g:7')).toBe(0)
 })
 
@@ -158,4 +159,55 @@ test('a key that another program writes during the copy is not overwritten', asy
   expect(await writeDisturbed('e:list', 4, () => target.set('e:list', 'theirs'))).toBeNull()
   expect(await target.keys('e:*')).toEqual(['e:list'])
   expect(await target.get('e:list')).toBe('theirs')
+})
+
+test('a key that is about to expire does not count as being only in the target', async () => {
+  await source.set('j:both', 'value')
+  await Promise.all([
+    target.set('j:expiring', 'value', 'PX', 1_900),
+    target.set('j:lasting', 'value', 'EX', 900),
+  ])
+  expect(await copy('j:')).toMatchObject({ code: 0, onlyInTarget: 1 })
+})
+
+test('a stream is written to Redis 6 without the counters of Redis 7, and compares as equal', async () => {
+  await source.xadd('k:stream', '1-1', 'job', 'x')
+  await source.xgroup('CREATE', 'k:stream', 'all', '0')
+  await source.xreadgroup('GROUP', 'all', 'ada', 'STREAMS', 'k:stream', '>')
+  const [from, to] = [await open(1), await open(2)]
+  Object.defineProperty(to, 'isBeforeRedis7', { value: true })
+  const node = to.nodeOf('k:stream')
+  const [send, transact] = [node.send.bind(node), to.transact.bind(to)]
+  const written: string[] = []
+  to.transact = (key, commands) => {
+    written.push(...commands.flat())
+    return transact(key, commands)
+  }
+  node.send = async (...commands) => {
+    const reply = await send(...commands)
+    const isHeader = commands[0]?.[1] === 'STREAM'
+    return isHeader ? listOf(reply).map((word) => (word === 'entries-added' ? 'absent' : word)) : reply
+  }
+  const described = (await describeKey(from, 'k:stream')) ?? assert.fail('the stream is missing')
+  await writeKey(described, to, false)
+  expect(written.filter((word) => /^(?:XSETID|ENTRIES)/.test(word))).toEqual(['XSETID'])
+  expect(await differenceOf(described, to)).toBeNull()
+})
+
+test('two databases are not copied into two numbers of one database in standalone mode', async () => {
+  let cache: Cache | undefined
+  const other = await startMemoryServer({ withSnapshot: (opened) => (cache = opened) })
+  const redis = new Redis(other.port)
+  onTestFinished(async () => {
+    redis.disconnect()
+    await other.close()
+  })
+  await redis.get('key')
+  await cache?.admin.apply({ redis: { standalone: true } })
+  await vi.waitFor(async () => expect(await redis.info()).toContain('cluster_enabled:0'))
+  const [from, to] = [`redis://127.0.0.1:${server.port}`, `redis://127.0.0.1:${other.port}`]
+  expect(await runCopy(from, to, '--db', '1', '--db', '17')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('1 and 17 are the same database'),
+  })
 })

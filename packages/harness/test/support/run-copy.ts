@@ -5,7 +5,9 @@ import { openTerminal } from '../../../cli/test/support/fake-cache.ts'
 export interface CopyResult {
   readonly code: number
   readonly err: string
-  /** The fields of the JSON output. */
+  readonly refusals?: unknown
+  readonly warnings?: unknown
+  /** The other fields of the JSON output. */
   readonly [field: string]: unknown
 }
 

@@ -117,8 +117,9 @@ export class ClientDirectory {
       for (const entry of Array.from(port)) {
         const { id } = entry.client
         if (wanted?.has(id) === false || id === except) continue
-        visited += 1
+        // The check before the first client starts the slice.
         if (visited % CLIENTS_PER_CHECK === 0) await this.#slice.yieldIfOver()
+        visited += 1
         const client = port.has(entry) && isOwn(entry.token) ? entry.listed : null
         if (client === null || !matches(client, query)) continue
         lines.push(lineOf(client, now))

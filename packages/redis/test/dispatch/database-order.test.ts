@@ -50,7 +50,7 @@ test('a connection has one call in flight in database 16, and each GET sees exac
       else expected.push(name === 'SET' ? '+OK' : `:${Number(model.delete(key))}`)
     }
     expect(await answers()).toEqual(expected)
-    // Of two concurrent reads, the later one could miss a write of another client that the earlier one has seen.
+    // The port sends one call at a time. Otherwise a later read could miss another client's write that an earlier read has seen.
     expect(inFlight.most).toBe(1)
   })
   await fc.assert(property, { numRuns: 15, endOnFailure: true })

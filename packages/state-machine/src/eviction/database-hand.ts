@@ -64,6 +64,10 @@ export class DatabaseHand {
   #after = noKey
   /** The highest rank that is evicted. Invariant: it is above `unused` only if the hand has lately seen no lower rank. */
   #rankMax = ranks.unused
+  /** Like `#rankMax`, for consecutive urgent searches. If it lasted longer, the hand could follow ascending keys and evict only new ones. */
+  #urgentRankMax = ranks.unused
+  /** The shard's version when this revolution began. */
+  #versionAtStart = 0
   /** The lowest rank in this revolution, and the lowest since the last victim. Infinity if there was no evictable key. */
   #lowestInRevolution = Infinity
   #lowestSpared = Infinity
@@ -153,8 +157,11 @@ export class DatabaseHand {
 
   /** Adds the page's victims to the batch, and moves the hand past the keys that it has examined. `lastVersion` is that of the shard. */
   examine({ entries, next }: CopiedPage, batch: VictimBatch, lastVersion: number): void {
-    // Each write has a version of its own, so at most half of the candidates are recent.
-    const recentAfter = lastVersion - this.#deps.countCandidates() / 2
+    if (this.isAtStart) this.#versionAtStart = lastVersion
+    if (!batch.request.isUrgent) this.#urgentRankMax = ranks.unused
+    // Each write has a version of its own, so the first bound covers at most half of the candidates. Without the second, a revolution would
+    // never end while new keys arrive in ascending order, as timestamps do.
+    const recentAfter = Math.min(lastVersion - this.#deps.countCandidates() / 2, this.#versionAtStart)
     for (const entry of entries as readonly StagedEntry[]) {
       this.#rowsInRevolution += 1
       // An overwrite can pin an entry without a call of `addCandidate`, so the list keeps the entries that are not pinned too.
@@ -209,9 +216,10 @@ export class DatabaseHand {
     this.#lowestInRevolution = Math.min(this.#lowestInRevolution, rank)
     this.#lowestSpared = Math.min(this.#lowestSpared, rank)
     const isOverdue = batch.request.isUrgent && this.#spared >= URGENT_SPARED_MAX
-    this.#rankMax = isOverdue ? this.#lowestSpared : Math.min(this.#rankMax, rank)
+    this.#urgentRankMax = isOverdue ? this.#lowestSpared : Math.min(this.#urgentRankMax, rank)
+    this.#rankMax = Math.min(this.#rankMax, rank)
     this.#spared += 1
-    if (rank > this.#rankMax) return
+    if (rank > Math.max(this.#rankMax, this.#urgentRankMax)) return
     this.#spared = 0
     this.#lowestSpared = Infinity
     batch.add(Uint8Array.from(entry.key), entry.version, bytesFreedBy(entry))
@@ -224,6 +232,7 @@ export class DatabaseHand {
     this.#hasNewCandidate = false
     this.#firstKeys = null
     this.#rankMax = foundNone ? ranks.unused : this.#lowestInRevolution
+    this.#urgentRankMax = ranks.unused
     this.#lowestInRevolution = Infinity
     this.#isListed ||= this.#list !== null && this.#rowsInRevolution > SPARSE_ROWS * this.#list.size
     this.#rowsInRevolution = 0

@@ -1,4 +1,4 @@
-// The hand of a database under volatile-lru, which lists the keys with a deadline while they are rare.
+// The hand of a database under volatile-lru: the order of its victims, and its list of the keys with a deadline while they are rare.
 import { pinnedDatabases, type StagedEntry } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { keyName } from '../../src/entries/key-name.ts'
@@ -20,23 +20,20 @@ function createDatabase() {
     entries.set(keyName(key), { key, value, version: (version += 1), expiresAt, pinned: true })
     if (expiresAt !== 0) hand.addCandidate(key)
   }
-  const evictUntilExhausted = (): void => {
-    for (let round = 0; round < 100 && !hand.isExhausted; round += 1) {
-      const batch = new VictimBatch({ bytes: Infinity, count: 1_000, isUrgent: true })
-      const keys = hand.nextKeys()
-      if (keys === null) {
-        const after = keyName(hand.nextPage(batch.request).after)
-        const names = [...entries.keys()].filter((name) => name > after).toSorted()
-        hand.examine(
-          { entries: names.flatMap((name) => entries.get(name) ?? []), next: null },
-          batch,
-          version,
-        )
-      } else hand.examineKeys(keys, (key) => entries.get(keyName(key)) ?? null, batch, version)
-      for (const { key } of batch.victims) entries.delete(keyName(key))
-    }
+  const evict = (count: number): void => {
+    const batch = new VictimBatch({ bytes: Infinity, count, isUrgent: true })
+    const keys = hand.nextKeys()
+    if (keys === null) {
+      const after = keyName(hand.nextPage(batch.request).after)
+      const names = [...entries.keys()].filter((name) => name > after).toSorted()
+      hand.examine({ entries: names.flatMap((name) => entries.get(name) ?? []), next: null }, batch, version)
+    } else hand.examineKeys(keys, (key) => entries.get(keyName(key)) ?? null, batch, version)
+    for (const { key } of batch.victims) entries.delete(keyName(key))
   }
-  return { entries, hand, put, evictUntilExhausted }
+  const evictUntilExhausted = (): void => {
+    for (let round = 0; round < 100 && !hand.isExhausted; round += 1) evict(1_000)
+  }
+  return { entries, hand, put, evict, evictUntilExhausted }
 }
 
 test.each([
@@ -60,4 +57,37 @@ test('a stopped hand no longer lists the new keys of its database', () => {
   hand.stop()
   put('new', 1)
   expect(hand.nextKeys()).toBeNull()
+})
+
+test('the hand reaches old keys although new keys keep arriving ahead of it in key order', () => {
+  const { entries, put, evict } = createDatabase()
+  const SIZE = 100
+  for (let at = 0; at < 40; at += 1) put(`old:${at}`, 1)
+  for (let at = 0; at < 4 * SIZE; at += 1) {
+    put(`new:${String(at).padStart(4, '0')}`, 1)
+    while (entries.size > SIZE) evict(1)
+  }
+  expect([...entries.keys()].filter((name) => name.includes('old:'))).toEqual([])
+})
+
+test('an urgent search evicts recent keys after it has spared 65,536, and the next usual search spares them again', () => {
+  const { entries, hand, put } = createDatabase()
+  // The first revolution would skip keys.
+  hand.examine({ entries: [], next: null }, new VictimBatch({ bytes: 1, count: 1, isUrgent: false }), 0)
+  for (let at = 0; at < 70_000; at += 1) put(`${at}`, 1)
+  const all = [...entries.values()]
+  const victimsAmong = (page: StagedEntry[], isUrgent: boolean): number => {
+    const batch = new VictimBatch({ bytes: Infinity, count: 10, isUrgent })
+    hand.examine(
+      { entries: page, next: { slot: database.slot, after: page.at(-1)?.key ?? expect.unreachable() } },
+      batch,
+      0,
+    )
+    return batch.victims.length
+  }
+  expect([
+    victimsAmong(all.slice(0, 65_536), true),
+    victimsAmong(all.slice(65_536, 66_000), true),
+    victimsAmong(all.slice(66_000), false),
+  ]).toEqual([0, 10, 0])
 })

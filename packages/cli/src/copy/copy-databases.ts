@@ -85,7 +85,10 @@ export class DatabaseCopy {
       } else if (!named.some((one) => one.from === from))
         this.warnings.push(`database ${from} of the source has keys, and is left out`)
     this.mappings = named ?? used
-    await this.#forEachPair(async ({ target }) => this.#refuseMerge(target))
+    await this.#forEachPair(async (pair) => {
+      this.#refuseMerge(pair.target)
+      this.#warnOfNativeEntries(pair)
+    })
   }
 
   #checkServers({ source, target }: DatabasePair): void {
@@ -113,6 +116,14 @@ export class DatabaseCopy {
       throw new HintedError(
         `the target is in standalone mode, where ${number} and ${alias} are the same database`,
         'give each database its own number below 16 with --db',
+      )
+  }
+
+  /** The comparison cannot find this change, because it reads both ends as Redis clients do. */
+  #warnOfNativeEntries({ source, target }: DatabasePair): void {
+    if (source.isSharedWithClient && target.isSharedWithClient)
+      this.warnings.push(
+        "objects and tagged entries of Quorate's client arrive as strings or bytes; to keep them, use quorate backup and quorate restore",
       )
   }
 

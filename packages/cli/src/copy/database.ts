@@ -130,6 +130,11 @@ export class Database {
     )
   }
 
+  /** True for the database in which Quorate's own client keeps its entries. */
+  get isSharedWithClient(): boolean {
+    return this.isQuorate && this.isSharded && this.number === 0
+  }
+
   /** False if the server refuses INFO. Only its version, mode and role are known then. */
   get hasFullInfo(): boolean {
     return !this.#infos.some(isFromHello)

@@ -19,8 +19,8 @@ export interface PortSettingsDeps {
 }
 
 /**
- * How long the first commands wait for the plan. The meta group's leader sends it when it is elected, and when a node connects. Without a leader the port uses the stored
- * plan, because the shards may work all the same.
+ * How long the first commands wait for the plan. The meta group's leader sends it when it is elected, and when a node connects. Without a
+ * leader the port uses the stored plan, because the shards may work all the same.
  */
 export const PLAN_WAIT_MS = 2_500
 

@@ -23,10 +23,16 @@ export class App {
     return new App(await connect(cluster.endpoints, { timeout: TIMEOUT_MS, token }), cluster, token)
   }
 
+  get redisUrl(): string {
+    return `redis://${this.#cluster.machine('n1').address('redis').listen}`
+  }
+
   /** Opens a connection to a Redis database. It does not reconnect, so open one for each step. */
   redis(database = 0): Redis {
-    const url = `redis://${this.#cluster.machine('n1').address('redis').listen}/${database}`
-    const redis = new Redis(url, { password: this.#token, retryStrategy: () => null })
+    const redis = new Redis(`${this.redisUrl}/${database}`, {
+      password: this.#token,
+      retryStrategy: () => null,
+    })
     this.#connections.push(redis)
     return redis
   }

@@ -5,6 +5,8 @@ import type { Scenario } from './scenario.ts'
 /** Something that happens to data. */
 export interface Column {
   readonly name: string
+  /** Matches the names of the rows that the thing can happen to. Default: all rows. */
+  readonly rows?: RegExp
   /** The outcome of every row that no limit names. */
   readonly outcome: 'kept' | 'lost'
   /** Starts a cluster, has all rows written, and lets the thing happen once. Returns the apps that read. */

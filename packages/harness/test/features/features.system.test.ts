@@ -3,25 +3,28 @@ import { QuorateKeyv } from '@quorate/keyv'
 import { Keyv } from 'keyv'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import type { Column } from './column.ts'
 import { columns } from './columns/index.ts'
 import { limitOf, limits } from './limits.ts'
 import { recipeTitles, wordsOf } from './manual.ts'
 import { rows } from './rows/index.ts'
 import { Scenario } from './scenario.ts'
-import type { AppOf } from './row.ts'
+import type { AppOf, Row } from './row.ts'
 
 /** A column starts, waits for and restarts several processes, and gets as long as the other tests that do so. */
 const COLUMN_MS_MAX = 240_000
 
+const rowsOf = (column: Column): Row[] => rows.filter(({ name }) => column.rows?.test(name) ?? true)
+
 describe.each(columns.map((column) => [column.name, column] as const))('%s', (_, column) => {
-  const scenario = new Scenario(rows)
+  const scenario = new Scenario(rowsOf(column))
   let appOf: AppOf
   beforeAll(async () => {
     appOf = await column.run(scenario)
   }, COLUMN_MS_MAX)
   afterAll(() => scenario.close())
 
-  for (const row of rows) {
+  for (const row of scenario.rows) {
     const limit = limitOf(column, row)
     const outcome = limit?.outcome ?? column.outcome
     test(`${row.name} has the outcome "${outcome}" after ${column.name}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
@@ -62,6 +65,6 @@ test("no row's prefix covers another row, because that would hide a key that a f
 })
 
 test('every documented limit applies to at least one cell of the feature table', () => {
-  const used = new Set(columns.flatMap((column) => rows.map((row) => limitOf(column, row))))
+  const used = new Set(columns.flatMap((column) => rowsOf(column).map((row) => limitOf(column, row))))
   expect(limits.filter((limit) => !used.has(limit))).toEqual([])
 })

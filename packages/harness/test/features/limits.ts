@@ -117,6 +117,13 @@ export const limits: readonly Limit[] = [
     page: 'guide/client.md',
     sentence: 'A full cluster evicts the entries that are used least often',
   },
+  {
+    columns: ['allkeys-lru in database 16'],
+    rows: /^Redis database 16/,
+    outcome: 'lost',
+    page: 'guide/from-redis.md',
+    sentence: 'evicts any key, including jobs',
+  },
 ]
 
 export function limitOf(column: Column, row: Row): Limit | undefined {

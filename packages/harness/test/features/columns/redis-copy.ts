@@ -1,0 +1,16 @@
+// `quorate copy` takes the keys of Redis clients into a new cluster with other shards.
+import { expect } from 'vitest'
+import type { Column } from '../column.ts'
+
+export const redisCopy: Column = {
+  name: 'copy',
+  rows: /^Redis/,
+  outcome: 'kept',
+  run: async (scenario) => {
+    const [source, target] = await Promise.all([scenario.start(), scenario.start({ shards: 3 })])
+    await scenario.write(() => source)
+    const output = await source.quorate('copy', source.redisUrl, target.redisUrl, '--output', 'json')
+    expect(JSON.parse(output)).toMatchObject({ warnings: [expect.stringContaining('quorate backup')] })
+    return () => target
+  },
+}

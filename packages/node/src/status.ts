@@ -301,7 +301,7 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly servesReads: boolean
 }
 
-/** One of the Redis databases 16 to 31, which are never evicted. */
+/** One of the Redis databases 16 to 31, each of which has its own size limit. */
 export interface DatabaseStatus {
   /** Number of the database. */
   readonly database: number

@@ -71,7 +71,7 @@ export function planOf(
       if (definition?.script === undefined) checkSlots(usedKeysOf(part, settings))
       if (definition?.databaseWide !== undefined) planner.addWide(part)
       else if (part.keys.length > 0) planner.add(part)
-      else if (definition?.pubsub === 'publish' || definition?.script !== undefined) planner.addKeyless(part)
+      else if (joinsTransaction(request)) planner.addKeyless(part)
       else last.push(part)
     }
     database = databaseAfter(request, database, settings)
@@ -79,6 +79,10 @@ export function planOf(
   const steps = planner.finish()
   return { steps, trial: trialOf(steps), last }
 }
+
+/** Returns true if the command runs in a program even without keys. A blocking command would otherwise take the path on which it waits. */
+const joinsTransaction = ({ definition }: Request): boolean =>
+  definition?.pubsub === 'publish' || definition?.script !== undefined || definition?.mayBlock !== undefined
 
 function usedKeysOf(
   { request: { name, args }, keys, database }: Part,

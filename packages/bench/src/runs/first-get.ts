@@ -25,9 +25,9 @@ const FACTOR = 5
 const RUNS = 3
 const TIMEOUT_MS = 60_000
 
-/** Matches the sentence in README.md that states the startup times. */
+/** Matches the cell of README.md that states the startup times. */
 const README_CLAIM =
-  /the first `get` is answered (?<cluster>[\d.]+) s after `quorate dev` begins, and (?<embedded>[\d.]+) s after a program/
+  /(?<cluster>[\d.]+) s after `quorate dev` begins; (?<embedded>[\d.]+) s with an \[embedded/
 
 const PROGRAM = `import { connect } from 'quorate'
 import { createNode } from 'quorate/node'
@@ -45,29 +45,32 @@ export const firstGet: NamedRun = checkRun({
   about: 'time the first get after a fresh install, and compare it with the README',
   flags: { git: toggle('install from git, not from a packed file') },
   check: async ({ git }, directory) => {
-    const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8').replaceAll(/\s+/g, ' ')
-    const promised = README_CLAIM.exec(readme)?.groups
-    if (promised === undefined) return ['README.md does not state the time to the first get']
+    const promised = promisedSeconds()
+    if (promised === null) return ['README.md does not state the time to the first get']
     const project = path.join(directory, 'project')
     await install(project, git ? `git+file://${checkout}` : await packed(directory))
     writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
-    printTimes('quorate dev', Number(promised['cluster']), await repeated(() => timeDevCluster(project)))
-    printTimes(
-      'embedded',
-      Number(promised['embedded']),
-      await repeated((run) => timeEmbeddedNode(project, run)),
-    )
+    printTimes('quorate dev', promised.cluster, await repeated(() => timeDevCluster(project)))
+    printTimes('embedded', promised.embedded, await repeated((run) => timeEmbeddedNode(project, run)))
     return []
   },
 })
 
+/** Returns the times that README.md states, or null if it states none. */
+export function promisedSeconds(): { readonly cluster: number; readonly embedded: number } | null {
+  const found = README_CLAIM.exec(readFileSync(path.join(checkout, 'README.md'), 'utf8'))?.groups
+  return found === undefined
+    ? null
+    : { cluster: Number(found['cluster']), embedded: Number(found['embedded']) }
+}
+
 /** The times depend on the machine, so a difference from the README is printed but does not fail the run. */
-function printTimes(what: string, promisedSeconds: number, runs: readonly number[]): void {
-  const factor = percentile(runs, 0.5) / (promisedSeconds * 1_000)
+function printTimes(what: string, readmeSeconds: number, runs: readonly number[]): void {
+  const factor = percentile(runs, 0.5) / (readmeSeconds * 1_000)
   const remark =
     factor <= FACTOR && factor >= 1 / FACTOR ? '' : `, which is off by more than a factor of ${FACTOR}`
   printLine(
-    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${promisedSeconds} s${remark}`,
+    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${readmeSeconds} s${remark}`,
   )
 }
 

@@ -29,6 +29,7 @@ it('recordsInOrder yields exactly the keys of the range, in order, from a table 
       longest = Math.max(longest, found.length)
     },
   )
-  fc.assert(property, { numRuns: 30 })
+  // The example covers a long range under every seed.
+  fc.assert(property, { numRuns: 30, examples: [[4_000, 7_919, { prefix: '', after: '', last: null }]] })
   expect(longest).toBeGreaterThan(2_000)
 })

@@ -1,6 +1,7 @@
 // The payload of a log entry that is applied in parts: a mark, and then one `effects` section for each part
 // (docs/internals/large-programs.md, "The log entry").
 import { ByteReader } from '../bytes/byte-reader.ts'
+import { SECTION_HEADER_BYTES, sectionKinds } from './section-kind.ts'
 
 /** No kind of section has this code. */
 export const PARTS_MARK = 0x80
@@ -18,6 +19,19 @@ export function joinParts(sections: readonly Uint8Array[]): Uint8Array {
     at += section.length
   }
   return payload
+}
+
+/** Returns true if the mark is followed by whole `effects` sections and nothing else. It reads only their headers. */
+export function hasParts(payload: Uint8Array): boolean {
+  if (payload[0] !== PARTS_MARK) return false
+  let at = FIRST_PART_AT
+  do {
+    if (at + SECTION_HEADER_BYTES > payload.length || payload[at] !== sectionKinds.effects) return false
+    const length = new ByteReader(payload, at + LENGTH_AT).u32()
+    if (length < SECTION_HEADER_BYTES) return false
+    at += length
+  } while (at < payload.length)
+  return at === payload.length
 }
 
 /** Returns a view of the section that begins at this offset. */

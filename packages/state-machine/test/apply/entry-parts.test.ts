@@ -90,3 +90,18 @@ it('a partly applied state refuses to be read or frozen', () => {
   expect(() => state.programRows().read(keys[0], '{t}0')).toThrow('outdated rows')
   expect(() => state.freeze()).toThrow('between two parts')
 })
+
+it.each<[string, (payload: Uint8Array) => Uint8Array]>([
+  ['has only the mark', (payload) => payload.subarray(0, 1)],
+  ['ends within its last part', (payload) => payload.subarray(0, -1)],
+  ['has a byte after its last part', (payload) => Uint8Array.of(...payload, 0)],
+])('a log entry in parts that %s is refused, and changes nothing', (_, damage) => {
+  const effects = keys.map((key): LoggedEffect => ({ op: 'delete', key }))
+  const replica = replicaWith(effects, 0)
+  const before = replica.state.stateHash()
+  const entry = inParts(2, effects)
+  expect(replica.apply({ ...entry, stamp: 1_000, payload: damage(entry.payload) })).toMatchObject([
+    [{ type: 'refused', code: 'UNKNOWN_COMMAND' }],
+  ])
+  expect([replica.state.isPartlyApplied, replica.state.stateHash()]).toEqual([false, before])
+})

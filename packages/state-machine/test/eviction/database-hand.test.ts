@@ -78,11 +78,7 @@ test('an urgent search evicts recent keys after it has spared 65,536, and the ne
   const all = [...entries.values()]
   const victimsAmong = (page: StagedEntry[], isUrgent: boolean): number => {
     const batch = new VictimBatch({ bytes: Infinity, count: 10, isUrgent })
-    hand.examine(
-      { entries: page, next: { slot: database.slot, after: page.at(-1)?.key ?? expect.unreachable() } },
-      batch,
-      0,
-    )
+    hand.examine({ entries: page, next: { slot: database.slot, after: page[page.length - 1].key } }, batch, 0)
     return batch.victims.length
   }
   expect([

@@ -236,7 +236,7 @@ export {
 } from './pinned-database.ts'
 export type { PinnedDatabase } from './pinned-database.ts'
 export { type LargeProgramLimits, largeProgramLimits, programLimits, programStatuses } from './program.ts'
-export { FIRST_PART_AT, hasParts, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
+export { FIRST_PART_AT, isWellFramed, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
 export {
   decodeStoredReplyRequest,
   encodeStoredReplyRequest,

@@ -1,6 +1,6 @@
 // The replicated state machine of a shard. It implements `ReplicatedState` and reads on top of the tables in this package's subfolders.
 import type { Answer, ScanSection, SlotDigest } from '@quorate/protocol'
-import { CommandCursor, hasParts, PARTS_MARK } from '@quorate/protocol'
+import { CommandCursor, isWellFramed, PARTS_MARK } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
 import type { GarbageCandidate } from './apply/collection-change.ts'
@@ -235,7 +235,7 @@ export class ShardMachine implements ShardState {
 
   #nextPart(entry: AppliedEntry): AppliedEntry {
     // Every replica refuses a payload with broken framing, like any other payload that it cannot decode.
-    if (entry.type !== 'commands' || !(this.isPartlyApplied || hasParts(entry.payload))) return entry
+    if (entry.type !== 'commands' || !(this.isPartlyApplied || isWellFramed(entry.payload))) return entry
     if (!this.isPartlyApplied) this.#parts = new EntryParts(entry, this.stateHash())
     return this.#parts?.next ?? entry
   }

@@ -22,7 +22,7 @@ export function joinParts(sections: readonly Uint8Array[]): Uint8Array {
 }
 
 /** Returns true if the mark is followed by whole `effects` sections and nothing else. It reads only their headers. */
-export function hasParts(payload: Uint8Array): boolean {
+export function isWellFramed(payload: Uint8Array): boolean {
   if (payload[0] !== PARTS_MARK) return false
   let at = FIRST_PART_AT
   do {

@@ -27,6 +27,8 @@ const optionsOf = (name: string, kind: Kind) =>
         hookTimeout: UNIT_TIMEOUT_MS,
         setupFiles: [script('property-seed.ts'), script('test-cleanup.ts')],
         isolate: name === ISOLATED,
+        // Clusters in memory allocate many short-lived objects. With a large semi-space, most die before the garbage collector copies them.
+        execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64'],
       }
     : // Real processes and clocks: one file at a time, after everything that only computes.
       { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }

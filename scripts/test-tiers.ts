@@ -1,20 +1,23 @@
-// Assigns each test file to `npm test` or to `npm run test:slow` (docs/contributing/testing.md, "The three tiers"). A unit test is quick
-// and a system test is slow, unless a list below names its file. Paths start with a package's name, or with `scripts`.
+// Assigns each test file to `npm test`, `npm run test:slow` or `npm run test:long` (docs/contributing/testing.md, "The tiers"). A unit
+// test is quick and a system test is slow, unless a list below names its file. Paths start with a package's name, or with `scripts`.
 
-export type Tier = 'quick' | 'slow'
+export type Tier = 'quick' | 'slow' | 'long'
 
 /**
  * Unit tests that compute for more than about two seconds. A few such files stay quick because they guard a main promise: those of Raft,
  * of sessions and of durability, and the property of linearizability in `harness/test/end-to-end/cluster.test.ts`.
  */
 export const slowUnitTests: readonly string[] = [
-  'bench/test/runs.test.ts',
-  'cli/test/files/files-limits.test.ts',
+  'cli/test/commands/shard-slots.test.ts',
+  'cli/test/files/files.test.ts',
   'cli/test/files/large-values.test.ts',
   'client/test/dispatch/many-keys.test.ts',
+  'client/test/fill/uncacheable-loads.test.ts',
   'client/test/link/hostile-node.test.ts',
   'client/test/route/moving-slots.test.ts',
-  'cluster/test/large-clusters.test.ts',
+  'client/test/tags/tags-property.test.ts',
+  'client/test/values/extended-values.test.ts',
+  'client/test/values/values.test.ts',
   'cluster/test/membership-steps.test.ts',
   'cluster/test/moves-in-flight.test.ts',
   'cluster/test/moves-to-start.test.ts',
@@ -24,11 +27,10 @@ export const slowUnitTests: readonly string[] = [
   'cluster/test/slot-plan.test.ts',
   'cluster/test/slots-steps.test.ts',
   'commands/test/collections/groups.test.ts',
-  'commands/test/large-work.test.ts',
+  'commands/test/collections/large-members.test.ts',
+  'commands/test/collections/storage.test.ts',
   'express-session/test/interleavings.test.ts',
   'harness/test/compatibility/released-data.test.ts',
-  'harness/test/end-to-end/clients-of-moving-slots.test.ts',
-  'harness/test/end-to-end/drain.test.ts',
   'harness/test/end-to-end/fairness.test.ts',
   'harness/test/end-to-end/fill-leases.test.ts',
   'harness/test/end-to-end/lock-capacity.test.ts',
@@ -41,31 +43,24 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/end-to-end/relocated-nodes.test.ts',
   'harness/test/end-to-end/watch-faults.test.ts',
   'harness/test/end-to-end/watch.test.ts',
+  'harness/test/redis-port/copy.test.ts',
   'harness/test/simulation/near-cache-scenario.test.ts',
-  'harness/test/simulation/virtual-lab.test.ts',
-  'harness/test/workload/limits.test.ts',
   'harness/test/workload/workloads.test.ts',
   'keyv/test/many-keys.test.ts',
   'linearizability/test/agreement.test.ts',
   'linearizability/test/minimise.test.ts',
+  'lua/test/limits.test.ts',
   'next/test/build-pages.test.ts',
   'next/test/pages.test.ts',
   'node/test/control/eligibility/node-watchdogs.test.ts',
   'node/test/control/hosting/node-removal.test.ts',
   'node/test/control/hosting/node-replay.test.ts',
   'node/test/control/hosting/node-replicas.test.ts',
-  'node/test/control/members/leader-balance.test.ts',
-  'node/test/control/members/leader-flow.test.ts',
-  'node/test/control/members/node-healing-faults.test.ts',
   'node/test/control/members/node-healing.test.ts',
   'node/test/control/members/node-machines.test.ts',
   'node/test/control/members/node-membership.test.ts',
-  'node/test/control/members/node-moves.test.ts',
   'node/test/control/members/node-operations.test.ts',
   'node/test/control/members/node-operators.test.ts',
-  'node/test/control/members/node-shards.test.ts',
-  'node/test/control/recovery/old-meta.test.ts',
-  'node/test/control/recovery/recovered-slots.test.ts',
   'node/test/control/recovery/unsafe-recovery.test.ts',
   'node/test/control/slot-moves/node-slot-moves.test.ts',
   'node/test/control/slot-moves/reconciliation-rows.test.ts',
@@ -80,12 +75,10 @@ export const slowUnitTests: readonly string[] = [
   'node/test/replication/heartbeat/quiescence.test.ts',
   'node/test/replication/links/hostile-peer.test.ts',
   'node/test/replication/links/idle-heartbeats.test.ts',
-  'node/test/replication/links/node-addresses.test.ts',
   'node/test/replication/links/node-links.test.ts',
   'node/test/replication/links/peer-link.test.ts',
   'node/test/replication/links/read-quorum.test.ts',
   'node/test/server/hostile-wire.test.ts',
-  'node/test/server/native/map-pushes.test.ts',
   'node/test/server/node-service.test.ts',
   'node/test/shard/database-eviction.test.ts',
   'node/test/shard/node-eviction.test.ts',
@@ -93,14 +86,25 @@ export const slowUnitTests: readonly string[] = [
   'node/test/shard/node-relaxed-reads.test.ts',
   'node/test/shard/node-scans.test.ts',
   'node/test/shard/programs/large-programs.test.ts',
+  'node/test/shard/programs/node-collections.test.ts',
+  'node/test/shard/programs/node-programs.test.ts',
+  'node/test/shard/programs/rows-on-disk.test.ts',
   'protocol/test/client/requests-writer.test.ts',
   'protocol/test/hostile-bytes.test.ts',
+  'redis/test/blocking/outages.test.ts',
   'redis/test/commands/command-limits.test.ts',
   'redis/test/commands/large-strings.test.ts',
+  'redis/test/commands/scans.test.ts',
+  'redis/test/keyspace/count-keys.test.ts',
+  'redis/test/keyspace/values.test.ts',
+  'redis/test/multi/atomicity.test.ts',
+  'redis/test/programs/script-limits.test.ts',
+  'state-machine/test/databases/database-counts.test.ts',
   'state-machine/test/deadlines/deadlines.test.ts',
   'state-machine/test/entries/entry-table.test.ts',
   'state-machine/test/entries/hot-entries.test.ts',
-  'state-machine/test/eviction/eviction-policies.test.ts',
+  'state-machine/test/eviction/victim-search.test.ts',
+  'state-machine/test/loading/shard-loader.test.ts',
   'state-machine/test/reads/scans.test.ts',
   'state-machine/test/scrub.test.ts',
   'state-machine/test/sessions/answer-window.test.ts',
@@ -115,6 +119,7 @@ export const slowUnitTests: readonly string[] = [
   'storage/test/log/reclaim.test.ts',
   'storage/test/state/memory-state-store.test.ts',
   'storage/test/state/rows.test.ts',
+  'testing/test/has-and-clear.test.ts',
   'testing/test/large-values.test.ts',
 ]
 
@@ -131,17 +136,59 @@ export const quickSystemTests: readonly string[] = [
 /** System tests that run on virtual time, so that no load can change their result. */
 export const virtualSystemTests: readonly string[] = ['harness/test/sim-command/simulation.system.test.ts']
 
-/** System tests that saturate the nodes, and fail at an election that no fault explains. */
-export const exclusiveSystemTests: readonly string[] = [
-  'bench/test/bench.system.test.ts',
-  'harness/test/command/harness-load.system.test.ts',
+/** Unit tests that take many seconds, because they try a feature at a large size or under many faults. */
+export const longUnitTests: readonly string[] = [
+  'bench/test/runs.test.ts',
+  'cli/test/files/files-limits.test.ts',
+  'cluster/test/large-clusters.test.ts',
+  'commands/test/large-work.test.ts',
+  'harness/test/end-to-end/clients-of-moving-slots.test.ts',
+  'harness/test/end-to-end/drain.test.ts',
+  'harness/test/simulation/virtual-lab.test.ts',
+  'harness/test/workload/limits.test.ts',
+  'harness/test/workload/program-workloads.test.ts',
+  'harness/test/workload/tags-workload.test.ts',
+  'node/test/control/eligibility/starved-nodes.test.ts',
+  'node/test/control/members/leader-balance.test.ts',
+  'node/test/control/members/leader-flow.test.ts',
+  'node/test/control/members/node-healing-faults.test.ts',
+  'node/test/control/members/node-moves.test.ts',
+  'node/test/control/members/node-shards.test.ts',
+  'node/test/control/recovery/old-meta.test.ts',
+  'node/test/control/recovery/recovered-slots.test.ts',
+  'node/test/replication/links/node-addresses.test.ts',
+  'node/test/server/native/map-pushes.test.ts',
+  'state-machine/test/eviction/eviction-policies.test.ts',
 ]
 
 /**
- * The slow tier has three parts. Unit tests and the simulator run in the `background`, at a lower priority, while the system tests on real
- * clocks run in the `foreground`. The `exclusive` ones follow when both have ended.
+ * System tests that repeat on real processes what shorter tests cover, or that test our tools or a dependency. Those that saturate the
+ * nodes must be here too, because the slow tier's background would cause elections in them.
  */
-export type Part = 'background' | 'foreground' | 'exclusive'
+export const longSystemTests: readonly string[] = [
+  'bench/test/bench.system.test.ts',
+  'cli/test/commands/recover.system.test.ts',
+  'cli/test/commands/unreachable.system.test.ts',
+  'cli/test/serve/hostile-sockets.system.test.ts',
+  'cli/test/serve/memory.system.test.ts',
+  'harness/test/answers/redis-answers.system.test.ts',
+  'harness/test/command/harness-faults.system.test.ts',
+  'harness/test/command/harness-load.system.test.ts',
+  'harness/test/compatibility/upgrade.system.test.ts',
+  'harness/test/fuzz/fuzz.system.test.ts',
+  'harness/test/runs/first-start.system.test.ts',
+  'harness/test/runs/machines.system.test.ts',
+  'harness/test/runs/network.system.test.ts',
+  'harness/test/sim-command/full-seeds.system.test.ts',
+  'keyv/test/suite.system.test.ts',
+  'storage/test/state/level-versions.system.test.ts',
+]
+
+/**
+ * The slow tier has two parts. Unit tests and the simulator run in the `background`, at a lower priority, while the system tests on real
+ * clocks run in the `foreground`.
+ */
+export type Part = 'background' | 'foreground'
 
 /** Returns where a project or a listed file is, from the root. The checks of the repository are in `scripts`, which is not a package. */
 export const pathOf = (name: string): string => (name.startsWith('scripts') ? name : `packages/${name}`)
@@ -152,7 +199,7 @@ export interface Selection {
 }
 
 /**
- * Returns the patterns of a package's unit or system tests in both tiers, in one tier, or in one part of the slow tier. They start at the
+ * Returns the patterns of a package's unit or system tests in all tiers, in one tier, or in one part of the slow tier. They start at the
  * package's folder.
  */
 export function selectTests(name: string, kind: 'unit' | 'system', tier?: Tier, part?: Part): Selection {
@@ -164,23 +211,21 @@ export function selectTests(name: string, kind: 'unit' | 'system', tier?: Tier, 
     exclude: own(...lists),
   })
   if (tier === undefined) return allBut()
-  if (tier === 'quick') return kind === 'unit' ? allBut(slowUnitTests) : only(quickSystemTests)
-  if (kind === 'unit') return part === undefined || part === 'background' ? only(slowUnitTests) : only()
+  if (tier === 'long') return only(kind === 'unit' ? longUnitTests : longSystemTests)
+  if (tier === 'quick') return kind === 'unit' ? allBut(slowUnitTests, longUnitTests) : only(quickSystemTests)
+  if (kind === 'unit') return part === 'foreground' ? only() : only(slowUnitTests)
   if (part === 'background') return only(virtualSystemTests)
-  if (part === 'exclusive') return only(exclusiveSystemTests)
-  if (part === 'foreground') return allBut(quickSystemTests, virtualSystemTests, exclusiveSystemTests)
-  return allBut(quickSystemTests)
+  return allBut(quickSystemTests, longSystemTests, part === 'foreground' ? virtualSystemTests : [])
 }
 
 /** Reads the variable `TEST_TIER`, which `scripts/test.mjs` sets. */
 export function parseTier(text: string | undefined): Tier | undefined {
-  if (text === undefined || text === 'quick' || text === 'slow') return text
-  throw new Error(`TEST_TIER must be quick or slow, not "${text}"`)
+  if (text === undefined || text === 'quick' || text === 'slow' || text === 'long') return text
+  throw new Error(`TEST_TIER must be quick, slow or long, not "${text}"`)
 }
 
 /** Reads the variable `TEST_PART`, which `scripts/test.mjs` sets. */
 export function parsePart(text: string | undefined): Part | undefined {
-  if (text === undefined || text === 'background' || text === 'foreground' || text === 'exclusive')
-    return text
-  throw new Error(`TEST_PART must be background, foreground or exclusive, not "${text}"`)
+  if (text === undefined || text === 'background' || text === 'foreground') return text
+  throw new Error(`TEST_PART must be background or foreground, not "${text}"`)
 }

@@ -1,5 +1,5 @@
-// Runs one tier of the tests (docs/contributing/testing.md, "The three tiers"), says what it left out, and ends with one line of counts.
-// With more arguments it passes them to Vitest, which then looks in both tiers: `npm test -- --project raft:unit -t election`.
+// Runs one tier of the tests (docs/contributing/testing.md, "The tiers"), says what it left out, and ends with one line of counts.
+// With more arguments it passes them to Vitest, which then looks in all tiers: `npm test -- --project raft:unit -t election`.
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
@@ -9,6 +9,13 @@ import { addReports, printFailures, readReport, reportFileOf, writeReport } from
 const VERIFY_STEPS = {
   quick: ['types', 'lint-changed', 'format', 'wrap'],
   slow: ['lint', 'unused', 'catalogue', 'api', 'mutants'],
+}
+const CONTENTS = {
+  quick: '`npm test` has types, formatting and the quick test files',
+  slow: '`npm run test:slow` has faults on real processes, released programs, the package, long properties, the lint of unchanged files, the search for unused code, the check of the API reference and a few mutants',
+  long: '`npm run test:long` has more faults on real processes, a rolling upgrade, large clusters, and the tests of the benchmark and the fuzzer',
+  nightly:
+    '`npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, all mutants and the named runs',
 }
 const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
@@ -30,13 +37,12 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []
 // These steps leave a core idle for much of their time, so they run beside the tests.
-const endVerify = isWhole ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
-const hasParts = isWhole && tier === 'slow'
-const reports = hasParts
-  ? await runSideBySide()
-  : [checkedReport(runTool('vitest', ...vitestArgs), reportFile)]
+const endVerify = isWhole && tier in VERIFY_STEPS ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
+const reports =
+  isWhole && tier === 'slow'
+    ? await runSideBySide()
+    : [checkedReport(runTool('vitest', ...vitestArgs), reportFile)]
 if ((await endVerify()) !== 0) failures.push('verify failed: see above; `npm run verify` repeats it alone')
-if (hasParts) reports.push(checkedReport(inPart('exclusive', runTool), reportFileOf('exclusive')))
 const report = reports.reduce(addReports)
 delete process.env.TEST_TIER
 if (isWhole && tier === 'slow' && runHarness('main-mutants', '--short', '--jobs', '2') !== 0)
@@ -53,7 +59,7 @@ printFailures(report)
 console.log(`${report.passed} passed, ${report.failures.length} failed, ${report.skipped} skipped`)
 process.exitCode = report.failures.length === 0 ? 0 : 1
 
-/** Runs two parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
+/** Runs the two parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
 async function runSideBySide() {
   const endBackground = inPart('background', startToolInBackground)
   const codes = { foreground: inPart('foreground', runTool), background: await endBackground() }
@@ -76,15 +82,8 @@ function checkedReport(vitestCode, file) {
 }
 
 function printLeftOut() {
-  const others = `${countTestFiles() - report.files} test files`
-  console.log(
-    tier === 'quick'
-      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the lint of unchanged files, the search for unused code, the check of the API reference and a few mutants`
-      : `LEFT OUT: \`npm test\` has types, formatting and ${others}`,
-  )
-  console.log(
-    'LEFT OUT: `npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, all mutants and the named runs',
-  )
+  console.log(`LEFT OUT: ${countTestFiles() - report.files} test files`)
+  for (const [other, content] of Object.entries(CONTENTS)) if (other !== tier) console.log(`  ${content}`)
 }
 
 function countTestFiles() {

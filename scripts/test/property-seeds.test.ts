@@ -1,4 +1,4 @@
-// Checks that every property follows PROPERTY_SEED (docs/contributing/testing.md, "The three tiers").
+// Checks that every property follows PROPERTY_SEED (docs/contributing/testing.md, "The tiers").
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'

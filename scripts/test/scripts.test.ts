@@ -3,54 +3,42 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import {
-  exclusiveSystemTests,
+  longSystemTests,
+  longUnitTests,
   type Part,
   pathOf,
   quickSystemTests,
   selectTests,
   slowUnitTests,
+  type Tier,
   virtualSystemTests,
 } from '../test-tiers.ts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
 test('the test tiers list only existing files of the right kind', () => {
-  const system = [...quickSystemTests, ...virtualSystemTests, ...exclusiveSystemTests]
-  const files = [...slowUnitTests, ...system]
+  const system = [...quickSystemTests, ...virtualSystemTests, ...longSystemTests]
+  const files = [...slowUnitTests, ...longUnitTests, ...system]
   expect(files.filter((file) => !existsSync(path.join(root, pathOf(file))))).toEqual([])
   expect(files.filter((file) => file.includes('.system.'))).toEqual(system)
 })
 
-test.each([
-  ['node', 'unit', 'quick', 'slow', 'test/control/slot-moves/reconciliation.test.ts'],
-  ['cli', 'system', 'slow', 'quick', 'test/dev/kill-leader.system.test.ts'],
-] as const)(
-  'a test file of %s:%s that the %s tier excludes is in the %s tier',
-  (name, kind, usual, other, file) => {
-    const { include, exclude } = selectTests(name, kind, usual)
-    expect(include).toEqual(selectTests(name, kind, undefined).include)
-    expect(exclude).toContain(file)
-    expect(selectTests(name, kind, other)).toEqual({ include: exclude, exclude: [] })
-  },
-)
-
-test.each(['bench', 'harness', 'node'])(
-  'each slow test file of %s is in exactly one part of the slow tier',
+test.each([...readdirSync(path.join(root, 'packages')), 'scripts'])(
+  'each test file of %s is in exactly one tier, and each slow one in exactly one part',
   (name) => {
-    const all = readdirSync(path.join(root, 'packages', name, 'test'), {
-      recursive: true,
-      encoding: 'utf8',
-    }).map((file) => `test/${file}`)
-    for (const kind of ['unit', 'system'] as const) {
-      const filesOf = (part?: Part) => {
-        const { include, exclude } = selectTests(name, kind, 'slow', part)
-        const files = include[0]?.includes('*') ? all.filter((file) => file.includes(`.${kind}.`)) : include
-        return files.filter((file) => !exclude.includes(file))
-      }
-      expect((['background', 'foreground', 'exclusive'] as const).flatMap(filesOf).toSorted()).toEqual(
-        filesOf().toSorted(),
-      )
-    }
+    const all = readdirSync(path.join(root, pathOf(name), 'test'), { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.test.ts'))
+      .map((file) => `test/${file}`)
+    const filesOf = (tier?: Tier, part?: Part) =>
+      (['unit', 'system'] as const).flatMap((kind) => {
+        const { include, exclude } = selectTests(name, kind, tier, part)
+        const ofKind = all.filter((file) => file.includes('.system.') === (kind === 'system'))
+        return (include[0]?.includes('*') ? ofKind : include).filter((file) => !exclude.includes(file))
+      })
+    expect([...filesOf('quick'), ...filesOf('slow'), ...filesOf('long')].toSorted()).toEqual(all.toSorted())
+    expect([...filesOf('slow', 'background'), ...filesOf('slow', 'foreground')].toSorted()).toEqual(
+      filesOf('slow').toSorted(),
+    )
   },
 )
 

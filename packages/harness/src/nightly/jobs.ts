@@ -1,4 +1,4 @@
-// Defines the jobs of `npm run test:nightly` and their order (docs/contributing/testing.md, "The three tiers"). This module does no I/O.
+// Defines the jobs of `npm run test:nightly` and their order (docs/contributing/testing.md, "The tiers"). This module does no I/O.
 import type { NamedRun } from '../command/named-run.ts'
 import { workloads } from '../workload/workloads.ts'
 import { workloadWeights } from './workload-weights.ts'
@@ -89,6 +89,7 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
       args: ['--project', '*:unit'],
       environment: { PROPERTY_SEED: seed },
     },
+    { name: 'long-tests', script: 'test:long', args: [] },
     ...repetitions(seed),
     { name: 'mutants', script: 'mutants', args: ['--jobs', '2'] },
     ...runs.filter(({ name }) => !foreignSuites.includes(name)).map((run) => namedRunJob(run, seed)),

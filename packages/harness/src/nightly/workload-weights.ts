@@ -1,4 +1,4 @@
-// How many fresh seeds each workload gets in the nightly tier (docs/contributing/testing.md, "The three tiers"). A test fails unless this
+// How many fresh seeds each workload gets in the nightly tier (docs/contributing/testing.md, "The tiers"). A test fails unless this
 // table has exactly one row for each workload of `workload/workloads.ts`.
 
 export interface WeightedWorkload {

@@ -12,7 +12,7 @@ const releases = [
   // The oldest release that can run beside today's nodes.
   { from: '02fa112', steps: 'n1,n1,n1,n2,n3', finalized: 'refuses to start' },
 ]
-/** The nightly tier sets UPGRADE_RELEASES=3. CI has short cases for the older releases in mixed-versions.system.test.ts. */
+/** The nightly tier sets UPGRADE_RELEASES=3. The slow tier has short cases for all releases in mixed-versions.system.test.ts. */
 const releaseCount = Number(process.env['UPGRADE_RELEASES'] ?? 1)
 
 test.each(releases.slice(0, releaseCount))(

@@ -1,17 +1,14 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { beforeAll, expect, it, vi } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { formatSchedule } from '../../src/schedule/schedule.ts'
-import type { SeedJob } from '../../src/sim-command/seed-job.ts'
-import { defaultEnvironment, runSeeds } from '../../src/sim-command/worker-pool.ts'
-import type { SeedResult } from '../../src/simulation/run-seed.ts'
 import { runBuilt } from '../support/run-built.ts'
+import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 
 // The slow tier runs this file in the background, where it gets only the time that other tests leave.
-vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 })
+vi.setConfig({ testTimeout: 900_000 })
 
-const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
 const tickets = path.resolve(import.meta.dirname, '../../../../docs/examples/harness/tickets.mjs')
 
 /** Simulated seconds of load. The nightly tier sets SIM_SECONDS=60, the usual length of a run. */
@@ -22,35 +19,14 @@ const seedsRunTwice = Number(process.env['SIM_TWICE'] ?? 1)
 
 const large = { seconds: 4, shards: 2, large: true, workload: 'scripts,queues' }
 
-/** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
-const orders: readonly SeedJob[] = [
+const resultOf = simulateBeforeAll([
   { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
-  { seed: 2, slotMoves: true },
   { seed: 59, seconds, plans: true },
-  { seed: 3, slotMoves: true },
-  { seed: 1270 },
-  { seed: 576 },
   { seed: 6, seconds },
   { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
   { seed: 4, ...large, slotMoves: true, near: true },
   { seed: 10, ...large, slotMoves: true },
-]
-const results = new Map<number, SeedResult>()
-
-beforeAll(async () => {
-  await runSeeds(program, orders, 2, defaultEnvironment, (report) => {
-    if ('error' in report) throw new Error(`seed ${report.seed}: ${report.error}`)
-    results.set(report.seed, report.result)
-  })
-})
-
-/** Returns what the run of the seed has found, after a look at its promises. */
-function resultOf(seed: number): SeedResult {
-  const result = results.get(seed)
-  if (result === undefined) throw new Error(`seed ${seed} did not run`)
-  expect(result.violations).toEqual([])
-  return result
-}
+])
 
 it('simulated seeds keep every guarantee, and each gives the same trace when it runs twice', async () => {
   const { code, output } = await runBuilt(
@@ -95,10 +71,6 @@ it('in two seeds with large programs, nobody sees half a program, no job is lost
     expect((first[name] ?? 0) + (second[name] ?? 0), name).toBeGreaterThan(0)
 })
 
-it('two seeds keep every guarantee while slots move and shards are added and removed', () => {
-  expect(resultOf(2).slotsMoved + resultOf(3).slotsMoved).toBeGreaterThanOrEqual(10)
-})
-
 it("a slot move to a shard that is not initialized yet does not block that shard's initialization", async () => {
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-sim-'))
   const file = path.join(directory, 'early.schedule')
@@ -136,15 +108,4 @@ it('a seed prints its schedule and a readable run, and replaying that schedule g
   } finally {
     await rm(directory, { recursive: true })
   }
-})
-
-// A wiped node must not come back under its old identity (A11).
-it('a seed with wiped nodes, membership changes and silent connections keeps every guarantee', () => {
-  const { faults } = resultOf(1270)
-  for (const kind of ['wipe', 'members', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
-})
-
-it('a seed with old copies of directories, membership changes and clogged links keeps every guarantee', () => {
-  const { faults } = resultOf(576)
-  for (const kind of ['old-copy', 'members', 'swizzle', 'black-hole']) expect(faults[kind]).toBeGreaterThan(0)
 })

@@ -12,6 +12,8 @@ import { skipIfLacking } from './skip.ts'
 /** The least. A run goes on until each nemesis has struck, and all copies are complete again. */
 const SECONDS = '5'
 export const TIMEOUT_MS = 240_000
+/** With more runs at once, the load alone would cause elections. */
+export const RUNS_AT_ONCE = 2
 
 export type Cell = readonly [what: string, workload: string, nemesis: string]
 

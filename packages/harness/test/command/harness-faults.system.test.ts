@@ -1,0 +1,39 @@
+// Real processes, disks and networks under the faults that harness.system.test.ts leaves out.
+import path from 'node:path'
+import { beforeAll, describe, it, vi } from 'vitest'
+import { type Cell, installPrograms, run, RUNS_AT_ONCE, TIMEOUT_MS } from '../support/run-harness.ts'
+import { INSTALL_MS_MAX } from '../support/skip.ts'
+
+vi.setConfig({ maxConcurrency: RUNS_AT_ONCE })
+
+const examples = path.resolve(import.meta.dirname, '../../../../docs/examples/harness')
+
+beforeAll(installPrograms, INSTALL_MS_MAX)
+
+const cells: readonly Cell[] = [
+  ['full, slow and failing disks', 'cas', 'full-disk,slow-sync,failing-sync'],
+  ['bit rot and wiped disks', 'register', 'bit-rot,wipe'],
+  ['a kill of all nodes at once (A2)', 'mixed', 'outage'],
+  ['an outage of one node while the log is compacted (C11, C16)', 'cas,scan', 'away'],
+  ['network delay, limited bandwidth and packet loss', 'fills', 'delay,loss,resets,bandwidth'],
+  ['wrong clocks', 'deadlines', 'clock'],
+  ['a custom workload and a custom nemesis', `${examples}/tickets.mjs`, `${examples}/stutter.mjs`],
+]
+
+describe('real processes under rarer faults', () => {
+  it.concurrent.for(cells)(
+    'a cluster of real processes keeps its guarantees under %s',
+    { timeout: TIMEOUT_MS },
+    async ([, workload, nemesis], context) => {
+      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
+    },
+  )
+
+  it.concurrent(
+    'a single node keeps its guarantees under power loss (B11)',
+    { timeout: TIMEOUT_MS },
+    async (context) => {
+      await run(context, 'ok', '--nodes', '1', '--workload', 'register', '--nemesis', 'power-loss')
+    },
+  )
+})

@@ -1,5 +1,5 @@
-// Checks the recorded answers against a real redis-server, and the port's fallback against them. The quick tier checks the port's usual
-// path, in replay.test.ts.
+// Checks the recorded answers against a real redis-server, and the port's fallback against them. replay.test.ts checks the port's usual
+// path.
 import { expect, it, onTestFinished } from 'vitest'
 import { redisPackage, startRedisServer } from '../../src/answers/redis-server.ts'
 import { replay, wrongAnswers } from '../../src/answers/replay.ts'

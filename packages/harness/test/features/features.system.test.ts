@@ -2,39 +2,15 @@
 import { QuorateKeyv } from '@quorate/keyv'
 import { Keyv } from 'keyv'
 import path from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import type { Column } from './column.ts'
-import { columns } from './columns/index.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { mainColumns, moreColumns } from './columns/index.ts'
 import { limitOf, limits } from './limits.ts'
-import { recipeTitles, wordsOf } from './manual.ts'
+import { recipeTitles } from './manual.ts'
 import { rows } from './rows/index.ts'
 import { Scenario } from './scenario.ts'
-import type { AppOf, Row } from './row.ts'
+import { rowsOf, testColumns } from './table.ts'
 
-/** A column starts, waits for and restarts several processes, and gets as long as the other tests that do so. */
-const COLUMN_MS_MAX = 240_000
-
-const rowsOf = (column: Column): Row[] => rows.filter(({ name }) => column.rows?.test(name) ?? true)
-
-describe.each(columns.map((column) => [column.name, column] as const))('%s', (_, column) => {
-  const scenario = new Scenario(rowsOf(column))
-  let appOf: AppOf
-  beforeAll(async () => {
-    appOf = await column.run(scenario)
-  }, COLUMN_MS_MAX)
-  afterAll(() => scenario.close())
-
-  for (const row of scenario.rows) {
-    const limit = limitOf(column, row)
-    const outcome = limit?.outcome ?? column.outcome
-    test(`${row.name} has the outcome "${outcome}" after ${column.name}${limit === undefined ? '' : `, as ${limit.page} says`}`, async () => {
-      const isCited = limit === undefined || wordsOf(limit.page).includes(limit.sentence)
-      expect(isCited, `the manual says: ${limit?.sentence}`).toBe(true)
-      expect(row.outcomes).toHaveProperty(outcome)
-      expect(await scenario.read(row, appOf(row))).toEqual(row.outcomes[outcome])
-    })
-  }
-})
+testColumns(mainColumns)
 
 // The release itself could not read these entries back, so its programs cannot check them.
 test.each([
@@ -65,6 +41,7 @@ test("no row's prefix covers another row, because that would hide a key that a f
 })
 
 test('every documented limit applies to at least one cell of the feature table', () => {
+  const columns = [...mainColumns, ...moreColumns]
   const used = new Set(columns.flatMap((column) => rowsOf(column).map((row) => limitOf(column, row))))
   expect(limits.filter((limit) => !used.has(limit))).toEqual([])
 })

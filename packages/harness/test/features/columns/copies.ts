@@ -25,8 +25,9 @@ function copy([save, load, name]: Commands, filter?: '--prefix' | '--except'): C
   }
 }
 
-export const copies: readonly Column[] = [
-  copy(backup),
+export const restore: Column = copy(backup)
+
+export const otherCopies: readonly Column[] = [
   copy(backup, '--prefix'),
   copy(backup, '--except'),
   copy(exported),

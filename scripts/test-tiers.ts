@@ -175,8 +175,8 @@ export const longUnitTests: readonly string[] = [
 ]
 
 /**
- * System tests that repeat on real processes what shorter tests cover, or that test our tools or a dependency. Those that saturate the
- * nodes must be here too, because the slow tier's background would cause elections in them.
+ * System tests of rarer faults and commands, of our tools, and of dependencies. Those that saturate the nodes must be here too, because
+ * the slow tier's background would cause elections in them.
  */
 export const longSystemTests: readonly string[] = [
   'bench/test/bench.system.test.ts',

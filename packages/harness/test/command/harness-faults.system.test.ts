@@ -1,7 +1,14 @@
 // Real processes, disks and networks under the faults that harness.system.test.ts leaves out.
 import path from 'node:path'
 import { beforeAll, describe, it, vi } from 'vitest'
-import { type Cell, installPrograms, run, RUNS_AT_ONCE, TIMEOUT_MS } from '../support/run-harness.ts'
+import {
+  type Cell,
+  installPrograms,
+  run,
+  RUNS_AT_ONCE,
+  testCells,
+  TIMEOUT_MS,
+} from '../support/run-harness.ts'
 import { INSTALL_MS_MAX } from '../support/skip.ts'
 
 vi.setConfig({ maxConcurrency: RUNS_AT_ONCE })
@@ -21,13 +28,7 @@ const cells: readonly Cell[] = [
 ]
 
 describe('real processes under rarer faults', () => {
-  it.concurrent.for(cells)(
-    'a cluster of real processes keeps its guarantees under %s',
-    { timeout: TIMEOUT_MS },
-    async ([, workload, nemesis], context) => {
-      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
-    },
-  )
+  testCells(cells)
 
   it.concurrent(
     'a single node keeps its guarantees under power loss (B11)',

@@ -1,6 +1,13 @@
 // Real processes, disks and networks under the most common faults. `npm run harness -- matrix` is the long version.
 import { beforeAll, describe, it, vi } from 'vitest'
-import { type Cell, installPrograms, run, RUNS_AT_ONCE, TIMEOUT_MS } from '../support/run-harness.ts'
+import {
+  type Cell,
+  installPrograms,
+  run,
+  RUNS_AT_ONCE,
+  testCells,
+  TIMEOUT_MS,
+} from '../support/run-harness.ts'
 import { INSTALL_MS_MAX } from '../support/skip.ts'
 
 vi.setConfig({ maxConcurrency: RUNS_AT_ONCE })
@@ -15,13 +22,7 @@ const cells: readonly Cell[] = [
 ]
 
 describe('real processes under faults', () => {
-  it.concurrent.for(cells)(
-    'a cluster of real processes keeps its guarantees under %s',
-    { timeout: TIMEOUT_MS },
-    async ([, workload, nemesis], context) => {
-      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
-    },
-  )
+  testCells(cells)
 
   it.concurrent(
     'the harness finds lost writes after a power loss if the nodes do not sync',

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, type TestContext } from 'vitest'
+import { expect, it, type TestContext } from 'vitest'
 import { ensurePackages } from '../../src/process/debian-package.ts'
 import { nemeses } from '../../src/nemesis/nemeses.ts'
 import { quorateUnsynced } from '../../src/store/quorate-controls.ts'
@@ -24,6 +24,17 @@ export async function run(context: TestContext, verdict: string, ...flags: strin
   skipIfLacking(context, ended)
   expect(ended.output).toContain(`verdict: ${verdict}`)
   rmSync(out, { recursive: true, force: true })
+}
+
+/** Defines a concurrent test for each cell. */
+export function testCells(cells: readonly Cell[]): void {
+  it.concurrent.for(cells)(
+    'a cluster of real processes keeps its guarantees under %s',
+    { timeout: TIMEOUT_MS },
+    async ([, workload, nemesis], context) => {
+      await run(context, 'ok', '--workload', workload, '--nemesis', nemesis)
+    },
+  )
 }
 
 /** Called before the first run, because two runs cannot install packages at the same time. */

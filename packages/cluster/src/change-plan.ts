@@ -2,12 +2,12 @@
 import {
   type ClusterPlan,
   type DirId,
-  isDefaultRedisSettings,
+  FIRST_LEVEL,
   validateMaxBytes,
   type Labels,
   leaderPolicies,
   LEVEL,
-  levels,
+  LEVEL_MIN,
   limits,
   type MapNode,
   META_GROUP,
@@ -78,21 +78,20 @@ function applyPlanChange(
   const { map } = fields
   for (const field of Object.keys(change))
     if (!Object.hasOwn(settingParsers, field)) badRequest(`there is no setting ${field}`)
-  const result = { ...plan }
-  // Each parser sees the result of the previous one, so that no setting lowers the level that another requires.
+  // An older node would ignore newer settings, so every change brings the level that keeps such nodes out.
+  const result = { ...plan, level: Math.max(plan.level, LEVEL_MIN) }
   for (const [field, value] of Object.entries(change))
     if (value !== undefined)
       Object.assign(result, settingParsers[field as keyof PlanChange](value, result, map))
   const drained = applyDrainChange(map, plan, change)
   const maxBytes = result.maxBytes ?? map.bytesMax
   const slots = applySlotChange(fields, plan.slots, change, maxBytes)
-  const level = slots === plan.slots ? result.level : Math.max(result.level, levels.slotMoves)
   const fault =
     change.maxBytes === undefined
       ? null
       : validateMaxBytes(maxBytes, plannedShards(fields, slots), shardBytesMin)
   if (fault !== null) throw new PlanRefusedError('UNSAFE', fault)
-  return { ...result, level, drained, labels: pruneLabels(map, result.labels), slots }
+  return { ...result, drained, labels: pruneLabels(map, result.labels), slots }
 }
 
 /** Returns `plan` itself if the change does not concern slots. */
@@ -142,28 +141,17 @@ const settingParsers: Readonly<Record<keyof PlanChange, SettingParser>> = {
       ? badRequest(`leaders must be one of ${leaderPolicies.join(', ')}`)
       : { leaders }
   },
-  maxBytes: (input, { level }) => ({
-    maxBytes: requireInteger(input, 0, Number.MAX_SAFE_INTEGER, 'maxBytes'),
-    level: Math.max(level, levels.changedLimits),
-  }),
+  maxBytes: (input) => ({ maxBytes: requireInteger(input, 0, Number.MAX_SAFE_INTEGER, 'maxBytes') }),
   drain: () => ({}),
   undrain: () => ({}),
   shards: () => ({}),
   maxPauseMs: () => ({}),
   level: (input, { level }) => ({
-    level: Math.max(level, requireInteger(input, levels.plan, LEVEL, 'level')),
+    level: Math.max(level, requireInteger(input, FIRST_LEVEL, LEVEL, 'level')),
   }),
-  transactions: (input, { level }) =>
-    input === true
-      ? { level: Math.max(level, levels.transactions) }
-      : badRequest('transactions can only be true'),
+  transactions: (input) => (input === true ? {} : badRequest('transactions can only be true')),
   tokens: (input, { tokens }) => ({ tokens: applyTokenChange(input, tokens) }),
-  redis: (input, plan) => {
-    const redis = applyRedisChange(input, plan.redis)
-    return isDefaultRedisSettings(redis)
-      ? { redis }
-      : { redis, level: Math.max(plan.level, levels.redisSettings) }
-  },
+  redis: (input, { redis }) => ({ redis: applyRedisChange(input, redis) }),
   labels: (input, plan, map) => ({ labels: applyLabelChange(input, plan, map) }),
   moves: (input, _, map) => {
     const moves = requireArray(input, 'moves').map((one) => parseMove(one, map))

@@ -4,14 +4,7 @@ import type { ClusterPlan, DirId, GroupId, MapGroup, ShardMap } from '@quorate/p
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
 import type { PlacementViews, PlannedMove } from './placement-plan.ts'
-import {
-  spreadPenalty,
-  classifyDomains,
-  LABELS_PENALTY,
-  MACHINE_PENALTY,
-  type FailureDomain,
-  failureDomainsOf,
-} from './spread.ts'
+import { spreadPenalty, classifyDomains, type FailureDomain, failureDomainsOf } from './spread.ts'
 import { isSuperseded } from './superseded.ts'
 
 /** A node and its state, as the planner sees them. */
@@ -73,13 +66,10 @@ export class PlacementDraft {
   readonly #moves: DraftMove[] = []
   /** Incremented on every change to the placement. */
   version = 0
-  /** The minimum reduction of `spreadPenalty` that justifies moving a replica. */
-  readonly minPenaltyGain: number
   /** The first recorded reason why a move is blocked. */
   waits: string | null = null
 
   constructor(map: ShardMap, groups: readonly MapGroup[], plan: ClusterPlan, views: PlacementViews) {
-    this.minPenaltyGain = views.spreadOverMachines ? MACHINE_PENALTY : LABELS_PENALTY
     const drained = new Set([...plan.drained, ...map.leaving])
     const domains = failureDomainsOf(map.nodes, plan.labels)
     const domainClassOf = classifyDomains(domains)

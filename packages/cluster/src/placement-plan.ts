@@ -11,11 +11,6 @@ export interface PlacementViews {
   readonly mayJoin: (node: DirId) => boolean
   /** Whether this replica is damaged and has to be rebuilt. */
   readonly isQuarantined: (group: GroupId, node: DirId) => boolean
-  /**
-   * Whether replicas may be moved apart when their addresses show that they share a machine. False while an older node is reachable. Older
-   * versions ignore addresses, so if that node became the meta leader, it would move the replicas back to balance the load.
-   */
-  readonly spreadOverMachines: boolean
 }
 
 export interface PlannedMove {

@@ -19,10 +19,9 @@ interface Exchange {
   readonly to: DraftNode
 }
 
-function bestExchange({ receivers, minPenaltyGain }: PlacementDraft, shard: DraftShard): Exchange | null {
+function bestExchange({ receivers }: PlacementDraft, shard: DraftShard): Exchange | null {
   const { members } = shard
-  // Round the penalty down to a multiple of `minPenaltyGain`, so that any lower penalty is enough of an improvement to justify a move.
-  let lowest = Math.floor(spreadPenalty(members, members.length) / minPenaltyGain) * minPenaltyGain
+  let lowest = spreadPenalty(members, members.length)
   let best: Exchange | null = null
   if (lowest === 0) return null
   for (const from of members) {

@@ -16,10 +16,7 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
   if (group === undefined || group.change !== null) return null
   const draft = new PlacementDraft(map, [group], plan, views)
   const hosts = draft.allNodes.filter(({ mayHost }) => mayHost)
-  // Older versions size the meta group by nodes, not machines. Do the same while such a node is reachable, because as the next leader it
-  // would re-add the removed members.
-  const machines = views.spreadOverMachines ? new Set(hosts.map(({ machine }) => machine)).size : hosts.length
-  const copies = desiredMetaReplicas(hosts.length, machines)
+  const copies = desiredMetaReplicas(hosts.length, new Set(hosts.map(({ machine }) => machine)).size)
   const nobodyLeaves = removeLeaving(draft, map.leaving, copies)
   if (nobodyLeaves && !plan.paused) {
     repairShards(draft, copies)

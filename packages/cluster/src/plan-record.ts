@@ -26,13 +26,6 @@ export function planRecord(epoch: number, text: string): PlanRecord {
   }
 }
 
-/**
- * Returns whether the plan's text explicitly states its feature level. If it does not, 0.2.0 nodes assume a lower level than this version
- * does: they allow transactions, but move no slots.
- */
-export const hasExplicitLevel = ({ text, plan }: PlanRecord): boolean =>
-  (JSON.parse(text) as Partial<ClusterPlan>).level === plan.level
-
 /** The size of the epoch field that precedes the text. */
 const EPOCH_BYTES = 8
 

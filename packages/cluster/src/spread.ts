@@ -54,13 +54,6 @@ export function classifyDomains(domains: readonly FailureDomain[]): (domain: Fai
 const WEIGHT = 1_024
 
 /**
- * Thresholds for the penalty reduction that justifies a move. `LABELS_PENALTY` considers only labels, while `MACHINE_PENALTY` also
- * considers replicas whose addresses are on the same machine.
- */
-export const LABELS_PENALTY: number = WEIGHT ** 2
-export const MACHINE_PENALTY = 1
-
-/**
  * Returns a penalty for the spread of the replicas; 0 is ideal. The criteria, most important first:
  * 1. the number of replicas by which a `zone` exceeds half of `size`
  * 2. pairs of replicas with the same `host` label

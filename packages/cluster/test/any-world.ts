@@ -30,7 +30,6 @@ export const anyWorld = fc
     }),
     isLabelled: fc.constantFrom('no', 'nested', 'any'),
     machines: fc.option(fc.array(fc.nat(5), { minLength: 12, maxLength: 12 })),
-    isUpgraded: fc.boolean(),
   })
   .map((given) => {
     const at = (one: number): number => (one % given.nodes) + 1
@@ -50,7 +49,6 @@ export const anyWorld = fc
     }
     const world = new PlacementWorld(mapOf(given.nodes, given.shards.map(each), each(given.meta)), plan)
     if (given.machines !== null) world.standOn(given.machines)
-    world.isUpgraded = given.isUpgraded
     for (const one of each(given.lost)) world.lost.add(dirId(one))
     for (const one of each(given.silent)) world.silent.add(dirId(one))
     for (const one of each(given.full)) world.full.add(dirId(one))

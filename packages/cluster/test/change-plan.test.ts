@@ -1,5 +1,5 @@
 // What operators ask for comes from outside: whatever it is, it becomes a plan that every node can read, or is refused.
-import { emptyPlan, levels, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
+import { emptyPlan, LEVEL_MIN, limits, parsePlan, type PlanChange, serializePlan } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { changePlan, pendingMoves } from '../src/index.ts'
@@ -40,13 +40,9 @@ describe('changes of the plan', () => {
     ['{"redis":{"lockPrefixes":[]}}', 'changed'],
   ])('the plan change %s is answered with %s', (json, code) => expect(codeOf(json)).toBe(code))
 
-  it.each([
-    ['{"redis":{"standalone":true},"maxBytes":0}', levels.redisSettings],
-    ['{"redis":{"policies":{"31":"volatile-lru"}}}', levels.redisSettings],
-    ['{"redis":{"lockPrefixes":[]}}', levels.redisSettings],
-    ['{"redis":{"standalone":false,"policies":{"16":"noeviction"},"lockPrefixes":null}}', levels.plan],
-  ])('the plan change %s requires level %i', (json, level) =>
-    expect(change(json)).toMatchObject({ plan: { level } }),
+  it.each(['{"redis":{"standalone":true}}', '{"maxBytes":0}', '{"level":2}', '{"transactions":true}'])(
+    'the plan change %s brings the lowest level of this release',
+    (json) => expect(change(json)).toMatchObject({ plan: { level: LEVEL_MIN } }),
   )
 
   it('a change of the Redis settings keeps the settings and policies that it omits', () => {

@@ -51,28 +51,11 @@ describe('two nodes on each of three machines', () => {
     world.settle()
     expect(shardsOf(world.map).map((group) => hostsOf(group).length)).toEqual(Array(SHARDS).fill(3))
   })
-
-  it('copies are not spread over machines while a node of an older version would move them back', () => {
-    const world = founded(machines)
-    world.isUpgraded = false
-    expect(world.next().moves).toEqual([])
-  })
 })
 
-it('an older and a current meta leader never move the same copy back and forth', () => {
-  // The third machine has as many nodes as both others: with an even load, it has a majority of most shards.
+it('a machine with half of all nodes holds only one copy of each shard', () => {
   const machines = [1, 2, 3, 3]
-  const older = founded([1, 2, 3, 4])
   const world = founded(machines)
-  world.isUpgraded = false
-  const moved = upTo(4).map(() => {
-    older.map = { ...world.map, nodes: older.map.nodes }
-    const before = older.settle().moves.length
-    world.map = { ...older.map, nodes: world.map.nodes }
-    return before + world.settle().moves.length
-  })
-  expect(moved.slice(1)).toEqual([0, 0, 0])
-  world.isUpgraded = true
   world.settle()
   expect(maxCopiesPerMachine(world, machines)).toEqual(Array(SHARDS).fill(1))
 })

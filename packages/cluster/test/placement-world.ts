@@ -66,8 +66,6 @@ export class PlacementWorld {
     GroupId,
     { readonly coming: readonly DirId[]; readonly hosts: readonly DirId[] }
   >()
-  /** Every node spreads copies over the machines in addresses. */
-  isUpgraded = true
   /** Replicas that were copied to a node. */
   copied = 0
   #index = 1_000
@@ -77,11 +75,7 @@ export class PlacementWorld {
     this.plan = { ...emptyPlan, movesAtOnce: 4, ...plan }
   }
 
-  get views(): PlacementViews {
-    return { ...this.#views, spreadOverMachines: this.isUpgraded }
-  }
-
-  readonly #views: Omit<PlacementViews, 'spreadOverMachines'> = {
+  readonly views: PlacementViews = {
     isLost: (node) => this.lost.has(node),
     isReachable: (node) => this.remembered.has(node) || !this.#isSilent(node),
     mayJoin: (node) => !this.#isSilent(node) && !this.full.has(node),

@@ -42,9 +42,6 @@ describe('the members of the meta group', () => {
     'the members of the meta group are on distinct machines if the nodes are on the machines %j',
     (machines, size) => {
       const world = metaOf(machines.length, [1, 2, 3, 4, 5]).standOn(machines)
-      world.isUpgraded = false
-      expect(planOf(world)).toBe(null)
-      world.isUpgraded = true
       const members = settle(world)
       expect(members).toHaveLength(size)
       expect(new Set(machines.filter((_, at) => members.includes(dirId(at + 1)))).size).toBe(size)

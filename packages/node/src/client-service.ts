@@ -1,7 +1,6 @@
 // Builds the `Service` through which the client-facing servers access the node.
 import { STATUS_TEXT_BYTES, statusText } from './observability/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
-import { LevelCheck } from './server/access/level-check.ts'
 import type { ClientAcceptorDeps } from './server/native/client-acceptor.ts'
 import { LargeTransferMemory } from './server/native/large-transfers.ts'
 import type { Service } from './server/service.ts'
@@ -30,7 +29,6 @@ export function sharedByClients(
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {
   let hints = 0
   const raises = new VersionBumps()
-  const levelCheck = new LevelCheck(deps)
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
     map: () => deps.map.map,
@@ -47,8 +45,7 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       const tokens = withTokens ? tokenUses() : undefined
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
-    levelRefusal: (level) => levelCheck.refusal(level),
-    hasLevel: (level) => deps.plan.record.plan.level >= level,
+    hasLevel: (level) => deps.plan.hasLevel(level),
     *countReceivers(message) {
       return deps.broker.subscribersOf(yield* deps.broker.topics.matching(message), 'cluster')
     },

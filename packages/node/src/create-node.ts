@@ -251,7 +251,7 @@ class Node implements QuorateNode {
   }
 
   hasLevel(level: number): boolean {
-    return (this.#deps?.plan.record.plan.level ?? 0) >= level
+    return this.#deps?.plan.hasLevel(level) === true
   }
 
   watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {

@@ -1,5 +1,5 @@
 import type { GroupId, SessionId } from './identity.ts'
-import { type Level, levels } from './levels.ts'
+import { LEVEL_MIN } from './levels.ts'
 import type { LockAcquisitionInfo } from './lock.ts'
 import type { EffectsSection, ProgramResult } from './program.ts'
 import { limitValueBytes } from './rate-limit.ts'
@@ -57,7 +57,7 @@ export interface CommandForm {
   /** The opcode on the wire. 7 is reserved for `check` inside transactions. */
   readonly code: number
   /** The feature level that the cluster must have before the command may be appended to a log; 0 if every release supports the command. */
-  readonly level: Level | 0
+  readonly level: number
   /** The result types that the command can return. A conditional command can also return `lost`. */
   readonly results: readonly Result['type'][]
   /** The optional fields that the command's flag bits may enable. */
@@ -91,10 +91,10 @@ export const commandForms: {
   },
   touch: { code: 4, level: 0, results: ['touched'], options: ['condition', 'ttl'] },
   persist: { code: 5, level: 0, results: ['touched'], options: ['condition'] },
-  transact: { code: 6, level: levels.transactions, results: ['written'] },
+  transact: { code: 6, level: LEVEL_MIN, results: ['written'] },
   limit: {
     code: 8,
-    level: levels.rateLimits,
+    level: LEVEL_MIN,
     results: ['limited', 'wrongType'],
     operands: { max: 'int', windowMs: 'int', cost: 'int' },
     // An existing value grows by at most one bucket, which is less than a new value takes.
@@ -260,7 +260,7 @@ export interface EvictSection {
   readonly group: GroupId
   /** 1 to `limits.evictEntries`. */
   readonly victims: readonly Victim[]
-  /** If true, the pinned entries of pinned databases are evictable too. It requires level `redisSettings`. */
+  /** If true, the pinned entries of pinned databases are evictable too. */
   readonly inDatabases?: true
 }
 

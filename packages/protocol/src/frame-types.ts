@@ -139,20 +139,19 @@ export const peerFrameTypes = {
   slotRequest: 0x56,
   /** MessagePack `[requestId, answer, [fields]]` */
   slotAnswer: 0x57,
-  /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members of level 4 */
+  /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members */
   silences: 0x58,
-  /** `stream pos, sequence pos, count u32`, [bus messages](packages/protocol/README.md#bus-messages); sent to peers of level 6 */
+  /** `stream pos, sequence pos, count u32`, [bus messages](packages/protocol/README.md#bus-messages) */
   bus: 0x59,
   /** `stream pos, sequence nat`: acknowledges that `bus` frames up to this sequence are processed */
   busAck: 0x5a,
-  /** MessagePack `[least]`: sent only by 0.3.0 nodes, to peers of level 7; newer nodes ignore it */
-  demand: 0x5b,
-  /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map; sent to peers of level 8 */
+  // 0x5b is reserved, because release 0.3.0 used it.
+  /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map */
   addressHint: 0x5c,
   /** `round pos, setNumber nat`: sent to peers with bit 19 */
   readRound: 0x5d,
   /** `round pos, setNumber nat, confirms bool`, on the connection of the `readRound` */
   readRoundAnswer: 0x5e,
-  /** part of a log entry: see [Fragments](packages/protocol/README.md#fragments); sent to peers of level 12 */
+  /** part of a log entry: see [Fragments](packages/protocol/README.md#fragments) */
   fragment: 0x5f,
 } as const

@@ -217,11 +217,10 @@ export {
 export { decodeLimitValue, encodeLimitValue, LIMIT_BUCKETS_MAX, type LimitBucket } from './rate-limit.ts'
 export {
   directoryFormatOf,
+  FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
   levelFromFeatures,
-  levels,
-  PEER_READ_ROUNDS,
   peerFeatures,
 } from './levels.ts'
 

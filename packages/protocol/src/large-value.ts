@@ -7,7 +7,6 @@ import {
   writeCollectionHeader,
 } from './collection.ts'
 import { limits } from './limits.ts'
-import type { Value } from './value.ts'
 
 /** The largest stored value: `limits.largeValueBytes`, and 64 KiB for a MessagePack header and tags. */
 export const STORED_VALUE_BYTES_MAX: number = limits.largeValueBytes + 65_536
@@ -16,10 +15,6 @@ export const STORED_VALUE_BYTES_MAX: number = limits.largeValueBytes + 65_536
 export const CONTINUED_ROW = 0xff
 /** The first byte of an overflow row, and of a page of a large value. Without it, such a row could look like a head or a placeholder. */
 export const OVERFLOW_ROW = 0xfe
-
-/** Given the value of a page or an owner record, returns true if it belongs to a large value or a large member. */
-export const isLargeRow = (value: Value): boolean =>
-  value.type === 'bytes' && (value.bytes[0] === CONTINUED_ROW || value.bytes[0] === OVERFLOW_ROW)
 
 /** A codec with this property gets the head of a large value from `get` and `getEntry`. The Redis port reads the pages with its programs. */
 export const KEEPS_LARGE_HEAD: unique symbol = Symbol.for('quorate.keepsLargeHead')

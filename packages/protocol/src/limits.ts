@@ -5,7 +5,7 @@ export const limits = {
   valueBytes: 1_048_576,
   /** 16 MiB: a value or Redis string that is stored as a head with pages. */
   largeValueBytes: 16_777_216,
-  /** 3 MiB per pub/sub message, which leaves space in its frame for smaller messages. Below feature level 9, the limit is `valueBytes`. */
+  /** 3 MiB per pub/sub message, which leaves space in its frame for smaller messages. */
   publishedBytes: 3_145_728,
   /** Commands per section. The client splits larger batches. */
   sectionCommands: 1000,

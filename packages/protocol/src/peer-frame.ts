@@ -84,8 +84,6 @@ export type PeerFrame =
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeUtilization | null }
-  /** A fair queuing report: the lowest demand among the sender's clients. Only 0.3.0 nodes send it, and newer nodes ignore it. */
-  | { readonly type: 'demand'; readonly least: number }
   /** An address hint: the sender can reach this member at an address that differs from the sender's map. */
   | { readonly type: 'addressHint'; readonly dirId: DirId; readonly peerAddress: string }
   /**
@@ -107,7 +105,7 @@ export type PeerFrame =
     }
   /**
    * How long each unreachable node has been silent, in ms. While there are such nodes, the meta group's leader sends this to the group's
-   * other members once a second. Requires a peer at `levels.silences`.
+   * other members once a second.
    */
   | { readonly type: 'silences'; readonly silences: readonly (readonly [node: DirId, ms: number])[] }
   /**
@@ -241,7 +239,7 @@ export interface LedGroup {
  *
  * - `unfit`: the node's disk hangs or is damaged.
  * - `full`: the node is low on disk space, but has no other known problem.
- * - `stopping`: the node is healthy, but exits as soon as it is no longer needed. Sent as `fit` to peers below `levels.stoppingNodes`.
+ * - `stopping`: the node is healthy, but exits as soon as it is no longer needed.
  */
 export type LeaderEligibility = 'fit' | 'unfit' | 'full' | 'stopping'
 

@@ -10,12 +10,9 @@ export interface Program {
   readonly body: Uint8Array
   /** A read-only program needs no session and no log entry. */
   readonly isReadOnly: boolean
-  /** If true, a writing program raises the cluster's level if necessary. Set it for a program that has no fallback. */
+  /** If true, a leader of 0.5.0 raises the cluster's level for a writing program instead of refusing it. Newer leaders ignore it. */
   readonly raisesLevel?: boolean
-  /**
-   * A large program runs alone in the leader's worker thread, within `largeProgramLimits`. If it may write, it raises the cluster's level
-   * (docs/internals/large-programs.md).
-   */
+  /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/large-programs.md). */
   readonly isLarge?: boolean
   /**
    * Asked at the deadline of a writing program whose outcome is still open. While it returns true, the client keeps sending the program

@@ -64,7 +64,7 @@ export type SlotRequest =
     }
   /**
    * Requests from the source's leader one page of the rows that changed after version `since`. With null, the leader begins to track the
-   * slot's changes. It answers `NOT_HERE` unless it has tracked all of them. Requires `levels.slotChanges`.
+   * slot's changes. It answers `NOT_HERE` unless it has tracked all of them.
    */
   | {
       readonly type: 'changes'

@@ -107,7 +107,6 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
       partCount += countWithoutPages(item.entries)
       let { entries, bytes } = partTotals
       for (const entry of item.entries) {
-        if (isCollectionKey(entry.key)) partContent.addRow(entry)
         if (isCollectionKey(entry.key) || select(entry) !== null) continue
         partContent.add(entry)
         generations.add(toSavedEntry(entry))

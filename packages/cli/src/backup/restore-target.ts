@@ -5,8 +5,7 @@ import {
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
-  hasConsumerGroups,
-  levels,
+  LEVEL_MIN,
   limits,
   ownerKey,
   PINNED_DATABASE_FRACTION,
@@ -23,7 +22,7 @@ import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { listDatabases } from '../pinned-databases.ts'
 import { sizeOf } from './format.ts'
-import { LargeRowFinder, needsPrograms, pageBytesOf } from './saved-collections.ts'
+import { needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
 
 /** Space that stays free in a database, because a leader admits the rewrite of an owner record as if the record were new. */
@@ -48,35 +47,22 @@ function restoredSizeOf(entry: CopiedEntry): number {
 export class RedisContent {
   needsPrograms = false
   hasPages = false
-  /** True if a selected key has a large value or a large member. */
-  hasLargeRows = false
-  hasGroups = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
-  readonly #largeRows = new LargeRowFinder()
 
   /** `entry` must not be a page or an owner record, because a head accounts for those. */
   add(entry: CopiedEntry): void {
     if (!needsPrograms(entry)) return
     this.needsPrograms = true
     this.hasPages ||= pageBytesOf(entry) > 0
-    this.hasLargeRows ||= this.#largeRows.addHead(entry)
-    this.hasGroups ||= hasConsumerGroups(entry.value, 1)
     const database = pinnedDatabaseOf(entry.key)
     if (database !== undefined)
       this.databaseBytes.set(database, (this.databaseBytes.get(database) ?? 0) + restoredSizeOf(entry))
-  }
-
-  /** `row` is a page or an owner record, whether or not its head is selected. */
-  addRow(row: CopiedEntry): void {
-    this.hasLargeRows ||= this.#largeRows.addRow(row)
   }
 
   /** A database is one slot, so it is in only one complete part. */
   addPart(part: RedisContent): void {
     this.needsPrograms ||= part.needsPrograms
     this.hasPages ||= part.hasPages
-    this.hasLargeRows ||= part.hasLargeRows
-    this.hasGroups ||= part.hasGroups
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -100,7 +86,7 @@ export interface TargetDeps {
 /** @throws if the cluster's level is too low, or a database would not fit. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
   const { cache, call, bytesMax } = deps
-  if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)), content)
+  if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)))
   const quota = bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION
   const occupied = new Set<PinnedDatabase>()
   for (const [database, bytes] of content.databaseBytes) {
@@ -119,23 +105,12 @@ export async function inspectTarget(deps: TargetDeps, content: RedisContent): Pr
   return { occupied, hasRoomFor: bytesMax === 0 ? () => true : roomCheckOf(cache.shardMap(), bytesMax) }
 }
 
-function checkLevel(nodes: readonly ListedNode[], { hasLargeRows, hasGroups }: RedisContent): void {
-  if (featureLevelsOf(nodes).current < levels.programs)
+function checkLevel(nodes: readonly ListedNode[]): void {
+  if (featureLevelsOf(nodes).current < LEVEL_MIN)
     throw new QuorateError(
       'MIXED_VERSIONS',
       'not-done',
-      `the backup has Redis collections or databases 16 to 31, which need level ${levels.programs}: nothing was restored`,
-      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
-    )
-  // The first large row or consumer group raises the level by itself, which only an older node that is running prevents.
-  const older = nodes
-    .filter((node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < levels.largePrograms)
-    .map(({ id }) => id)
-  if ((hasLargeRows || hasGroups) && older.length > 0)
-    throw new QuorateError(
-      'MIXED_VERSIONS',
-      'not-done',
-      `the backup has ${hasLargeRows ? 'values or members above 1 MiB' : 'consumer groups'}, for which ${older.join(', ')} must be upgraded first: nothing was restored`,
+      `the backup has Redis collections or databases 16 to 31, which need level ${LEVEL_MIN}: nothing was restored`,
       { hint: 'upgrade all nodes, or leave these keys out with --except' },
     )
 }

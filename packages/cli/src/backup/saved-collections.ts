@@ -5,10 +5,8 @@ import {
   type CopiedEntry,
   decodeCollectionHeader,
   decodeOwnerRecord,
-  decodeValue,
   isCollectionHead,
   isCollectionKey,
-  isLargeRow,
   isOwnerKey,
   limits,
   pinnedDatabaseOf,
@@ -39,39 +37,6 @@ export const needsPrograms = ({ key, value }: CopiedEntry): boolean =>
 
 const hexOf = (id: Uint8Array): string => Buffer.from(id).toString('hex')
 const idOf = ({ key }: CopiedEntry): string => hexOf(collectionIdOf(key))
-
-/**
- * Matches heads with the rows of large values and members, in the order of one shard copy. A head can sort before or after its rows, and
- * rows without a head are garbage. Both methods return true if they complete a match.
- */
-export class LargeRowFinder {
-  #slot = -1
-  /** The collection ids that were seen in `#slot`. */
-  readonly #heads = new Set<string>()
-  readonly #largeRows = new Set<string>()
-
-  addHead(head: CopiedEntry): boolean {
-    const header = headerOf(head)
-    if (header === null || header.pageBytes === 0) return false
-    this.#enterSlotOf(head)
-    this.#heads.add(hexOf(header.id))
-    return this.#largeRows.has(hexOf(header.id))
-  }
-
-  addRow(row: CopiedEntry): boolean {
-    if (!isLargeRow(decodeValue(row.value))) return false
-    this.#enterSlotOf(row)
-    this.#largeRows.add(idOf(row))
-    return this.#heads.has(idOf(row))
-  }
-
-  #enterSlotOf({ key }: CopiedEntry): void {
-    if (slotOf(key) === this.#slot) return
-    this.#slot = slotOf(key)
-    this.#heads.clear()
-    this.#largeRows.clear()
-  }
-}
 
 /** Returns the key that an owner record names, or null if the collection is dead. */
 function ownerOf({ value }: CopiedEntry): Uint8Array | null {

@@ -149,7 +149,7 @@ export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
     {
       level: 'advice',
       what: `the cluster is at level ${current}, but all nodes support level ${newest}`,
-      means: 'nodes can still go back to the version before, but Redis scripts and transactions run slower',
+      means: 'nodes can still go back to the version before, but the features of the new level are off',
       do: 'once you trust the new version: quorate finalize-upgrade',
     },
   ]

@@ -182,7 +182,6 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'warn',
     means: 'a slot move was rolled back, so the slots stay in their old shard (see `reason`)',
   },
-  slots_wait: { level: 'warn', means: 'a recovered shard does not know its slots yet (see `reason`)' },
   slots_recovered: { level: 'info', means: 'a recovered shard serves these slots again' },
   slots_lost: {
     level: 'error',
@@ -190,6 +189,10 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   },
   flight_recorded: { level: 'warn', means: 'a flight recording was written to `path`' },
   flight_recording_failed: { level: 'warn', means: 'a flight recording could not be written' },
+  level_raised: {
+    level: 'info',
+    means: "the cluster's level rose to 12, so no node can go back to 0.4.0 or older",
+  },
   labels_refused: { level: 'warn', means: 'the cluster refuses the labels of this node (see `reason`)' },
   copies_share_machine: {
     level: 'warn',
@@ -205,6 +208,10 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   peer_lost: { level: 'warn', means: 'a peer connection was lost; the node reconnects' },
   peer_silent: { level: 'warn', means: 'a peer timed out and was disconnected' },
   peer_refused: { level: 'warn', means: "a peer refused this node's connection" },
+  peer_too_old: {
+    level: 'error',
+    means: 'this node refuses a peer of an older release; `hint` says what to do',
+  },
   peer_refused_here: { level: 'warn', means: "this node refused a peer's connection" },
   peer_fault: { level: 'warn', means: 'a peer sent an invalid message; it is ignored and disconnected' },
   peer_bad_frame: {

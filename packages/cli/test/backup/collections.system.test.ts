@@ -12,8 +12,6 @@ import {
   encodeOwnerRecord,
   isCollectionKey,
   isOwnerKey,
-  LEVEL,
-  levels,
   ownerKey,
   pageKey,
   pagePrefix,
@@ -32,9 +30,7 @@ import { CollectionWriter } from '../../src/backup/collection-writer.ts'
 import { addToTotals, EMPTY_TOTALS } from '../../src/backup/format.ts'
 import { headerOf } from '../../src/backup/saved-collections.ts'
 import { emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
-import { listNodes } from '../../src/cluster-status.ts'
 import type { CliContext } from '../../src/context.ts'
-import { featureLevelsOf } from '../../src/operator/feature-level.ts'
 import { run } from '../../src/run.ts'
 
 const MIB = 1_048_576
@@ -48,13 +44,12 @@ let cache: Cache
 /** Runs before each transaction of a command. */
 let beforeTransaction: () => unknown = () => null
 
-async function startNode(name: string, initialLevel: number): Promise<QuorateNode> {
+async function startNode(name: string): Promise<QuorateNode> {
   const started = createNode({
     name,
     dataDirectory: path.join(directory, name),
     shards: 1,
     maxBytes: 16 * MIB,
-    settings: { initialLevel },
   })
   await started.start()
   return started
@@ -175,7 +170,7 @@ function betweenPages(event: () => unknown): void {
 }
 
 beforeAll(async () => {
-  node = await startNode('new', LEVEL)
+  node = await startNode('new')
   cache = await connect(node.status().clientAddress, { timeout: 30_000, codec: 'raw' })
 })
 // Every test ends with the check that no page has leaked.
@@ -354,22 +349,8 @@ test('a nearly full database is reported, and the size limit cannot be lowered b
     .toBeGreaterThan(7 * MIB)
 })
 
-test('a restore of collections into an upgraded cluster writes nothing until the upgrade is finalized', async () => {
-  const upgraded = await startNode('upgraded', levels.plan)
-  onTestFinished(() => upgraded.stop())
-  save(collection('key', 1, 0))
-  expect(await typedAt(upgraded, 'restore', file)).toMatchObject({
-    code: 1,
-    err: expect.stringContaining('finalize-upgrade') as string,
-  })
-  expect(await typedAt(upgraded, 'restore', file, '--except', 'key')).toMatchObject({ code: 0 })
-  expect(upgraded.status().level?.cluster).toBe(levels.plan)
-  expect(await typedAt(upgraded, 'finalize-upgrade', '--yes')).toMatchObject({ code: 0 })
-  expect(await typedAt(upgraded, 'restore', file)).toMatchObject({ code: 0 })
-})
-
 test('a restore warns if the cluster of the backup was in standalone mode, and this one is not', async () => {
-  const source = await startNode('standalone', levels.redisSettings)
+  const source = await startNode('standalone')
   onTestFinished(() => source.stop())
   expect(await typedAt(source, 'redis', '--standalone', 'on', '--yes')).toMatchObject({ code: 0 })
   await vi.waitFor(() => expect(source.status().redis).toMatchObject({ standalone: true }))
@@ -448,40 +429,32 @@ test('a database near its quota is restored whole or not at all, with its owner 
 test.each([
   { form: 'value', write: ['SET', '{a}'], read: ['GET', '{a}'] },
   { form: 'member', write: ['HSET', '{a}', 'field'], read: ['HGET', '{a}', 'field'] },
-])(
-  'a large $form is readable after a restore and a backup, and the restore raises the level',
-  async ({ form, write, read }) => {
-    const [before, after, text] = [
-      new MemoryHost().enlarge(),
-      new MemoryHost().enlarge(),
-      ''.padEnd(3 * MIB - 100, 'abcdefg'),
-    ]
-    before.send(...write, text)
-    save(
-      [...before.entries].map(([name, { value }]) => saved(Buffer.from(name, 'latin1'), value.bytes, false)),
-    )
-    const target = await startNode(`large-${form}`, levels.programs)
-    onTestFinished(() => target.stop())
-    const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
-    expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
-    expect(await typedAt(target, 'backup', file, '--force', '--rate', '0')).toMatchObject({ code: 0 })
-    for (const item of new BackupReader().push(readFileSync(file)))
-      for (const { key, value, ...entry } of item.type === 'entries' ? item.entries : [])
-        after.entries.set(Buffer.from(key).toString('latin1'), {
-          ...entry,
-          value: { type: 'bytes', bytes: value.subarray(1) },
-        })
-    expect(after.send(...read) === text).toBe(true)
-    const client = await connect(target.status().clientAddress)
-    onTestFinished(() => client.close())
-    expect(featureLevelsOf(listNodes(await client.status())).current).toBe(levels.largePrograms)
-  },
-)
+])('a large $form is readable after a restore and a backup', async ({ form, write, read }) => {
+  const [before, after, text] = [
+    new MemoryHost().enlarge(),
+    new MemoryHost().enlarge(),
+    ''.padEnd(3 * MIB - 100, 'abcdefg'),
+  ]
+  before.send(...write, text)
+  save([...before.entries].map(([name, { value }]) => saved(Buffer.from(name, 'latin1'), value.bytes, false)))
+  const target = await startNode(`large-${form}`)
+  onTestFinished(() => target.stop())
+  const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
+  expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
+  expect(await typedAt(target, 'backup', file, '--force', '--rate', '0')).toMatchObject({ code: 0 })
+  for (const item of new BackupReader().push(readFileSync(file)))
+    for (const { key, value, ...entry } of item.type === 'entries' ? item.entries : [])
+      after.entries.set(Buffer.from(key).toString('latin1'), {
+        ...entry,
+        value: { type: 'bytes', bytes: value.subarray(1) },
+      })
+  expect(after.send(...read) === text).toBe(true)
+})
 
 test.each([
   { form: 'in its head', consumer: 'me' },
   { form: 'in pages', consumer: 'x'.repeat(3_000) },
-])('a restore of a stream with a consumer group $form raises the level', async ({ consumer }) => {
+])('a restore of a stream with a consumer group $form writes the stream', async ({ consumer }) => {
   const before = new MemoryHost()
   before.send('XGROUP', 'CREATE', '{a}', 'g', '0', 'MKSTREAM')
   before.send('XGROUP', 'CREATECONSUMER', '{a}', 'g', consumer)
@@ -489,11 +462,8 @@ test.each([
     saved(Buffer.from(name, 'latin1'), value.bytes, false),
   )
   save(rows)
-  const target = await startNode(`groups-${consumer.length}`, levels.programs)
+  const target = await startNode(`groups-${consumer.length}`)
   onTestFinished(() => target.stop())
   const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
   expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
-  const client = await connect(target.status().clientAddress)
-  onTestFinished(() => client.close())
-  expect(featureLevelsOf(listNodes(await client.status())).current).toBe(levels.consumerGroups)
 })

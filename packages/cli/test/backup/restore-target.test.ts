@@ -1,4 +1,4 @@
-import { encodeValue, levels, pinnedDatabases } from '@quorate/protocol'
+import { encodeValue, LEVEL_MIN, pinnedDatabases } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { MemoryHost } from '../../../commands/test/memory-host.ts'
 import { checkBackup } from '../../src/backup/restore-entries.ts'
@@ -42,11 +42,10 @@ it('a restore counts the other data of a database, unless the cluster is still f
   expect((await inspectTarget(clusterWith(12, 5, 1), content)).occupied.size).toBe(0)
 })
 
-/** Checks a backup of a small hash and the key `{a}large` against a cluster at level 11, whose nodes support the given levels. */
-async function inspectLarge(write: readonly string[], supported: readonly number[], except: string[] = []) {
-  const host = new MemoryHost().enlarge()
-  host.send('HSET', '{a}small', 'one', 'x'.repeat(5_000), 'two', 'x'.repeat(5_000))
-  host.send(...write)
+/** Checks a backup of the list `{a}list` against a cluster at this level. */
+async function inspectAt(level: number, except: string[] = []) {
+  const host = new MemoryHost()
+  host.send('RPUSH', '{a}list', 'element')
   const entries = [...host.entries]
     .map(([name, entry]) => ({ ...entry, key: Buffer.from(name, 'latin1'), value: encodeValue(entry.value) }))
     .toSorted((one, other) => Buffer.compare(one.key, other.key))
@@ -58,23 +57,17 @@ async function inspectLarge(write: readonly string[], supported: readonly number
   ]
   const select = selectionOf({ except })
   const { content } = await checkBackup({ items }, select)
-  const status = async () =>
-    supported.map((level, at) => ({
-      status: { id: `n${at + 1}`, shards: [], level: { cluster: levels.programs, supported: level } },
-    }))
+  const status = async () => [
+    { status: { id: 'n1', shards: [], level: { cluster: level, supported: level } } },
+  ]
   return inspectTarget({ cache: { status }, select, bytesMax: 0 }, content)
 }
 
-it.each([
-  ['large value', ['SET', '{a}large', 'x'.repeat(MIB + 1_000)]],
-  ['large member', ['HSET', '{a}large', 'field', 'x'.repeat(MIB + 1_000)]],
-  ['consumer group', ['XGROUP', 'CREATE', '{a}large', 'g', '0', 'MKSTREAM']],
-])('a restore of a %s writes nothing while a node is too old for it', async (_, write) => {
-  await expect(inspectLarge(write, [12, 11, 12])).rejects.toMatchObject({
+it('a restore of a collection writes nothing into a cluster of an older release', async () => {
+  await expect(inspectAt(LEVEL_MIN - 1)).rejects.toMatchObject({
     code: 'MIXED_VERSIONS',
-    message: expect.stringContaining('n2 must be upgraded first: nothing was restored'),
+    message: expect.stringContaining('nothing was restored'),
   })
-  await expect(inspectLarge(write, [11])).rejects.toThrow('n1 must be upgraded')
-  await expect(inspectLarge(write, [12, 12, 12])).resolves.toBeDefined()
-  await expect(inspectLarge(write, [12, 11, 12], ['{a}large'])).resolves.toBeDefined()
+  await expect(inspectAt(LEVEL_MIN)).resolves.toBeDefined()
+  await expect(inspectAt(LEVEL_MIN - 1, ['{a}list'])).resolves.toBeDefined()
 })

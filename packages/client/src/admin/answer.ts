@@ -44,20 +44,10 @@ export function parseAdminAnswer(json: string): { readonly view: ClusterView | n
       outcome: 'unknown',
       message: 'the node sent a malformed answer to an admin request',
     }
-  if (code === 'BAD_REQUEST' && isUnsupportedSetting(message))
-    return {
-      code: 'MIXED_VERSIONS',
-      outcome: 'not-done',
-      message: 'the leader of the meta group runs an older version',
-    }
   if (!Object.hasOwn(codes, code)) return { code: 'UNSAFE', outcome: 'not-done', message }
   const outcome = code === 'UNKNOWN' ? 'unknown' : 'not-done'
   return { code: codes[code as OperationRefusal], outcome, message }
 }
-
-/** Older nodes reject newer settings as bad requests: 0.2.0 lacks `maxBytes`, and 0.4.0 lacks `redis`. */
-const isUnsupportedSetting = (message: string): boolean =>
-  /^there is no setting (?:maxBytes|redis)$/.test(message)
 
 function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {

@@ -101,11 +101,6 @@ export abstract class Call implements DraftOwner {
    * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
    */
   isUnbatched = false
-  /**
-   * The level that the command needs, if the cluster is not yet known to have it; otherwise 0. Only calls with equal values share a
-   * request, because a node that does not support one command refuses the whole request.
-   */
-  unconfirmedLevel = 0
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
@@ -254,8 +249,6 @@ export class Request implements Alarm<CallAlarm> {
   draftBytes = 0
   /** The total number of wire commands in the calls. The node sends one answer per command. */
   commands = 0
-  /** Whether any call has a command that older nodes cannot read. */
-  needsLevel = false
   /**
    * The request's lifecycle:
    * - `queued`: nothing has been sent.
@@ -292,7 +285,6 @@ export class Request implements Alarm<CallAlarm> {
   canFit(call: Call): boolean {
     return (
       this.state === 'queued' &&
-      (this.calls[0] ?? call).unconfirmedLevel === call.unconfirmedLevel &&
       this.commands + call.commands <= limits.sectionCommands &&
       this.draftBytes + call.length + REQUEST_HEAD_BYTES_MAX <= limits.entryBytes
     )
@@ -302,7 +294,6 @@ export class Request implements Alarm<CallAlarm> {
     this.calls.push(call)
     this.draftBytes += call.length
     this.commands += call.commands
-    this.needsLevel ||= call.needsLevel
   }
 
   /** Marks the request as sent: from now on its calls may take effect. */

@@ -86,11 +86,10 @@ export function backoffMs(
 
 /**
  * Whether another call in the request may have caused the refusal, so that this call should be retried alone. One forbidden key fails a
- * whole request. So does one newer command at an older node, which clients can still reach after the cluster has excluded it.
+ * whole request.
  */
 export function mayConcernAnotherCall(code: ErrorCode, call: Call, request: Request): boolean {
-  if (code === 'NOT_ALLOWED') return request.commands > call.commands
-  return (code === 'BAD_FRAME' || code === 'MIXED_VERSIONS') && request.needsLevel && !call.needsLevel
+  return code === 'NOT_ALLOWED' && request.commands > call.commands
 }
 
 /**

@@ -38,10 +38,7 @@ export interface KeyHandle<V = unknown> {
     value: unknown,
     options: OperationOptions & TtlOption & EvictOption & TagOptions,
   ): Promise<ConditionalResult>
-  /**
-   * Like `replace`, but preserves the entry's time to live and `evict` flag. Rejects with `MIXED_VERSIONS` while any node is too old to
-   * support this.
-   */
+  /** Like `replace`, but preserves the entry's time to live and `evict` flag. */
   replaceValue(
     seen: Pick<KeyState, 'version'>,
     value: unknown,

@@ -70,12 +70,7 @@ async function write(
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,
     })
-  const written = await access.replaceValue(seen, value, scope.callOptions()).catch((error: unknown) => {
-    if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS') return null
-    throw error
-  })
-  if (written === null)
-    return access.replace(seen, value, { ...scope.callOptions(), ttl: ttl ?? ttlLeft(seen) })
+  const written = await access.replaceValue(seen, value, scope.callOptions())
   return written.applied && ttl !== undefined ? applyTtl(access, written, value, ttl, scope) : written
 }
 

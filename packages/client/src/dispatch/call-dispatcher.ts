@@ -62,8 +62,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #replicas: NearestReplicas
   readonly #breaker: CircuitBreaker
   #closed = false
-  /** The highest level of a command that the cluster has applied for this client. A cluster's level never falls. */
-  #confirmedLevel = 0
 
   constructor(
     runtime: ClientRuntime,
@@ -101,7 +99,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   /** Starts a call. Its timeout is measured from `now`. */
   start(call: Call, now: number): void {
-    if (call.form !== null && call.form.level > this.#confirmedLevel) call.unconfirmedLevel = call.form.level
     this.deadlines.enter(call, now)
     this.#attempt(call, now)
   }
@@ -255,7 +252,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       if (answer.code === 'MOVED' && request.isMarked) this.#settle(call, request)
       return this.refused(call, request, answer, null, null)
     }
-    if (call.unconfirmedLevel > this.#confirmedLevel) this.#confirmedLevel = call.unconfirmedLevel
     if (answer.result.type === 'sessionOpened' && call instanceof OpenSessionCall) {
       const { session } = answer.result
       const grant = request.destination.takeGrant(session)

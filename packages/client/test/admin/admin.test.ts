@@ -50,21 +50,6 @@ async function createAdmin(say: (operation: Operation, node: FakeNode) => Script
   }
 }
 
-test('a known setting that the meta leader rejects gives MIXED_VERSIONS, and an unknown setting ARGUMENT_INVALID', async () => {
-  for (const [setting, code] of [
-    ['maxBytes', 'MIXED_VERSIONS'],
-    ['colour', 'ARGUMENT_INVALID'],
-  ]) {
-    const message = `there is no setting ${setting}`
-    const { admin, cache, until } = await createAdmin(
-      toChanges(() => ({ ok: false, code: 'BAD_REQUEST', message })),
-    )
-    const thrown = await until(admin.apply({ maxBytes: 1 }).catch((error: unknown) => error))
-    expect(thrown).toMatchObject({ code, outcome: 'not-done' })
-    await until(cache.close())
-  }
-})
-
 test('each admin method sends its operation, and resolves with the returned view', async () => {
   const { admin, received, cache, changes, until } = await createAdmin(({ do: what }) =>
     what === 'transfer' ? '{"ok":true,"view":null}' : answered,

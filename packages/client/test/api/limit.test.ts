@@ -17,49 +17,6 @@ beforeEach(async () => {
 })
 afterEach(() => cluster.time.until(cache.close()))
 
-/** Sends two limits between other writes. Returns the commands of each request, and how each call ended. */
-async function burst(
-  refusal?: 'BAD_FRAME' | 'MIXED_VERSIONS',
-): Promise<{ requests: string[]; ends: string[] }> {
-  const requests: string[] = []
-  cluster.script = (received) => {
-    if (received.type !== 'write' || received.section.kind !== 'commands') return 'serve'
-    const ops = received.section.commands.map(({ op }) => op)
-    requests.push(ops.join(' '))
-    return refusal !== undefined && ops.includes('limit')
-      ? { type: 'refused', code: refusal, leader: null }
-      : 'serve'
-  }
-  const calls = [
-    cache.set('{t}a', 1),
-    cache.limit('{t}b', rule),
-    cache.limit('{t}c', rule),
-    cache.incr('{t}a'),
-  ]
-  const ends = calls.map((call) =>
-    call.then(
-      () => 'ok',
-      (error: unknown) => (error as { code: string }).code,
-    ),
-  )
-  return { requests, ends: await cluster.time.until(Promise.all(ends)) }
-}
-
-test('limit commands share a request with other writes only after the cluster has applied a limit command', async () => {
-  expect((await burst()).requests).toEqual(['set', 'limit limit', 'incr'])
-  expect((await burst()).requests).toEqual(['set limit limit incr'])
-})
-
-test.each(['BAD_FRAME', 'MIXED_VERSIONS'] as const)(
-  'a limit command that is refused with %s does not fail other writes',
-  async (code) => {
-    const ends = ['ok', 'MIXED_VERSIONS', 'MIXED_VERSIONS', 'ok']
-    expect(await burst(code)).toEqual({ ends, requests: ['set', 'limit limit', 'incr'] })
-    await burst()
-    expect(await burst(code)).toEqual({ ends, requests: ['set limit limit incr', 'set', 'incr'] })
-  },
-)
-
 test('limit on a keyspace sends the cost and the window for the prefixed key', async () => {
   const keyspace = cache.keyspace('{t}')
   expect(await cluster.time.until(keyspace.limit('b', { ...rule, cost: 3 }))).toEqual({

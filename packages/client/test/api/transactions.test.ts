@@ -97,26 +97,15 @@ test('transact works with a codec that reuses one buffer for all values', async 
   await wait(cache.close())
 })
 
-test('a transaction that an older node refuses does not fail the other operations of its request', async () => {
+test('a transaction that an older node cannot decode fails with MIXED_VERSIONS', async () => {
   const { cluster, cache } = await started()
-  for (const code of ['MIXED_VERSIONS', 'BAD_FRAME'] as const) {
-    cluster.script = (received) =>
-      received.type === 'write' &&
-      received.section.kind === 'commands' &&
-      received.section.commands.some(({ op }) => op === 'transact')
-        ? { type: 'refused', code, leader: null }
-        : 'serve'
-    const ends = Promise.allSettled([
-      cache.set('{t}a', 1),
-      cache.transact([{ op: 'set', key: '{t}b', value: 1 }]),
-      cache.set('{t}c', 1),
-    ])
-    expect(await cluster.time.until(ends)).toMatchObject([
-      { status: 'fulfilled' },
-      { status: 'rejected', reason: { code: 'MIXED_VERSIONS', outcome: 'not-done' } },
-      { status: 'fulfilled' },
-    ])
-  }
+  cluster.script = (received) =>
+    received.type === 'write' && received.section.kind === 'commands'
+      ? { type: 'refused', code: 'BAD_FRAME', leader: null }
+      : 'serve'
+  await expect(
+    cluster.time.until(cache.transact([{ op: 'set', key: '{t}b', value: 1 }])),
+  ).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
   await cluster.time.until(cache.close())
 })
 

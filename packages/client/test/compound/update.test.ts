@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { connect, type UpdateOptions } from '../../src/index.ts'
 import { must } from '../support/fake-cluster.ts'
-import { createScripted, ending, open, refused, type Scripted } from '../support/scripted.ts'
+import { createScripted, ending, open, type Scripted } from '../support/scripted.ts'
 
 test('update writes the result of its function, also for a missing key, and writes nothing for undefined', async () => {
   const { cluster, cache } = await createScripted()
@@ -29,43 +29,31 @@ function expiryOf({ cluster }: Scripted, key: string): { readonly ttl: number; r
   }
 }
 
-test.each(['today', 'mixed'])(
-  'update keeps the entry’s time to live and evict flag unless its options override them (nodes: %s)',
-  async (nodes) => {
-    const scripted = await createScripted()
-    const { cluster, cache } = scripted
-    const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
-    const isOlder = nodes === 'mixed'
-    if (isOlder)
-      cluster.script = (received) =>
-        received.type === 'write' &&
-        received.section.kind === 'commands' &&
-        received.section.commands[0]?.op === 'transact'
-          ? refused('MIXED_VERSIONS')
-          : 'serve'
-    const add = (options: UpdateOptions = {}) =>
-      run(cache.update<number>('lock', (count = 0) => count + 1, options))
-    await run(cache.set('lock', 1, { ttl: 60_000, evict: false }))
-    await add()
-    // An older node cannot say whether the entry may be evicted.
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: isOlder })
-    await add({ evict: false })
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: false })
-    const { version } = await add({ ttl: 120_000 })
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 120_000, evict: isOlder })
-    expect((await run(cache.getEntry('lock')))?.version).toBe(version)
-    await add({ ttl: 30_000, evict: true })
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: true })
-    await run(cache.persist('lock'))
-    await add()
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 0, evict: true })
-    expect(await run(cache.get('lock'))).toBe(6)
-    await run(cache.del('lock'))
-    await add({ ttl: 30_000, evict: false })
-    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: false })
-    await run(cache.close())
-  },
-)
+test('update keeps the entry’s time to live and evict flag unless its options override them', async () => {
+  const scripted = await createScripted()
+  const { cluster, cache } = scripted
+  const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
+  const add = (options: UpdateOptions = {}) =>
+    run(cache.update<number>('lock', (count = 0) => count + 1, options))
+  await run(cache.set('lock', 1, { ttl: 60_000, evict: false }))
+  await add()
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: false })
+  await add({ evict: false })
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: false })
+  const { version } = await add({ ttl: 120_000 })
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 120_000, evict: false })
+  expect((await run(cache.getEntry('lock')))?.version).toBe(version)
+  await add({ ttl: 30_000, evict: true })
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: true })
+  await run(cache.persist('lock'))
+  await add()
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 0, evict: true })
+  expect(await run(cache.get('lock'))).toBe(6)
+  await run(cache.del('lock'))
+  await add({ ttl: 30_000, evict: false })
+  expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: false })
+  await run(cache.close())
+})
 
 test('update with a ttl stores an entry that expires between its two writes, and never inherits a fill lease’s ttl', async () => {
   const scripted = await createScripted()

@@ -38,8 +38,6 @@ const POLL_MS = 100
 const OPERATIONS_BETWEEN = 100
 /** The same for the Redis client of each node. */
 const INCREMENTS_BETWEEN = 6
-/** The oldest release that runs beside today's nodes. It runs only the scripts that it knows by their hash. */
-const RELEASE_WITHOUT_LUA = '02fa112'
 
 const currentBuild = releaseIn(thisCheckout, 'today')
 
@@ -90,8 +88,7 @@ interface Plan {
 
 interface Clients {
   readonly loads: readonly ReleasedLoad[]
-  /** Null if the release has no Lua. */
-  readonly redis: RedisCounters | null
+  readonly redis: RedisCounters
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
@@ -110,10 +107,10 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   const keys = keyed.keys()
   const options = { endpoints: cluster.endpoints, clients: context.clients, shape: mixedShape }
   const loads = await Promise.all(plan.builds.map((build) => startReleasedLoad(build, options, record)))
-  const redis = plan.released.name === RELEASE_WITHOUT_LUA ? null : new RedisCounters()
-  for (const node of cluster.machines) redis?.connect(node)
+  const redis = new RedisCounters()
+  for (const node of cluster.machines) redis.connect(node)
   const stopRedis = (): Promise<unknown> =>
-    Promise.all(cluster.machines.map(async (node) => redis?.disconnect(node)))
+    Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))
   const clients = { loads, redis }
   let movesFromMs = Infinity
   return {
@@ -122,12 +119,12 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
       const upgraded = await changeVersions(cluster, steps, clients, plan)
       if (upgraded === cluster.machines.length) {
         movesFromMs = performance.now()
-        await moveSlotsToOneShard(cluster, steps, [...keys, ...(redis?.keys ?? [])])
+        await moveSlotsToOneShard(cluster, steps, [...keys, ...redis.keys])
         await finalize(cluster, steps, clients, plan, releasedLevel)
         await waitForWork(cluster, clients)
       }
       await stopRedis()
-      if (redis !== null) printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
+      printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
     },
     stop: async () => void (await Promise.all([stopRedis(), ...loads.map((load) => load.stop())])),
     judge: () => keyed.judge(),
@@ -158,12 +155,12 @@ async function changeVersions(
     if (!isBack) upgraded.add(name)
     const [from, to] = isBack ? [currentBuild, released] : [released, currentBuild]
     const node = cluster.machine(name)
-    await clients.redis?.disconnect(node)
+    await clients.redis.disconnect(node)
     await steps.run(`${name} restarts as ${to.name}`, [name], async () => {
       await restartAs(cluster, node, to)
       await waitUntilHealthy(cluster, node, from, to)
     })
-    clients.redis?.connect(node)
+    clients.redis.connect(node)
   }
   await waitForWork(cluster, clients)
   printLine(`${order.length} restarts with another version`)
@@ -196,7 +193,7 @@ async function finalize(
   })
   await waitForWork(cluster, clients)
   const node = cluster.machine('n1')
-  await clients.redis?.disconnect(node)
+  await clients.redis.disconnect(node)
   await steps.run(
     `${node.name} ${hasNewLevel ? 'refuses to start' : 'still starts'} as ${released.name}`,
     [node.name],
@@ -207,7 +204,7 @@ async function finalize(
         : waitUntilHealthy(cluster, node, currentBuild, released))
     },
   )
-  clients.redis?.connect(node)
+  clients.redis.connect(node)
 }
 
 /** Waits until the release has refused the node's directory, and starts the node as the current build again. */
@@ -241,9 +238,7 @@ async function moveSlotsToOneShard(
 async function waitForWork({ machines }: QuorateCluster, { loads, redis }: Clients): Promise<void> {
   const goals = [
     ...loads.map((load) => goalOf(() => load.completed(), OPERATIONS_BETWEEN)),
-    ...(redis === null
-      ? []
-      : machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN))),
+    ...machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN)),
   ]
   await waitUntil(() => goals.every((isReached) => isReached()), 'the clients are making no progress')
 }

@@ -8,14 +8,7 @@ import {
   type QuorateNode,
   type SlotOwner,
 } from '@quorate/node'
-import {
-  levels,
-  type PubSubClient,
-  type PubSubListener,
-  type Operation,
-  type OperationAnswer,
-  type SlotMove,
-} from '@quorate/protocol'
+import type { PubSubClient, PubSubListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
@@ -246,7 +239,7 @@ export class SimulatedMachine {
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
       // The cluster begins like an upgraded one, so that the first use of a feature raises the level under faults.
-      settings: { initialLevel: levels.plan, ...settings, shardBytesMin: SHARD_BYTES_MIN },
+      settings: { ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
         timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),

@@ -2,7 +2,13 @@
 import type { Cache } from '@quorate/client'
 import { QuorateSessionStore } from '@quorate/express-session'
 import { QuorateKeyv } from '@quorate/keyv'
-import { type Answer, type ClientReply, decodeClientFrame, decodeServerFrame } from '@quorate/protocol'
+import {
+  type Answer,
+  type ClientReply,
+  decodeClientFrame,
+  decodeServerFrame,
+  LEVEL_MIN,
+} from '@quorate/protocol'
 import { createRealRuntime, type Network } from '@quorate/runtime'
 import { openLevelStateStore, openStorage } from '@quorate/storage'
 import { quorateDriver } from '@quorate/unstorage'
@@ -116,6 +122,9 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkFollowed(cluster, contents)
       await checkRedis(cluster, contents)
       await checkFeatures(cluster, cache, contents)
+      await expect
+        .poll(() => cluster.nodes.map((node) => node.status().level?.cluster), { timeout: 30_000 })
+        .toEqual(cluster.nodes.map(() => LEVEL_MIN))
     },
   )
 

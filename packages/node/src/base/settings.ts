@@ -1,6 +1,6 @@
 // Constants that several components of a node use, and settings that tests reduce. Every other constant is defined in the file that uses
 // it. The relations between these values are asserted when a node is created.
-import { FRAGMENT_BYTES, LEVEL, levels, limits } from '@quorate/protocol'
+import { FRAGMENT_BYTES, LEVEL, FIRST_LEVEL, limits } from '@quorate/protocol'
 
 const MIB = 1_048_576
 const TIMER_MS_MAX = 2_147_483_647
@@ -46,7 +46,7 @@ export interface NodeSettings {
   readonly sessionReplyBytes: number
   /** If false, large programs run on the node's own thread, as they do in a runtime without `memory`. */
   readonly largeProgramThread: boolean
-  /** The feature level of a cluster that this node forms, if all listed nodes support it. */
+  /** The feature level of a cluster that this node forms, if all listed nodes support it. A level below 12 is raised at once. */
   readonly initialLevel: number
 }
 
@@ -130,9 +130,9 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     throw new RangeError('replaceAfterMs must be a finite, non-negative number')
   if (
     !Number.isInteger(settings.initialLevel) ||
-    settings.initialLevel < levels.plan ||
+    settings.initialLevel < FIRST_LEVEL ||
     settings.initialLevel > LEVEL
   )
-    throw new RangeError(`initialLevel must be an integer between ${levels.plan} and ${LEVEL}`)
+    throw new RangeError(`initialLevel must be an integer between ${FIRST_LEVEL} and ${LEVEL}`)
   return settings
 }

@@ -1,6 +1,6 @@
 // The bootstrap node's record of the cluster that it is about to form. The record is durable before the cluster exists, so that the
 // bootstrap can resume after a crash.
-import { BadFrameError, levels } from '@quorate/protocol'
+import { BadFrameError, FIRST_LEVEL } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
 import type { BootstrapRecord } from '../control/members/controller.ts'
@@ -23,7 +23,7 @@ export function readBootstrapRecord(storage: Storage): BootstrapRecord | null {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded))
     throw new BadFrameError('the file "founding" in the data directory is damaged: expected an array')
-  const [format, clusterId, nodes, shards, replicas, bytesMax = 0, level = levels.plan] = decoded as unknown[]
+  const [format, clusterId, nodes, shards, replicas, bytesMax = 0, level = FIRST_LEVEL] = decoded as unknown[]
   if (
     format !== 1 ||
     typeof clusterId !== 'string' ||

@@ -1,7 +1,7 @@
 // Finds a cluster for a blank node (one with an empty data directory). The node either forms a cluster with the other configured blank
 // nodes, or requests to join an existing cluster (docs/internals/node.md, "How a cluster forms").
 import { selectBootstrapNodes } from '@quorate/cluster'
-import { type DirId, levelFromFeatures, levels, type MapNode, type PeerHello } from '@quorate/protocol'
+import { type DirId, levelFromFeatures, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../base/context.ts'
 import { haltIfPermanent } from './directory-refused-error.ts'
@@ -156,21 +156,13 @@ export class Bootstrap {
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
     // Check all listed nodes, including those that join later, because the cluster would refuse a node that does not support its level.
-    const { initialLevel } = this.#deps.settings
-    const isSupported = nodes.slice(1).every(({ dirId }) => this.#levelOf(dirId) >= initialLevel)
+    const supported = nodes
+      .slice(1)
+      .map(({ dirId }) => levelFromFeatures(this.#inboundHellos.get(dirId)?.features ?? 0))
     this.#form(
-      nodes.filter((node) => this.#isInitialMember(node)),
-      isSupported ? initialLevel : levels.plan,
+      nodes.filter(({ name }) => this.#initialMembers.has(name)),
+      Math.min(this.#deps.settings.initialLevel, ...supported),
     )
-  }
-
-  #levelOf(peer: DirId): number {
-    return levelFromFeatures(this.#inboundHellos.get(peer)?.features ?? 0)
-  }
-
-  /** A node of an older release is always included, because it assumes that it is an initial member and would never request to join. */
-  #isInitialMember({ name, dirId }: MapNode): boolean {
-    return this.#initialMembers.has(name) || this.#levelOf(dirId) < levels.machines
   }
 
   /**

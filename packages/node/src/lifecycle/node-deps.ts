@@ -1,15 +1,9 @@
 // Builds and holds the components of a running node. Each component receives this object, and declares in its own file which members it
 // uses (docs/internals/node.md, "Dependencies").
 import { ProgramRunner } from '@quorate/commands'
+import { directoryFormatOf, type DirId, type GroupId, type MapNode, type ShardMap } from '@quorate/protocol'
 import {
-  directoryFormatOf,
-  type DirId,
-  type GroupId,
-  levels,
-  type MapNode,
-  type ShardMap,
-} from '@quorate/protocol'
-import {
+  asError,
   type Clock,
   type CpuLoad,
   type Disk,
@@ -49,6 +43,7 @@ import type { LocalIdentity } from '../replication/links/peer-acceptor.ts'
 import { ReplicationMonitor } from '../control/members/replication-monitor.ts'
 import { FailureReporter } from '../control/members/failure-reporter.ts'
 import { LeaderBalancer } from '../control/members/leader-balancer.ts'
+import { LevelRaiser } from '../control/members/level-raiser.ts'
 import { MapHolder } from '../control/members/map-holder.ts'
 import { MembershipDriver } from '../control/members/membership-driver.ts'
 import { MetaGroup } from '../control/members/meta-group.ts'
@@ -75,7 +70,7 @@ import { ClusterJoiner, type JoinerOptions } from './cluster-joiner.ts'
 import { TransferTracker } from '../replication/group/transfer-tracker.ts'
 import { LeaderChangeLogger } from './leader-change-logger.ts'
 import type { NodeAddresses } from './node-address.ts'
-import { PeerDispatcher, raiseFormat } from './peer-dispatcher.ts'
+import { PeerDispatcher } from './peer-dispatcher.ts'
 import { OverloadCounts } from '../base/overloads.ts'
 
 /** The resources and settings that `create-node.ts` prepares before the components are built. */
@@ -159,6 +154,7 @@ export class NodeDeps implements NodeContext {
   readonly planBroadcast: PlanBroadcast
   readonly executor: OperationExecutor
   readonly router: OperationRouter
+  readonly levelRaiser: LevelRaiser = new LevelRaiser(this)
   readonly driver: MembershipDriver
   readonly balancer: LeaderBalancer
   readonly copies: ReplicationMonitor
@@ -288,6 +284,7 @@ export class NodeDeps implements NodeContext {
     this.meta.tick()
     this.failureReports.tick()
     this.planBroadcast.tick()
+    this.levelRaiser.tick()
     this.driver.tick()
     this.balancer.tick()
     this.copies.tick()
@@ -330,7 +327,7 @@ export class NodeDeps implements NodeContext {
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
     for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
     const format = directoryFormatOf(this.plan.record.plan.level)
-    if (format !== null) raiseFormat(this, format)
+    this.storage.raiseFormat(format).catch((error: unknown) => this.halt(asError(error)))
   }
 
   #applySlotMoves(): void {
@@ -368,9 +365,7 @@ export class NodeDeps implements NodeContext {
       snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,
       eligibility: this.eligibility,
-      slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
-      mayLock: () => this.plan.record.plan.level >= levels.locks,
-      mayRunPrograms: () => this.plan.record.plan.level >= levels.programs,
+      hasLevel: this.plan.hasLevel,
       redisSettings: () => this.plan.record.plan.redis,
       now: this.now,
       draw: () => this.random.next(),

@@ -2,8 +2,6 @@
 // links instead (replication/links/peer-transport.ts).
 import { planRecord } from '@quorate/cluster'
 import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
-import { asError } from '@quorate/runtime'
-import type { DirectoryFormat } from '@quorate/storage'
 import type { NodeContext } from '../base/context.ts'
 import { PeerFault } from '../replication/heartbeat/message-validation.ts'
 import type { Replicas } from '../control/hosting/replicas.ts'
@@ -22,7 +20,7 @@ import type { Broker } from '../server/pubsub/broker.ts'
 import { haltIfPermanent } from './directory-refused-error.ts'
 import type { ClusterJoiner } from './cluster-joiner.ts'
 
-export interface PeerDispatcherDeps extends Pick<NodeContext, 'storage' | 'event' | 'halt'> {
+export interface PeerDispatcherDeps extends Pick<NodeContext, 'event' | 'halt'> {
   readonly map: MapHolder
   readonly plan: PlanHolder
   readonly slotMoves: SlotMovesHolder
@@ -86,9 +84,6 @@ export class PeerDispatcher implements PeerTransportListener {
       case 'load':
         if (this.#isMember(peer)) deps.balancer.loadReceived(peer, caller.hello.boot, frame)
         return
-      case 'demand':
-        // Ignored. 0.3.0 nodes send this frame for their own scheduler.
-        return
       case 'addressHint':
         if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
         return
@@ -119,7 +114,6 @@ export class PeerDispatcher implements PeerTransportListener {
 
   arrived(caller: InboundPeer): void {
     const { joining, planBroadcast } = this.#deps
-    raiseFormat(this.#deps, 2)
     joining.arrived(caller)
     planBroadcast.peerConnected(caller.hello.dirId)
     this.#deps.broker.linksChanged()
@@ -148,19 +142,4 @@ export class PeerDispatcher implements PeerTransportListener {
   #isMetaLeader(peer: DirId): boolean {
     return this.#isMember(peer) && this.#deps.replicas.leaderOf(META_GROUP) === peer
   }
-}
-
-/**
- * Raises the data directory's format, so that older releases refuse to open it instead of skipping log entries. Until then, the node can be
- * downgraded to the previous release.
- *
- * - Format 2: transactions may enter a log, because a connected peer supports them or the plan enables them.
- * - Format 3: the plan enables near cache marks.
- * - Format 4: the plan enables locks and watches.
- */
-export function raiseFormat(
-  { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,
-  format: DirectoryFormat,
-): void {
-  storage.raiseFormat(format).catch((error: unknown) => halt(asError(error)))
 }

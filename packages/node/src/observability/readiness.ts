@@ -3,6 +3,7 @@ import type { MissingCopy } from '@quorate/cluster'
 import {
   type DirId,
   healthCheck,
+  LEVEL_MIN,
   type MapGroup,
   META_GROUP,
   replicaCheck,
@@ -11,6 +12,7 @@ import {
 } from '@quorate/protocol'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { Replica } from '../replication/group/replica.ts'
+import { UPGRADE_CLUSTER } from '../base/upgrade-hints.ts'
 import type { ReadinessCheck } from '../status.ts'
 import { copiesCheck } from './copies-check.ts'
 
@@ -20,6 +22,8 @@ export interface ReadinessInfo {
   readonly clusterId: string | null
   readonly dirId: string
   readonly map: ShardMap | null
+  /** The names of the members that are too old, or null once the cluster has `LEVEL_MIN`. */
+  readonly tooOld: readonly string[] | null
   readonly isReachable: (node: DirId) => boolean
   readonly replicaOf: (group: number) => HostedReplica | undefined
   /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
@@ -41,12 +45,15 @@ export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
 
 export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
   const { dirId, clusterId } = deps.identity()
+  const { map } = deps.map
   return {
     lowOnSpace: deps.memory.admission === 'diskFull',
     mayLead: deps.eligibility.mayLead,
     clusterId,
     dirId,
-    map: deps.map.map,
+    map,
+    tooOld:
+      map === null || deps.plan.hasLevel(LEVEL_MIN) ? null : deps.levelRaiser.membersBelow(LEVEL_MIN, map),
     isReachable: (node) => deps.peerHealth.isActive(node),
     replicaOf: (group) => deps.replicas.get(group)?.replica,
     hasCaughtUp: (group) => {
@@ -78,6 +85,7 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
     storageCheck(info),
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
+    ...(formed && info.tooOld !== null ? [levelCheck(info.tooOld)] : []),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
     // On a node without a complete replica, no per-group check would reveal a partition, so check that peers are reachable. A partitioned
     // node could only redirect clients to nodes that it cannot reach.
@@ -95,6 +103,13 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
       .toSorted((one, other) => one - other)
       .map((group) => groupCheck(info, group, arriving.has(group))),
   ]
+}
+
+/** Stops a rollout beside an older release at its first node, while the other nodes still have their majority. */
+function levelCheck(tooOld: readonly string[]): ReadinessCheck {
+  if (tooOld.length === 0)
+    return healthCheck('level', false, `waits until the cluster has level ${LEVEL_MIN}`)
+  return healthCheck('level', false, `refuses ${tooOld.join(', ')}: ${UPGRADE_CLUSTER}`)
 }
 
 function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {

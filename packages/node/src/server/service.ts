@@ -36,9 +36,7 @@ export interface Service {
   slotsMovedWith(slot: number, group: number): readonly number[]
   /** Returns the status document, truncated to fit one frame. Set `withTokens` only for callers that may manage tokens. */
   statusJson(withTokens: boolean): string
-  /** Returns null if requests that need this feature level can be accepted now, otherwise the refusal code. */
-  levelRefusal(level: number): Rejection | null
-  /** Returns true if the cluster has this feature level. Unlike `levelRefusal`, it never raises the level. */
+  /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
   hasLevel(level: number): boolean
   /** Counts the subscribers in the cluster that would receive the message. Yields after each pattern. */
   countReceivers(message: ChannelMessage): Generator<void, number, void>

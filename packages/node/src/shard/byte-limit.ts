@@ -4,17 +4,16 @@ import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 
 /**
- * Returns the size limit in bytes for the shard's entries, or 0 for no limit. All shards have the same limit until slot moves are enabled.
- * From then on, the limit is proportional to the shard's number of slots.
+ * Returns the size limit in bytes for the shard's entries, or 0 for no limit. The limit is proportional to the shard's number of
+ * slots.
  *
  * That number comes from the shard's own log, because the map can lag by a second and would cause newly arrived entries to be evicted.
  */
 export function byteLimitOf(
-  { map, settings, slotsMayMove }: Pick<ReplicaHost, 'map' | 'settings' | 'slotsMayMove'>,
+  { map, settings }: Pick<ReplicaHost, 'map' | 'settings'>,
   { stats }: Pick<ShardState, 'stats'>,
 ): number {
-  if (map.bytesMax === 0 || !slotsMayMove()) return map.shardBytesMax
-  return quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
+  return map.bytesMax === 0 ? 0 : quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
 }
 
 /** Returns the quota of `bytesMax` for a shard that owns `slots` slots. */

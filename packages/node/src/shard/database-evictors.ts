@@ -58,7 +58,7 @@ export class DatabaseEvictors {
     this.#settings = settings
   }
 
-  /** Returns null under `noeviction`. Any other policy implies the level that its evictions need. */
+  /** Returns null under `noeviction`. */
   #evictorOf(database: PinnedDatabase): DatabaseEvictor | null {
     const known = this.#evictors.get(database.slot)
     if (known !== undefined) return known

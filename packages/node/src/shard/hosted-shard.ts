@@ -6,6 +6,7 @@ import {
   type MoveStep,
   type Section,
   type StagedEntry,
+  LEVEL_MIN,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
@@ -79,8 +80,8 @@ export class HostedShard implements MovingShard {
   propose(section: Section): Promise<Answer | null> {
     return new Promise((resolve) => {
       const barrier = this.#barriers.current
-      // A peer may request a move step before this node has seen slot moves enabled for the cluster.
-      if (barrier === null || !this.#host.slotsMayMove()) return resolve(null)
+      // A peer may request a move step before this node has seen the cluster's level rise.
+      if (barrier === null || !this.#host.hasLevel(LEVEL_MIN)) return resolve(null)
       // Wait for the initial slots first, because a shard that has taken part in a move can no longer be bootstrapped.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)

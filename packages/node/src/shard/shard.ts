@@ -186,9 +186,7 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
-    // A command marked `settles` looks up the outcome of an earlier attempt. Replicas that do not support slot moves could not decode it in
-    // their log.
-    if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
+    if (!this.#host.hasLevel(header.level)) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
     if (!deletesOnly && this.#host.eligibility.quorumIsFull(replica)) return requester.refused('DISK_FULL')

@@ -3,13 +3,12 @@ import {
   decodePeerFrame,
   encodePeerFrame,
   LEVEL,
-  levels,
   type PeerHello,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   peerFeatures,
 } from '@quorate/protocol'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { PeerHandshake } from '../../src/replication/links/handshake.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { isIn } from '../support/members.ts'
@@ -312,22 +311,10 @@ describe('old copies of a directory', () => {
     })
 })
 
-it.each([
-  ['the newest level if all its nodes support it', LEVEL, LEVEL],
-  ['the lowest level if one node is older', LEVEL - 1, levels.plan],
-])('a new cluster begins at %s', async (_, supported, expected) => {
-  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
-  const spy = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
-    this: PeerHandshake,
-    to,
-  ) {
-    const own = hello.call(this, to)
-    return own.name === 'n4' ? { ...own, features: peerFeatures(supported) } : own
-  })
-  onTestFinished(() => spy.mockRestore())
+it('a new cluster begins at the newest level', async () => {
   // n4 is not in the meta group, so it learns the level only from the leader's broadcast.
   const cluster = new TestCluster({ names: ['n1', 'n2', 'n3', 'n4'] })
-  cluster.start()
-  await cluster.served()
-  for (const machine of cluster.machines) expect(machine.status()?.level?.cluster).toBe(expected)
+  await cluster.formed()
+  for (const machine of cluster.machines) expect(machine.status()?.level?.cluster).toBe(LEVEL)
+  expect(cluster.machines.flatMap((machine) => machine.saw('level_raised'))).toEqual([])
 })

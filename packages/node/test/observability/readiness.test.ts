@@ -118,6 +118,7 @@ describe('readiness', () => {
     clusterId: 'c',
     dirId: 'd',
     map: null,
+    tooOld: null,
     isReachable: () => true,
     replicaOf: () => replica,
     hasCaughtUp: () => true,
@@ -159,6 +160,7 @@ describe('readiness', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
     expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
+    expect(wrong({ tooOld: [] })).toEqual(['level: waits until the cluster has level 12'])
     expect(wrong({ mayLead: false })).toEqual(['storage: a disk write or sync is stalled'])
     expect(wrong({ map: null, clusterId: null })).toHaveLength(3)
     expect(wrong({ replicaOf: () => undefined })).toEqual(['shard 1: not up yet'])

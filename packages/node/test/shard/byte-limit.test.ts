@@ -7,25 +7,20 @@ import { byteLimitOf } from '../../src/shard/byte-limit.ts'
 
 const MIB = 1_048_576
 
-function limitOf(slots: number, mayMove: boolean, bytesMax = 160 * MIB): number {
+function limitOf(slots: number, bytesMax = 160 * MIB): number {
   const host = {
-    map: { bytesMax, shardBytesMax: bytesMax / 4 },
+    map: { bytesMax },
     settings: { shardBytesMin: limits.shardBytesMin },
-    slotsMayMove: () => mayMove,
   }
   return byteLimitOf(host as ReplicaHost, { stats: { slots } } as ShardState)
 }
 
-it('all shards have the same byte limit while slots cannot move, however many slots each owns', () => {
-  expect([0, 4_095, 4_096, 16_384].map((slots) => limitOf(slots, false))).toEqual(Array(4).fill(40 * MIB))
-})
-
-it("once slots may move, a shard's byte limit is proportional to its slots, but at least shardBytesMin", () => {
-  expect(limitOf(16_384, true)).toBe(160 * MIB)
-  expect(limitOf(8_192, true)).toBe(80 * MIB)
-  expect(limitOf(0, true)).toBe(limits.shardBytesMin)
+it("a shard's byte limit is proportional to its slots, but at least shardBytesMin", () => {
+  expect(limitOf(16_384)).toBe(160 * MIB)
+  expect(limitOf(8_192)).toBe(80 * MIB)
+  expect(limitOf(0)).toBe(limits.shardBytesMin)
 })
 
 it('a shard has no byte limit if the cluster has no limit', () => {
-  expect([limitOf(100, true, 0), limitOf(100, false, 0)]).toEqual([0, 0])
+  expect(limitOf(100, 0)).toBe(0)
 })

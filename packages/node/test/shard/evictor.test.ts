@@ -106,7 +106,7 @@ it('the evictor polls again at once while the eviction hand has more entries to 
   // The hand has to lower every counter first, a few thousand in each search.
   const given: (readonly Victim[] | null)[] = Array.from({ length: 5_000 }, () => [])
   const state = {
-    stats: { bytes: 2 * BYTES_MAX, pinnedBytes: 0, keys: 10 },
+    stats: { bytes: 2 * BYTES_MAX, pinnedBytes: 0, keys: 10, slots: 1 },
     appliedIndex: 0,
     eviction: {
       begin: () => ({ type: 'victims', victims: given.shift() ?? null }),
@@ -117,7 +117,8 @@ it('the evictor polls again at once while the eviction hand has more entries to 
   const raft = { servesReads: true, lastIndex: 0 }
   const replica = { group: 1, condition: 'live', isLeader: true, raft, state }
   const host = {
-    map: { shardBytesMax: BYTES_MAX, bytesMax: 0 },
+    map: { bytesMax: BYTES_MAX },
+    settings: { shardBytesMin: BYTES_MAX },
     memory: { admission: 'open' },
     now: () => 0,
     timers: {

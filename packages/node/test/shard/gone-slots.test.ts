@@ -51,12 +51,12 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     step: () => void taken.push('read'),
   }
   const host = {
-    map: { shardBytesMax: 0, bytesMax: 0 },
+    map: { bytesMax: 0 },
     memory: { admission },
     eligibility: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
     now: () => 0,
-    slotsMayMove: () => true,
+    hasLevel: () => true,
     turn: { at: (_phase: string, run: () => void) => run() },
   }
   const shard = new Shard(

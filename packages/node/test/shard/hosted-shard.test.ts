@@ -14,7 +14,7 @@ it('a shard proposes no move step until it has received its initial slots', asyn
     proposal.requester.refused()
   }
   const replica = { group: 1, isLeader: true, proposals: { enqueue } } as unknown as Replica<ShardState>
-  const host = { slotsMayMove: () => true, turn: { at: () => {} } } as unknown as ReplicaHost
+  const host = { hasLevel: () => true, turn: { at: () => {} } } as unknown as ReplicaHost
   const shard = new HostedShard(
     host,
     replica,

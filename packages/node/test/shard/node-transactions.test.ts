@@ -2,7 +2,7 @@
 import type { Change, ClientReply } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
-import { codeOf, type TestClient, valueIn } from '../support/test-client.ts'
+import { type TestClient, valueIn } from '../support/test-client.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 60_000 })
@@ -29,38 +29,11 @@ const transact = (client: TestClient, changes: readonly Change[]): Promise<Clien
     },
   ])
 
-/** Repeats the first transaction of a cluster until every node takes part. */
-async function first(cluster: TestCluster, client: TestClient): Promise<void> {
-  for (let tries = 0; tries < 100; tries += 1) {
-    const code = codeOf(await cluster.wait(transact(client, [set('{t}a', '0')])))
-    if (code === 'answers') return
-    expect(code).toBe('refused OVERLOADED')
-    await cluster.run(20)
-  }
-  throw new Error('transactions are never taken')
-}
-
-it('the first transaction waits until the cluster level is raised, and a later leader needs no such wait', async () => {
-  const cluster = new TestCluster()
-  const leader = await cluster.formed()
-  const client = await cluster.client(leader.name)
-  await cluster.wait(client.open())
-  await first(cluster, client)
-  await cluster.run(500)
-  leader.crash({ powerLoss: false })
-  const next = await cluster.client((await cluster.served()).name)
-  await cluster.wait(next.open())
-  expect(codeOf(await cluster.wait(transact(next, [set('{t}a', '1')])))).toBe('answers')
-  leader.start()
-  await cluster.converged()
-})
-
 it('a read of several keys sees all changes of a transaction or none, even across crashes', async () => {
   const cluster = new TestCluster()
   const leader = await cluster.formed()
   let client = await cluster.client(leader.name)
   await cluster.wait(client.open())
-  await first(cluster, client)
   await cluster.wait(
     transact(
       client,

@@ -96,7 +96,7 @@ function shardOf(world: World): Shard {
         world.rounds += 1
       },
     },
-    map: { shardBytesMax: 0, bytesMax: 0 },
+    map: { bytesMax: 0 },
     store: {
       getMany: () => {
         world.fetching?.()

@@ -50,11 +50,11 @@ export class BoundedShard {
     const limit = (): number => this.bytesMax
     const host = {
       map: {
-        get shardBytesMax() {
+        get bytesMax() {
           return limit()
         },
-        bytesMax: 0,
       },
+      settings: { shardBytesMin: 0 },
       now: () => 0,
       memory: { admission: 'open' },
       turn: { at: () => {} },

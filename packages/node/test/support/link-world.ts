@@ -17,7 +17,7 @@ import {
   type AcceptorDeps,
   PeerAcceptor,
 } from '../../src/replication/links/peer-acceptor.ts'
-import { PeerLink, type PeerLinkDeps } from '../../src/replication/links/peer-link.ts'
+import { PeerLink } from '../../src/replication/links/peer-link.ts'
 import { Turn } from '../../src/base/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
 import { plainBeat } from './plain-beat.ts'
@@ -87,6 +87,7 @@ export class LinkWorld {
   readonly far: VirtualProcess
   acceptor: PeerAcceptor
   neededLevel = 0
+  readonly hasLevel = (level: number): boolean => level <= this.neededLevel
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()
   readonly received: PeerFrame[] = []
@@ -172,11 +173,11 @@ export class LinkWorld {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
-  link(fragments?: PeerLinkDeps['fragments']): PeerLink {
+  link(fragmentBytes?: number): PeerLink {
     const network = this.hub.networkFor('a')
     const { timers } = this.near
     const link = new PeerLink({
-      ...(fragments === undefined ? {} : { fragments }),
+      ...(fragmentBytes === undefined ? {} : { fragmentBytes }),
       address: () => ADDRESS,
       network: {
         listen: (address, accept) => network.listen(address, accept),

@@ -7,7 +7,6 @@ import {
   decodePeerFrame,
   encodePeerFrame,
   type GroupId,
-  LEVEL,
   type MoveStep,
   type PeerFrame,
   type Section,
@@ -59,8 +58,6 @@ export class MovingWorld {
   committedHook: (step: MoveStep | 'stage') => void = () => {}
   /** Part of the frames that are lost, come late, and come twice. */
   faults = 0
-  /** The level that all nodes announce. */
-  level = LEVEL
   /** The requests that nodes have sent to each other. */
   readonly requests: SlotRequest[] = []
   readonly problems: string[] = []
@@ -361,7 +358,7 @@ export class MovingNode {
           return leader === null ? null : (this.#world.nodes[replicas.indexOf(leader)]?.name ?? null)
         },
       },
-      pairs: { send: (to, frame) => this.#world.send(this, to, frame), levelOf: () => this.#world.level },
+      pairs: { send: (to, frame) => this.#world.send(this, to, frame) },
       meta: {
         leaderState: null,
         report: (report) => {

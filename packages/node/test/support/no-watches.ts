@@ -10,7 +10,6 @@ export const noWatches: Watches = new Watches({
   timers: { after: unexpected },
   turn: { at: unexpected },
   effort: undefined,
-  plan: { record: { plan: { level: 1 } } },
 })
 
 export const unwatched: ServedShard['watch'] = { join: unexpected, leave: unexpected, delivered: null }

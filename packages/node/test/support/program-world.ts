@@ -1,6 +1,6 @@
 // A cluster of real nodes whose programs are functions of the test, so that a test decides what a program reads, writes and when it yields.
 import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/commands'
-import { type ClientReply, type Effect, levels, pageKey, type ProgramAttempt } from '@quorate/protocol'
+import { type ClientReply, type Effect, pageKey, type ProgramAttempt } from '@quorate/protocol'
 import { onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../../src/index.ts'
 import { TestCluster } from './cluster.ts'
@@ -77,7 +77,6 @@ export class ProgramWorld {
     world.#options = options
     await world.cluster.formed(options)
     await world.connect()
-    await world.wait(world.leader.node.operate({ do: 'change', change: { level: levels.largePrograms } }))
     await world.cluster.run(200)
     return world
   }

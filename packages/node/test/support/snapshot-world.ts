@@ -155,7 +155,7 @@ export class Side {
       now: () => this.process.clock.monotonicMs(),
       journal: this.#journal(),
       checkpoints: { now: async () => 1, exclusively: (work) => work(), onRelease: () => {} },
-      map: { nodeOf: () => 'peer', map: null, shardBytesMax: 0, bytesMax: 0 },
+      map: { nodeOf: () => 'peer', map: null, bytesMax: 0 },
       peers: { send: (_node, frame) => this.#sent(frame as SnapshotFrame) },
       event: ({ code }) => this.events.push(code),
       halt: (error) => {

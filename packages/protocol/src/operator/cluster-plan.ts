@@ -3,7 +3,7 @@
 import { BadFrameError } from '../bad-frame-error.ts'
 import { isNatural } from '../bytes/numbers.ts'
 import type { DirId, GroupId } from '../identity.ts'
-import { levels } from '../levels.ts'
+import { FIRST_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { type AccessToken, noTokens, parseTokens } from './access-token.ts'
 import {
@@ -30,7 +30,7 @@ export const leaderPolicies = ['auto', 'even', 'together'] as const
 export type LeaderPolicy = (typeof leaderPolicies)[number]
 
 export interface ClusterPlan {
-  /** The feature level that a node must support to be in the cluster (see `levels`). It never decreases. */
+  /** The feature level that a node must support to be in the cluster (docs/internals/shards.md, "Mixed versions"). */
   readonly level: number
   /** The number of replicas per shard, provided that there are enough nodes. */
   readonly copies: Copies
@@ -49,13 +49,13 @@ export interface ClusterPlan {
   readonly labels: Readonly<Record<DirId, Labels>>
   /** The unfinished moves that operators have requested, in execution order. */
   readonly moves: readonly RequestedMove[]
-  /** The desired slot assignment. Requires level `slotMoves`. */
+  /** The desired slot assignment. */
   readonly slots: SlotPlan
   /** The tokens that clients can authenticate with. */
   readonly tokens: readonly AccessToken[]
   /** The secret that signs session grants. Only nodes know it. It is empty until the first token is created. */
   readonly sessionSecret: string
-  /** The settings of the Redis port. Any but the defaults require level `redisSettings`. */
+  /** The settings of the Redis port. */
   readonly redis: RedisSettings
 }
 
@@ -67,7 +67,7 @@ export interface RequestedMove {
 
 /** The default plan, before operators have changed anything. */
 export const emptyPlan: ClusterPlan = {
-  level: levels.plan,
+  level: FIRST_LEVEL,
   copies: 3,
   paused: false,
   movesAtOnce: 1,
@@ -93,12 +93,13 @@ export function serializePlan(plan: ClusterPlan): string {
     ...(maxBytes === null ? {} : { maxBytes }),
     ...(slots === noSlotPlan ? {} : { slots }),
     ...(tokens.length === 0 ? {} : { tokens }),
-    // 0.2.0 nodes check this field instead of the level.
-    ...(plan.level < levels.transactions ? {} : { transactions: true }),
     ...(sessionSecret === '' ? {} : { sessionSecret }),
     ...(isDefaultRedisSettings(redis) ? {} : { redis }),
   })
 }
+
+/** Release 0.2.0 stored this level as `transactions: true`. */
+const TRANSACTIONS_LEVEL = 3
 
 /** Throws a `BadFrameError` if the text is not a valid plan. Missing fields take their defaults from `emptyPlan`. */
 export function parsePlan(text: string): ClusterPlan {
@@ -121,7 +122,7 @@ export function parsePlan(text: string): ClusterPlan {
   const slots = plan.slots === noSlotPlan ? noSlotPlan : parseSlotPlan(plan.slots)
   return {
     ...(plan as unknown as ClusterPlan),
-    level: transactions ? Math.max(level, levels.transactions) : level,
+    level: transactions ? Math.max(level, TRANSACTIONS_LEVEL) : level,
     slots: slots ?? fail('slots'),
     tokens: parseTokens(plan.tokens) ?? fail('tokens'),
     redis: parseRedisSettings(plan.redis) ?? fail('redis'),

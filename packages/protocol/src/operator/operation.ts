@@ -60,9 +60,9 @@ export interface PlanChange {
   readonly shards?: ShardChange
   /** How long a slot may be unavailable while it moves, in ms. */
   readonly maxPauseMs?: number
-  /** Raises the cluster's feature level, which cannot be undone. Nodes do this automatically when a client first needs a feature. */
+  /** Raises the cluster's feature level, which cannot be undone. Nodes raise it to 12 without being asked. */
   readonly level?: number
-  /** The equivalent of `level` that 0.2.0 nodes send to enable transactions. */
+  /** Has no effect of its own, because every cluster supports transactions. */
   readonly transactions?: true
   /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }

@@ -33,7 +33,6 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'excluded':
     case 'metaReport':
     case 'load':
-    case 'demand':
     case 'addressHint':
     case 'plan':
     case 'operate':

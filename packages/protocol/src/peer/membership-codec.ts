@@ -48,11 +48,3 @@ export function decodeLoad(bytes: Uint8Array): Frame<'load'> {
   const time = hasTime ? { busyPercent: fields.natural(100), freeCpuPercent: fields.u32() } : null
   return { type: 'load', leads, time }
 }
-
-export function encodeDemand({ least }: Frame<'demand'>): Uint8Array {
-  return packFrame(peerFrameTypes.demand, [least])
-}
-
-export function decodeDemand(bytes: Uint8Array): Frame<'demand'> {
-  return { type: 'demand', least: new FieldReader(unpackFrame(bytes), 1).natural() }
-}

@@ -44,11 +44,9 @@ import {
   encodeSnapshotChunk,
 } from './snapshot-codec.ts'
 import {
-  decodeDemand,
   decodeExcluded,
   decodeLoad,
   decodeMetaReport,
-  encodeDemand,
   encodeExcluded,
   encodeLoad,
   encodeMetaReport,
@@ -103,8 +101,6 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeMetaReport(frame), decodeMetaReport)
     case 'load':
       return decodableFrame(encodeLoad(frame), decodeLoad)
-    case 'demand':
-      return decodableFrame(encodeDemand(frame), decodeDemand)
     case 'addressHint':
       return decodableFrame(encodeAddressHint(frame), decodeAddressHint)
     case 'plan':
@@ -168,8 +164,6 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeMetaReport(bytes)
     case peerFrameTypes.load:
       return decodeLoad(bytes)
-    case peerFrameTypes.demand:
-      return decodeDemand(bytes)
     case peerFrameTypes.addressHint:
       return decodeAddressHint(bytes)
     case peerFrameTypes.plan:

@@ -4,8 +4,7 @@ import { ByteReader } from '../bytes/byte-reader.ts'
 import { hasConsumerGroups, isCollectionKey } from '../collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command.ts'
 import type { SessionId } from '../identity.ts'
-import { isLargeRow } from '../large-value.ts'
-import { levels } from '../levels.ts'
+import { LEVEL_MIN } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readEffects } from './effects-section.ts'
@@ -177,24 +176,22 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
 /** Updates the header's summary fields with the cursor's current command. */
 function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void {
   if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
-  if (cursor.layout.level > header.level) header.level = cursor.layout.level
-  if (isCollectionKey(payload, cursor.keyAt, cursor.keyLength))
-    header.level = Math.max(header.level, levels.programs)
-  if (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
-    header.level = Math.max(header.level, levels.consumerGroups)
+  const isPage = isCollectionKey(payload, cursor.keyAt, cursor.keyLength)
+  if (isPage) header.hasPages = true
+  // In these cases, even a command of the first release holds something that an older node could not read.
+  const isNewer =
+    isPage ||
+    cursor.settles ||
+    (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
+  header.level = Math.max(header.level, cursor.layout.level, isNewer ? LEVEL_MIN : 0)
   if (cursor.op !== 'del') header.deletesOnly = false
   if (cursor.pins) header.pins = true
   if (cursor.settles) header.settles = true
   if (cursor.changes === null) return
   header.changes += cursor.changes.length
   for (const change of cursor.changes) {
-    const isPage = isCollectionKey(change.key)
-    if (isPage) header.level = Math.max(header.level, levels.programs)
+    if (isCollectionKey(change.key)) header.hasPages = true
     if (change.op !== 'set') continue
-    // A restore writes the rows of large values and members before their head, and older nodes could not read them.
-    if (isPage && isLargeRow(change.value)) header.level = Math.max(header.level, levels.largePrograms)
-    if (change.value.type === 'bytes' && hasConsumerGroups(change.value.bytes))
-      header.level = Math.max(header.level, levels.consumerGroups)
     if (change.evict === false) header.pins = true
     if (change.keeps === true) header.keeps = true
   }
@@ -219,6 +216,7 @@ function plainHeader(
     pins: false,
     keeps: false,
     settles: false,
+    hasPages: false,
     changes: 0,
     level: 0,
     notAfterMax: 0,

@@ -53,9 +53,11 @@ export interface SectionHeader {
   readonly keeps: boolean
   /** True if any command has the `Command.settles` flag. */
   readonly settles: boolean
+  /** True if any command changes a page or an owner record of a collection. */
+  readonly hasPages: boolean
   /** The number of changes in all transactions of the section. */
   readonly changes: number
-  /** The highest feature level that any command requires, or 0. A page or an owner record of a collection requires `programs`. */
+  /** The highest feature level that any command requires, or 0. */
   readonly level: number
   /** The latest `notAfter` deadline in the section, or 0 if there is none. */
   readonly notAfterMax: number

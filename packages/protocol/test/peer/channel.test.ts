@@ -33,7 +33,6 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   operate: ['control'],
   operated: ['control'],
   findings: ['control'],
-  demand: ['control'],
   addressHint: ['control'],
   silences: ['control'],
   slotMoves: ['control'],

@@ -87,9 +87,11 @@ test('validateSection returns a header that summarizes the section for the leade
           ? original.commands.reduce((sum, one) => sum + (one.op === 'transact' ? one.changes.length : 0), 0)
           : 0,
       settles: original.kind === 'commands' && original.commands.some((one) => one.settles === true),
+      hasPages: false,
       level:
-        original.kind === 'commands'
-          ? Math.max(...original.commands.map(({ op }) => (op === 'limit' ? 10 : op === 'transact' ? 3 : 0)))
+        original.kind === 'commands' &&
+        original.commands.some(({ op, settles }) => op === 'limit' || op === 'transact' || settles === true)
+          ? 12
           : 0,
       notAfterMax:
         original.kind === 'commands'

@@ -227,7 +227,6 @@ const rarePeerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
     leads: group,
     time: fc.option(fc.record({ busyPercent: fc.nat(100), freeCpuPercent: group })),
   }),
-  fc.record({ type: fc.constant('demand' as const), least: natural }),
   fc.record({ type: fc.constant('addressHint' as const), dirId: identity, peerAddress: name }),
   fc.record({ type: fc.constant('plan' as const), epoch: natural, text: fc.string() }),
   fc.record({ type: fc.constant('operate' as const), requestId: natural, json: fc.string() }),

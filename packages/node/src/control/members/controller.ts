@@ -9,7 +9,7 @@ import {
   planForSuccessor,
   sharedMachines,
 } from '@quorate/cluster'
-import { type GroupId, levels, type MapNode, serializePlan } from '@quorate/protocol'
+import { type GroupId, FIRST_LEVEL, LEVEL_MIN, type MapNode, serializePlan } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReplicaBehaviour } from '../../replication/group/replica-deps.ts'
@@ -40,11 +40,6 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly placement: Placement
   /** `bootstrapRecord` is null unless this node formed the cluster. */
   readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
-  /**
-   * Raises the cluster's feature level after a shard was recovered without a quorum. The recovery leads to log entries that older nodes
-   * cannot read.
-   */
-  readonly meta: { allowSlotMoves(): void }
 }
 
 /**
@@ -78,8 +73,8 @@ export class MetaController implements ReplicaBehaviour {
   /** Queues a group leader's report on its pending membership change or slot move. The sender repeats reports that get lost. */
   report(report: MetaReport): void {
     if (!this.#replica.isLeader) return
-    if (report.type === 'shardRecovered' && this.#state.plan.plan.level < levels.slotMoves)
-      return this.#deps.meta.allowSlotMoves()
+    // The sender repeats this report until the level is raised, so nothing is lost.
+    if (report.type === 'shardRecovered' && this.#state.plan.plan.level < LEVEL_MIN) return
     if (this.#reports.length >= WAITING_MAX || this.#reports.some((one) => isSame(one, report))) return
     this.#reports.push(report)
     this.#deps.turn.at('propose', this.#next)
@@ -93,12 +88,8 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   tick(): void {
-    if (this.#replica.isLeader) {
-      const { slots, plan } = this.#state
-      if (slots.reconciliation !== null && plan.plan.level < levels.slotMoves)
-        this.#deps.meta.allowSlotMoves()
-      this.#deps.placement.tick(this.#state)
-    } else this.#deps.placement.follow()
+    if (this.#replica.isLeader) this.#deps.placement.tick(this.#state)
+    else this.#deps.placement.follow()
     this.#next()
   }
 
@@ -203,7 +194,7 @@ export class MetaController implements ReplicaBehaviour {
   /** Returns the serialized plan that sets a new cluster's feature level. Returns null if the cluster is open or has that level. */
   #initialPlan({ open, plan: { plan } }: MetaState): string | null {
     if (open) return null
-    const level = this.#deps.joining.bootstrapRecord?.level ?? levels.plan
+    const level = this.#deps.joining.bootstrapRecord?.level ?? FIRST_LEVEL
     return plan.level < level ? serializePlan({ ...plan, level }) : null
   }
 

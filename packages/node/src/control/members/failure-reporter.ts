@@ -1,5 +1,5 @@
 // Reports silent nodes and quarantined replicas to the members of the meta group, so that its leader can replace them.
-import { levels, META_GROUP } from '@quorate/protocol'
+import { META_GROUP } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
@@ -60,14 +60,13 @@ export class FailureReporter {
    * nodes.
    */
   #sendDowntimes(): void {
-    const { self, map, nodes, meta, placement, pairs } = this.#deps
+    const { self, map, meta, placement, pairs } = this.#deps
     if (meta.replica?.isLeader !== true) return
     const { silences } = placement
     if (silences.length > 0) this.#emptyReportsLeft = EMPTY_REPORT_REPEATS
     else if (this.#emptyReportsLeft === 0) return
     else this.#emptyReportsLeft -= 1
     for (const node of map.hostsOf(META_GROUP))
-      if (node !== self && nodes.supportsLevel(node, levels.silences))
-        pairs.send(node, { type: 'silences', silences })
+      if (node !== self) pairs.send(node, { type: 'silences', silences })
   }
 }

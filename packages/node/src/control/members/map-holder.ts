@@ -9,7 +9,6 @@ import {
   type MapChange,
   type MapGroup,
   type MapNode,
-  META_GROUP,
   type ShardMap,
 } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
@@ -32,7 +31,6 @@ export class MapHolder {
   /** The node of each replica, by group and incarnation. Indexed because every message needs this lookup. */
   #nodeOfReplica = new Map<GroupId, ReadonlyMap<number, DirId>>()
   #nodes = new Map<DirId, MapNode>()
-  #shards = 0
   readonly #plan: MapHolderDeps['plan']
   #changes = new Map<GroupId, MapChange>()
 
@@ -43,12 +41,6 @@ export class MapHolder {
 
   get map(): ShardMap | null {
     return this.#map
-  }
-
-  /** The size limit for one shard's entries as long as no slots move, or 0 for no limit. */
-  get shardBytesMax(): number {
-    const { bytesMax } = this
-    return bytesMax === 0 ? 0 : Math.max(1, Math.floor(bytesMax / Math.max(1, this.#shards)))
   }
 
   /** The size limit for the entries of all shards together, or 0 for no limit. */
@@ -123,7 +115,6 @@ export class MapHolder {
 
   #set(map: ShardMap): void {
     this.#map = map
-    this.#shards = map.groups.filter(({ group }) => group !== META_GROUP).length
     this.#nodes = new Map(map.nodes.map((node) => [node.dirId, node]))
     this.#changes = new Map(
       map.groups.flatMap(({ group, change }) => (change === null ? [] : [[group, change] as const])),

@@ -5,12 +5,9 @@ import {
   BadFrameError,
   type DirId,
   type GroupId,
-  levels,
   META_GROUP,
   type PeerFrame,
-  serializePlan,
 } from '@quorate/protocol'
-import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -18,13 +15,11 @@ import type { PeerTransport } from '../../replication/links/peer-transport.ts'
 import { type ControllerDeps, MetaController } from './controller.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRequest, MembershipRefusedError } from './membership-request.ts'
-import type { NodeViews } from './node-views.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
-export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' | 'event' | 'halt'> {
+export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' | 'event'> {
   readonly map: MapHolder
   readonly slotMoves: SlotMovesHolder
-  readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'get' | 'leaderOf'>
   readonly pairs: Pick<PeerTransport, 'send'>
 }
@@ -33,10 +28,6 @@ export class MetaGroup {
   readonly #deps: MetaGroupDeps
   /** Null if this node hosts no replica of the meta group. */
   #controller: MetaController | null = null
-  /**
-   * The reason why the slots of recovered shards cannot be served yet, or null. Undefined while `allowSlotMoves` has a request in flight.
-   */
-  #blocker: string | null | undefined = null
 
   constructor(deps: MetaGroupDeps) {
     this.#deps = deps
@@ -142,42 +133,6 @@ export class MetaGroup {
     const { dirId, name, peerAddress, clientAddress } = frame
     if (replica.isLeader) this.#controller?.join({ dirId, name, peerAddress, clientAddress })
     else pairs.send(replicas.leaderOf(META_GROUP), frame)
-  }
-
-  /**
-   * Enables slot moves even if no operator has requested any, because a recovered shard needs them. Called repeatedly on the meta group's
-   * leader while such a shard is waiting.
-   */
-  allowSlotMoves(): void {
-    const { event, halt } = this.#deps
-    const before = this.#blocker
-    if (before === undefined) return
-    this.#blocker = undefined
-    this.#raiseLevel(levels.slotMoves).then(
-      (reason) => {
-        this.#blocker = reason
-        if (reason !== null && reason !== before) event({ code: 'slots_wait', reason })
-      },
-      (error: unknown) => halt(asError(error)),
-    )
-  }
-
-  /** Raises the plan's feature level. Resolves with the reason why that is blocked, or with null. */
-  async #raiseLevel(level: number): Promise<string | null> {
-    let blocker: string | null = null
-    const textFor = (newest: MetaState): string | null => {
-      const { plan, isReadable } = newest.plan
-      if (plan.level >= level || !isReadable) return null
-      blocker = this.#deps.nodes.levelBlocker(newest, level)?.message ?? null
-      return blocker === null ? serializePlan({ ...plan, level }) : null
-    }
-    try {
-      await this.request({ type: 'plan', textFor })
-    } catch (error) {
-      if (error instanceof MembershipRefusedError) return error.message
-      throw error
-    }
-    return blocker
   }
 
   /** Returns the destination shard of a slot move, whose leader executes the move. Returns null if the move is not in progress. */

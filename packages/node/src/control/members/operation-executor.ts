@@ -18,6 +18,7 @@ import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import { transferLeadership } from '../eligibility/leadership-transfer.ts'
 import type { Replicas } from '../hosting/replicas.ts'
+import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
 import type { MetaGroup } from './meta-group.ts'
@@ -27,6 +28,7 @@ import type { Placement } from './placement.ts'
 export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'random'> {
   readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly nodes: NodeViews
+  readonly levelRaiser: Pick<LevelRaiser, 'blocker'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
   readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
@@ -120,11 +122,11 @@ export class OperationExecutor {
   }
 
   #view(state: MetaState, change: PlanChange | undefined): OperationAnswer {
-    const { placement, nodes, settings } = this.#deps
+    const { placement, settings } = this.#deps
     if (change === undefined) return { ok: true, view: placement.view(state) }
     const result = changePlan(state.map, state.plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = nodes.levelBlocker(state, result.plan.level)
+    const blocker = this.#levelBlocker(state, result.plan)
     if (blocker !== null) return blocker
     return { ok: true, view: placement.view(state, { ...state.plan, plan: result.plan }) }
   }
@@ -164,7 +166,7 @@ export class OperationExecutor {
     state: MetaState,
     { change, basis }: Extract<Operation, { do: 'change' }>,
   ): string | OperationAnswer {
-    const { nodes, settings, random } = this.#deps
+    const { settings, random } = this.#deps
     const { map, plan, slots } = state
     if (basis !== undefined && basis !== planFingerprint(map, plan.epoch))
       return refusal('STALE', 'the cluster has changed since that plan was made: make a new one')
@@ -175,12 +177,16 @@ export class OperationExecutor {
       )
     const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const blocker = nodes.levelBlocker(state, result.plan.level)
+    const blocker = this.#levelBlocker(state, result.plan)
     if (blocker !== null) return blocker
     const text = serializePlan(withSessionSecret(result.plan, random))
     return Buffer.byteLength(text) > limits.operationBytes
       ? refusal('BAD_REQUEST', `the plan would exceed ${limits.operationBytes} bytes`)
       : text
+  }
+
+  #levelBlocker({ map, plan }: MetaState, { level }: ClusterPlan): OperationAnswer | null {
+    return level > plan.plan.level ? this.#deps.levelRaiser.blocker(level, map) : null
   }
 
   /**

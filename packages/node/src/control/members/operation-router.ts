@@ -123,7 +123,7 @@ export class OperationRouter {
       await this.#waits.pause(RETRY_MS)
     }
     const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
-    return refusal('NO_LEADER', `${what} has no leader right now, or its leader runs an older version`)
+    return refusal('NO_LEADER', `${what} has no leader right now`)
   }
 
   /** Returns false if there is no such group. A node that does not know the map yet cannot rule a group out. */

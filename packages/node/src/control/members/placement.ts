@@ -26,7 +26,6 @@ import {
   type PeerFrame,
   serializePlan,
   type ShardMap,
-  levels,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { NodeSettings } from '../../base/settings.ts'
@@ -37,7 +36,7 @@ import { SlotPlacement } from './slot-placement.ts'
 
 export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
-  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible' | 'eligibilityOf' | 'supportsLevel'>
+  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible' | 'eligibilityOf'>
 }
 
 export class Placement {
@@ -148,14 +147,14 @@ export class Placement {
 
   /** Returns the next command about shards and slots; null if there is nothing to do now. */
   nextOfSlots(state: MetaState): MetaCommand | null {
-    return this.#slots.next(state, this.#views(state.map))
+    return this.#slots.next(state, this.#views())
   }
 
   /** Returns the next command about members of groups; null if there is nothing to do now. */
   next(state: MetaState): MetaCommand | null {
     if (this.#ticks < this.#pausedUntil) return null
     const { map, plan } = state
-    const views = this.#views(map)
+    const views = this.#views()
     const stopped = planCancel(
       map,
       views,
@@ -216,7 +215,7 @@ export class Placement {
   view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
     const { self, settings, nodes } = this.#deps
     const { replaceAfterMs } = settings
-    const views = this.#views(map)
+    const views = this.#views()
     const placement = planPlacement(map, record.plan, views, replaceAfterMs > 0)
     const view = clusterView(map, record, {
       decidedBy: self,
@@ -231,7 +230,6 @@ export class Placement {
       possible: replaceAfterMs > 0 ? [] : planPlacement(map, record.plan, views, true).moves,
       startedMoveOf: (change) => this.#started.get(change) ?? null,
     })
-    if (record.plan.level < levels.slotMoves) return view
     const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
     return { ...view, slots: slotsView(map, slots, record.plan.slots, waits) }
   }
@@ -242,18 +240,13 @@ export class Placement {
     return { type: 'assign', group, nodes }
   }
 
-  #views(map: ShardMap): PlacementViews {
+  #views(): PlacementViews {
     const { nodes } = this.#deps
     return {
       isReachable: nodes.isActive,
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#failureDetector.isLost(node),
       isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
-      // Spread replicas over machines (inferred from addresses) only if all active nodes support that feature, because older nodes place
-      // replicas without it.
-      spreadOverMachines: map.nodes.every(
-        ({ dirId }) => !nodes.isActive(dirId) || nodes.supportsLevel(dirId, levels.machines),
-      ),
     }
   }
 

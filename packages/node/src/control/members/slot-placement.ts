@@ -9,13 +9,12 @@ import {
   type MetaState,
   type PlacementViews,
   placeShard,
-  hasExplicitLevel,
   blockingSlotMove,
   slotMovesToStart,
   slotMoveToUndo,
   withoutDoneSlots,
 } from '@quorate/cluster'
-import { type GroupId, limits, levels, serializePlan } from '@quorate/protocol'
+import { type GroupId, limits, LEVEL_MIN, serializePlan } from '@quorate/protocol'
 
 /** After a slot move is rolled back, further moves between the same two shards wait this long. The delay doubles with each rollback. */
 const BACKOFF_MS = 10_000
@@ -81,11 +80,9 @@ export class SlotPlacement {
   /** Returns the next command for the meta group; null if there is nothing to do now. */
   next(state: MetaState, views: PlacementViews): MetaCommand | null {
     const { plan, isReadable } = state.plan
-    if (plan.level < levels.slotMoves || !isReadable) return null
+    if (plan.level < LEVEL_MIN || !isReadable) return null
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
-    // Write the level into the plan's text first. Otherwise shards led by 0.2.0 nodes would not report their slots after a recovery.
-    if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: serializePlan(plan) }
     const command = this.#next(state, views)
     if (command === null) this.#idle = { index: state.appliedIndex, ticks: this.#ticks }
     return command

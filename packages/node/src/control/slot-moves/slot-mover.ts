@@ -3,7 +3,7 @@
 import {
   type DirId,
   type GroupId,
-  levels,
+  LEVEL_MIN,
   type PeerFrame,
   type SlotAnswer,
   type SlotMove,
@@ -72,8 +72,8 @@ export class SlotMover {
       else this.#begin(move)
     }
     const meta = this.#deps.meta.leaderState
-    // Check the feature level first, because older nodes would treat reconciliation requests as corrupt frames.
-    const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
+    // A recovered meta group may be below the level, and must then log nothing about slots until it is raised.
+    const mayQuery = meta !== null && meta.plan.plan.level >= LEVEL_MIN
     if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
       this.#beginReconciliation()
     this.#reportRecoveries()

@@ -1,20 +1,12 @@
 // Sends requests to the source shard of a slot move, locating its leader as needed.
-import {
-  type DirId,
-  type GroupId,
-  levels,
-  type PeerFrame,
-  type SlotAnswer,
-  type SlotRequest,
-} from '@quorate/protocol'
+import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotRequest } from '@quorate/protocol'
 import { RpcClient, type FrameSender } from '../../base/rpc-client.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { CancellableTimeouts } from '../../base/timeouts.ts'
-import { refused } from './source.ts'
 
 export interface SlotRpcClientDeps extends Pick<NodeContext, 'self' | 'boot' | 'now'> {
   readonly map: { hostsOf(group: GroupId): readonly DirId[] }
-  readonly pairs: FrameSender & { levelOf(peer: DirId): number | null }
+  readonly pairs: FrameSender
 }
 
 /** Handles a request addressed to this node itself. */
@@ -86,12 +78,6 @@ export class SlotRpcClient {
   ): Promise<SlotAnswer | null> {
     if (node === this.#deps.self)
       return this.#waits.withTimeout(timeoutMs, this.#handleLocally(group, request))
-    if (request.type === 'changes') {
-      // An older node tracks no changes, and would treat the request as a corrupt frame.
-      const level = this.#deps.pairs.levelOf(node)
-      if (level === null) return null
-      if (level < levels.slotChanges) return refused('NOT_HERE')
-    }
     const reply = await this.#rpc.request([node], timeoutMs, (requestId) => ({
       type: 'slotRequest',
       requestId,

@@ -52,8 +52,6 @@ export interface ReplicaLocations {
   readonly map: ShardMap | null
   /** Returns the node that hosts the replica; null if the map has no such replica. */
   nodeOf(group: GroupId, replica: number): DirId | null
-  /** Size limit in bytes for one shard's entries, used as long as slots cannot move. 0 means no limit. */
-  readonly shardBytesMax: number
   /** Size limit in bytes for the entries of all shards together. 0 means no limit. */
   readonly bytesMax: number
 }
@@ -122,14 +120,8 @@ export interface ReplicaHost {
     /** Transfers leadership to another voter. Called by a leader that has stopped applying entries. */
     resign(replica: NodeReplica): void
   }
-  /**
-   * True once every node supports slot moves. Until then no slot move command may enter a log, because older replicas could not decode it.
-   */
-  slotsMayMove(): boolean
-  /** True once every node supports locks, so that lock commands may enter a log. */
-  mayLock(): boolean
-  /** True once every node supports programs. Until then, no shard holds a collection. */
-  mayRunPrograms(): boolean
+  /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
+  hasLevel(level: number): boolean
   /** Returns the plan's settings of the Redis port. The object is the same until the plan changes. */
   redisSettings(): RedisSettings
   /** Monotonic time in ms. */

@@ -3,12 +3,12 @@
 //
 // The map cannot distribute new addresses while the meta group's members cannot reach each other, because only their leader can change the
 // map.
-import { type DirId, levels } from '@quorate/protocol'
+import type { DirId } from '@quorate/protocol'
 import type { Peer } from './peer.ts'
 
 export interface AddressGossipDeps {
-  /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
-  linkedBoot(peer: DirId, level: number): number | null
+  /** Returns the peer's boot number if the links in both directions are up, otherwise null. */
+  linkedBoot(peer: DirId): number | null
 }
 
 export class AddressGossip {
@@ -37,7 +37,7 @@ export class AddressGossip {
   #sendHint(receiver: Peer, subject: Peer): void {
     const { node, link } = subject
     if (receiver === subject || !link.ready || link.address === node.peerAddress) return
-    if (this.#deps.linkedBoot(receiver.node.dirId, levels.addressHints) !== null)
+    if (this.#deps.linkedBoot(receiver.node.dirId) !== null)
       receiver.link.send({ type: 'addressHint', dirId: node.dirId, peerAddress: link.address })
   }
 }

@@ -25,8 +25,6 @@ export interface LargeAppendsDeps {
   readonly channel: Pick<OutboundChannel, 'bufferedBytes' | 'unacknowledgedBytes' | 'sendBytes'>
   readonly timers: Timers
   readonly fragmentBytes: number
-  /** Returns true if the peer is known to accept fragments. An entry that exceeds a frame exists only if all nodes do. */
-  acceptsFragments(): boolean
   /** Returns true if earlier appends of the group still wait for credit. */
   isWaiting(group: GroupId): boolean
   /** Called with the appends that were held behind an entry, once its last fragment is sent. */
@@ -86,8 +84,7 @@ export class LargeAppends {
     const only = payloads.length === 1 ? payloads[0] : undefined
     if (only?.type !== 'commands' || only.payload.length <= this.#deps.fragmentBytes) return true
     const exceedsFrame = MESSAGES_HEADER_BYTES + groupMessageBytesMax(append) > limits.frameBytes
-    if (!exceedsFrame && (this.#deps.fragmentBytes === FRAGMENT_BYTES || !this.#deps.acceptsFragments()))
-      return true
+    if (!exceedsFrame && this.#deps.fragmentBytes === FRAGMENT_BYTES) return true
     if (this.#sending.size > 0 && this.#queuedBytes + only.payload.length > QUEUED_BYTES_MAX)
       this.#postponed.add(group)
     else this.#send(append, only)

@@ -4,6 +4,7 @@ import {
   type DirId,
   decodePeerFrame,
   encodePeerFrame,
+  LEVEL_MIN,
   levelFromFeatures,
   limits,
   type MapNode,
@@ -20,8 +21,9 @@ import { AuditLog } from '../../server/access/audit.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { Journal } from '../../base/journal.ts'
 import { fixed } from '../../base/settings.ts'
+import { UPGRADE_CLUSTER, UPGRADE_NODE } from '../../base/upgrade-hints.ts'
 import { type InboundPeer, InboundLink } from './inbound-link.ts'
-import { type KnownPeer, KnownPeers, type KnownPeersDeps } from './known-peers.ts'
+import { type KnownPeer, KnownPeers, type KnownPeersDeps, NON_MEMBERS_MAX } from './known-peers.ts'
 import { PeerFault } from '../heartbeat/message-validation.ts'
 import { uncertifiedName } from './certificate-names.ts'
 
@@ -45,7 +47,7 @@ export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 
     isRemoved(dirId: DirId): boolean
   }
   /** `neededLevel` is the minimum feature level that a peer must support. */
-  readonly plan: { readonly neededLevel: number }
+  readonly plan: { readonly neededLevel: number; hasLevel(level: number): boolean }
   readonly journal: Pick<Journal, 'whenSynced'>
   identity(): LocalIdentity
 }
@@ -68,6 +70,8 @@ export class PeerAcceptor {
   readonly #audit: AuditLog
   /** Connections that have not sent a hello yet, oldest first, each with its age in ticks. */
   readonly #awaitingHello = new Map<Connection, number>()
+  /** The levels of the callers that were refused as too old, and have not been accepted since. */
+  readonly #tooOld = new Map<DirId, number>()
   #timer: Timer | null = null
   #closed = false
 
@@ -126,21 +130,17 @@ export class PeerAcceptor {
     return this.#known.get(dirId)?.boot ?? 0
   }
 
-  /**
-   * Returns the feature level from the peer's newest hello, or null if the peer is not connected. If `boot` is given, the hello must be
-   * from that boot, because a process that died silently appears connected for a few more seconds.
-   */
-  levelOf(dirId: DirId, boot?: number): number | null {
+  /** Returns the feature level of a peer that is connected or was refused as too old, otherwise null. */
+  levelOf(dirId: DirId): number | null {
     const hello = this.helloOf(dirId)
-    return hello === undefined || (boot !== undefined && boot !== hello.boot)
-      ? null
-      : levelFromFeatures(hello.features)
+    return this.#tooOld.get(dirId) ?? (hello === undefined ? null : levelFromFeatures(hello.features))
   }
 
   /** Called when the cluster's required feature level changes. Disconnects callers that do not support it. */
   levelChanged(): void {
     for (const { link } of this.#known.all())
-      if (link !== null && this.#isTooOld(link.caller.hello)) link.refuse('PROTOCOL_VERSION', TOO_OLD)
+      if (link !== null && this.#isTooOld(link.caller.hello))
+        link.refuse(...this.#refusalAsTooOld(link.caller.hello))
   }
 
   /** Called when the map changes. Persists the members' run ids, and disconnects callers that were removed. */
@@ -190,6 +190,7 @@ export class PeerAcceptor {
       connection.close()
       return null
     }
+    this.#tooOld.delete(hello.dirId)
     const { known, forgotten } = this.#known.recordHello(hello)
     if (forgotten !== null) this.#forget(forgotten)
     const link =
@@ -235,7 +236,7 @@ export class PeerAcceptor {
     if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)
       return ['WRONG_CLUSTER', `this node belongs to cluster ${own.clusterId}`]
     if (this.#deps.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
-    if (this.#isTooOld(hello)) return ['PROTOCOL_VERSION', TOO_OLD]
+    if (this.#isTooOld(hello)) return this.#refusalAsTooOld(hello)
     if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
     if (hello.to !== null && hello.to !== own.dirId)
       return ['WRONG_NODE', `connected to the wrong node: its directory id is ${own.dirId}`]
@@ -245,6 +246,18 @@ export class PeerAcceptor {
 
   #isTooOld({ features }: PeerHello): boolean {
     return levelFromFeatures(features) < this.#deps.plan.neededLevel
+  }
+
+  /** Remembers the caller's level, and logs the caller only once, because it dials twice a second. */
+  #refusalAsTooOld({ dirId, name, features }: PeerHello): [PeerRefusal, string] {
+    const { map, plan, event } = this.#deps
+    // Once the cluster has the level, the older node has missed the raise, and only its own upgrade helps.
+    const hint = plan.hasLevel(LEVEL_MIN) ? UPGRADE_NODE : UPGRADE_CLUSTER
+    if (map.node(dirId) !== null || this.#tooOld.size < NON_MEMBERS_MAX) {
+      if (!this.#tooOld.has(dirId)) event({ code: 'peer_too_old', peer: dirId, name, hint })
+      this.#tooOld.set(dirId, levelFromFeatures(features))
+    }
+    return ['PROTOCOL_VERSION', `${name} is too old: ${hint}`]
   }
 
   /** Starts a new link from the peer, and closes the previous link. */
@@ -343,7 +356,6 @@ function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
 }
 
 const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`
-const TOO_OLD = "the cluster uses features that this node's version does not support: upgrade it"
 const REMOVED =
   'this directory was removed from the cluster: to rejoin, start the node with an empty data directory'
 

@@ -57,7 +57,7 @@ export interface PeerLinkDeps {
   readonly readRoundAnswered?: (answer: ReadRoundAnswer) => void
   readonly lost: (reason: string) => void
   /** Set to send smaller entries in fragments than those that exceed a frame. See `LargeAppendsDeps`. */
-  readonly fragments?: { readonly bytes: number; areAccepted(): boolean }
+  readonly fragmentBytes?: number
   /** Called when a dial failed. */
   readonly dialFailed?: (reason: string) => void
 }
@@ -198,12 +198,11 @@ export class PeerLink {
     const hello = this.#deps.hello()
     const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => channelSet)
     const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
-    const { timers, turn, fragments } = this.#deps
+    const { timers, turn, fragmentBytes = FRAGMENT_BYTES } = this.#deps
     const largeAppends = new LargeAppends({
       channel: connections.append,
       timers,
-      fragmentBytes: fragments?.bytes ?? FRAGMENT_BYTES,
-      acceptsFragments: () => fragments?.areAccepted() === true,
+      fragmentBytes,
       isWaiting: (group) => this.#waitingAppends.has(group),
       release: (held) => {
         this.#appends.unshift(...held)

@@ -1,15 +1,13 @@
 // Manages this node's outbound links, inbound connections and heartbeats for all of its peers.
-import {
-  type DirId,
-  levelFromFeatures,
-  levels,
-  type MapNode,
-  type LeaderEligibility,
-  type HeartbeatAnswer,
-  type PairHeartbeat,
-  type PeerFrame,
-  type PeerRefusal,
-  type ReadRoundAnswer,
+import type {
+  DirId,
+  MapNode,
+  LeaderEligibility,
+  HeartbeatAnswer,
+  PairHeartbeat,
+  PeerFrame,
+  PeerRefusal,
+  ReadRoundAnswer,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Tickable } from '../heartbeat/replica-ticks.ts'
@@ -117,19 +115,14 @@ export class PeerTransport {
   /**
    * Sends a frame to the peer. The frame is dropped if the peer is unreachable or null (not in the map).
    *
-   * Replication frames are also dropped if the peer lacks the required feature level, because an older version would skip unknown commands
-   * and treat them as applied.
+   * Replication frames are also dropped until this node has accepted the peer's hello. The peer could be an older release, which would skip
+   * unknown commands and treat them as applied.
    */
   send(peer: DirId | null, frame: PeerFrame): void {
     const known = peer === null ? undefined : this.#peers.get(peer)
     if (peer === null || known === undefined) return
-    if (replicationFrames.has(frame.type) && !this.#canRead(peer, known.link.boot)) return
+    if (replicationFrames.has(frame.type) && this.linkedBoot(peer) === null) return
     known.link.send(frame)
-  }
-
-  #canRead(peer: DirId, boot: number | null): boolean {
-    const peerLevel = boot === null ? null : this.acceptor.levelOf(peer, boot)
-    return peerLevel !== null && peerLevel >= this.#deps.plan.neededLevel
   }
 
   /** Called when another member reports that it reaches the peer at this address. */
@@ -137,13 +130,11 @@ export class PeerTransport {
     this.#peers.get(peer)?.addressHintReceived(address)
   }
 
-  /** Returns the feature level that the peer announced, or null if it is not connected. */
-  readonly levelOf = (peer: DirId): number | null => this.acceptor.levelOf(peer)
-
-  /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
-  linkedBoot(peer: DirId, level: number): number | null {
+  /** Returns the peer's boot number if the links in both directions are up, otherwise null. */
+  linkedBoot(peer: DirId): number | null {
     const boot = this.#peers.get(peer)?.link.boot ?? null
-    return boot !== null && (this.acceptor.levelOf(peer, boot) ?? -1) >= level ? boot : null
+    // Compare the boots, because a process that died silently appears connected for a few more seconds.
+    return boot !== null && this.acceptor.helloOf(peer)?.boot === boot ? boot : null
   }
 
   broadcast(frame: PeerFrame): void {
@@ -249,7 +240,7 @@ export class PeerTransport {
   }
 
   #heartbeat(caller: InboundPeer, heartbeat: PairHeartbeat): void {
-    const { dirId, boot, features } = caller.hello
+    const { dirId, boot } = caller.hello
     const { quiet, clock, eligibility, peerHealth } = this.#deps
     peerHealth.recordClock(
       dirId,
@@ -260,7 +251,7 @@ export class PeerTransport {
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
     const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
       wallMs: clock.wallMs(),
-      eligibility: eligibilityFor(features, eligibility.reported),
+      eligibility: eligibility.reported,
     })
     if (answer === null) return
     const known = this.#peers.get(dirId)
@@ -342,10 +333,3 @@ const canPiggyback = (heartbeat: PairHeartbeat, answer: HeartbeatAnswer): boolea
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&
   answer.eligibility === 'fit'
-
-/**
- * Converts the eligibility to a value that a peer with these features understands. Older versions lack `stopping` and receive `fit`,
- * because a stopping node keeps working until it has stopped.
- */
-export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
-  fitness === 'stopping' && levelFromFeatures(features) < levels.stoppingNodes ? 'fit' : fitness

@@ -1,13 +1,5 @@
 // Another member of the cluster: its addresses, and the link to it.
-import {
-  type MapNode,
-  type HeartbeatAnswer,
-  levels,
-  PEER_READ_ROUNDS,
-  type PeerHello,
-  type PeerRefusal,
-  type ReadRoundAnswer,
-} from '@quorate/protocol'
+import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal, ReadRoundAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
@@ -58,10 +50,7 @@ export class Peer {
       timers,
       random,
       turn,
-      fragments: {
-        bytes: deps.settings.fragmentBytes,
-        areAccepted: () => (acceptor.levelOf(node.dirId, this.link.boot ?? 0) ?? 0) >= levels.largePrograms,
-      },
+      fragmentBytes: deps.settings.fragmentBytes,
       hello: () => handshake.hello(node.dirId),
       address: () => this.addressBook.next(),
       verifyPeer: (welcome, certificateNames) =>
@@ -80,12 +69,6 @@ export class Peer {
   /** The peer's record in the shard map. */
   get node(): MapNode {
     return this.#node
-  }
-
-  /** True if the process at the other end of the link answers `readRound` frames. Releases up to 0.4.0 do not. */
-  get answersReadRounds(): boolean {
-    const hello = this.#acceptor.helloOf(this.#node.dirId)
-    return hello !== undefined && hello.boot === this.link.boot && (hello.features & PEER_READ_ROUNDS) !== 0
   }
 
   /** Called when the map changes. A working link is kept even if the map has a different address. */

@@ -94,7 +94,7 @@ export class ReadQuorum {
     link.ready && !this.#deps.quiet.heartbeats.lags(node.dirId)
 
   readonly #takesReadRounds = (peer: Peer): boolean =>
-    peer.answersReadRounds && this.#deps.quiet.heartbeats.confirmedSetOf(peer.node.dirId) !== null
+    this.#deps.quiet.heartbeats.confirmedSetOf(peer.node.dirId) !== null
 
   #choose(): void {
     const { quiet, self } = this.#deps

@@ -1,14 +1,6 @@
 // Validates a write before it reaches its shard: it must be well-formed, authorized, and have an acceptable deadline.
-import {
-  BadFrameError,
-  type GroupId,
-  levels,
-  limits,
-  type SectionHeader,
-  validateSection,
-} from '@quorate/protocol'
+import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
 import { type Caller, mayChangePages, mayPropose } from '../access/caller.ts'
-import type { Service } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
 export type Admission =
@@ -24,17 +16,13 @@ export interface WriteContext {
   readonly caller: Caller
   /** The leader's current log clock, or null if another replica leads and will check the deadline itself. */
   readonly leaderTime: number | null
-  readonly service: Pick<Service, 'levelRefusal'>
 }
 
 export function admitWrite(section: Uint8Array, context: WriteContext): Admission {
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }
-  // Check the header's level first, so that ordinary writes avoid a second pass over their keys.
-  if (header.level >= levels.programs && !mayChangePages(context.caller, section)) return { type: 'denied' }
-  const levelRefusal = header.level === 0 ? null : context.service.levelRefusal(header.level)
-  if (levelRefusal !== null) return { type: 'refused', code: levelRefusal }
+  if (header.hasPages && !mayChangePages(context.caller, section)) return { type: 'denied' }
   const { leaderTime } = context
   if (leaderTime !== null && !isDeadlineValid(header, leaderTime)) return { type: 'late', leaderTime }
   return { type: 'admitted', header }

@@ -3,7 +3,7 @@ import {
   describeOverload,
   type GroupId,
   isOverloadReason,
-  levels,
+  LEVEL_MIN,
   limits,
   type LockAnswer,
   type LockRequest,
@@ -96,11 +96,9 @@ export class LockRequests {
   }
 
   #dispatch(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
-    const levelRefusal = request.type === 'acquire' ? this.#deps.service.levelRefusal(levels.locks) : null
-    if (levelRefusal === 'MIXED_VERSIONS')
-      return reply.fail(levelRefusal, 'a node runs a release that does not support locks')
-    const table = levelRefusal ?? this.#tableOf(request.group)
+    const table = this.#tableOf(request.group)
     if (typeof table === 'string') reply.refuse(table)
+    else if (request.type === 'acquire' && !this.#deps.service.hasLevel(LEVEL_MIN)) reply.refuse('not_ready')
     else table.handle(request, reply)
   }
 

@@ -1,5 +1,5 @@
 // Handles the near cache requests of one client, other than reads: renewals, invalidation confirmations and releases.
-import { levels, type NearFrame } from '@quorate/protocol'
+import { LEVEL_MIN, type NearFrame } from '@quorate/protocol'
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { Holder } from '../../shard/near/holder.ts'
 import { NearClient, type NearConnection } from '../../shard/near/near-client.ts'
@@ -10,7 +10,7 @@ import { timeOf } from './read-request.ts'
 const lease = { consistency: 'lease' } as const
 
 export interface NearRequestsDeps {
-  readonly service: Pick<Service, 'shard' | 'levelRefusal'>
+  readonly service: Pick<Service, 'shard' | 'hasLevel'>
   readonly nearClients: NearClients
 }
 
@@ -23,14 +23,11 @@ export class NearRequests {
     this.#deps = deps
   }
 
-  /**
-   * Keys are only tracked if all nodes support near caches. If an older node became leader, it would accept writes without waiting for the
-   * near caches.
-   */
+  /** Tracks no keys until the level keeps older nodes out, because an older leader would not wait for near caches. */
   caller(wantsTracking: boolean): NearCaller {
     return {
       client: this.client,
-      wantsTracking: wantsTracking && this.#deps.service.levelRefusal(levels.nearCaches) === null,
+      wantsTracking: wantsTracking && this.#deps.service.hasLevel(LEVEL_MIN),
     }
   }
 

@@ -1,5 +1,5 @@
 // Checks one connection's programs, and passes them to their shards (docs/internals/programs.md).
-import { type Answer, type ChannelMessage, type ClientRequest, levels, slotOf } from '@quorate/protocol'
+import { type Answer, type ChannelMessage, type ClientRequest, LEVEL_MIN, slotOf } from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ProgramCaller, ProgramRequest, Requester } from '../../base/requests.ts'
 import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
@@ -33,7 +33,7 @@ export function beginProgram(
   { service, hot, sessions, outbox, hints, logDenial }: ProgramConnection,
 ): void {
   const { requestId } = given
-  const { group, raisesLevel, attempt, key, body, isLarge = false } = given.section
+  const { group, attempt, key, body, isLarge = false } = given.section
   const { leaderTime } = shard
   if (!caller.rights.has(attempt === null ? 'read' : 'write')) return end.denied()
   if (leaderTime === null) return end.refused('NOT_LEADER')
@@ -66,13 +66,7 @@ export function beginProgram(
     open: (code) => end.reply({ type: 'open', requestId, code, leader: service.leaderHint(group) }),
   }
   if (attempt === null) return shard.runLargeProgram(program, null, requester)
-  const levelRefusal = isLarge ? service.levelRefusal(levels.largePrograms) : null
-  if (levelRefusal !== null) return refused(levelRefusal)
-  if (!service.hasLevel(levels.programs)) {
-    // A program that has a fallback must not raise the level, because that would prevent a rollback to the previous release.
-    const mayRaise = raisesLevel && mayWrite(caller, key)
-    return refused((mayRaise ? service.levelRefusal(levels.programs) : null) ?? 'MIXED_VERSIONS')
-  }
+  if (!service.hasLevel(LEVEL_MIN)) return refused('not_ready')
   if (isTooFarAhead(attempt.notAfter, leaderTime))
     return end.reply({ type: 'refused', requestId, code: 'LATE', leader: null, leaderTime })
   if (!sessions.mayUse(attempt.session, caller)) return refused('SESSION_EXPIRED')
@@ -103,10 +97,6 @@ class ProgramRights implements ProgramCaller {
     this.#logDenial?.(this.#caller, access)
     this.#logDenial = null
     return false
-  }
-
-  hasLevel(level: number): boolean {
-    return this.#service.hasLevel(level)
   }
 
   receivers(message: ChannelMessage): number | null | 'tooSlow' {

@@ -2,7 +2,7 @@
 import {
   type GroupId,
   isOverloadReason,
-  levels,
+  LEVEL_MIN,
   limits,
   watchBatchFrame,
   type WatchFilter,
@@ -25,7 +25,7 @@ const STREAM_CREDIT_BYTES = 4_194_304
 const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
-  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
+  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'hasLevel'>
   readonly audit: Pick<AuditLog, 'logRefusal'>
   readonly overloads: OverloadCounts
   readonly watches: Pick<Watches, 'counts' | 'trackConnection'>
@@ -96,8 +96,7 @@ export class WatchRequests {
     if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
     const shard = service.shard(group)
     if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
-    const levelRefusal = service.levelRefusal(levels.watches)
-    if (levelRefusal !== null) return refuse(levelRefusal)
+    if (shard.isLeader && !service.hasLevel(LEVEL_MIN)) return refuse('not_ready')
     if (watches.counts.streams >= limits.watchStreams) return refuse('full')
     const stream = new ServerWatchStream(request, shard, this)
     this.#streams.set(stream.id, stream)

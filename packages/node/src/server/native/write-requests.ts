@@ -31,7 +31,7 @@ export function beginWrite(
   const section = transientCopy(request.section)
   const own: WriteRequest = { type: 'write', requestId, group, section }
   const { leaderTime } = shard
-  const admission = admitWrite(section, { group, caller, leaderTime, service })
+  const admission = admitWrite(section, { group, caller, leaderTime })
   if (admission.type === 'refused') return refused(admission.code)
   if (admission.type === 'denied') return denied()
   if (admission.type === 'late')

@@ -230,7 +230,6 @@ export class BrokerClient implements PubSubClient {
         `a message must not exceed ${limits.publishedBytes} bytes`,
       )
     if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
-    this.#broker.checkLevel(message)
     this.#broker.checkCapacity(message)
   }
 

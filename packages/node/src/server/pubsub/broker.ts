@@ -4,7 +4,6 @@ import type { PlanRecord } from '@quorate/cluster'
 import {
   type ChannelMessage,
   type DirId,
-  levels,
   limits,
   overloadError,
   QuorateError,
@@ -37,7 +36,6 @@ const START_TICKS = 1_000 / limits.heartbeatMs
 const RECEIVERS_PER_STEP = 64
 
 export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
-  readonly pairs: ClusterBusDeps['pairs'] & { levelOf(peer: DirId): number | null }
   readonly overloads: OverloadCounts
   readonly plan: { readonly record: PlanRecord }
 }
@@ -55,7 +53,6 @@ interface FanOut extends Delivery {
 }
 
 const bytesOf = (message: ChannelMessage): number => busMessageBytes({ type: 'message', message })
-const isLarge = ({ payload }: ChannelMessage): boolean => payload.length > limits.valueBytes
 const stoppingError = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node is stopping')
 
 export class Broker implements BusTargets {
@@ -141,13 +138,6 @@ export class Broker implements BusTargets {
     return overloadError('pubsub_limit', cause)
   }
 
-  /** @throws QuorateError `MIXED_VERSIONS` */
-  checkLevel(message: ChannelMessage): void {
-    if (!isLarge(message) || !this.#hasPeerBelow(levels.largeMessages)) return
-    const reason = `a message must not exceed ${limits.valueBytes} bytes until all nodes are upgraded`
-    throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
-  }
-
   /** Resolves with the number of receivers, once every peer with receivers has confirmed the message or become unreachable. */
   async publish(message: ChannelMessage): Promise<number> {
     this.counts.published += 1
@@ -212,10 +202,6 @@ export class Broker implements BusTargets {
 
   async setEvents(events: number): Promise<void> {
     const { clock } = this.#deps
-    if (events !== 0 && this.#hasPeerBelow(levels.messages)) {
-      const reason = 'a node runs a release that does not support keyspace notifications'
-      throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
-    }
     const order = this.setting.next(events, clock.wallMs())
     this.setting.offer(order)
     this.bus.broadcast(order)
@@ -255,23 +241,15 @@ export class Broker implements BusTargets {
 
   /** Forwards the message to the peers that may have subscribers, and returns those peers. */
   #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
-    const wanting = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
-    // A peer with an older release may have connected since the message was admitted, and would close the link on a large message.
-    const peers = isLarge(message)
-      ? wanting.filter(({ dirId, boot }) => this.#deps.pairs.linkedBoot(dirId, levels.largeMessages) === boot)
-      : wanting
+    const peers = this.bus.reachable.filter((peer) => !peer.isSynced || peer.subscribersOf(topics) > 0)
     for (const peer of peers) this.bus.enqueue(peer, { type: 'message', message })
     return peers
-  }
-
-  #hasPeerBelow(level: number): boolean {
-    return this.bus.members.some((peer) => (this.#deps.pairs.levelOf(peer) ?? level) < level)
   }
 
   #finishStartup(): void {
     if (this.#startupQueue === null) return
     const { map, pairs } = this.#deps
-    const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer, 0) !== null
+    const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer) !== null
     if (this.#ticks < START_TICKS && (map.map === null || !this.bus.members.every(isLinked))) return
     for (const [job, bytes] of this.#startupQueue) this.jobs.add(job, bytes)
     this.#startupQueue = null

@@ -3,7 +3,6 @@
 import {
   type ChannelMessage,
   type DirId,
-  levels,
   type PeerFrame,
   type PortMessage,
   type BusMessage,
@@ -22,8 +21,8 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
   readonly map: { readonly map: ShardMap | null }
   readonly pairs: {
     send(peer: DirId, frame: PeerFrame): void
-    /** Returns the peer's boot number if the links in both directions are up and the peer supports `level`, otherwise null. */
-    linkedBoot(peer: DirId, level: number): number | null
+    /** Returns the peer's boot number if the links in both directions are up, otherwise null. */
+    linkedBoot(peer: DirId): number | null
   }
 }
 
@@ -132,7 +131,7 @@ export class ClusterBus {
     const members = new Set(this.members)
     for (const peer of this.peers) if (!members.has(peer.dirId)) this.#forget(peer)
     for (const dirId of members) {
-      const boot = this.#deps.pairs.linkedBoot(dirId, levels.messages)
+      const boot = this.#deps.pairs.linkedBoot(dirId)
       const peer = boot === null ? this.#peers.get(dirId) : this.#peerOf(dirId, boot)
       if (peer === undefined) continue
       if (boot === null) this.#endStream(peer)
@@ -216,8 +215,8 @@ export class ClusterBus {
     const { pairs } = this.#deps
     for (const peer of this.peers) {
       const { dirId, boot, out, needsAck } = peer
-      // Send only if the peer has not restarted. A new process renumbers its streams, and an older release would close the link.
-      if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
+      // Send only if the peer has not restarted, because a new process renumbers its streams.
+      if (pairs.linkedBoot(dirId) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
       // Send the acknowledgement after the messages, so that the peer has this node's topics by the time its first frame is confirmed.
       if (needsAck) pairs.send(dirId, { type: 'busAck', stream: peer.in.stream, sequence: peer.in.done })

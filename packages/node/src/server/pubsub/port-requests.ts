@@ -1,7 +1,6 @@
 // Carries requests between the Redis ports of the nodes, on the cluster bus (docs/internals/pubsub.md, "Requests between ports").
 import {
   type DirId,
-  levels,
   limits,
   type PortLink,
   type PortMessage,
@@ -106,8 +105,7 @@ export class PortRequests implements PortLink {
   }
 
   #send(peer: BusPeer, message: PortMessage): boolean {
-    // A node of an older release would close the link on a message that it does not know.
-    if (this.#deps.pairs.linkedBoot(peer.dirId, levels.portRequests) !== peer.boot) return false
+    if (this.#deps.pairs.linkedBoot(peer.dirId) !== peer.boot) return false
     if (message.payload.length > limits.publishedBytes) return false
     if (peer.out === null || peer.out.bytes > BACKLOG_BYTES_MAX) return false
     this.#bus.enqueue(peer, message)

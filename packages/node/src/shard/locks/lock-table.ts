@@ -9,6 +9,7 @@ import {
   type SectionHeader,
   slotOf,
   validateSection,
+  LEVEL_MIN,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import { keyName, type LockChange, keyFromName, type ShardState } from '@quorate/state-machine'
@@ -43,7 +44,7 @@ export interface LockedShard {
 }
 
 export interface LockTableDeps {
-  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'mayLock'>
+  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'hasLevel'>
   readonly shard: LockedShard
   /** Names of the keys that are locks, as far as the replica knows. */
   readonly names: Set<string>
@@ -203,9 +204,7 @@ export class LockTable implements ArbiterTable {
 
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
     const { host, shard } = this.#deps
-    // Lock commands may only enter the log when all nodes can decode them. A lock restored from a backup therefore does not expire until
-    // the first lock request raises the cluster's feature level.
-    if (!host.mayLock()) return requester.refused('not_ready')
+    if (!host.hasLevel(LEVEL_MIN)) return requester.refused('not_ready')
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }

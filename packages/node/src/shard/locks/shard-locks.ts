@@ -1,5 +1,5 @@
 // Lock support for a shard's replica. Every replica tracks which keys are locks, and the leader also keeps a lock table.
-import { decodeLockValue, keyAfterDatabase, type StagedEntry } from '@quorate/protocol'
+import { decodeLockValue, keyAfterDatabase, type StagedEntry, LEVEL_MIN } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../../status.ts'
@@ -103,7 +103,7 @@ export class ShardLocks {
     const { host, shard, names } = this.#deps
     if (this.#leadership === null || (!this.#needsSearch && (this.#table !== null || names.size === 0)))
       return
-    if (!host.mayLock()) return
+    if (!host.hasLevel(LEVEL_MIN)) return
     if (names.size > 0) this.#table ??= new LockTable(this.#deps, this.#leadership.since)
     if (!this.#needsSearch) return
     this.#needsSearch = false

@@ -135,7 +135,7 @@ export class ShardPrograms {
     if (state.hasHadPages) return true
     if (!replica.isLeader) return false
     if (state.slotChange !== null) this.#hasReceivedSlots = null
-    return (this.#hasReceivedSlots ??= hasReceivedSlots(host, replica)) && host.mayRunPrograms()
+    return (this.#hasReceivedSlots ??= hasReceivedSlots(host, replica))
   }
 
   caughtUp(): void {

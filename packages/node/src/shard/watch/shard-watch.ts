@@ -51,10 +51,10 @@ export class ShardWatch {
 
   /** Called after each log entry is applied and the invalidation barrier has processed it. */
   applied(): void {
-    const { host, replica, watches } = this.#deps
+    const { host, replica } = this.#deps
     const { state } = replica
     const step = state.slotChange?.step
-    const isArriving = (step === 'expect' || step === 'accept') && watches.mayBeUsed
+    const isArriving = step === 'expect' || step === 'accept'
     if (!isArriving && !this.wantsChanges) return
     const now = host.now()
     if (isArriving) this.#arrivingAt = now

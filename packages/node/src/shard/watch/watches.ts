@@ -1,5 +1,5 @@
 // Node-wide state for watches: the memory budget, the throttle, counters, and the source and target shards of recent moves.
-import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
+import { type GroupId, limits, type SlotMove } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../../measures.ts'
 import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
@@ -14,10 +14,6 @@ export const WINDOWS_BYTES = 67_108_864
 /** Maximum number of slot moves whose source and target shards are remembered. */
 const MOVES_MAX = 4_096
 
-export interface WatchesDeps extends WatchThrottleDeps {
-  readonly plan: { readonly record: { readonly plan: { readonly level: number } } }
-}
-
 interface Tickable {
   tick(now: number): void
 }
@@ -30,7 +26,7 @@ export class Watches {
     windowBytes: 0,
   }
   readonly throttle: WatchThrottle
-  readonly #deps: WatchesDeps
+  readonly #deps: WatchThrottleDeps
   /** The replicas that have a window, and the connections that have streams. */
   readonly #replicas = new Set<Tickable>()
   readonly #connections = new Set<Tickable>()
@@ -39,14 +35,9 @@ export class Watches {
   /** Null while `#replicas` and `#connections` are both empty. */
   #timer: Timer | null = null
 
-  constructor(deps: WatchesDeps) {
+  constructor(deps: WatchThrottleDeps) {
     this.#deps = deps
     this.throttle = new WatchThrottle(deps)
-  }
-
-  /** False while the cluster's feature level is too low for any watch to exist. */
-  get mayBeUsed(): boolean {
-    return this.#deps.plan.record.plan.level >= levels.watches
   }
 
   /**

@@ -5,7 +5,6 @@ import {
   EligibilityMonitor,
   type EligibilityMonitorDeps,
 } from '../../../src/control/eligibility/eligibility-monitor.ts'
-import { eligibilityFor } from '../../../src/replication/links/peer-transport.ts'
 import type { Replica } from '../../../src/replication/group/replica.ts'
 
 type Said = LeaderEligibility | null
@@ -55,10 +54,4 @@ describe('rule 15: quorums without disk space', () => {
     expect(isFull(said, [1, 4, 5], [1, 2, 3])).toBe(true)
     expect(isFull(said, [1, 2, 3], [1, 4, 5])).toBe(true)
   })
-})
-
-it('a peer that does not know the stopping state is told that a stopping node is fit', () => {
-  const all = ['fit', 'unfit', 'full', 'stopping'] as const
-  expect(all.map((eligibility) => eligibilityFor(0, eligibility))).toEqual(['fit', 'unfit', 'full', 'fit'])
-  expect(all.map((eligibility) => eligibilityFor(0xffff_ffff, eligibility))).toEqual(all)
 })

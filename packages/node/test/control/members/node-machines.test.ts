@@ -1,8 +1,7 @@
 // Several nodes on each of three machines: no map ever puts two copies of a group on one machine while another machine could take one.
-import { LEVEL_MIN, META_GROUP, peerFeatures } from '@quorate/protocol'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { META_GROUP } from '@quorate/protocol'
+import { expect, it, vi } from 'vitest'
 import type { NodeOptions } from '../../../src/index.ts'
-import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 
@@ -82,23 +81,4 @@ it('containers with their own addresses but the same host label never share a sh
   cluster.machines.push(...names.filter((name) => name.endsWith('b')).map((name) => cluster.extra(name)))
   for (const node of cluster.machines) node.start(labelled(node))
   expect(await sharingUntilSpread(cluster)).toEqual([])
-})
-
-it('a listed node of the previous release is made a founder, because it would never ask to join', async () => {
-  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
-  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
-    this: PeerHandshake,
-    to,
-  ) {
-    const own = hello.call(this, to)
-    return own.name === '2b' ? { ...own, features: peerFeatures(LEVEL_MIN) } : own
-  })
-  onTestFinished(() => older.mockRestore())
-  const cluster = new TestCluster({ names, shards: SHARDS, settings })
-  const bootstrap = names.map((name) => ({ name, address: peerOf(name) }))
-  for (const node of cluster.machines) node.start({ peerListen: peerOf(node.name), bootstrap })
-  const first = cluster.machine('1a')
-  const mapped = (): string[] => (first.started ? (first.status()?.nodes ?? []) : []).map(({ name }) => name)
-  await cluster.until('it has formed the cluster', () => mapped().length > 0)
-  expect(mapped().toSorted()).toEqual(['1a', '2a', '2b', '3a'])
 })

@@ -4,7 +4,6 @@ import {
   emptyPlan,
   LEVEL,
   LEVEL_MIN,
-  levels,
   limits,
   type OperationAnswer,
   type PlanChange,
@@ -14,6 +13,7 @@ import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf } from '../../../../cluster/test/placement-world.ts'
 import { NodeViews } from '../../../src/control/members/node-views.ts'
+import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
 import { OperationExecutor } from '../../../src/control/members/operation-executor.ts'
 import { Placement } from '../../../src/control/members/placement.ts'
 import { PlanHolder } from '../../../src/control/members/plan-holder.ts'
@@ -37,12 +37,23 @@ async function changed(
   const proposed: string[] = []
   const settings = defaultSettings
   const peerHealth = { isActive, isEligible: isActive, eligibilityOf: () => 'fit' as const }
-  const nodes = new NodeViews({ self, peerHealth, pairs: { levelOf } })
+  const nodes = new NodeViews({ self, peerHealth })
+  const levelRaiser = new LevelRaiser({
+    self,
+    nodes,
+    map: { map },
+    plan: { record: plan, hasLevel: () => true },
+    pairs: { acceptor: { levelOf } },
+    router: { operate: () => expect.fail('no raise is due') },
+    event: () => {},
+  })
+  for (let ms = 0; ms < 3_000; ms += limits.heartbeatMs) levelRaiser.tick()
   const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
   const executor = new OperationExecutor({
     settings,
     random: createSeededRandom(1),
     nodes,
+    levelRaiser,
     placement: new Placement({ self, settings, nodes }),
     map: { node: () => null, nodeOf: () => null },
     replicas: { get: () => undefined },
@@ -65,7 +76,7 @@ describe('a change of the plan', () => {
   it.each<readonly [string, readonly (number | null)[], string]>([
     ['a level is raised if every node supports it', [LEVEL, LEVEL], 'ok'],
     ['raising the level does not wait for an unreachable node', [LEVEL, null], 'ok'],
-    ['raising the level is refused while a node is too old', [LEVEL, LEVEL_MIN], 'MIXED_VERSIONS'],
+    ['raising the level is refused while a node is too old', [LEVEL, LEVEL - 1], 'MIXED_VERSIONS'],
   ])('%s', async (_, known, code) => {
     for (const plan of [noPlan, planOf(7, false)])
       expect(await changed(known, plan, { level: LEVEL })).toEqual({
@@ -76,9 +87,17 @@ describe('a change of the plan', () => {
       })
   })
 
-  it('a plan change is accepted beside older nodes if they support that change', async () => {
-    for (const change of [{ paused: true }, { shards: { do: 'add' } }, { transactions: true }] as const)
-      expect(await changed([LEVEL_MIN, LEVEL], noPlan, change)).toMatchObject({ code: 'ok', proposed: 1 })
+  it('below the lowest level, every plan change is refused while a node is too old', async () => {
+    for (const change of [{ paused: true }, { shards: { do: 'add' } }, { maxBytes: 0 }] as const)
+      expect(await changed([LEVEL_MIN - 1, LEVEL], noPlan, change)).toMatchObject({
+        code: 'MIXED_VERSIONS',
+        proposed: 0,
+      })
+  })
+
+  it('a node that has missed the raise does not block later changes', async () => {
+    const raised = planRecord(7, serializePlan({ ...emptyPlan, level: LEVEL_MIN }))
+    expect(await changed([LEVEL_MIN - 1, LEVEL], raised)).toMatchObject({ code: 'ok', proposed: 1 })
   })
 })
 
@@ -94,9 +113,6 @@ describe('changes of maxBytes', () => {
       ['UNSAFE', 0],
       ['ok', 1],
     ])
-    expect(await changed([LEVEL, LEVEL_MIN], noPlan, { maxBytes: 0 })).toMatchObject({
-      code: 'MIXED_VERSIONS',
-    })
   })
 
   it('raising maxBytes is accepted even if pinned entries still exceed their share', async () => {
@@ -129,7 +145,7 @@ function holderOf(file: File, heard: (record: PlanRecord) => void = () => {}): P
 }
 
 describe("a node's copy of the plan", () => {
-  it.each([levels.slotMoves, levels.transactions])(
+  it.each([2, LEVEL])(
     'a plan of level %i is stored on disk, so a restarted node knows the level before it hears a leader',
     (level) => {
       const file = noFile()
@@ -168,8 +184,8 @@ describe("a node's copy of the plan", () => {
     expect(holder.neededLevel).toBe(LEVEL_MIN)
     for (const epoch of [5, 4, 5, 9]) holder.offer(planOf(epoch, epoch === 9))
     expect(holder.neededLevel).toBe(LEVEL_MIN)
-    holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL })))
-    expect(holder.neededLevel).toBe(LEVEL)
+    holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL + 1 })))
+    expect(holder.neededLevel).toBe(LEVEL + 1)
     expect(heard).toEqual([5, 9, 10])
     expect(holder.record.plan.paused).toBe(true)
   })

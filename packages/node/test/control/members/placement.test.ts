@@ -1,5 +1,5 @@
 // What the leader of the meta group does next: whom it takes for lost, which changes it gives up, and how long an order stands.
-import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
+import { type MetaCommand, type MetaState, noSlotRecord, planRecord } from '@quorate/cluster'
 import {
   type ClusterPlan,
   type DirId,
@@ -25,8 +25,6 @@ class Leader {
   readonly world: PlacementWorld
   /** Whom each node misses, by number. */
   readonly missing = new Map<number, readonly number[]>()
-  /** Nodes of an older version. */
-  readonly older = new Set<DirId>()
   #ticks = 0
 
   constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
@@ -39,7 +37,6 @@ class Leader {
         isActive,
         isEligible: isActive,
         eligibilityOf: (node) => (isActive(node) ? 'fit' : null),
-        supportsLevel: (node) => !this.older.has(node),
       },
     })
   }
@@ -69,7 +66,7 @@ class Leader {
 
   get #state(): MetaState {
     const { map, plan } = this.world
-    return { map, plan: planRecord(1, serializePlan(plan)) } as MetaState
+    return { map, plan: planRecord(1, serializePlan(plan)), slots: noSlotRecord } as MetaState
   }
 
   #misses(at: number): DirId[] {
@@ -99,12 +96,9 @@ it('placement retries a refused membership change only after a second, because e
   expect(leader.pass(limits.heartbeatMs)).toHaveLength(1)
 })
 
-it('placement moves a copy off a machine with two of three copies only once no older node would move it back', () => {
+it('placement moves a copy off a machine with two of three copies', () => {
   const leader = new Leader(mapOf(NODES + 1, [[1, 2, 3]], [1, 2, 4, 5, 6]))
   leader.world.standOn([1, 2, 2, 4, 5, 6])
-  leader.older.add(dirId(5))
-  expect(leader.pass(2_000)).toEqual([])
-  leader.older.clear()
   expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
 })
 

@@ -27,7 +27,7 @@ it('the moves of a plan begin one after another without replanning for each move
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 0, retireMs: 120_000 },
-    nodes: { isActive: always, isEligible: mayJoin, eligibilityOf: () => 'fit', supportsLevel: always },
+    nodes: { isActive: always, isEligible: mayJoin, eligibilityOf: () => 'fit' },
   })
   const begin = (): number => {
     const command = placement.next(stateOf(world))
@@ -62,7 +62,6 @@ it('the rest of a plan is not executed once a node falls silent, because the pla
       isActive: isReachable,
       isEligible: mayJoin,
       eligibilityOf: () => 'fit',
-      supportsLevel: () => true,
     },
   })
   placement.replanSoon()

@@ -3,6 +3,7 @@ import { encodeMetaCommand, type MetaCommand, MetaState, type PlacementViews } f
 import {
   type ClusterPlan,
   emptyPlan,
+  LEVEL_MIN,
   limits,
   type MapNode,
   serializePlan,
@@ -33,7 +34,6 @@ class Cluster {
     isReachable: () => true,
     mayJoin: (dirId) => this.fit.some((at) => node(at).dirId === dirId),
     isQuarantined: () => false,
-    spreadOverMachines: true,
   }
 
   constructor(slots: Partial<SlotPlan>, plan: Partial<ClusterPlan> = {}) {
@@ -45,7 +45,7 @@ class Cluster {
   say(plan: Partial<ClusterPlan>): void {
     this.apply({
       type: 'plan',
-      text: serializePlan({ ...this.state.plan.plan, level: 2, ...plan }),
+      text: serializePlan({ ...this.state.plan.plan, level: LEVEL_MIN, ...plan }),
     })
   }
 
@@ -89,20 +89,10 @@ class Cluster {
 }
 
 describe('the leader of the meta group', () => {
-  it("the meta leader moves no slots until the plan's level supports slot moves", () => {
+  it("the meta leader moves no slots until the cluster's level is raised", () => {
     const cluster = new Cluster({ lastShard: 4, orders: [{ to: 1, slots: [0, 1, 2, 3, 4, 5] }] })
-    cluster.say({ level: 1 })
-    cluster.apply({ type: 'plan', text: serializePlan({ ...cluster.state.plan.plan, level: 1 }) })
+    cluster.say({ level: LEVEL_MIN - 1 })
     expect(cluster.pass(5_000)).toEqual([])
-  })
-
-  it('the meta leader rewrites a plan from release 02fa112 that allowed transactions, so that it also allows slot moves', () => {
-    const cluster = new Cluster({})
-    const { level: _, ...rest } = JSON.parse(serializePlan({ ...emptyPlan, level: 3 })) as ClusterPlan
-    cluster.apply({ type: 'plan', text: JSON.stringify({ level: 1, ...rest }) })
-    const [reported, ...others] = cluster.pass(5_000)
-    expect([reported?.type, others]).toEqual(['plan', []])
-    expect(JSON.parse(cluster.state.plan.text)).toMatchObject({ level: 3, transactions: true })
   })
 
   it('the meta leader opens a requested shard only when there are nodes for all its copies', () => {

@@ -1,5 +1,5 @@
 // A single slot moves by its changes, so its freeze does not depend on its size.
-import { levels, pageKey, slotOf } from '@quorate/protocol'
+import { pageKey, slotOf } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import {
   IncrementalCopy,
@@ -78,13 +78,6 @@ describe('slot moves under load', () => {
     const scene = await filled()
     scene.leader.dirtyKeys.applied = () => {}
     expect(await moveUnderWrites(scene)).toEqual(new Set(['changes', 'entries']))
-  })
-
-  it('the target shard falls back to comparing entries if the source is too old to list changes', async () => {
-    const scene = await filled()
-    scene.world.level = levels.slotChanges - 1
-    expect(await moveUnderWrites(scene)).toEqual(new Set(['entries']))
-    expect(scene.world.requests.map(({ type }) => type)).not.toContain('changes')
   })
 })
 

@@ -1,8 +1,8 @@
 // Slots move between the shards of a real cluster, with leaders, disks and checkpoints.
-import { levels, slotOf } from '@quorate/protocol'
+import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
-import { codeOf, type TestClient, valueIn } from '../../support/test-client.ts'
+import { type TestClient, valueIn } from '../../support/test-client.ts'
 
 /** Forms a cluster in which slots may move, with some entries in its first shard. Returns their keys. */
 async function filled(options: Partial<ClusterOptions> = {}): Promise<{
@@ -119,28 +119,4 @@ it('a slot of 6 MiB moves while clients write to it, and keeps every acknowledge
   }
   const given = cluster.machines.flatMap((machine) => machine.saw('slots_given_back'))
   expect(given).toEqual([])
-})
-
-it('a retry with the settles flag stays out of the log until every node can decode that flag', async () => {
-  const { cluster, client, keys } = await filled({ settings: { initialLevel: levels.plan } })
-  const marked = async (): Promise<string> =>
-    codeOf(
-      await cluster.wait(
-        client.commands((sequence) => [
-          {
-            op: 'del',
-            sequence,
-            notAfter: client.notAfter(),
-            key: new TextEncoder().encode(keys[0]),
-            condition: { type: 'always' },
-            settles: true,
-          },
-        ]),
-      ),
-    )
-  const lastIndex = cluster.leader(1)?.shard(1)?.lastIndex
-  expect(await marked()).toBe('refused OVERLOADED')
-  expect(cluster.leader(1)?.shard(1)?.lastIndex).toBe(lastIndex)
-  await move(cluster, 2, 1, 1)
-  expect(await marked()).toBe('answers')
 })

@@ -7,7 +7,7 @@ import {
   type PeerFrame,
   type Section,
   type SlotRequest,
-  levels,
+  LEVEL_MIN,
 } from '@quorate/protocol'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import fc from 'fast-check'
@@ -103,7 +103,7 @@ test("a reconciliation begins only when the cluster's level supports its request
   }
   const map = { ...emptyShardMap('c'.repeat(32)), groups: [group] }
   const reconciliation = { number: 9, shards: [{ group: 1, recoveryId: 0 }], slots: [0] }
-  let level = levels.slotMoves - 1
+  let level = LEVEL_MIN - 1
   const part = new SlotMover({
     self: 'a',
     boot: 1,
@@ -129,7 +129,7 @@ test("a reconciliation begins only when the cluster's level supports its request
   part.tick()
   await time.run(1_000)
   expect(requested).toEqual([])
-  level = levels.slotMoves
+  level = LEVEL_MIN
   part.tick()
   await time.run(10)
   expect(requested).toMatchObject([{ type: 'slotRequest', request: { type: 'fence', move: 9 } }])

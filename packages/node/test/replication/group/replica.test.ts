@@ -71,7 +71,7 @@ function start(
       isFull: false,
       admission: 'open',
     },
-    map: { nodeOf: () => 'peer', map: null, shardBytesMax: 0, bytesMax: 0 },
+    map: { nodeOf: () => 'peer', map: null, bytesMax: 0 },
     peers: { send: (_node, { type }) => sent.push(type) },
     // These tests never get to the end of a turn.
     turn: { at: () => {} } as unknown as ReplicaHost['turn'],

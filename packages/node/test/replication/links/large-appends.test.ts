@@ -9,7 +9,6 @@ import {
 } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { LargeAppends } from '../../../src/replication/links/large-appends.ts'
-import type { PeerLinkDeps } from '../../../src/replication/links/peer-link.ts'
 import { fragmentsOf } from '../../support/fragments.ts'
 import { A, append, helloOf, LinkWorld, RawPeer, vote } from '../../support/link-world.ts'
 
@@ -27,10 +26,10 @@ function emptyAppend(group: number, previousIndex: number): GroupMessage {
   return { group, from: 1, to: 2, message, payloads: [] }
 }
 
-async function linked(fragments?: PeerLinkDeps['fragments']) {
+async function linked(fragmentBytes?: number) {
   const world = new LinkWorld()
   await world.listen()
-  const link = world.link(fragments)
+  const link = world.link(fragmentBytes)
   await world.ready(link)
   const messages = () => world.received.flatMap((frame) => (frame.type === 'messages' ? frame.messages : []))
   return {
@@ -42,9 +41,9 @@ async function linked(fragments?: PeerLinkDeps['fragments']) {
   }
 }
 
-const small = { bytes: 100, areAccepted: () => true }
+const small = 100
 
-it('an entry above the frame limit arrives unchanged, even before the level of the peer is known', async () => {
+it('an entry above the frame limit arrives unchanged', async () => {
   const { world, send, messages } = await linked()
   const payload = Buffer.alloc(limits.frameBytes + 1, 'an entry of a large program')
   const large: GroupMessage = {
@@ -72,13 +71,6 @@ it("other groups overtake an entry in fragments, but its own group's appends do 
   expect(arrived()).toEqual(['1:10', '2:20', '1:1000', '1:30'])
 })
 
-it('an entry that fits a frame goes whole to a peer that is too old for fragments', async () => {
-  const { world, send, arrived } = await linked({ ...small, areAccepted: () => false })
-  send(append(1, 1_000), append(2, 20))
-  await world.time.run(100)
-  expect(arrived()).toEqual(['1:1000', '2:20'])
-})
-
 /** Large appends on a channel whose credit the test controls. */
 function stalled() {
   const { time } = new LinkWorld()
@@ -93,7 +85,6 @@ function stalled() {
     channel,
     timers: time.timers,
     fragmentBytes: 100,
-    acceptsFragments: () => true,
     isWaiting: (group) => waiting.has(group),
     release: () => {},
   })

@@ -1,7 +1,6 @@
 // Nodes come back at other addresses than those under which they were known.
-import { levels, META_GROUP, peerFeatures, peerFrameTypes } from '@quorate/protocol'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
+import { META_GROUP } from '@quorate/protocol'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../../support/cluster.ts'
 import { clientAddress, type Machine, peerAddress } from '../../support/machine.ts'
 import { valueIn, written } from '../../support/test-client.ts'
@@ -62,19 +61,6 @@ async function kept(cluster: TestCluster): Promise<string | null> {
   await cluster.converged(META_GROUP, founders)
   for (const { halted, refused } of cluster.machines) expect([halted, refused]).toEqual([null, null])
   return value
-}
-
-/** Makes this node greet as a release that cannot read address hints, until the test ends. */
-function predateAddressHints(name: string): void {
-  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
-  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
-    this: PeerHandshake,
-    to,
-  ) {
-    const own = hello.call(this, to)
-    return own.name === name ? { ...own, features: peerFeatures(levels.addressHints - 1) } : own
-  })
-  onTestFinished(() => older.mockRestore())
 }
 
 /** Virtual time in which a node writes a new map to its disk. */
@@ -149,33 +135,6 @@ describe('nodes that restart at new addresses', () => {
     const heardMsAgo = () => first.status()?.nodes.find(({ name }) => name === 'n5')?.heardMsAgo
     await cluster.until('n1 hears n5', () => typeof heardMsAgo() === 'number')
     expect(cluster.leader(META_GROUP)).toBeNull()
-  })
-
-  it('the cluster finds a moved node of an older release, and sends it no address hints, which it cannot read', async () => {
-    predateAddressHints('n1')
-    const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
-    const reported = new Set<string>()
-    cluster.hub.setFault((_from, to, bytes) => {
-      if (bytes[0] === peerFrameTypes.addressHint) reported.add(to)
-      return [1]
-    })
-    for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
-    expect(await kept(cluster)).toBe('yes')
-    expect([...reported].toSorted()).toEqual(['n2', 'n3', 'n4'])
-  })
-
-  it('the cluster finds a moved node of an older release that reached one node before the others started', async () => {
-    predateAddressHints('n1')
-    const cluster = await withBystander({ settings: { initialLevel: levels.plan } })
-    const [older, ...later] = move(cluster, elsewhere)
-    const heardMsAgo = () => older?.status()?.nodes.find(({ name }) => name === 'n4')?.heardMsAgo
-    older?.start({ bootstrap: [] })
-    await cluster.until('n1 hears n4', () => typeof heardMsAgo() === 'number')
-    // n3 stays down, so that n2 has no majority without n1.
-    later[0]?.start({ bootstrap: [] })
-    await cluster.until('the meta group has a leader', () => cluster.leader(META_GROUP) !== null)
-    later[1]?.start({ bootstrap: [] })
-    expect(await kept(cluster)).toBe('yes')
   })
 
   it('the cluster reconnects after its nodes swap addresses, with or without a bootstrap list', async () => {

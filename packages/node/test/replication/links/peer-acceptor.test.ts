@@ -68,7 +68,9 @@ describe('calling peers', () => {
       null,
       'PROTOCOL_VERSION',
     ])
-    expect(world.acceptor.levelOf(A)).toBe(null)
+    expect(world.acceptor.levelOf(A)).toBe(3)
+    await greeted(world, 3, { features: peerFeatures(4) })
+    expect(world.acceptor.levelOf(A)).toBe(4)
   })
 
   const wrong: [string, 'control' | 'append' | 'bulk', PeerFrame][] = [

@@ -26,7 +26,8 @@ import { A, B, helloOf } from '../../support/link-world.ts'
 /** One node's side of the pair: no groups, only heartbeats. */
 class Side {
   rests = true
-  neededLevel: number = LEVEL_MIN
+  readonly neededLevel: number = LEVEL_MIN
+  readonly hasLevel = (): boolean => true
   readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
   readonly process: VirtualProcess
   readonly heartbeats: HeartbeatSender
@@ -218,20 +219,14 @@ describe('a pair of nodes', () => {
   })
 
   it("a node sends snapshot chunks only to a peer that supports the cluster's level", async () => {
-    const world = await pairOf(LEVEL_MIN)
-    const sent = async (neededLevel: number): Promise<unknown> => {
-      world.a.neededLevel = neededLevel
-      world.sent.clear()
+    const sent = async (level: number): Promise<unknown> => {
+      // The older node is refused when it calls, but accepts the calls of the newer node.
+      const world = await pairOf(level)
       world.a.pairs.send(B, chunk)
       await world.time.run(100, () => false)
       return world.sent.get(`a ${peerFrameTypes.snapshotChunk}`)
     }
-    expect([await sent(LEVEL_MIN), await sent(LEVEL), await sent(LEVEL_MIN)]).toEqual([1, undefined, 1])
-    // The older node is refused when it calls, and still called itself.
-    world.a.neededLevel = LEVEL
-    world.a.pairs.acceptor.levelChanged()
-    await world.time.run(1_000, () => false)
-    expect(await sent(LEVEL)).toBe(undefined)
+    expect([await sent(LEVEL_MIN), await sent(LEVEL_MIN - 1)]).toEqual([1, undefined])
   })
 
   it('heartbeats to a distant peer are still confirmed when reads request heartbeats very often', async () => {

@@ -1,9 +1,8 @@
 // A read asks no more followers than it needs, and does not wait for one that is slow.
-import { decodePeerFrame, encodePeerFrame, limits, PEER_READ_ROUNDS, type PeerFrame } from '@quorate/protocol'
+import { decodePeerFrame, encodePeerFrame, limits, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
-import { expect, it, onTestFinished, vi } from 'vitest'
-import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
+import { expect, it, vi } from 'vitest'
 import { minimalQuorum, type VoterConfig } from '../../../src/replication/heartbeat/minimal-quorum.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
@@ -111,22 +110,6 @@ it('reads cause no heartbeats while leaders and members stay the same', async ()
   const ticks = Math.ceil((world.cluster.time.nowMs - begunMs) / 50) + 1
   expect(frames.get('readRound')).toBe(100)
   expect(frames.get('heartbeat')).toBeLessThanOrEqual(2 * ticks)
-})
-
-it('heartbeats confirm reads just as quickly if the peers do not know readRound frames', async () => {
-  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
-  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
-    this: PeerHandshake,
-    to,
-  ) {
-    const own = hello.call(this, to)
-    return { ...own, features: own.features - PEER_READ_ROUNDS }
-  })
-  onTestFinished(() => older.mockRestore())
-  const world = await started()
-  const frames = countFrames(world)
-  expect(Math.max(...(await read(world, 50)))).toBeLessThan(5)
-  expect(frames.has('readRound')).toBe(false)
 })
 
 it('a read asks the other follower at once if the first is slow, and later reads prefer the faster follower', async () => {

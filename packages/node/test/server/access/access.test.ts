@@ -15,12 +15,12 @@ import { AccessControl, type AccessOptions } from '../../../src/server/access/ac
 import { AuditLog } from '../../../src/server/access/audit.ts'
 import {
   type Caller,
-  mayChangePages,
   mayPropose,
   mayRead,
   mayReadPrefix,
   mayWrite,
 } from '../../../src/server/access/caller.ts'
+import { admitWrite } from '../../../src/server/native/admit-write.ts'
 import { SessionOwnership } from '../../../src/server/native/session-ownership.ts'
 import type { NodeEvent } from '../../../src/index.ts'
 import { mayList, mayPublish, mayReceive } from '../../../src/server/access/channel-rights.ts'
@@ -274,14 +274,15 @@ describe('session grants', () => {
 it('only a token that may restore a backup can write the owner record of a collection', () => {
   const key = ownerKey(0, new Uint8Array(8))
   const changes = [{ op: 'del', key, condition: { type: 'ifAbsent' } }] as const
-  const commands: Command[] = [{ op: 'transact', key, changes, sequence: 1, notAfter: 1 }]
-  const section = encodeSection({
-    kind: 'commands',
-    group: 1,
-    session: { group: 1, version: 1 },
-    ackedUpTo: 0,
-    commands,
-  })
+  const sectionOf = (command: Command): Uint8Array =>
+    encodeSection({
+      kind: 'commands',
+      group: 1,
+      session: { group: 1, version: 1 },
+      ackedUpTo: 0,
+      commands: [command],
+    })
+  const section = sectionOf({ op: 'transact', key, changes, sequence: 1, notAfter: 1 })
   const operator: Caller = {
     name: 'ops',
     signingKey: null,
@@ -293,5 +294,13 @@ it('only a token that may restore a backup can write the owner record of a colle
     { ...operator, rights: new Set(['write']) },
     { ...operator, prefixes: [Uint8Array.of(0)] },
   ]
-  expect(callers.map((caller) => mayChangePages(caller, section))).toEqual([true, false, false])
+  const admit = (bytes: Uint8Array): string[] =>
+    callers.map((caller) => admitWrite(bytes, { group: 1, caller, leaderTime: null }).type)
+  expect(admit(section)).toEqual(['admitted', 'denied', 'denied'])
+  // A plain command could not check the owner record, so nobody may send one.
+  expect(admit(sectionOf({ ...changes[0], sequence: 1, notAfter: 1 }))).toEqual([
+    'denied',
+    'denied',
+    'denied',
+  ])
 })

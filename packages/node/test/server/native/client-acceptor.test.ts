@@ -41,7 +41,6 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
       newOwnerOf: () => null,
       slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
-      levelRefusal: () => null,
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),
       raiseVersions: () => expect.fail('nobody restores one'),

@@ -162,7 +162,7 @@ function connected(value?: Uint8Array): {
       newOwnerOf: () => null,
       slotsMovedWith: (slot) => [slot],
       statusJson: () => '{}',
-      levelRefusal: () => null,
+      hasLevel: () => true,
       operate: async () => '{}',
       copyShard: () => expect.fail('nobody makes a backup'),
       raiseVersions: () => expect.fail('nobody restores one'),

@@ -1,5 +1,5 @@
 // The handler of lock requests: rights, versions and the limit on waiters.
-import type { ErrorCode, LockAnswer, LockRequest } from '@quorate/protocol'
+import type { LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { Caller } from '../../../src/server/access/caller.ts'
 import { LockRequests, type LockRequestsDeps } from '../../../src/server/native/lock-requests.ts'
@@ -30,7 +30,7 @@ const acquire = (number: number): LockRequest => ({
 })
 
 /** Returns a handler that allows two waiters, for a lock whose reads never end. */
-function openHandler(levelRefusal: ErrorCode | null = null): {
+function openHandler(hasLevel = true): {
   handler: LockRequests
   keeper: LockArbiter
   answers: LockAnswer[]
@@ -45,7 +45,7 @@ function openHandler(levelRefusal: ErrorCode | null = null): {
     handle: (request, reply) => (request.type === 'acquire' ? keeper.acquire(request, reply) : undefined),
   }
   const deps = {
-    service: { levelRefusal: () => levelRefusal, shard: () => ({ locks: { table } }) },
+    service: { hasLevel: () => hasLevel, leaderHint: () => null, shard: () => ({ locks: { table } }) },
     turn: { at: (_: string, work: () => void) => work() },
     waiterBudget: new RequestBudget({ requests: 2, bytes: 100_000 }),
   } as unknown as LockRequestsDeps
@@ -93,8 +93,8 @@ test('lock waiters are limited, a repeated request counts once, and closing a co
   expect(keeper.waiters).toBe(0)
 })
 
-test('a lock request fails with MIXED_VERSIONS while a node is too old', () => {
-  const { handler, keeper, answers } = openHandler('MIXED_VERSIONS')
+test("a lock request is refused for a retry until the cluster's level is raised", () => {
+  const { handler, keeper, answers } = openHandler(false)
   handler.receive([acquire(1)], writer('jobs/'))
-  expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'failed', code: 'MIXED_VERSIONS' }]])
+  expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'refused', code: 'OVERLOADED' }]])
 })

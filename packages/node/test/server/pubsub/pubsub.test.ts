@@ -35,8 +35,8 @@ interface World {
   readonly sent: unknown[]
 }
 
-/** Returns a node whose clock gains 1 ms at each look. Its one peer has this level, or is not linked if the level is -1. */
-function world(level = 6): World {
+/** Returns a node whose clock gains 1 ms at each look. It has at most one peer. */
+function world(peer: 'linked' | 'unlinked' | 'none' = 'linked'): World {
   const work = new Set<() => void>()
   const sent: unknown[] = []
   let now = 0
@@ -46,11 +46,10 @@ function world(level = 6): World {
     now: () => (now += 1),
     clock: { wallMs: () => 1 },
     turn: { at: (_: string, run: () => void) => work.add(run) },
-    map: { map: { nodes: [{ dirId: 'peer' }] } },
+    map: { map: { nodes: peer === 'none' ? [] : [{ dirId: 'peer' }] } },
     pairs: {
       send: (_: string, frame: unknown) => sent.push(frame),
-      levelOf: () => level,
-      linkedBoot: (_: string, needed: number) => (level >= needed ? 1 : null),
+      linkedBoot: () => (peer === 'linked' ? 1 : null),
     },
   }
   const broker = new Broker(deps as unknown as BrokerDeps, 0)
@@ -71,7 +70,7 @@ function world(level = 6): World {
 const names = (count: number): Buffer[] => Array.from({ length: count }, (_, at) => Buffer.from(`*${at}`))
 
 test('matching a message against many patterns is spread over many turns', async () => {
-  const { client, turn } = world(5)
+  const { client, turn } = world('none')
   client.subscribe('pattern', [...names(300), Buffer.from('*')])
   const published = client.publish(messageOf(1))
   let turns = 0
@@ -81,7 +80,7 @@ test('matching a message against many patterns is spread over many turns', async
 })
 
 test('a client that resubscribes while a message is being delivered does not get the message twice', () => {
-  const { client, open, turn } = world(5)
+  const { client, open, turn } = world('none')
   let heard = 0
   const first = open(() => (heard += 1))
   for (const one of [first, ...Array.from({ length: 640 }, () => open())])
@@ -117,17 +116,8 @@ test.each([
   expect(known()).toBe(0)
 })
 
-test('a node of the previous release gets no pub/sub frames, and blocks enabling keyspace notifications', async () => {
-  const { client, turn, sent } = world(5)
-  client.subscribe('channel', names(1))
-  const refused = client.setEvents(parseKeyspaceEvents('KEA') ?? 0)
-  while (turn());
-  await expect(refused).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-  expect(sent).toEqual([])
-})
-
 test('a message of 3 MiB fits a frame beside smaller messages, and a larger message is refused', async () => {
-  const { client, turn, sent } = world(9)
+  const { client, turn, sent } = world()
   void client.publish(messageOf(130_000))
   void client.publish(messageOf(3_145_728))
   while (turn());
@@ -141,23 +131,8 @@ test('a message of 3 MiB fits a frame beside smaller messages, and a larger mess
   )
 })
 
-test('an older node with a limit of 1 MiB is never sent a larger message', async () => {
-  const { broker, client, turn, sent } = world(8)
-  const large = messageOf(1_048_577)
-  await expect(client.publish(large)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
-  // This message was admitted before the older node connected.
-  const published = broker.publish(large)
-  while (turn());
-  expect(
-    (sent as { busMessages: BusMessage[] }[])
-      .flatMap(({ busMessages }) => busMessages)
-      .filter(({ type }) => type === 'message'),
-  ).toEqual([])
-  expect(await published).toBe(0)
-})
-
 test('a subscribe call beyond a limit is refused as a whole, and unsubscribing frees the room', () => {
-  const { client, turn } = world(5)
+  const { client, turn } = world('none')
   expect(() => client.subscribe('channel', [Buffer.from('a'), Buffer.alloc(2_049)])).toThrow('2048 bytes')
   expect(() => client.subscribe('pattern', names(10_001))).toThrow('10000 subscriptions to patterns')
   expect(() => client.subscribe('channel', Array(50_001).fill(Buffer.from('a')))).toThrow(
@@ -171,10 +146,10 @@ test('a subscribe call beyond a limit is refused as a whole, and unsubscribing f
 })
 
 test.each([
-  ['a peer', 6],
-  ['the links of a node that has just started', -1],
-])('publishers are refused while 64 MiB of messages are queued for %s', async (_, level) => {
-  const { client, turn } = world(level)
+  ['a peer', 'linked'],
+  ['the links of a node that has just started', 'unlinked'],
+] as const)('publishers are refused while 64 MiB of messages are queued for %s', async (_, peer) => {
+  const { client, turn } = world(peer)
   const large = messageOf(1_048_576)
   for (let count = 0; count < 63; count += 1) void client.publish(large)
   while (turn());
@@ -270,15 +245,4 @@ test.each<[Partial<EntryChange>, string]>([
     parseKeyspaceEvents('KAn') ?? 0,
   )
   expect(messages.map(({ payload }) => String(payload)).join(' ')).toBe(events)
-})
-
-test('a request of a port is not sent to a peer of release 0.4.0, which would close the link', async () => {
-  for (const level of [11, 12]) {
-    const { broker, turn, sent } = world(level)
-    const asked = broker.ports.ask(Buffer.from('hi'), 'all')
-    for (let turns = 0; turns < 10; turns += 1) await Promise.resolve(turn())
-    expect(JSON.stringify(sent).includes('"request"')).toBe(level === 12)
-    broker.close()
-    expect(await asked).toEqual([])
-  }
 })

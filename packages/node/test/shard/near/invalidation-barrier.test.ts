@@ -240,7 +240,7 @@ describe('holders', () => {
     const { world } = remembering()
     const reads: ReadRequest[] = []
     const shard = { leaderTime: 7, relaxedRead: (read: ReadRequest) => reads.push(read) }
-    const service = { shard: () => shard, levelRefusal: () => 'MIXED_VERSIONS' }
+    const service = { shard: () => shard, hasLevel: () => false }
     const near = world.near()
     const deps = { service, nearClients: world.clients } as unknown as NearRequestsDeps
     const requests = new NearRequests(near.client.connection, deps)

@@ -1,0 +1,93 @@
+// Raises a cluster below `LEVEL_MIN` to that level, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
+import {
+  type DirId,
+  LEVEL,
+  LEVEL_MIN,
+  limits,
+  type MapNode,
+  type Operation,
+  type OperationAnswer,
+  type ShardMap,
+} from '@quorate/protocol'
+import type { NodeContext } from '../../base/context.ts'
+import type { PeerAcceptor } from '../../replication/links/peer-acceptor.ts'
+import type { NodeViews } from './node-views.ts'
+import type { PlanHolder } from './plan-holder.ts'
+
+export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
+  readonly map: { readonly map: ShardMap | null }
+  readonly plan: Pick<PlanHolder, 'record' | 'hasLevel'>
+  readonly nodes: Pick<NodeViews, 'isActive'>
+  readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'> }
+  readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
+}
+
+/** After its start, a node gives every member 3 s to connect. A node that alone is a quorum could otherwise lock out running members. */
+const START_TICKS = 3_000 / limits.heartbeatMs
+const RETRY_TICKS = 250 / limits.heartbeatMs
+
+export class LevelRaiser {
+  readonly #deps: LevelRaiserDeps
+  #ticks = 0
+  /** The tick of the next attempt, or Infinity while an attempt is in flight. */
+  #dueAt = 0
+
+  constructor(deps: LevelRaiserDeps) {
+    this.#deps = deps
+  }
+
+  /** Every node asks, because the meta group's leader may run 0.5.0, which raises the level only on request. */
+  tick(): void {
+    this.#ticks += 1
+    if (this.#ticks >= this.#dueAt && this.#isDue()) void this.#raise()
+  }
+
+  /** Returns the names of the members that are known to lack the level. They are connected, or this node has refused them. */
+  membersBelow(level: number, map: ShardMap): string[] {
+    return namesOf(map.nodes.filter(({ dirId }) => (this.#levelOf(dirId) ?? level) < level))
+  }
+
+  /** Returns a refusal if the plan cannot be raised to `level` now. A member that has stayed away does not block the raise. */
+  blocker(level: number, map: ShardMap): Extract<OperationAnswer, { ok: false }> | null {
+    const older = this.membersBelow(level, map)
+    if (older.length > 0) {
+      const message = `${older.join(', ')} must be upgraded first: older versions do not support this feature`
+      return { ok: false, code: 'MIXED_VERSIONS', message }
+    }
+    // Such a member will soon either connect or count as down. The router retries `NO_LEADER` until then.
+    const unknown = map.nodes.filter(
+      ({ dirId }) =>
+        this.#levelOf(dirId) === null && (this.#ticks < START_TICKS || this.#deps.nodes.isActive(dirId)),
+    )
+    if (unknown.length === 0) return null
+    return {
+      ok: false,
+      code: 'NO_LEADER',
+      message: `the version of ${namesOf(unknown).join(', ')} is not known yet`,
+    }
+  }
+
+  /** Checks the members here too, because a leader of 0.5.0 may not reach an older node that this node has refused. */
+  #isDue(): boolean {
+    const { plan, map } = this.#deps
+    if (plan.hasLevel(LEVEL_MIN) || !plan.record.isReadable || map.map === null) return false
+    return this.blocker(LEVEL_MIN, map.map) === null
+  }
+
+  async #raise(): Promise<void> {
+    const { router, event } = this.#deps
+    this.#dueAt = Infinity
+    // A node that has just started or joined may only lack the newest plan. The leader sends that plan before its first answer.
+    if ((await router.operate({ do: 'view' })).ok && this.#isDue()) {
+      const { ok } = await router.operate({ do: 'change', change: { level: LEVEL_MIN } })
+      if (ok) event({ code: 'level_raised', to: LEVEL_MIN })
+    }
+    this.#dueAt = this.#ticks + RETRY_TICKS
+  }
+
+  #levelOf(node: DirId): number | null {
+    return node === this.#deps.self ? LEVEL : this.#deps.pairs.acceptor.levelOf(node)
+  }
+}
+
+const namesOf = (nodes: readonly MapNode[]): string[] => nodes.map(({ name }) => name)

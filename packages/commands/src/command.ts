@@ -21,7 +21,6 @@ export interface CommandContext {
     | 'collectionBytesMax'
     | 'isReadOnly'
     | 'large'
-    | 'hasLevel'
   >
   /** Arguments, replies and calls to the draft are charged automatically. A command must charge any other work to this budget. */
   readonly budget: WorkBudget

@@ -26,8 +26,6 @@ export interface ProgramHost {
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Returns the number of subscribers that would receive the message, or null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null
-  /** Returns true if the cluster has this feature level. Without this method, only a large program may use a feature of level 12. */
-  hasLevel?(level: number): boolean
   /** Returns a number in [0, 1). */
   random(): number
   /** Set if the host would rather suspend the run for a row on disk than guess. */

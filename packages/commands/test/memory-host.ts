@@ -47,7 +47,6 @@ export class MemoryHost implements ProgramHost {
   rowBytes = 1_048_576
   may: ProgramHost['may'] = () => true
   receivers: ProgramHost['receivers'] = () => 0
-  hasLevel: (level: number) => boolean = () => true
   large: LargeProgramHost | null = null
   waits: RowWaits | null = null
   #version = 0

@@ -12,7 +12,7 @@ import {
   trailerOf,
 } from './head.ts'
 import type { CollectionHost } from './host.ts'
-import { checkCollectionSize, checkHeadSize, needsGroupsLevel } from './limits.ts'
+import { checkCollectionSize, checkHeadSize } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
 import { heightOf, type Item, itemBytes, itemOf } from './tree/page.ts'
 import { Tree } from './tree/tree.ts'
@@ -172,7 +172,6 @@ export class Collection {
     const host = this.#host
     const { length, root } = tree
     const hasGroups = type === 'stream' && this.index.length > 0
-    if (hasGroups && !host.mayStoreGroups) throw needsGroupsLevel()
     if (isDraining || length < this.#opened.length) host.noteRemoval()
     const seed = type !== 'stream' ? this.seed : hasGroups ? GROUPS_MARK : 0
     const trailer = hasGroups ? encodeGroupsTrailer(this) : this.#hasIndex ? this.index.root : this.counters

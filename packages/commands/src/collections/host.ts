@@ -1,5 +1,5 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { isCollectionHead, type LargeProgramLimits, levels, limits, type Value } from '@quorate/protocol'
+import { isCollectionHead, type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
@@ -44,11 +44,6 @@ export class CollectionHost {
 
   get isLarge(): boolean {
     return Boolean(this.#context.host.large)
-  }
-
-  /** A large program has raised the level before it runs. */
-  get mayStoreGroups(): boolean {
-    return this.isLarge || this.#context.host.hasLevel?.(levels.consumerGroups) === true
   }
 
   get isInScript(): boolean {

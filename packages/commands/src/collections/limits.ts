@@ -59,12 +59,6 @@ export function checkNameSize({ length }: Buffer): void {
     )
 }
 
-/** A writing large program raises the cluster's level, or is refused while an older node runs. */
-export const needsGroupsLevel = (): TooLarge =>
-  new TooLarge(
-    limitError('consumer_groups', 'ERR consumer groups need a newer release on every node; nothing was done'),
-  )
-
 export const needsOverflowRows = (): TooLarge =>
   new TooLarge(
     limitError('member_bytes', 'ERR the member is too large for an ordinary program; nothing was done'),

@@ -1,5 +1,5 @@
 // What consumer groups store and read. Their replies are compared with those of Redis in packages/redis/suite/answers.
-import { hasConsumerGroups, levels } from '@quorate/protocol'
+import { hasConsumerGroups } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { decodeHead, trailerOf } from '../../src/collections/head.ts'
@@ -168,18 +168,6 @@ it('a trim that rewrites the stream under a new id keeps its groups', () => {
   expect(checkRows(host)).toBeGreaterThan(100)
   expect(pending).toHaveLength(5)
   expect(send(host, 'XPENDING', KEY, 'g', '-', '+', 10)).toEqual(pending)
-})
-
-it('below level 12, only a large program creates a group, and no script can catch the refusal', () => {
-  const host = hostWith(2_048)
-  host.hasLevel = (level) => level < levels.consumerGroups
-  const create = ['XGROUP', 'CREATE', KEY, 'g', '$', 'MKSTREAM']
-  expect(send(host, 'XADD', KEY, 1, 'job', 'x')).toBe('1-0')
-  expect(exceededLimit(host.run([create]))).toBe('consumer_groups')
-  expect(exceededLimit(host.run([['EVAL', 'redis.pcall(unpack(ARGV))', '0', ...create]]))).toBe(
-    'consumer_groups',
-  )
-  expect(host.enlarge().send(...create)).toBe('OK')
 })
 
 it('a consumer that finds nothing writes nothing', () => {

@@ -49,8 +49,6 @@ export interface ProgramCaller {
   may(access: 'read' | 'write', key: Uint8Array): boolean
   /** Counts the subscribers that would receive the message. Returns null if the token may not publish it. */
   receivers(message: ChannelMessage): number | null | 'tooSlow'
-  /** See `ProgramHost.hasLevel`. */
-  hasLevel?(level: number): boolean
 }
 
 /** The requester for a section that the leader proposes by itself, and whose outcome it ignores. */

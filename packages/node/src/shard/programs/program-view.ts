@@ -172,10 +172,6 @@ export class ProgramView implements ProgramHost {
     return (access === 'read' || !this.isReadOnly) && this.#caller.may(access, key)
   }
 
-  hasLevel(level: number): boolean {
-    return this.#caller.hasLevel?.(level) === true
-  }
-
   receivers(message: ChannelMessage): number | null {
     const receivers = this.exceeded !== null ? 0 : this.#caller.receivers(message)
     if (receivers !== 'tooSlow') return receivers

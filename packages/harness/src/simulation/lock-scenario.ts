@@ -22,8 +22,7 @@ export async function holdWithSlowClock(rate: number): Promise<Violation[]> {
   }
   host.skewClocks({ rate, wallOffsetMs: 0 })
   await take('reader', 'slow')
-  // Wait for a few renewals, which bring the holder's expiry timer as close to the leader's as possible. The timers start further apart,
-  // because the first grant is delayed while the cluster raises its feature level.
+  // Wait for a few renewals, which bring the holder's expiry timer as close to the leader's as possible.
   await world.pass(TTL_MS)
   host.cut('both')
   await take('writer', 'next')

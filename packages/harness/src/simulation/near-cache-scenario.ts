@@ -14,7 +14,7 @@ import { World } from './world.ts'
 const KEY = 'key-0'
 const BOOT_BUDGET_MS = 30_000
 const READ_AGAIN_MS = 10
-/** Many reads may be needed, because nothing is cached until the cluster has raised its feature level and set the shard's tracking flag. */
+/** Many reads may be needed, because nothing is cached until the leader has set the shard's tracking flag. */
 const READS_MAX = 500
 
 type Role = 'reader' | 'writer'

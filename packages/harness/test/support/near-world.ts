@@ -95,7 +95,7 @@ export class NearWorld {
     return [value, events.at(-1)?.attempts === 0 ? 'memory' : 'node']
   }
 
-  /** Reads the keys until the program has each in its memory. The first grant of a cluster waits for its level and for the mark. */
+  /** Reads the keys until the program has each in its memory. The first grant of a cluster waits for the mark. */
   async remember(program: Program, ...keys: string[]): Promise<void> {
     for (const key of keys)
       for (let reads = 0; (await this.read(program, key))[1] === 'node'; reads += 1) {

@@ -221,6 +221,7 @@ export {
   LEVEL,
   LEVEL_MIN,
   levelFromFeatures,
+  levels,
   peerFeatures,
 } from './levels.ts'
 

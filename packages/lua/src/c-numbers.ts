@@ -3,6 +3,8 @@
 const INT64_MIN = -(2n ** 63n)
 /** Enough digits to tell an exact half from a number close to it. */
 const EXACT_DIGITS = 45
+/** Every safe integer is below the next power. */
+const POWERS_OF_TEN = Array.from({ length: 16 }, (_, exponent) => 10 ** exponent)
 
 /** Casts to `long long`. The processor gives the smallest integer for every number that does not fit. */
 export function toInt64(value: number): bigint {
@@ -27,7 +29,8 @@ export function formatFuel(value: number): number {
 
 /** Prints like `%.{precision}g`. */
 export function formatDouble(value: number, precision: number): string {
-  if (value !== 0 && Number.isSafeInteger(value) && Math.abs(value) < 10 ** precision) return String(value)
+  if (value !== 0 && Number.isSafeInteger(value) && Math.abs(value) < (POWERS_OF_TEN[precision] ?? Infinity))
+    return String(value)
   // The shortest form is also the rounded one if it is short enough, and either exact or within the 15 digits that every double keeps.
   if (
     Math.abs(value) >= 1e-4 &&
@@ -47,6 +50,13 @@ export function formatDouble(value: number, precision: number): string {
   if (exponent < -4 || exponent >= precision)
     return `${sign}${withPoint(digits, 1)}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
   return sign + (exponent < 0 ? `0.${'0'.repeat(-exponent - 1)}${digits}` : withPoint(digits, exponent + 1))
+}
+
+/** Returns the bytes of a printed number. For so few, a loop is twice as fast as `Buffer.from`. */
+export function asciiBytes(printed: string): Buffer {
+  const bytes = Buffer.allocUnsafe(printed.length)
+  for (let at = 0; at < printed.length; at++) bytes[at] = printed.charCodeAt(at)
+  return bytes
 }
 
 const bits = new DataView(new ArrayBuffer(8))

@@ -34,6 +34,8 @@ export class LuaInterpreter {
   /** Lua registry references to the compiled scripts, by SHA-1. When they make the memory grow, the whole interpreter is discarded. */
   readonly #compiled = new Map<string, number>()
   #state: RunState | null = null
+  /** The thread of the last run if that run returned, or 0. It lies just above `slot.last`. Lua cannot restart a failed or suspended thread. */
+  #idleThread: Thread = 0
 
   constructor(memoryUse: MemoryUse) {
     this.lua = new LuaInstance(memoryUse)
@@ -63,7 +65,7 @@ export class LuaInterpreter {
     const main = this.#main
     this.meter.beginSlice(budget, limits)
     lua.api.stackRestore(lua.stackBase)
-    lua.api.lua_settop(main, slot.last)
+    lua.api.lua_settop(main, this.#idleThread === 0 ? slot.last : slot.last + 1)
     const known = this.#compiled.get(sha)
     if (known !== undefined) return known
     const shebang = parseShebang(source)
@@ -83,7 +85,7 @@ export class LuaInterpreter {
       if (typeof loaded === 'string') return { reply: { error: loaded }, failed: true }
       const state: RunState = { script, seed, resp: 2, random: null, json: [null], waiting: null }
       this.#state = state
-      const L = meter.exempt(() => this.#newThread(loaded, script))
+      const L = meter.exempt(() => this.#prepareThread(loaded, script))
       threads.reset(L)
       let status: number = luaStatus.yielded
       while (status === luaStatus.yielded) {
@@ -99,7 +101,9 @@ export class LuaInterpreter {
         return { reply: { error: this.#describeError(L, script.sha) }, failed: true }
       lua.api.lua_settop(L, 1)
       const reader = new ResultReader(lua, L, state.resp, blockingLimits.replyValues)
-      return { reply: meter.exempt(() => reader.pop()), failed: false }
+      const reply = meter.exempt(() => reader.pop())
+      this.#idleThread = L
+      return { reply, failed: false }
     } finally {
       meter.flush()
       threads.reset()
@@ -138,14 +142,17 @@ export class LuaInterpreter {
     sealGlobals(lua, main)
   }
 
-  #newThread(reference: number, { keys, args }: ScriptCall): Thread {
+  #prepareThread(reference: number, { keys, args }: ScriptCall): Thread {
     const { api } = this.lua
     this.lua.charge(RUN_FUEL)
     this.#setGlobalList(slot.keysName, keys)
     this.#setGlobalList(slot.argvName, args)
-    const L = api.lua_newthread(this.#main)
+    const L = this.#idleThread === 0 ? api.lua_newthread(this.#main) : this.#idleThread
+    this.#idleThread = 0
+    // An earlier run may have changed the environments of the thread and the function with `setfenv`.
+    api.lua_pushvalue(this.#main, GLOBALS_INDEX)
+    api.lua_setfenv(this.#main, -2)
     api.lua_rawgeti(L, REGISTRY_INDEX, reference)
-    // An earlier run may have changed the function's environment with `setfenv`.
     api.lua_pushvalue(L, GLOBALS_INDEX)
     api.lua_setfenv(L, -2)
     return L

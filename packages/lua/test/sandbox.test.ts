@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { errorWith, replyOf } from './support.ts'
+import { LuaEngine } from '../src/index.ts'
+import { callOf, errorWith, finish, replyOf } from './support.ts'
 
 it.each(['io', 'os', 'debug', 'require', 'dofile', 'loadfile', 'print', 'newproxy'])(
   'the sandbox has no global %s',
@@ -35,6 +36,20 @@ it.each([
 ])('a change to %s does not carry over to the next script run', (_, observed, change, expected) => {
   const script = `local seen = ${observed} ${change} return seen`
   expect([replyOf(script), replyOf(script)]).toEqual([expected, expected])
+})
+
+it.each([
+  ['has failed', 'error("no")'],
+  ['was abandoned', 'for i = 1, 1e8 do end'],
+  ['did not compile', 'return return'],
+])('a script runs from its start after a run that %s', (_, script) => {
+  const engine = new LuaEngine()
+  const next = () => finish(engine.run(callOf('return 7'))).reply
+  expect(next()).toBe(7)
+  const run: Iterator<void> = engine.run(callOf(script))
+  run.next()
+  run.return?.()
+  expect([next(), next()]).toEqual([7, 7])
 })
 
 it('random numbers differ between runs, unless the runs have the same seed', () => {

@@ -1,13 +1,13 @@
 // The `redis` table of Redis 7.0.
 import { createHash } from 'node:crypto'
-import { formatDouble, formatFuel } from '../c-numbers.ts'
+import { asciiBytes, formatDouble, formatFuel } from '../c-numbers.ts'
 import { ScriptLimitError, scriptLimits } from '../limits.ts'
 import { pushRecord, pushReply } from '../push-reply.ts'
 import { trimLineBreaksAtEnd } from '../result-reader.ts'
 import { CallerException, type RunState, type ScriptCommand } from '../run-state.ts'
 import { type LuaReply, WAITS } from '../script-call.ts'
 import type { CallOutcome, ThreadStack } from '../thread-stack.ts'
-import { type Thread, luaType } from '../wasm/c-api.ts'
+import { type Thread, luaType, stateLayout, stringLayout, valueLayout } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 import type { WorkMeter } from '../work-meter.ts'
 
@@ -117,12 +117,20 @@ function runCommand(
   }
   pushReply(lua, L, reply, state.resp)
   meter.check()
-  if (typeof reply !== 'object' || reply === null || !('error' in reply)) return 'returns'
+  if (!isError(reply)) return 'returns'
   // Redis adds this field to the error of a command, and scripts can see it.
   lua.api.lua_pushboolean(L, 1)
   lua.setField(L, 'ignore_error_stats_update')
   return command.raises ? 'raises' : 'returns'
 }
+
+/** The test for a field is slow on objects of many shapes, so it comes last. */
+const isError = (reply: LuaReply): boolean =>
+  typeof reply === 'object' &&
+  reply !== null &&
+  !(reply instanceof Uint8Array) &&
+  !Array.isArray(reply) &&
+  'error' in reply
 
 function execute(
   { script, resp }: RunState,
@@ -136,6 +144,7 @@ function execute(
   }
 }
 
+/** Reads Lua's stack in memory, because the C interface would take three calls into WebAssembly for each string. */
 function takeArguments(lua: LuaInstance, L: Thread): Buffer[] | { error: string } {
   const { api } = lua
   const count = api.lua_gettop(L)
@@ -143,20 +152,23 @@ function takeArguments(lua: LuaInstance, L: Thread): Buffer[] | { error: string 
   const argv: Buffer[] = []
   let bytes = 0
   for (let index = 1; index <= count; index++) {
-    const type = api.lua_type(L, index)
+    const address = lua.int32At(L + stateLayout.base) + (index - 1) * valueLayout.bytes
+    const type = lua.int32At(address + valueLayout.type)
     if (type === luaType.number) {
       // Lua's own conversion would keep only 14 digits.
       const value = api.lua_tonumber(L, index)
       lua.charge(formatFuel(value))
-      argv.push(Buffer.from(formatDouble(value, 17), 'latin1'))
+      argv.push(asciiBytes(formatDouble(value, 17)))
     } else if (type === luaType.string) {
-      bytes += api.lua_objlen(L, index)
+      const string = lua.int32At(address)
+      const length = lua.int32At(string + stringLayout.length)
+      bytes += length
       if (bytes > scriptLimits.commandBytes)
         throw new ScriptLimitError(
           'argument_bytes',
           `one of its commands has more than ${scriptLimits.commandBytes} bytes`,
         )
-      argv.push(lua.bytes(L, index))
+      argv.push(lua.bytesAt(string + stringLayout.text, length))
     } else return { error: 'ERR Lua redis lib command arguments must be strings or integers' }
   }
   api.lua_settop(L, 0)

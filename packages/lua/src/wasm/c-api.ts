@@ -22,8 +22,12 @@ export const FIRST_UPVALUE_INDEX = -10_003
 export const ALL_RESULTS = -1
 export const COUNT_HOOK = 8
 
-/** Offsets in `lua_State`. The C interface of Lua 5.1 does not tell whether a thread can yield. */
-export const stateLayout = { nCcalls: 52, baseCcalls: 54 } as const
+/** Offsets in `lua_State`. The C interface of Lua 5.1 does not tell whether a thread can yield. `base` points to a function's first argument. */
+export const stateLayout = { base: 12, nCcalls: 52, baseCcalls: 54 } as const
+/** Offsets in `TValue`, and its size. The value of a string is the address of its `TString`. */
+export const valueLayout = { type: 8, bytes: 16 } as const
+/** Offsets in `TString`. */
+export const stringLayout = { length: 12, text: 16 } as const
 /** Offsets in `Table`. In a table without a hash part, `node` points to a constant in the static data. */
 export const tableLayout = { node: 16 } as const
 export const STATIC_DATA_END = 30_272

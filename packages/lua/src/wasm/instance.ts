@@ -115,7 +115,11 @@ export class LuaInstance {
   /** Copies the string or number at `index`. Any other value raises Lua's error for a bad argument. */
   bytes(L: Thread, index: number): Buffer {
     const start = this.api.luaL_checklstring(L, index, this.#lengthPointer)
-    const length = this.int32At(this.#lengthPointer)
+    return this.bytesAt(start, this.int32At(this.#lengthPointer))
+  }
+
+  /** Copies the bytes of a string whose address is known. */
+  bytesAt(start: number, length: number): Buffer {
     this.#chargeCopy(length)
     const { heap } = this
     const bytes = Buffer.allocUnsafe(length)

@@ -3,12 +3,14 @@
 import type { Collection } from './collection.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
-import { copyRange, type Item, itemBytes, type ItemCursor, itemOf } from './tree/page.ts'
+import { compareBytes, copyRange, type Item, itemBytes, type ItemCursor, itemOf } from './tree/page.ts'
 import { compareEdits, type Position, type Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6
 const HASH_END = 2 ** (8 * HASH_BYTES)
 const HASHED_BYTES_PER_WORK = 400
+/** Comparing this many names with each other is faster than converting them to strings. */
+const FEW_MEMBERS = 8
 
 export class Dictionary {
   readonly collection: Collection
@@ -120,11 +122,14 @@ export function distinct<Member>(
   members: readonly Member[],
   nameOf: (member: Member) => Buffer,
 ): readonly Member[] {
-  if (members.length < 2) return members
+  if (members.length <= FEW_MEMBERS && !hasRepeats(members.map(nameOf))) return members
   const byName = new Map<string, Member>()
   for (const member of members) byName.set(nameOf(member).toString('latin1'), member)
   return [...byName.values()]
 }
+
+const hasRepeats = (names: readonly Buffer[]): boolean =>
+  names.some((name, at) => names.some((other, before) => before < at && compareBytes(name, other) === 0))
 
 /** Returns `hash | name`. The function is part of the stored form. It need not be cryptographic, as collisions do not slow a tree down. */
 export function hashedKey(seed: number, name: Buffer): Buffer {

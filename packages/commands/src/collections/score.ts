@@ -1,5 +1,6 @@
 // The scores of sorted sets, as text and as bytes that sort like the numbers.
 import { formatDouble } from '@quorate/lua'
+import { parseInteger } from '../values.ts'
 import { copyRange } from './tree/page.ts'
 
 export const SCORE_BYTES = 8
@@ -21,6 +22,8 @@ export function parseDouble(text: string): number {
 
 /** Returns null unless the argument is a number that a double can hold without overflow or underflow. */
 export function parseScore(argument: Buffer): number | null {
+  const integer = parseInteger(argument)
+  if (integer !== null) return integer
   const text = argument.toString('latin1')
   const score = parseDouble(text)
   if (!Number.isFinite(score)) return INFINITE.test(text) ? score : null

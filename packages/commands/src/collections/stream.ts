@@ -20,6 +20,13 @@ const scratch = Buffer.alloc(COUNTERS_BYTES)
 const idScratch = scratch.subarray(0, ID_BYTES)
 const scratchView = new DataView(scratch.buffer, scratch.byteOffset)
 
+/** `Buffer.from` is slower, because it first asks Node for the type of its argument. */
+function copyOf(bytes: Buffer): Buffer {
+  const copy = Buffer.allocUnsafe(bytes.length)
+  copy.set(bytes)
+  return copy
+}
+
 export const formatId = (id: StreamId): string => `${id >> 64n}-${id & SEQUENCE_MAX}`
 
 // A DataView converts bigints several times faster than the methods of Buffer.
@@ -33,7 +40,7 @@ function writeId(at: number, id: StreamId): void {
 
 export function idBytesOf(id: StreamId): Buffer {
   writeId(0, id)
-  return Buffer.from(idScratch)
+  return copyOf(idScratch)
 }
 
 export function idIn(bytes: Buffer): StreamId {
@@ -145,7 +152,7 @@ export class Stream {
     writeId(0, this.lastId)
     writeId(ID_BYTES, this.maxDeletedId)
     scratchView.setBigUint64(2 * ID_BYTES, this.entriesAdded)
-    this.collection.counters = Buffer.from(scratch)
+    this.collection.counters = copyOf(scratch)
     this.collection.save(options)
   }
 }

@@ -15,12 +15,14 @@ import {
   VerbatimReply,
 } from '../reply.ts'
 
+const isList = (reply: object): reply is readonly unknown[] => Array.isArray(reply)
+
 export function toLua(reply: Reply, resp: 2 | 3): LuaReply {
   if (typeof reply === 'string') return Buffer.from(reply)
   if (reply === NULL_ARRAY) return null
   if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
   const convert = (each: Reply): LuaReply => toLua(each, resp)
-  if ('length' in reply) return reply.map(convert)
+  if (isList(reply)) return reply.map(convert)
   if (reply instanceof StatusReply) return { status: reply.text }
   if (reply instanceof ErrorReply) return { error: reply.text }
   if (reply instanceof DoubleReply) return { double: reply.printed }
@@ -35,7 +37,7 @@ export function toLua(reply: Reply, resp: 2 | 3): LuaReply {
 
 export function fromLua(reply: LuaReply): Reply {
   if (typeof reply !== 'object' || reply === null || Buffer.isBuffer(reply)) return reply
-  if ('length' in reply) return reply.map(fromLua)
+  if (isList(reply)) return reply.map(fromLua)
   if ('status' in reply) return new StatusReply(reply.status)
   if ('error' in reply) return new ErrorReply(reply.error)
   if ('double' in reply) return new DoubleReply(reply.double)

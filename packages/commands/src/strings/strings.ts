@@ -55,6 +55,7 @@ export interface SetArguments {
 
 /** Parses the arguments that follow the key and the value of a SET. */
 export function parseSetArguments(rest: readonly Buffer[], now: number): SetArguments {
+  if (rest.length === 0) return { condition: null, ttl: null, returnsOld: false }
   const options = parseOptions(rest, setOptions)
   const wanted = oneOf(options, 'NX', 'XX', 'IFEQ')
   const unit = oneOf(options, ...units, 'KEEPTTL')
@@ -83,8 +84,10 @@ function set(
   if (ttl === 'keep') replaceString(context, key, text)
   else if (ttl !== null && ttl <= 0) context.draft.delete(key)
   else {
+    // A pinned database pins every entry, so the costly test of the value would change nothing there.
     const isLock =
       context.settings.lockPrefixes === null &&
+      !context.draft.isInPinnedDatabase(key) &&
       (condition === null ? ttl !== null && isScriptLock(text, context.scriptArgs) : isLockSized(text))
     writeString(context, key, text, ttl === null ? 0 : context.host.now + ttl, isLock)
   }

@@ -32,6 +32,8 @@ interface Chain {
 /** Returns the programs of an `effects` section that leaves the same entries as the runs, apart from their versions. */
 export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
   const whole = runs.map(({ logged }) => logged)
+  // A program has at most one effect for each key.
+  if (runs.length < 2) return whole
   const chains = chainsOf(runs)
   if (chains.size === 0) return whole
   const programs = runs.map(({ logged, changes }): LoggedProgram => {

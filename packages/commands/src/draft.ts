@@ -15,6 +15,7 @@ import {
   type Value,
   valueLength,
 } from '@quorate/protocol'
+import { HeadValue } from './collections/head.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import type { KeyListing } from './key-listing.ts'
@@ -62,6 +63,7 @@ type SavedRow = { readonly row: Row } & Readonly<Pick<Row, 'written' | 'savedIn'
 interface Savepoint {
   /** Each row at most once, so a loop that rewrites a large value holds just two copies. */
   readonly rows: SavedRow[]
+  readonly changed: number
   readonly messages: number
   readonly messageBytes: number
   readonly removesFirst: boolean | null
@@ -95,6 +97,8 @@ const ENTRY_BYTES = 100
  * about five missing keys with each job.
  */
 const USED_KEYS_PER_ENTRY = 4
+/** `valueLength` counts one byte for the type of a value. */
+const TAG_LENGTH = 1
 const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
 const WRITTEN_BYTES_PER_WORK = 2_048
@@ -113,7 +117,7 @@ export class Draft {
   readonly #budget: WorkBudget
   readonly #rows = new Map<string, Row>()
   /** Invariant: exactly the rows whose `written` is defined, in the order of their first writes. */
-  readonly #changed = new Set<Row>()
+  readonly #changed: Row[] = []
   readonly #savepoints: Savepoint[] = []
   /** The last lookup. A command passes the same buffer several times in a row, and making its name is the costly part. */
   #last: { readonly key: Buffer; readonly row: Row } | null = null
@@ -164,7 +168,7 @@ export class Draft {
   writtenKeys(prefix: Buffer): Buffer[] {
     const start = prefix.toString('latin1')
     const keys: Buffer[] = []
-    this.#budget.charge(this.#changed.size * ACCESS_WORK)
+    this.#budget.charge(this.#changed.length * ACCESS_WORK)
     for (const { key, name } of this.#changed)
       if (name.startsWith(start) && this.#host.may('read', key)) keys.push(key)
     return keys
@@ -253,6 +257,7 @@ export class Draft {
   save(): void {
     this.#savepoints.push({
       rows: [],
+      changed: this.#changed.length,
       messages: this.messages.length,
       messageBytes: this.#messageBytes,
       removesFirst: this.#removesFirst,
@@ -273,6 +278,7 @@ export class Draft {
       row.savedIn = savedIn
       this.#assign(row, written)
     }
+    this.#changed.length = savepoint.changed
     this.messages.length = savepoint.messages
     this.#messageBytes = savepoint.messageBytes
     this.#removesFirst = savepoint.removesFirst
@@ -324,7 +330,7 @@ export class Draft {
       // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
       // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
       if (value !== stored?.value || pinned !== stored.pinned)
-        effects.push({ op: 'put', key, value, expiresAt, pinned })
+        effects.push({ op: 'put', key, value: HeadValue.unwrap(value), expiresAt, pinned })
       else effects.push({ op: 'expire', key, expiresAt })
     }
     return effects
@@ -385,7 +391,12 @@ export class Draft {
 
   #stored(row: Row): DraftEntry | null {
     if (row.stored !== undefined) return row.stored
-    row.stored = this.#host.read(row.key, row.name)
+    const entry = this.#host.read(row.key, row.name)
+    // A large program may read hundreds of thousands of heads, whose objects would take much of its memory.
+    row.stored =
+      entry === null || this.#host.large
+        ? entry
+        : draftEntry(HeadValue.wrap(entry.value), entry.expiresAt, entry.pinned)
     this.#attempt?.readRows.push(row)
     if (row.stored !== null) this.#foundBytes += sizeOf(row.stored) + ENTRY_BYTES
     return row.stored
@@ -394,19 +405,16 @@ export class Draft {
   #write(row: Row, entry: DraftEntry | null): void {
     if (this.#host.isReadOnly) throw notAllowed('write this key')
     if (entry === null) this.#stored(row)
-    else
-      assert(
-        entry.value.type === 'integer' || entry.value.bytes.length <= limits.valueBytes,
-        'a row is too large',
-      )
-    if (this.#writtenBytes + sizeOf(entry) > WRITTEN_BYTES_MAX)
+    const size = sizeOf(entry)
+    assert(size <= TAG_LENGTH + limits.valueBytes, 'a row is too large')
+    if (this.#writtenBytes + size > WRITTEN_BYTES_MAX)
       throw new TransactionAbort(
         limitError(
           'written_bytes',
           `ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`,
         ),
       )
-    this.#budget.charge(sizeOf(entry) / WRITTEN_BYTES_PER_WORK)
+    this.#budget.charge(size / WRITTEN_BYTES_PER_WORK)
     this.#removesFirst ??= entry === null
     this.#remember(row, row.written)
     this.#assign(row, entry)
@@ -429,17 +437,20 @@ export class Draft {
   #assign(row: Row, written: Row['written']): void {
     this.#writtenBytes += sizeOf(written) - sizeOf(row.written)
     this.#writtenEntries += Number(Boolean(written)) - Number(Boolean(row.written))
-    if (written === undefined) this.#changed.delete(row)
-    else if (row.written === undefined) this.#changed.add(row)
+    if (row.written === undefined) this.#changed.push(row)
     row.written = written
   }
 }
 
-const sizeOf = (entry: Row['written']): number =>
-  entry === undefined || entry === null ? 0 : valueLength(entry.value)
+function sizeOf(entry: Row['written']): number {
+  if (entry === undefined || entry === null) return 0
+  return entry.value instanceof HeadValue ? TAG_LENGTH + entry.value.length : valueLength(entry.value)
+}
 
-const visible = (entry: DraftEntry | null): DraftEntry | null =>
-  entry?.value.type === 'bytes' && isPlaceholder(entry.value.bytes) ? null : entry
+function visible(entry: DraftEntry | null): DraftEntry | null {
+  if (entry === null || entry.value instanceof HeadValue) return entry
+  return entry.value.type === 'bytes' && isPlaceholder(entry.value.bytes) ? null : entry
+}
 
 const notAllowed = (action: string): TransactionAbort =>
   new TransactionAbort(`NOPERM the token is not allowed to ${action}; nothing was done`)

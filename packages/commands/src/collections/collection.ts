@@ -179,8 +179,8 @@ export class Collection {
     if (length === 0 && type !== 'stream') return host.writeHead(this.#key, null, false)
     if (totalBytes(head) > this.openedBytes)
       checkCollectionSize(totalBytes(head), host.bytesMaxOf(this.#key) * (isDraining ? DRAINING_FACTOR : 1))
-    const value = new HeadValue(head)
-    checkHeadSize(value.bytes)
+    const value = HeadValue.of(head)
+    checkHeadSize(value.length)
     host.writeHead(this.#key, value, this.exists)
   }
 

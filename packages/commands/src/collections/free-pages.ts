@@ -1,6 +1,6 @@
 // Deletes the pages of a small collection together with its head. The garbage collector needs two commits for each collection, so it
 // could not keep up with a queue whose every job has pages.
-import { decodeHead } from './head.ts'
+import { HeadValue, NO_PAGES } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { pageNumbersOf } from './small-collection.ts'
 import { StoredPages } from './stored-pages.ts'
@@ -12,10 +12,11 @@ const PAGE_BYTES_MIN = 1024
 
 /** Deletes the key's pages if it holds a collection with few pages. Call this before the key is deleted or overwritten. */
 export function freePages(host: CollectionHost, key: Buffer): void {
-  const head = host.replacedHead(key)
-  if (head === null) return
+  const value = host.replacedValue(key)
+  if (value === null) return
   try {
-    const summary = decodeHead(head).pages
+    // The collector frees the pages of a large value.
+    const summary = HeadValue.headOf(value)?.pages ?? NO_PAGES
     const numbers = pageNumbersOf(summary)
     if (numbers.length === 0) return
     if (!host.reserveFreeing(Math.max(summary.bytes, summary.nextNumber * PAGE_BYTES_MIN))) return
@@ -23,7 +24,7 @@ export function freePages(host: CollectionHost, key: Buffer): void {
     readAll(numbers, (number) => pages.deleteRow(number))
     pages.save()
   } catch (error) {
-    // A damaged collection must stay deletable. The head of a large value is unreadable too, so the collector frees its pages.
+    // A damaged collection must stay deletable.
     if (error !== UNREADABLE_PAGE) throw error
   }
 }

@@ -50,23 +50,53 @@ export const emptyHead = (type: CollectionType): Head => ({
   trailer: NO_BYTES,
 })
 
-/** A head that a program has written. The next commands of the program, and of its batch, need not decode it again. */
+/**
+ * The value of a head within a draft. It is decoded or encoded at most once, and only on demand, so a program that rewrites a head many times
+ * encodes only the last one. It never changes, so whatever replaces or restores its entry also replaces or restores the object.
+ */
 export class HeadValue {
   readonly type = 'bytes'
-  readonly bytes: Buffer
-  readonly #head: Head
+  /** The length of `bytes`. */
+  readonly length: number
+  /** Invariant: at least one of these two is set. */
+  #head: Head | null
+  #bytes: Buffer | null
 
-  constructor(head: Head) {
-    this.bytes = encodeHead(head)
+  private constructor(head: Head | null, bytes: Buffer | null, length: number) {
+    this.length = length
     this.#head = head
+    this.#bytes = bytes
+  }
+
+  static of(head: Head): HeadValue {
+    return new HeadValue(head, null, headBytes(head))
+  }
+
+  /** Returns any value but the head of a collection as it is. */
+  static wrap(value: Value): Value {
+    if (value instanceof HeadValue) return value
+    if (value.type === 'integer' || !isCollectionHead(value.bytes) || isLargeValueHead(value.bytes))
+      return value
+    return new HeadValue(null, bufferOf(value.bytes), value.bytes.length)
+  }
+
+  /** Returns a plain value, so that no object leaves its draft. */
+  static unwrap(value: Value): Value {
+    return value instanceof HeadValue ? { type: 'bytes', bytes: value.bytes } : value
   }
 
   /** Returns null unless the value is the head of a collection. */
   static headOf(value: Value): Head | null {
-    if (#head in value) return value.#head
-    if (value.type === 'integer' || !isCollectionHead(value.bytes) || isLargeValueHead(value.bytes))
-      return null
-    return decodeHead(bufferOf(value.bytes))
+    const wrapped = HeadValue.wrap(value)
+    return wrapped instanceof HeadValue ? wrapped.#decoded : null
+  }
+
+  get bytes(): Buffer {
+    return (this.#bytes ??= encodeHead(this.#decoded))
+  }
+
+  get #decoded(): Head {
+    return (this.#head ??= decodeHead(this.bytes))
   }
 }
 
@@ -85,8 +115,9 @@ export function decodeHead(bytes: Buffer): Head {
   }
 }
 
-function encodeHead({ type, length, pages, seed, root, trailer }: Head): Buffer {
-  const bytes = Buffer.allocUnsafe(ROOT_AT + root.length + trailer.length)
+function encodeHead(head: Head): Buffer {
+  const { type, length, pages, seed, root, trailer } = head
+  const bytes = Buffer.allocUnsafe(headBytes(head))
   writeCollectionHeader(bytes, { type, id: pages.id, length, pageBytes: pages.bytes })
   bytes.writeUInt32LE(seed, SEED_AT)
   bytes.writeUIntLE(pages.nextNumber, NEXT_PAGE_AT, 6)
@@ -127,6 +158,7 @@ export function encodeGroupsTrailer({ counters, index }: Trailer): Buffer {
   return Buffer.concat([Buffer.of(counters.length), counters, length, index.root])
 }
 
+const headBytes = ({ root, trailer }: Head): number => ROOT_AT + root.length + trailer.length
+
 /** Returns the size of the head and all pages. */
-export const totalBytes = ({ pages, root, trailer }: Head): number =>
-  ROOT_AT + root.length + trailer.length + pages.bytes
+export const totalBytes = (head: Head): number => headBytes(head) + head.pages.bytes

@@ -1,5 +1,5 @@
 // A collection command's interface to its program. All reads and work pass through here, and count towards the command's limits.
-import { isCollectionHead, type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
+import { type LargeProgramLimits, limits, type Value } from '@quorate/protocol'
 import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
@@ -132,10 +132,9 @@ export class CollectionHost {
     draft.setInternal(bufferOf(key), bytes === null ? null : draftEntry({ type: 'bytes', bytes }, 0, pinned))
   }
 
-  /** Returns the head that a write to the key would replace, or null. This needs no right to read. */
-  replacedHead(key: Buffer): Buffer | null {
-    const bytes = bytesOf(this.#context.draft.get(key, 'write')?.value)
-    return bytes !== null && isCollectionHead(bytes) ? bytes : null
+  /** Returns the value that a write to the key would replace, or null. This needs no right to read. */
+  replacedValue(key: Buffer): Value | null {
+    return this.#context.draft.get(key, 'write')?.value ?? null
   }
 
   /** Returns false if the program must leave this many bytes of pages to the garbage collector. */

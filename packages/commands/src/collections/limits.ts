@@ -45,7 +45,7 @@ export function checkPageSize({ length }: Buffer): void {
 }
 
 /** A head has no overflow rows. Only long separators can make it this large. */
-export function checkHeadSize({ length }: Buffer): void {
+export function checkHeadSize(length: number): void {
   if (length > limits.valueBytes) throw commonPrefixTooLong()
 }
 

@@ -1,5 +1,6 @@
 // RENAME, RENAMENX and COPY. The target gets the source's value and deadline, and becomes a lock only under a lock prefix.
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
+import { HeadValue } from '../collections/head.ts'
 import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { parseDatabase, storedKey } from '../databases.ts'
@@ -13,7 +14,7 @@ import { isUnderLockPrefix } from '../strings/locks.ts'
 
 /** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
 const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
-  value: { ...value },
+  value: { ...HeadValue.unwrap(value) },
   expiresAt,
   pinned: false,
 })

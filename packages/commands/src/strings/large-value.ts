@@ -141,8 +141,8 @@ export function transferLargeValue(
 
 /** Returns the head of the key's large value if the key owns its pages. */
 function replacedHead(host: CollectionHost, key: Buffer): LargeValueHead | null {
-  const bytes = host.replacedHead(key)
-  const head = bytes === null ? null : decodeLargeValueHead(bytes)
+  const value = host.replacedValue(key)
+  const head = value?.type === 'bytes' ? decodeLargeValueHead(value.bytes) : null
   return head !== null && isPlausible(head) && isOwner(host, key, head.id) ? head : null
 }
 

@@ -148,7 +148,7 @@ class MessagePackReader {
     const L = this.#thread
     this.#lua.charge(VALUE_FUEL)
     this.#lua.reserve(L, 2, 'too many return values at once; use unpack_one or unpack_limit instead.')
-    const first = this.#data()[this.#take(1)] ?? 0
+    const first = this.#unsigned(1)
     if (first < format.fixMap) api.lua_pushnumber(L, first)
     else if (first < format.fixArray) this.#pushTable(first - format.fixMap, true)
     else if (first < format.fixString) this.#pushTable(first - format.fixArray, false)
@@ -183,9 +183,9 @@ class MessagePackReader {
     api.lua_createtable(this.#thread, 0, 0)
     for (let index = 1; index <= count; index++) {
       if (hasKeys) this.pushValue()
+      else api.lua_pushnumber(this.#thread, index)
       this.pushValue()
-      if (hasKeys) api.lua_rawset(this.#thread, -3)
-      else api.lua_rawseti(this.#thread, -2, index)
+      api.lua_rawset(this.#thread, -3)
     }
   }
 

@@ -148,7 +148,7 @@ export const peerFrameTypes = {
   // 0x5b is reserved, because release 0.3.0 used it.
   /** MessagePack `[dirId, peerAddress]`: a member's working address, when it differs from the map */
   addressHint: 0x5c,
-  /** `round pos, setNumber nat`: sent to peers with bit 19 */
+  /** `round pos, setNumber nat` */
   readRound: 0x5d,
   /** `round pos, setNumber nat, confirms bool`, on the connection of the `readRound` */
   readRoundAnswer: 0x5e,

@@ -58,7 +58,7 @@ export const overloadReasons = {
     advice: 'delete some entries with `evict: false`, or raise maxBytes',
   },
   not_ready: {
-    cause: 'the shard is changing its leader, moving slots, or preparing the first use of a feature',
+    cause: 'the shard is changing its leader, moving slots, or waiting for the cluster to raise its level',
     advice: 'try again; if the error persists, run `quorate status`',
   },
   connection_limit: {

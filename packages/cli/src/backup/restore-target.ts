@@ -111,7 +111,7 @@ function checkLevel(nodes: readonly ListedNode[]): void {
       'MIXED_VERSIONS',
       'not-done',
       `the backup has Redis collections or databases 16 to 31, which need level ${LEVEL_MIN}: nothing was restored`,
-      { hint: 'upgrade all nodes, or leave these keys out with --except' },
+      { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
     )
 }
 

@@ -1,14 +1,21 @@
 // `quorate redis`: shows and changes the settings of the Redis port that all nodes share.
-import { defaultRedisSettings, type RedisSettings } from '@quorate/protocol'
+import {
+  defaultRedisSettings,
+  isDefaultRedisSettings,
+  LEVEL_MIN,
+  type RedisSettings,
+} from '@quorate/protocol'
 import { Option } from 'commander'
 import { choiceOption } from '../arguments.ts'
 import { addClientOptions, withCache } from '../client-options.ts'
+import { listNodes } from '../cluster-status.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { changeCluster, type ChangeOptions } from '../operator/change.ts'
 import { addYes } from '../operator/confirm.ts'
+import { featureLevelsOf } from '../operator/feature-level.ts'
 import {
   describeRedisSettings,
   lockPrefixesDescription,
@@ -90,16 +97,21 @@ function change(context: CliContext, options: RedisOptions, flags: RedisFlags): 
         call.timeout,
         'add --force if Redis clients may lose sight of these keys, or reach those of other programs',
       )
+    const { current } = featureLevelsOf(listNodes(await cache.status(call)))
     return {
       change: { redis },
-      explain: ({ view: { redis: after = defaultRedisSettings } }) => explain(before, after),
+      explain: ({ view: { redis: after = defaultRedisSettings } }) => explain(before, after, current),
     }
   })
 }
 
-function explain(before: RedisSettings, after: RedisSettings): string[] {
+function explain(before: RedisSettings, after: RedisSettings, level: number): string[] {
   const sentences = describeRedisSettings(after)
   if (after.standalone !== before.standalone)
     sentences.push('all clients of the --redis ports will be disconnected, and no key will move')
+  if (level < LEVEL_MIN && !isDefaultRedisSettings(after))
+    sentences.push(
+      `the cluster's level will rise from ${level} to ${LEVEL_MIN}; then no node can go back to an older version`,
+    )
   return sentences
 }

@@ -238,7 +238,7 @@ export class SimulatedMachine {
       maxBytes: this.#options.maxBytes,
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
-      // The cluster begins like an upgraded one, so that the first use of a feature raises the level under faults.
+      // The cluster begins like an upgraded one, so that the nodes raise its level themselves.
       settings: { ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,

@@ -50,7 +50,7 @@ const expansions = Object.values(commandLayouts).map(({ op, level, operands }) =
 
 /**
  * Returns the maximum by which a stored key and value are longer than their command; negative if they are always shorter. Only commands up
- * to `level` count, so that a new command does not change which older writes a full shard admits.
+ * to `level` count, so that a newer command does not change which plain writes a full shard admits.
  */
 export function commandExpansionMax(level: number): number {
   let max = -FIXED_BYTES

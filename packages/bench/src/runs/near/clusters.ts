@@ -34,7 +34,7 @@ export class NearBenchClusters {
     this.#clusters.set(isNear, cluster)
     await cluster.start(2 * TIMEOUT_MS)
     if (isNear) {
-      // Use a near cache once up front, because the first use raises the cluster's feature level, which would distort a measurement.
+      // Use a near cache once up front, because the first grant waits for a log entry, which would distort a measurement.
       const first = await NearBenchClient.open(cluster.endpoints)
       await first.readUntilCached('first')
       await first.cache.close()

@@ -18,7 +18,7 @@ export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
   readonly map: { readonly map: ShardMap | null }
   readonly plan: Pick<PlanHolder, 'record' | 'hasLevel'>
   readonly nodes: Pick<NodeViews, 'isActive'>
-  readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'> }
+  readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'>; reaches(peer: DirId): boolean }
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
@@ -54,11 +54,11 @@ export class LevelRaiser {
       const message = `${older.join(', ')} must be upgraded first: older versions do not support this feature`
       return { ok: false, code: 'MIXED_VERSIONS', message }
     }
-    // Such a member will soon either connect or count as down. The router retries `NO_LEADER` until then.
-    const unknown = map.nodes.filter(
-      ({ dirId }) =>
-        this.#levelOf(dirId) === null && (this.#ticks < START_TICKS || this.#deps.nodes.isActive(dirId)),
-    )
+    // Only a member's own link to this node shows its level. The router retries `NO_LEADER` until the member connects or counts as down.
+    const { nodes, pairs } = this.#deps
+    const mayRun = (node: DirId): boolean =>
+      this.#ticks < START_TICKS || nodes.isActive(node) || pairs.reaches(node)
+    const unknown = map.nodes.filter(({ dirId }) => this.#levelOf(dirId) === null && mayRun(dirId))
     if (unknown.length === 0) return null
     return {
       ok: false,

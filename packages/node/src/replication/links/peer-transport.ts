@@ -137,6 +137,11 @@ export class PeerTransport {
     return boot !== null && this.acceptor.helloOf(peer)?.boot === boot ? boot : null
   }
 
+  /** Returns true if this node's own link to the peer is ready, whether or not the peer has connected in return. */
+  reaches(peer: DirId): boolean {
+    return (this.#peers.get(peer)?.link.boot ?? null) !== null
+  }
+
   broadcast(frame: PeerFrame): void {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }

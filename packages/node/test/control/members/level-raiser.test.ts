@@ -227,3 +227,18 @@ it('a node that joins a cluster of the level asks for no raise', async () => {
   await cluster.run(1_000)
   expect(cluster.machines.flatMap((machine) => machine.saw('level_raised'))).toEqual([])
 })
+
+it('a member that answers this node but has not connected in return blocks the raise', () => {
+  const map = { nodes: [{ dirId: 'other', name: 'n2' }] }
+  const blockerIf = (reaches: boolean) => {
+    const raiser = new LevelRaiser({
+      nodes: { isActive: () => false },
+      plan: { hasLevel: () => true },
+      pairs: { acceptor: { levelOf: () => null }, reaches: () => reaches },
+      map: { map },
+    })
+    for (let tick = 0; tick < 1_000; tick += 1) raiser.tick()
+    return raiser.blocker(LEVEL_MIN, map)?.code
+  }
+  expect([blockerIf(true), blockerIf(false)]).toEqual(['NO_LEADER', undefined])
+})

@@ -43,7 +43,7 @@ async function changed(
     nodes,
     map: { map },
     plan: { record: plan, hasLevel: () => true },
-    pairs: { acceptor: { levelOf } },
+    pairs: { acceptor: { levelOf }, reaches: () => false },
     router: { operate: () => expect.fail('no raise is due') },
     event: () => {},
   })

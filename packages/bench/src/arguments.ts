@@ -10,7 +10,8 @@ import type { Point } from './sizing/metrics.ts'
 const DEFAULT_SYSTEMS: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
 const NATIVE_LINES = 'write-1,write-256,write-1024,write-16x64,read-1,lease-1,read-256,mix-256'
 /** The workloads that `--lines redis` expands to. */
-const REDIS_LINES = 'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50'
+const REDIS_LINES =
+  'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50,redis-mixed-50,redis-multi-50'
 /**
  * The default workloads of `--alone-too`, which repeats each run without the background reader. All three keep 1,024 writes in flight: from
  * one client, from 16 clients and through a Redis pipeline.

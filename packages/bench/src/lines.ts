@@ -4,17 +4,16 @@ import { type LoadKind, loadKinds, type LoadSpec } from './measurement.ts'
 /** The lines of the run `fleet`. */
 export const FLEET_LINES = 'mix-20@2000,mix-20@8000,read-1,write-1,mix-50x1,write-50x1'
 
-/** Maps each load kind to the `redis-benchmark` test that generates it. */
-export const redisBenchmarkTests: Readonly<Partial<Record<LoadKind, string>>> = {
-  'redis-set': 'set',
-  'redis-get': 'get',
-  'redis-incr': 'incr',
-}
+const redisBenchmarkKinds: ReadonlySet<LoadKind> = new Set([
+  'redis-set',
+  'redis-get',
+  'redis-incr',
+  'redis-mixed',
+])
 
-export const usesRedisBenchmark = ({ kind }: LoadSpec): boolean => kind in redisBenchmarkTests
+export const usesRedisBenchmark = ({ kind }: Pick<LoadSpec, 'kind'>): boolean => redisBenchmarkKinds.has(kind)
 
-export const usesRedisProtocol = (work: LoadSpec): boolean =>
-  work.kind === 'redis-pipeline' || usesRedisBenchmark(work)
+export const usesRedisProtocol = ({ kind }: LoadSpec): boolean => kind.startsWith('redis-')
 
 export const clientsOf = ({ clients = 1 }: LoadSpec): number => clients
 
@@ -40,7 +39,7 @@ export function parseLine(name: string): LoadSpec | null {
     const work = { kind, outstanding: Number(first), clients: Number(first), rate: Number(rate) }
     return isFleet(work) ? work : null
   }
-  if (second === undefined && !(kind in redisBenchmarkTests)) return { kind, outstanding: Number(first) }
+  if (second === undefined && !usesRedisBenchmark({ kind })) return { kind, outstanding: Number(first) }
   return { kind, outstanding: Number(first) * Number(second ?? 1), clients: Number(first) }
 }
 

@@ -20,7 +20,8 @@ export type SystemName = (typeof systemNames)[number] | 'baseline'
  * - `lease` is a leader lease read on Quorate, and a plain read elsewhere.
  * - `mix` has nine reads per write, on skewed keys.
  * - `redis-pipeline` writes through ioredis with automatic pipelining.
- * - The other `redis-*` kinds are `redis-benchmark` tests.
+ * - `redis-multi` sends transactions of INCR and EXPIRE through ioredis, as a rate limiter does.
+ * - The other `redis-*` kinds are `redis-benchmark` tests. `redis-mixed` runs four of them at once.
  *
  * All `redis-*` kinds use the Redis protocol, even for Quorate.
  */
@@ -30,9 +31,11 @@ export const loadKinds = [
   'lease',
   'mix',
   'redis-pipeline',
+  'redis-multi',
   'redis-set',
   'redis-get',
   'redis-incr',
+  'redis-mixed',
 ] as const
 export type LoadKind = (typeof loadKinds)[number]
 

@@ -19,6 +19,7 @@ import {
   summarise,
   targets,
 } from '../src/index.ts'
+import { combined } from '../src/load/redis-benchmark.ts'
 
 function measured(system: Measurement['system'], run: number, perSecond: number, p50Ms = 1): Measurement {
   return {
@@ -109,6 +110,12 @@ test('the default benchmark loads run with the light client, and measure every t
     .filter(({ label }) => label.startsWith('Redis port'))
     .map((target) => checkGoal(target, target.first, results))
   expect(verdicts).toEqual(['met', 'not met', 'met', 'met', 'met'])
+})
+
+test('the rate of a mixed load counts until its last command has ended, and its latencies are the highest', () => {
+  const reads = { requests: 700, perSecond: 1_400, p50Ms: 1, p99Ms: 9, maxMs: 9, failed: 0 }
+  const writes = { requests: 300, perSecond: 150, p50Ms: 4, p99Ms: 6, maxMs: 20, failed: 0 }
+  expect(combined([reads, writes])).toEqual({ perSecond: 500, p50Ms: 4, p99Ms: 9, maxMs: 20, failed: 0 })
 })
 
 test('the median of two numbers is their mean, and the median of no numbers is NaN', () => {

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { clientsOf, isFleet } from '../lines.ts'
+import { clientsOf, isFleet, usesRedisProtocol } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
 import { randomGaps } from './arrivals.ts'
@@ -88,12 +88,14 @@ export class LoadGenerator {
     return (await this.#lightClient?.stop()) ?? 0
   }
 
-  /** Starts the load and resolves after the warm-up, with the load still running. A `redis-pipeline` load connects to `redisAddress`. */
+  /** Starts the load and resolves after the warm-up, with the load still running. A load with the Redis protocol connects to `redisAddress`. */
   async warm(task: LoadTask, redisAddress: string | null): Promise<void> {
     const targets = await Promise.all(
       Array.from({ length: clientsOf(task) }, (_, client) =>
-        task.kind === 'redis-pipeline' && redisAddress !== null
-          ? this.#target(`${client} at ${redisAddress}`, () => connectRedis(redisAddress, true))
+        usesRedisProtocol(task) && redisAddress !== null
+          ? this.#target(`${task.kind} ${client} at ${redisAddress}`, () =>
+              connectRedis(redisAddress, task.kind === 'redis-pipeline'),
+            )
           : this.#target(String(client)),
       ),
     )

@@ -1,7 +1,7 @@
 // Runs `redis-benchmark` against a Redis port, in the same three steps as `LoadProcess`.
 import { outputOf } from '@quorate/harness'
 import { Redis } from 'ioredis'
-import { clientsOf, lineName, redisBenchmarkTests } from '../lines.ts'
+import { clientsOf, lineName } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import type { LoadSteps } from './load-process.ts'
 import type { ClientMeasurement } from './load-generator.ts'
@@ -10,6 +10,18 @@ import { valueOf } from './target.ts'
 /** The length of the short calibration run that estimates throughput, as a multiple of the number of operations in flight. */
 const FIRST_REQUESTS = 20
 const FILL_OUTSTANDING = 64
+
+/** `--csv` prints the command, so the script must have one line. */
+const LIMITER = `local count = redis.call('INCR', KEYS[1])
+  if count == 1 then redis.call('EXPIRE', KEYS[1], 60) end
+  return count`.replaceAll('\n', '')
+
+/** One process of `redis-benchmark`. Both shares default to 1. */
+interface BenchmarkTest {
+  readonly words: readonly string[]
+  readonly connectionShare?: number
+  readonly requestShare?: number
+}
 
 export const redisBenchmarkPackages: Readonly<Record<string, string>> = { 'redis-tools': 'redis-benchmark' }
 
@@ -59,30 +71,55 @@ export class RedisBenchmark implements LoadSteps {
   }
 
   #runFor(task: LoadTask, ms: number): Promise<LoadResult> {
-    const requests = ((this.#rates.get(lineName(task)) ?? 0) * ms) / 1_000
-    // A connection always sends a full pipeline, so round up. Otherwise the server would handle more requests than are counted.
-    return this.#run(task, Math.max(1, Math.ceil(requests / task.outstanding)) * task.outstanding)
+    return this.#run(task, ((this.#rates.get(lineName(task)) ?? 0) * ms) / 1_000)
   }
 
   /** `redis-benchmark` exits with a failure on the first error reply, so `failed` is always 0. */
   async #run(task: LoadTask, requests: number): Promise<LoadResult> {
     const { hostname, port } = new URL(`redis://${this.#address}`)
-    const flags = {
-      h: hostname,
-      p: port,
-      t: redisBenchmarkTests[task.kind],
-      c: clientsOf(task),
-      P: task.outstanding / clientsOf(task),
-      n: requests,
-      d: task.valueBytes,
-      // Without `-r`, all commands use one key.
-      ...(task.kind === 'redis-incr' ? {} : { r: task.keys }),
-    }
-    const given = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
-    const result = readTable(await outputOf('redis-benchmark', [...given, '--csv']), requests)
+    const [clients, pipeline] = [clientsOf(task), task.outstanding / clientsOf(task)]
+    const parts = await Promise.all(
+      testsOf(task).map(async ({ words, connectionShare = 1, requestShare = 1 }) => {
+        const c = Math.max(1, Math.round(clients * connectionShare))
+        // A connection always sends a full pipeline, so round up. Otherwise the server would handle more requests than are counted.
+        const n = Math.max(1, Math.ceil((requests * requestShare) / (c * pipeline))) * c * pipeline
+        const flags = { h: hostname, p: port, c, P: pipeline, n, d: task.valueBytes }
+        const given = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
+        const table = await outputOf('redis-benchmark', [...given, '--csv', ...words])
+        return { requests: n, ...readTable(table, n) }
+      }),
+    )
+    const result = combined(parts)
     this.#rates.set(lineName(task), result.perSecond)
-    this.#requests += requests
+    for (const part of parts) this.#requests += part.requests
     return result
+  }
+}
+
+function testsOf({ kind, keys, valueBytes }: LoadTask): BenchmarkTest[] {
+  // Without `-r`, all commands use one key.
+  if (kind === 'redis-incr') return [{ words: ['-t', 'incr'] }]
+  const onAnyKey = (...words: string[]): string[] => ['-r', String(keys), ...words]
+  if (kind !== 'redis-mixed') return [{ words: onAnyKey('-t', kind === 'redis-set' ? 'set' : 'get') }]
+  const rare = { connectionShare: 0.1, requestShare: 0.075 }
+  return [
+    { words: onAnyKey('-t', 'get'), connectionShare: 0.6, requestShare: 0.7 },
+    { words: onAnyKey('-t', 'set'), connectionShare: 0.2, requestShare: 0.15 },
+    { words: onAnyKey('HSET', 'hash:__rand_int__', 'field', 'x'.repeat(valueBytes)), ...rare },
+    { words: onAnyKey('EVAL', LIMITER, '1', 'limit:__rand_int__'), ...rare },
+  ]
+}
+
+/** Combines tests that began together. The rate counts until the last one has ended, and each latency is that of the slowest command. */
+export function combined(parts: readonly (LoadResult & { readonly requests: number })[]): LoadResult {
+  const highest = (figure: (part: (typeof parts)[number]) => number): number => Math.max(...parts.map(figure))
+  const seconds = highest(({ requests, perSecond }) => requests / perSecond)
+  return {
+    perSecond: Math.round(parts.reduce((sum, { requests }) => sum + requests, 0) / seconds),
+    p50Ms: highest(({ p50Ms }) => p50Ms),
+    p99Ms: highest(({ p99Ms }) => p99Ms),
+    maxMs: highest(({ maxMs }) => maxMs),
+    failed: 0,
   }
 }
 
@@ -91,7 +128,7 @@ function readTable(text: string, requests: number): LoadResult {
   const [names = [], figures = []] = text
     .trim()
     .split('\n')
-    .map((line) => line.split(',').map((cell) => cell.trim().replaceAll('"', '')))
+    .map((line) => line.trim().slice(1, -1).split('","'))
   const cell = (name: string): string | undefined => figures[names.indexOf(name)]
   const figure = (name: string): number => {
     const value = Number(cell(name) ?? Number.NaN)

@@ -14,6 +14,8 @@ const MIX_PERIOD = 10
 /** At a fixed rate, an operation that is due while its client has this many in flight fails. Slow servers would otherwise exhaust the memory. */
 const IN_FLIGHT_MAX = 4_096
 
+const WINDOW_SECONDS = 60
+
 type Operation = (key: string) => Promise<unknown>
 
 export interface TargetLoad extends LoadSpec {
@@ -62,9 +64,17 @@ export async function connectRedis(address: string, enableAutoPipelining: boolea
     return runLoad(
       work,
       (key) => redis.getBuffer(key),
-      (key) => redis.set(key, value),
+      work.kind === 'redis-multi'
+        ? (key) => countRequest(redis, `count-${key}`)
+        : (key) => redis.set(key, value),
     )
   }
+}
+
+/** ioredis resolves a transaction even if its commands have failed. */
+async function countRequest(redis: Redis, key: string): Promise<void> {
+  for (const [error] of (await redis.multi().incr(key).expire(key, WINDOW_SECONDS).exec()) ?? [])
+    if (error !== null) throw error
 }
 
 /** Returns a value with varying bytes, in case any layer compresses the data. */

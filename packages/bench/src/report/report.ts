@@ -1,6 +1,6 @@
 // The tables that a benchmark prints when it is done.
 import { formatTable, percentile } from '@quorate/harness'
-import { clientsOf, isFleet, redisBenchmarkTests } from '../lines.ts'
+import { clientsOf, isFleet, usesRedisBenchmark } from '../lines.ts'
 import {
   type LoadKind,
   type Measurement,
@@ -181,9 +181,11 @@ const titles: Readonly<Record<LoadKind, string>> = {
   lease: 'lease reads',
   mix: '90 % reads on skewed keys',
   'redis-pipeline': 'Redis pipeline',
+  'redis-multi': 'transactions on one connection',
   'redis-set': 'SET',
   'redis-get': 'GET',
   'redis-incr': 'INCR of one key',
+  'redis-mixed': 'GET, SET, HSET and a script',
 }
 
 export function nameOf(work: LoadSpec): string {
@@ -191,7 +193,7 @@ export function nameOf(work: LoadSpec): string {
   const clients = clientsOf(work)
   if (work.rate !== undefined)
     return `${titles[kind]}, ${formatNumber(work.rate)} a second, ${clients} clients`
-  if (kind in redisBenchmarkTests)
+  if (usesRedisBenchmark(work))
     return `${titles[kind]}, -c ${clients}${outstanding > clients ? ` -P ${outstanding / clients}` : ''}`
   return `${titles[kind]}, ${formatNumber(outstanding)} outstanding${clients > 1 ? `, ${clients} clients` : ''}`
 }

@@ -832,6 +832,9 @@ importers:
       '@quorate/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
     devDependencies:
       fast-check:
         specifier: 'catalog:'

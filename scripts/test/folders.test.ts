@@ -3,7 +3,7 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { importsOf } from './imports-of.ts'
 
-const ordered = ['cluster', 'protocol', 'raft', 'runtime', 'state-machine', 'storage', 'transport']
+const ordered = ['cluster', 'protocol', 'raft', 'redis', 'runtime', 'state-machine', 'storage', 'transport']
 
 /** Returns the folder of `src` that a file is in, or the file itself if it lies loose. */
 const placeOf = (file: string): string => file.split('/', 1)[0] ?? file

@@ -40,7 +40,7 @@ const allowed: Record<string, readonly string[]> = {
   bench: ['client', 'commands', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
-  redis: ['client', 'commands', 'protocol'],
+  redis: ['client', 'commands', 'protocol', 'runtime'],
   keyv: ['client'],
   'express-session': ['client'],
   unstorage: ['client'],

@@ -35,7 +35,7 @@ const rows = [
   ['number of `INCRBYFLOAT`', 'commands/strings/decimal', 'DIGITS_MAX PLACES'],
   ['databases', 'commands/databases', 'DATABASES'],
   ['reply of', 'commands/reply', 'REPLY_BYTES_MAX REPLY_VALUES_MAX'],
-  ['values that the open', 'redis/programs/transaction-memory', 'HELD_BYTES_MAX'],
+  ['values that one connection', 'redis/state/transaction-memory', 'HELD_BYTES_MAX'],
   ['`KEYS`, `DBSIZE`', 'redis/multi/plan', 'SPANNED_MAX'],
   ['keys that one connection', 'redis/commands/transactions', 'WATCHED_MAX'],
   ['pattern of', 'redis/keyspace/glob', 'PATTERN_BYTES_MAX'],
@@ -49,7 +49,7 @@ const rows = [
   ['memory of the scripts', 'lua/limits', 'memoryBytes'],
   ['arguments of one `redis.call`', 'lua/limits', 'commandBytes'],
   ['values that a script', 'lua/limits', 'replyDepth'],
-  ['scripts that', 'redis/programs/script-cache', 'BYTES_MAX EVALUATED_MAX'],
+  ['scripts that', 'redis/state/script-cache', 'BYTES_MAX EVALUATED_MAX'],
   [
     '`member_bytes`',
     'commands/collections/limits',

@@ -9,7 +9,7 @@ import {
 import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
-import type { Age, AppliedAnswer } from './calls/outcome.ts'
+import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { CachedValue, DecodePolicy } from './values/cached-value.ts'
 import { withKey } from './api/unreadable.ts'
@@ -109,12 +109,6 @@ export class AnswerDecoder {
 /** Returns the user-facing expiry fields of an entry. `expiresAt` is 0 if it never expires, and `t` is the log clock time of the read. */
 export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
   return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
-}
-
-export function rawValue({ result }: AppliedAnswer): Value | null {
-  if (result.type !== 'entry') return null
-  const { value } = result
-  return value.type === 'bytes' && isPlaceholder(value.bytes) ? null : value
 }
 
 export const written = (answer: AppliedAnswer): Written => ({ applied: true, version: versionOf(answer) })

@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict'
 import {
   type Change as WireChange,
-  type CommandBody,
   type KeyCommandBody,
   type Program,
   type ProgramResult,
+  type GroupId,
   type KeyRange,
   KEEPS_LARGE_HEAD,
   limits,
   type RawClient,
+  type RawWrite,
   QuorateError,
   type PageRequest,
   type PageScanner,
@@ -73,7 +74,7 @@ import type { UserOperations } from './dispatch/user-operations.ts'
 import { waitUntilIdle } from './dispatch/wait-until-idle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import { ProgramSender } from './dispatch/program-sender.ts'
-import { writeInOrder } from './dispatch/write-in-order.ts'
+import { RawOperations } from './dispatch/raw-operations.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
 import { delMany, getMany } from './many-keys.ts'
 import { healthOf } from './observe/health.ts'
@@ -90,19 +91,19 @@ import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
 import { withBuffers } from './values/buffers.ts'
 import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
-import { existed, rawValue, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
+import { existed, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
 import { valueSettings } from './values/settings.ts'
 import { withStoredForm } from './values/stringify.ts'
 import { isBuiltIn } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
-const rowRead: ReadBody = { op: 'get', how: null, isNear: false, keepsHead: true }
 
 export class QuorateCache extends CountingCache implements Cache, RawClient, PageScanner, TagChecker {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
+  #rawOperations: RawOperations | null = null
   readonly #codec: Codec
   /** The codec as reads use it, with the options `bytes` and `frozen`. */
   readonly #reader: Codec
@@ -237,12 +238,25 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     })
   }
 
-  getRaw(key: Uint8Array): Promise<Value | null> {
-    return promiseTry(() => this.#operations.run(key, rowRead, none, rawValue))
+  shardOf(slot: number): GroupId {
+    return this.#options.topology.groupOf(slot)
   }
 
-  writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {
-    return promiseTry(() => writeInOrder(this.#operations, key, commands))
+  readRaw(keys: readonly Uint8Array[]): Promise<readonly (Value | null | undefined)[]> {
+    return this.#raw.read(keys)
+  }
+
+  writeInOrder(writes: readonly RawWrite[], isShared = false): Promise<readonly Result[] | null> {
+    return promiseTry(() => this.#raw.write(writes, isShared))
+  }
+
+  flush(): void {
+    this.#options.calls.links.flushEarly()
+  }
+
+  get #raw(): RawOperations {
+    const { calls, topology } = this.#options
+    return (this.#rawOperations ??= new RawOperations(this.#operations, calls.drafts, topology))
   }
 
   runProgram(program: Program): Promise<ProgramResult | null> {

@@ -8,7 +8,7 @@ import {
   type TaggedValue,
   type Value,
 } from '@quorate/protocol'
-import { AnswerDecoder, rawValue } from './answer-decoder.ts'
+import { AnswerDecoder } from './answer-decoder.ts'
 import type { Duration } from './api/duration.ts'
 import {
   checkedFlag,
@@ -22,7 +22,7 @@ import type { ConditionalResult, Entry } from './api/results.ts'
 import { NO_TAGS, withTags } from './api/tags.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
-import type { Age, AppliedAnswer } from './calls/outcome.ts'
+import { type Age, type AppliedAnswer, rawValue } from './calls/outcome.ts'
 import type { KeyState } from './compound/key-handle.ts'
 import type { AnswerMapper } from './dispatch/user-call.ts'
 import { isInsideLoader } from './fill/recursion-guard.ts'

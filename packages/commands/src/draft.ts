@@ -49,7 +49,7 @@ type Access = 'read' | 'write'
 interface Row {
   readonly key: Buffer
   readonly name: string
-  /** The host's entry, or undefined until it is read. A plain write skips the read, so that it causes no conflict in the fallback. */
+  /** The host's entry, or undefined until it is read. A plain write skips the read. */
   stored: DraftEntry | null | undefined
   /** Undefined while the program has not changed the key. Invariant: null only if `stored` is known. */
   written: DraftEntry | null | undefined
@@ -110,7 +110,7 @@ export class Draft {
   readonly messages: ChannelMessage[] = []
   /** The number of key accesses so far, including those that were rolled back. */
   accesses = 0
-  /** How many more bytes of pages the program may delete together with their heads. It is 0 in the fallback, which reads no pages. */
+  /** How many more bytes of pages the program may delete together with their heads. It is 0 at the port, which reads no pages. */
   freeableBytes = 0
   readonly #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost

@@ -1,4 +1,4 @@
-// What a program needs from the place where it runs: a shard's leader, or the Redis port in the fallback.
+// What a program needs from the place where it runs: a shard's leader, or the Redis port.
 import type { ChannelMessage, Effect, LargeProgramLimits, ProgramEntry, ScannedKey } from '@quorate/protocol'
 
 export interface ProgramHost {
@@ -67,6 +67,8 @@ export interface ProgramOutcome<Reply = Uint8Array> {
   readonly removesFirst: boolean
   /** A deterministic estimate, in microseconds. */
   readonly work: number
+  /** True if every command has run. Only then may a program of the same bundle follow this one. */
+  readonly isComplete?: boolean
   /** Asks the leader to hold a read-only program until one of the keys that it read changes. */
   readonly blocks?: true
 }

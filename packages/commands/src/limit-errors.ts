@@ -109,12 +109,12 @@ export function isLiftedWhenLarge(error: ErrorReply): boolean {
   return limit !== null && !fixedLimits.has(limit)
 }
 
-/** Leaders of 0.4.0 do not say which limit a program has exceeded. */
+/** A result that a leader of 0.4.0 has stored does not say which limit the program exceeded, nor does the client's own refusal. */
 const unnamedLimit = new ErrorReply(
   'ERR the command, script or transaction sends, reads, changes or returns too much at once; use smaller ranges or batches; nothing was done',
 )
 
-/** Encodes the error that accompanies `tooLarge`. Ports of 0.4.0 ignore these bytes. */
+/** Encodes the error that accompanies `tooLarge`. */
 export const encodeLimitError = ({ text }: ErrorReply): Uint8Array => Buffer.from(text, 'latin1')
 
 export const decodeLimitError = (bytes: Uint8Array): ErrorReply =>

@@ -28,7 +28,6 @@ export * from './tags.ts'
 export { valueHeaderOf } from './value-header.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
 export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength } from './value.ts'
-export { ABORT_IF_REFUSED } from './abort-if-refused.ts'
 export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 
@@ -221,7 +220,6 @@ export {
   LEVEL,
   LEVEL_MIN,
   levelFromFeatures,
-  levels,
   peerFeatures,
 } from './levels.ts'
 
@@ -236,6 +234,15 @@ export {
 } from './pinned-database.ts'
 export type { PinnedDatabase } from './pinned-database.ts'
 export { type LargeProgramLimits, largeProgramLimits, programLimits, programStatuses } from './program.ts'
+export {
+  type BundledProgram,
+  bundleLimits,
+  bundleReplyOverhead,
+  decodeBundle,
+  decodeBundleReply,
+  encodeBundle,
+  encodeBundleReply,
+} from './program-bundle.ts'
 export { FIRST_PART_AT, isWellFramed, joinParts, partAt, PARTS_MARK } from './section/entry-parts.ts'
 export {
   decodeStoredReplyRequest,

@@ -8,8 +8,6 @@ export const LEVEL: number = 12
 export const LEVEL_MIN: number = 12
 /** The level of a plan that states none. It allows only the commands whose `CommandForm.level` is 0. */
 export const FIRST_LEVEL = 1
-/** The levels that the fallback of the Redis port tells apart. */
-export const levels = { programs: 11, largePrograms: 12, consumerGroups: 12 } as const
 
 /**
  * The data directory format that each level requires, from level 0. A level that adds anything to logs needs a new format, so that a

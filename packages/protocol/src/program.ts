@@ -10,8 +10,6 @@ export interface Program {
   readonly body: Uint8Array
   /** A read-only program needs no session and no log entry. */
   readonly isReadOnly: boolean
-  /** If true, a leader of 0.5.0 raises the cluster's level for a writing program instead of refusing it. Newer leaders ignore it. */
-  readonly raisesLevel?: boolean
   /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/large-programs.md). */
   readonly isLarge?: boolean
   /**
@@ -19,6 +17,13 @@ export interface Program {
    * under the same name, for as long as a session can last. Set it if the reply is the only copy of something.
    */
   readonly awaitsReply?: (() => boolean) | undefined
+  /** Asked each time that `awaitsReply` has moved the deadline. Returns the body of the further attempts, which has the same length. */
+  readonly laterBody?: (() => Uint8Array) | undefined
+  /**
+   * Set it for a bundle of several callers' programs. If a shard refuses it, the call ends without a result instead of waiting, because the
+   * cause may concern only one of them.
+   */
+  readonly isShared?: boolean
   /** Asked before each attempt. Once it returns true, the client sends no further attempt, and fails the call with `ABORTED`. */
   readonly isAborted?: (() => boolean) | undefined
   /**
@@ -117,7 +122,9 @@ export interface ProgramAttempt {
 }
 
 /** A program as a client sends it. It never enters a log. */
-export interface ProgramSection extends Required<Pick<Program, 'key' | 'body' | 'raisesLevel'>> {
+export interface ProgramSection extends Pick<Program, 'key' | 'body'> {
+  /** Without it, a leader of 0.5.0 refuses a writing program in a cluster whose level it would have to raise. */
+  readonly raisesLevel: boolean
   readonly group: GroupId
   /** Null for a read-only program. */
   readonly attempt: ProgramAttempt | null

@@ -1,5 +1,6 @@
 // The low-level client methods that the Redis port and the command line use (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
+import type { GroupId } from './identity.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
 import type { ScanCursor } from './scan.ts'
@@ -25,23 +26,34 @@ export interface TagChecker {
   freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): Promise<'fresh' | 'stale' | 'dead' | null>
 }
 
+export interface RawWrite {
+  readonly key: Uint8Array
+  readonly command: CommandBody
+}
+
 export interface RawClient {
-  /** Reads a key linearizably. Resolves with the stored, undecoded value, or with null if `get` would miss. A large value gives its head. */
-  getRaw(key: Uint8Array): Promise<Value | null>
+  /** Returns the shard that the client would ask for a key of this slot, or 0 if it knows none. */
+  shardOf(slot: number): GroupId
   /**
-   * Applies commands to one key, in order and in one log entry, and resolves with the result of each. The commands are retried as a unit,
-   * and an error applies to all of them. The caller must validate the values and keep the commands within the limits of one section.
+   * Reads up to 1,000 keys of one shard linearizably, in one request. Resolves with the stored, undecoded values, and with null where `get`
+   * would miss. A large value gives its head. Of several keys, each that the shard has refused gives undefined, and is not retried.
    */
-  writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]>
+  readRaw(keys: readonly Uint8Array[]): Promise<readonly (Value | null | undefined)[]>
   /**
-   * Runs a program at its shard's leader, exactly once. Resolves with null, having done nothing, if the cluster's level or a node's release
-   * is too old for programs. A writing program with `raisesLevel` or in a pinned database raises the level instead, or rejects with `MIXED_VERSIONS`. The caller
-   * must not modify the program's bytes until the promise settles.
+   * Applies commands to keys of one slot, in order and in one log entry, and resolves with the result of each. The commands are retried as
+   * a unit, and an error applies to all of them. The caller must validate the values and keep the commands within the limits of one
+   * section. With `isShared`, the call resolves with null, having done nothing, if the shard refuses it.
+   */
+  writeInOrder(writes: readonly RawWrite[], isShared?: boolean): Promise<readonly Result[] | null>
+  /**
+   * Runs a program at its shard's leader, exactly once. Resolves with null, having done nothing, if a shard refuses a program with
+   * `isShared`, or if the node is too old for a read-only one. The caller must not modify the program's bytes until the promise settles.
    *
-   * A large program has a timeout of 60 s, and rejects with `MIXED_VERSIONS` instead of resolving with null. The status is never
-   * `replyInRows` or `replyDropped`.
+   * A large program has a timeout of 60 s. The status is never `replyInRows` or `replyDropped`.
    */
   runProgram(program: Program): Promise<ProgramResult | null>
+  /** Sends the calls that have just begun, which would otherwise wait for the end of the turn. */
+  flush(): void
   /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. `timeout` applies to each request. */
   scanKeys(
     range: KeyRange,

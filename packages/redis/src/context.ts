@@ -9,18 +9,18 @@ import {
   storedKey,
 } from '@quorate/commands'
 import type { CommandBody, ScanCursor } from '@quorate/protocol'
+import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
-import { TimeSlice } from './dispatch/time-slice.ts'
-import type { KeyMutex } from './keyspace/key-mutex.ts'
-import type { Store, Watched } from './keyspace/store.ts'
+import { TimeSlice } from './state/time-slice.ts'
+import type { Store, Watched } from './state/store.ts'
 import type { ScanCursors } from './peers/scan-cursors.ts'
 import type { SharedScripts } from './peers/shared-scripts.ts'
-import type { HeldBytes } from './programs/transaction-memory.ts'
+import type { HeldBytes } from './state/transaction-memory.ts'
 import type { PortReply, RespVersion } from './protocol/reply.ts'
 import type { Subscriber } from './pubsub/subscriber.ts'
-import type { LargeMemory } from './server/large-memory.ts'
-import type { KnownClient, ServerInfo } from './server/server-info.ts'
+import type { LargeMemory } from './state/large-memory.ts'
+import type { KnownClient, ServerInfo } from './state/server-info.ts'
 
 /** The state of one client connection, which some commands modify. */
 export interface ClientState extends KnownClient {
@@ -87,14 +87,14 @@ export interface MultiQueue {
 
 export interface Context {
   readonly cache: Store
+  /** Batches the calls of all connections that share `cache`. */
+  readonly batcher: Batcher
   /** Tells the connection that its command has begun to wait. `client.unblock` must be set. */
   readonly blocked: () => void
   /** Returns true once the client has closed its side, or the connection is closing. */
   readonly isEnding: () => boolean
   /** Returns true once the client has closed its side, or the socket is gone. */
   readonly hasLeft: () => boolean
-  /** Returns true if the cluster is known to have the level. */
-  readonly hasLevel: (level: number) => boolean
   readonly client: ClientState
   readonly subscriber: Subscriber
   /**
@@ -104,13 +104,9 @@ export interface Context {
   readonly overlay?: ReadonlyMap<string, ListedKey | null>
   /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
-  /** Serializes this server's writing programs on the same key in the fallback. */
-  readonly keyMutex: KeyMutex
   readonly cursors: ScanCursors
   readonly scripts: SharedScripts
   readonly largeMemory: LargeMemory
-  /** Set if the command runs beside earlier ones of its pipeline. Resolves when the client has read their replies. */
-  readonly earlierAnswered?: () => Promise<void>
   /** Returns this node's view of the slot map for cluster-mode clients. */
   readonly topology: () => Topology
   /** Returns the addresses of this node and its peers for clients that are not in cluster mode. */
@@ -145,8 +141,20 @@ export type CommandHandler = (
 export interface Command extends CommandSpec {
   /** Set if the package `commands` implements the command, so that it can be a part of a program. */
   readonly fitsProgram?: true
-  /** Set if `run` or `direct` usually needs no program. Pinned databases use programs all the same. */
-  readonly prefersNative?: true
+  /**
+   * For a command on one string, the native operation that serves it outside transactions and scripts. `read` replies with the key's value.
+   */
+  readonly native?: 'read' | NativeWrite
+  /** Set if an argument may name another database than the selected one. */
+  readonly crossesDatabases?: true
+  /** For a command without keys that need not be a barrier in its pipeline. See `Order`. */
+  readonly order?: 'atOnce' | 'inTurn'
+  /** Set if the command is not queued between MULTI and EXEC. */
+  readonly inMulti?: 'runs' | 'commits'
+  /** Set if a RESP2 subscriber may send the command, although it changes no subscription. */
+  readonly servesSubscribers?: true
+  /** For a command that may authenticate, returns the token among its arguments. */
+  readonly tokenIn?: (args: readonly Buffer[]) => string | undefined
   /** Returns true if `run` may wait for other clients. */
   readonly mayBlock?: (args: readonly Buffer[]) => boolean
   /** Set for a *push*, which can wake a blocked client. It waits for its connection's earlier writes of a lower rank. Other writes have 0. */
@@ -155,11 +163,6 @@ export interface Command extends CommandSpec {
   readonly isPop?: true
   /** Set if the command often writes nothing, as when idle workers repeat it. The port tries it as a read-only program first. */
   readonly polls?: true
-  /**
-   * Set if the command changes one collection, and never deletes it or changes its deadline. Watchers and keyspace notifications therefore
-   * lose nothing if the commands of several connections share a program.
-   */
-  readonly onlyAdds?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */
@@ -178,21 +181,17 @@ export interface Command extends CommandSpec {
    * acknowledge.
    */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
-  /**
-   * The fast path: returns a single cluster operation that is equivalent to `run`, or null if these arguments need more than one. Outside
-   * transactions and scripts, the dispatcher sends this operation instead of calling `run`. A thrown `CommandError` is treated as null.
-   */
-  readonly direct?: (args: readonly Buffer[], now: () => number) => Direct | null
   /** Set only in the stand-in for a command that was too large to read. */
   readonly refusal?: ErrorReply
   readonly run: CommandHandler
 }
 
-/** The single operation that implements a command: either a write, or `read`, which replies with the key's value. */
-export type Direct = 'read' | CommandBody
-
-/** Makes a direct write unconditional. */
-export const ALWAYS = { type: 'always' } as const
+/** Returns null, or throws a `CommandError`, if these arguments need a program. */
+export type NativeWrite = (
+  args: readonly Buffer[],
+  now: () => number,
+  isPinned: boolean,
+) => CommandBody | null
 
 /** A command received from a client, with its definition and keys already resolved. */
 export interface Request {

@@ -1,7 +1,8 @@
 // The package's entry point. `openRedisServer` lets Redis clients use a cluster.
-export type { Connect } from './server/client-pool.ts'
+export { Batcher } from './batch/batcher.ts'
+export type { Connect } from './state/client-pool.ts'
 export { redisCodec } from './keyspace/codec.ts'
-export { guardScriptMemory } from './programs/script-cache.ts'
+export { guardScriptMemory } from './state/script-cache.ts'
 export { openRedisServer, type RedisServer, type RedisServerOptions } from './server/server.ts'
 export { createSharedState, type SharedState } from './server/shared-state.ts'
-export type { KeyspaceStats } from './server/server-info.ts'
+export type { KeyspaceStats } from './state/server-info.ts'

@@ -33,7 +33,6 @@ export interface RedisPortDeps {
     QuorateNode,
     | 'admits'
     | 'clientAddress'
-    | 'hasLevel'
     | 'largeProgramBytes'
     | 'limitExceeded'
     | 'measures'
@@ -113,7 +112,6 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
             connectionsMax: Math.min(CONNECTIONS_MAX, openSockets.max),
           }),
       }),
-    hasLevel: (level) => node.hasLevel(level),
     watchSettings: (listener) => node.watchRedisSettings(listener),
     readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
     mayResetStats: (token) => node.admits(token ?? undefined, 'write'),

@@ -42,7 +42,6 @@ async function open(
     node: {
       clientAddress: addressOf(node),
       admits: (token) => node.admits(token),
-      hasLevel: (level) => node.hasLevel(level),
       limitExceeded: (where, error) => node.limitExceeded(where, error),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),

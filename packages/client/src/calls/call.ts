@@ -1,5 +1,6 @@
 // Calls (operations in flight) and the requests that carry their attempts. The two classes reference each other, so they are in one file.
 import {
+  type Answer,
   type CommandForm,
   commandForms,
   type DraftChunk,
@@ -93,10 +94,8 @@ export abstract class Call implements DraftOwner {
   immediateRetries = 0
   /** The number of consecutive `OVERLOADED` refusals. */
   overloadCount = 0
-  /**
-   * Whether the next `OVERLOADED` refusal fails the call, provided that no older attempt may still take effect (see `ABORT_IF_REFUSED`).
-   */
-  endsIfOverloaded = false
+  /** Whether the call serves several callers. It then ends at a refusal that may concern only one of them, and each tries alone. */
+  isShared = false
   /**
    * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
    */
@@ -171,6 +170,11 @@ export abstract class Call implements DraftOwner {
 
   /** Returns the call's target group, or 0 while the shard map does not assign one. */
   abstract groupIn(topology: Topology): GroupId
+
+  /** Receives the answers to all commands but the last, just before that command's answer. */
+  precedingAnswered(answers: readonly Answer[]): void {
+    if (this.before !== null) this.before.answers = answers
+  }
 
   /** Completes the call with an answer. Exactly one of `applied` and `failed` is called, once, after `done` is set. */
   abstract applied(answer: AppliedAnswer, group: GroupId, age: Age): void

@@ -6,6 +6,7 @@ import {
   type GroupId,
   commandDraftBytes,
   keyDraftBytes,
+  type RawWrite,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
@@ -53,6 +54,38 @@ export class Drafts {
     owner.offset = offset
     owner.length = length
     owner.extraOffsets = extraOffsets
+  }
+
+  /** Like `write`, for a read of several keys. */
+  writeKeys(owner: DraftOwner, group: GroupId, keys: readonly Uint8Array[]): void {
+    let length = 0
+    const chunk = this.#place(
+      owner,
+      group,
+      keys.map((key) => (length += keyDraftBytes(key))),
+    )
+    for (const key of keys) chunk.key(key)
+  }
+
+  /** Like `write`, for commands on several keys. */
+  writeCommands(owner: DraftOwner, group: GroupId, writes: readonly RawWrite[]): void {
+    let length = 0
+    const chunk = this.#place(
+      owner,
+      group,
+      writes.map(({ key, command }) => (length += commandDraftBytes(key, command))),
+    )
+    for (const { key, command } of writes) chunk.command(key, command)
+  }
+
+  /** `ends` has the end offset of each key or command, which the caller must append to the returned chunk. */
+  #place(owner: DraftOwner, group: GroupId, ends: number[]): DraftChunk {
+    owner.length = ends.pop() ?? 0
+    owner.extraOffsets = ends
+    owner.chunk = this.#chunkFor(group, owner.length)
+    owner.offset = owner.chunk.length
+    owner.chunk.live += 1
+    return owner.chunk
   }
 
   /** Frees the draft. The owner must not be sent again afterwards. */

@@ -1,5 +1,13 @@
 // The two possible results of a call: an answer or a failure.
-import type { Answer, ErrorCode, OverloadReason, GroupId, Outcome } from '@quorate/protocol'
+import {
+  type Answer,
+  type ErrorCode,
+  type GroupId,
+  isPlaceholder,
+  type Outcome,
+  type OverloadReason,
+  type Value,
+} from '@quorate/protocol'
 
 /** The answer of a shard that executed the operation. */
 export type AppliedAnswer = Extract<Answer, { type: 'applied' }>
@@ -20,3 +28,10 @@ export interface Failure {
 export type CallResult =
   | { readonly answer: AppliedAnswer; readonly group: GroupId }
   | { readonly failure: Failure; readonly outcome: Outcome }
+
+/** Returns the stored value in the answer to a read, or null if `get` would miss. */
+export function rawValue({ result }: AppliedAnswer): Value | null {
+  if (result.type !== 'entry') return null
+  const { value } = result
+  return value.type === 'bytes' && isPlaceholder(value.bytes) ? null : value
+}

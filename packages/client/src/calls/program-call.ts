@@ -23,6 +23,7 @@ const uncheckedRetry: Failure = {
 
 export class ProgramCall extends Call {
   readonly program: Program
+  #body: Uint8Array
   readonly #slot: number
   /** From this monotonic time in ms on, the shard may have ended the session and forgotten the reply. */
   readonly #replyKeptUntil: number
@@ -31,6 +32,8 @@ export class ProgramCall extends Call {
   constructor(program: Program, now: number, timeoutMs: number, ended: (result: CallResult) => void) {
     super('program', now, timeoutMs)
     this.program = program
+    this.#body = program.body
+    this.isShared = program.isShared === true
     this.#slot = slotOf(program.key)
     this.#replyKeptUntil = now + limits.sessionIdleMs
     this.#ended = ended
@@ -43,7 +46,7 @@ export class ProgramCall extends Call {
 
   /** The body as it appears in the `requests` frame. */
   get framedBody(): Uint8Array {
-    return this.needsFragments ? noBytes : this.program.body
+    return this.needsFragments ? noBytes : this.#body
   }
 
   get bytes(): number {
@@ -77,6 +80,7 @@ export class ProgramCall extends Call {
     if (this.lastFailure !== null && retryActionFor(this.lastFailure.code) === 'end') return false
     if (this.program.awaitsReply?.() !== true) return false
     this.deadlineAt = now + this.timeoutMs
+    this.#body = this.program.laterBody?.() ?? this.#body
     return true
   }
 

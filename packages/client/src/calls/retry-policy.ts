@@ -71,6 +71,14 @@ export function isFinal(code: ErrorCode): boolean {
   return retryActionFor(code) === 'end' || code === 'DISK_FULL'
 }
 
+/** Whether the refusal of a shared call may be due to the slot, the rights or the size of only one of its parts. */
+export const mayConcernOnePart = (code: ErrorCode): boolean =>
+  code === 'MOVED' || code === 'OVERLOADED' || code === 'NOT_ALLOWED' || code === 'DISK_FULL'
+
+/** Whether the refusal ends a call that has no open attempt. */
+export const endsCall = ({ isShared }: Call, code: ErrorCode): boolean =>
+  isFinal(code) || (isShared && mayConcernOnePart(code))
+
 /**
  * Returns the delay before a call's next attempt. The delay doubles with each failed round of connecting to all nodes, or with each further
  * `OVERLOADED` refusal. `random` is in [0, 1).

@@ -15,6 +15,7 @@ import {
 import type { Age, Failure } from '../calls/outcome.ts'
 import {
   backoffMs,
+  endsCall,
   isFinal,
   mayBeTooLarge,
   mayConcernAnotherCall,
@@ -383,8 +384,8 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       mayBeTooLarge(failure, leader, this.now - request.sentAt)
     )
       call.isUnbatched = true
-    const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
-    if (call.openAttempts === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
+    if (call.openAttempts === 0 && endsCall(call, code) && reaction !== 'again')
+      return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.overloadCount = code === 'OVERLOADED' && !isArriving ? call.overloadCount + 1 : 0
     // The slot is still arriving at the hinted shard and will be served shortly, so shorten the backoff for a call that was just

@@ -4,6 +4,7 @@ import { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { codeForUser, isLeaderUnreachable } from '../calls/failures.ts'
+import { KeysCall } from '../calls/keys-call.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
@@ -163,6 +164,7 @@ class ProbeCall extends Call {
 /** Returns a key that the client's token may use, because any node would refuse another key, and so end the outage. */
 function probeKeyOf(call: Call): Uint8Array {
   if (call instanceof ProgramCall) return Uint8Array.from(call.program.key)
+  if (call instanceof KeysCall) return Uint8Array.from(call.key)
   return call.length === 0 ? ANY_KEY : keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
 }
 

@@ -76,7 +76,7 @@ export class LargeValues {
     }
     const mode = ifLarge ?? (evict === false ? 'pinned' : 'evictable')
     const body = encodeLargeWrite(key, { bytes, condition, ttl, mode })
-    const program = { key, body, isReadOnly: false, isLarge: true, raisesLevel: true }
+    const program = { key, body, isReadOnly: false, isLarge: true }
     const { length } = bytes
     const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
       call.attempts = sent.attempts

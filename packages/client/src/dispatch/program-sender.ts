@@ -7,7 +7,6 @@ import {
   largeProgramLimits,
   limits,
   overloadError,
-  pinnedDatabaseOf,
   type Program,
   programLimits,
   type ProgramResult,
@@ -17,6 +16,7 @@ import { type Clock, messageOf, type Timer, type Timers } from '@quorate/runtime
 import { borrowKeyBytes } from '../api/key.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import { errorOf } from '../calls/failures.ts'
+import { mayConcernOnePart } from '../calls/retry-policy.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { UserOperations } from './user-operations.ts'
 
@@ -87,15 +87,32 @@ export class ProgramSender {
   }
 
   async #send(given: Program): Promise<ProgramResult | null> {
-    const { key, body, awaitsReply, isAborted, onOutage, isLarge = false } = given
+    const {
+      key,
+      body,
+      awaitsReply,
+      laterBody,
+      isAborted,
+      onOutage,
+      isLarge = false,
+      isShared = false,
+    } = given
     // This throws KEY_INVALID for a key that could not be encoded.
     borrowKeyBytes(key)
     if (body.length > (isLarge ? largeProgramLimits : programLimits).bodyBytes)
       return { type: 'program', status: 'tooLarge', reply: noBytes }
     const isReadOnly = given.isReadOnly || this.#readOnly !== null
-    const raisesLevel = !isReadOnly && (given.raisesLevel === true || pinnedDatabaseOf(key) !== undefined)
-    const program = { key, body, isReadOnly, raisesLevel, isLarge, awaitsReply, isAborted, onOutage }
-    const ended = await this.#operations.program(program)
+    const ended = await this.#operations.program({
+      key,
+      body,
+      isReadOnly,
+      isLarge,
+      isShared,
+      awaitsReply,
+      laterBody,
+      isAborted,
+      onOutage,
+    })
     if ('answer' in ended) {
       const { result } = ended.answer
       assert(result.type === 'program', 'the link accepted another result for a program')
@@ -110,7 +127,8 @@ export class ProgramSender {
       if (!this.#isClosed) this.#readOnly ??= this.#timers.after(READ_ONLY_MS, () => (this.#readOnly = null))
       return result
     }
-    if (outcome === 'not-done' && failure.code === 'MIXED_VERSIONS' && !raisesLevel && !isLarge) return null
+    if (outcome === 'not-done' && isShared && mayConcernOnePart(failure.code)) return null
+    if (failure.code === 'MIXED_VERSIONS' && isReadOnly && !isLarge) return null
     throw errorOf(failure, outcome)
   }
 

@@ -1,7 +1,6 @@
 // Starts user operations within the client's in-flight limits, and notifies observers when they end.
 import assert from 'node:assert/strict'
 import {
-  ABORT_IF_REFUSED,
   describeOverload,
   type ErrorCode,
   type GroupId,
@@ -263,7 +262,7 @@ export class UserOperations implements CallOwner {
     if (batch === null) this.#send(call, now)
     else this.#enter(call, group, batch)
     if (signal !== undefined && !sentFor(call).done)
-      call.stopListening = onAbort(signal, () => this.#abort(sentFor(call), signal))
+      call.stopListening = onAbort(signal, () => this.#calls.fail(sentFor(call), aborted(signal)))
     // The cast is safe because the promise resolves with the return value of `map`.
     return call.promise as Promise<T>
   }
@@ -271,11 +270,6 @@ export class UserOperations implements CallOwner {
   #send(call: UserCall, now: number): void {
     if (call.program === null) this.#calls.start(call, now)
     else this.#large.start(call.program, call)
-  }
-
-  #abort(call: Call, signal: AbortSignal): void {
-    if (signal.reason === ABORT_IF_REFUSED && call.openAttempts > 0) call.endsIfOverloaded = true
-    else this.#calls.fail(call, aborted(signal))
   }
 
   #describeRead(
@@ -424,20 +418,30 @@ export class UserOperations implements CallOwner {
 
   /** Sends a program within the client's limits. Observers and traces do not see it, because only the Redis port sends programs. */
   program(program: Program): Promise<CallResult> {
-    const bytes = program.body.length
+    const timeoutMs = program.isLarge === true ? limits.operationTimeoutMsMax : this.#timeoutMs
+    return this.runInternal<CallResult>(
+      program.body.length,
+      (now, ended) => new ProgramCall(program, now, timeoutMs, ended),
+    )
+  }
+
+  /** Starts a call that holds `bytes` of memory, unless that exceeds the client's limits. */
+  runInternal<Result>(
+    bytes: number,
+    create: (now: number, ended: (result: Result) => void, timeoutMs: number) => Call,
+  ): Promise<Result | Extract<CallResult, { failure: Failure }>> {
     const refusal = this.#refusal(bytes, false)
     if (refusal !== null) return Promise.resolve({ failure: refusal, outcome: 'not-done' })
     this.#count += 1
     this.#bytes += bytes
     return new Promise((resolve) => {
       const { now } = this.#calls
-      const timeoutMs = program.isLarge === true ? limits.operationTimeoutMsMax : this.#timeoutMs
-      const call = new ProgramCall(program, now, timeoutMs, (result) => {
+      const ended = (result: Result): void => {
         this.#bytes -= bytes
         this.#operationEnded()
         resolve(result)
-      })
-      this.#calls.start(call, now)
+      }
+      this.#calls.start(create(now, ended, this.#timeoutMs), now)
     })
   }
 

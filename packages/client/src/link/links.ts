@@ -62,6 +62,10 @@ export class Links implements LinkEvents {
     return [...this.#links.values()].flatMap(({ isReady, address }) => (isReady ? address : []))
   }
 
+  flushEarly(): void {
+    for (const link of this.#links.values()) link.flushEarly()
+  }
+
   /**
    * The average number of failed connections per known node since the last successful handshake, capped at `OUTAGE_ROUNDS_MAX`. 0 while any
    * node is ready.

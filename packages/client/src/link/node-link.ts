@@ -341,6 +341,13 @@ export class NodeLink implements Destination {
     this.#runtime.timers.endOfTurn(this.#endOfTurn)
   }
 
+  /** Sends the queued calls before the end of the turn, unless they have to wait as `#endOfTurn` describes. */
+  flushEarly(): void {
+    if (!this.#flushArmed || this.#hasWaited || this.#state !== 'ready') return
+    const now = this.#runtime.clock.monotonicMs()
+    if (!this.#isUnread(now) && this.#connection.isEnding !== true) this.#flush(now)
+  }
+
   /**
    * Flushes the queued calls.
    *
@@ -443,7 +450,7 @@ export class NodeLink implements Destination {
       index += call.commands
       const given = reply.answers[index]
       if (given === undefined || !call.awaits(request)) continue
-      if (call.before !== null) call.before.answers = reply.answers.slice(index + 1 - call.commands, index)
+      if (call.commands > 1) call.precedingAnswered(reply.answers.slice(index + 1 - call.commands, index))
       const granted = reply.grant?.keys[index] === true ? nearLease : null
       const answer =
         call.near === null

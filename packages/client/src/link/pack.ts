@@ -67,7 +67,8 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   const [first] = calls
   if (first instanceof ProgramCall) {
     const { sequence } = first
-    const { key, raisesLevel = false, isLarge = false } = first.program
+    const { key, isReadOnly, isLarge = false } = first.program
+    const raisesLevel = !isReadOnly
     const attempt = session && {
       session: session.id,
       sequence,
@@ -90,7 +91,7 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
   } else if (first?.isHeaderRead === true && (features & FEATURE_HEADER_READS) !== 0) {
     frame.headerKeys(requestId, group, calls, how)
   } else if (request.near === null) {
-    frame.keys(requestId, group, calls, how)
+    frame.keys(requestId, group, calls, how, request.commands)
   } else {
     const versions = calls.map(({ near }) => near?.known?.version ?? 0)
     frame.nearKeys({ requestId, group }, calls, how, {

@@ -7,7 +7,6 @@ import { PageCall } from '../scan/page-call.ts'
 
 /** A scan is retried, because another node may be newer. */
 const noScans: Failure = { code: 'UNKNOWN_COMMAND', message: 'the node is too old for scans' }
-/** A program fails at once, so that the Redis port can take its fallback. */
 const noPrograms: Failure = { code: 'MIXED_VERSIONS', message: 'the node is too old to run Redis commands' }
 const noLargePrograms: Failure = {
   code: 'MIXED_VERSIONS',

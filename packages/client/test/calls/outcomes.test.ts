@@ -1,5 +1,5 @@
 // Every row of the outcome table: an attempt is applied, refused or open, and the attempts together give the operation's outcome.
-import { ABORT_IF_REFUSED, type Answer, type ErrorCode, limits } from '@quorate/protocol'
+import { type Answer, type ErrorCode, limits } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { connect } from '../../src/index.ts'
 import { positionOf } from '../support/fake-cluster.ts'
@@ -278,23 +278,6 @@ describe('open attempts', () => {
     sent.abort()
     expect(await underWay).toEqual({ code: 'ABORTED', outcome: 'unknown' })
   })
-
-  test.each([
-    ['serve', { ok: { applied: true, version: expect.any(Number) } }],
-    [refused('OVERLOADED'), { code: 'OVERLOADED', outcome: 'not-done' }],
-  ] as const)(
-    'ABORT_IF_REFUSED lets the attempt in flight get its answer, and starts no further attempt: case %#',
-    async (answer, end) => {
-      const scripted = await createScripted()
-      const full = new AbortController()
-      scripted.say(() => {
-        full.abort(ABORT_IF_REFUSED)
-        return answer
-      })
-      const write = ending(scripted.cache.set('key', 1, { signal: full.signal }))
-      expect(await scripted.cluster.time.until(write)).toEqual(end)
-    },
-  )
 
   test('a pinned set in a full cluster ends as not-done at its deadline, and other operations continue', async () => {
     const { cluster, cache, commands } = await createScripted({ timeout: 400 })

@@ -106,7 +106,8 @@ export class ProgramExecution {
       reply = { type: 'failed', error: error.failure }
     }
     const effects = reply.type === 'ran' ? this.#draft.effects() : []
-    const outcome = { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work }
+    const isComplete = reply.type === 'ran' && reply.replies.length === this.#body.commands.length
+    const outcome = { reply, effects, removesFirst: this.#draft.removesFirst, work: this.work, isComplete }
     const blocks =
       this.#body.blocksIfEmpty === true && reply.type === 'ran' && reply.replies.every(isEmptyReply)
     return blocks ? { ...outcome, blocks } : outcome

@@ -26,8 +26,14 @@ export class ProgramRunner {
     let execution: ProgramExecution | undefined
     try {
       execution = new ProgramExecution(this.#deps, decodeProgram(body), host, 'leader')
-      const { reply, effects, removesFirst, work, blocks } = yield* execution.run()
-      const outcome = { reply: encodeProgramReply(reply), effects, removesFirst, work: work + bodyWork }
+      const { reply, effects, removesFirst, work, blocks, isComplete = false } = yield* execution.run()
+      const outcome = {
+        reply: encodeProgramReply(reply),
+        effects,
+        removesFirst,
+        work: work + bodyWork,
+        isComplete,
+      }
       return blocks === undefined ? outcome : { ...outcome, blocks }
     } catch (cause) {
       const error = new ErrorReply(
@@ -42,7 +48,7 @@ export class ProgramRunner {
     }
   }
 
-  /** Runs a program in the fallback. No shard waits for it, so it is `tooLarge` only if a single command needs a large program. Exceptions of the host propagate. */
+  /** Runs a program at the Redis port. No shard waits for it, so it is `tooLarge` only if a single command needs a large program. Exceptions of the host propagate. */
   runAtPort(body: ProgramBody, host: ProgramHost): Generator<void, ProgramOutcome<ProgramReply>> {
     return new ProgramExecution(this.#deps, body, host, 'port').run()
   }

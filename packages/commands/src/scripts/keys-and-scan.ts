@@ -25,7 +25,7 @@ const EVERYTHING = Buffer.from('*')
 
 const needsLargeProgram = limitError(
   'key_listing',
-  'ERR KEYS and SCAN in a script need a finalized upgrade; nothing was done',
+  'ERR KEYS and SCAN in a script need a large program; nothing was done',
 )
 
 interface Query {

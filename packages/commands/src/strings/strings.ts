@@ -70,7 +70,7 @@ export function parseSetArguments(rest: readonly Buffer[], now: number): SetArgu
 function holds(context: CommandContext, key: Buffer, condition: SetArguments['condition']): boolean {
   if (condition === null) return true
   if (Buffer.isBuffer(condition)) return readString(context, key)?.equals(condition) === true
-  return (condition === 'NX') === (context.draft.get(key) === null)
+  return (condition === 'NX') === (context.draft.get(key, 'write') === null)
 }
 
 function set(

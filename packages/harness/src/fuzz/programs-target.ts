@@ -1,8 +1,15 @@
-// The fuzz target for the bodies of programs. A leader gets them from the network, without the checks of the Redis port.
+// The fuzz target for the bodies of programs and bundles. A leader gets them from the network, without the checks of the Redis port.
 import assert from 'node:assert/strict'
 import { connect } from '@quorate/client'
 import { decodeProgramReply, encodeProgram, keyCommands } from '@quorate/commands'
-import { programLimits, type RawClient } from '@quorate/protocol'
+import {
+  type BundledProgram,
+  decodeBundleReply,
+  encodeBundle,
+  programLimits,
+  type ProgramResult,
+  type RawClient,
+} from '@quorate/protocol'
 import { MIB } from './caps.ts'
 import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { startLocalNode } from './local-node.ts'
@@ -23,7 +30,7 @@ export const programsTarget: FuzzTarget = {
       const keys: Uint8Array[] = []
       for await (const { key } of cache.scan(new Uint8Array())) keys.push(key)
       await cache.delMany(keys)
-      const valid = bodyOf(random)
+      const valid = random.chance(0.3) ? bundleOf(random) : bodyOf(random)
       const bytes = (random.chance(0.4) ? mutate(random, valid, MIB) : valid).subarray(
         0,
         programLimits.bodyBytes,
@@ -54,10 +61,25 @@ function bodyOf(random: FuzzRandom): Buffer {
   )
 }
 
+function bundleOf(random: FuzzRandom): Buffer {
+  const next = (): BundledProgram => ({
+    key: bytesOf(random.chance(0.8) ? '{a}' : '{b}'),
+    body: random.chance(0.05) ? bundleOf(random) : bodyOf(random),
+    followsPrevious: random.chance(0.3),
+    isSkipped: random.chance(0.1),
+  })
+  return Buffer.from(encodeBundle([next(), ...random.many(4, 1, next)]))
+}
+
 async function run(client: RawClient, body: Buffer, isReadOnly: boolean): Promise<Outcome> {
   const result = await client.runProgram({ key: bytesOf('{a}'), body, isReadOnly })
   assert(result !== null, 'the node runs no programs')
-  if (result.status !== 'replied') return 'refused'
+  const results = (result.status === 'replied' ? decodeBundleReply(result.reply) : null) ?? [result]
+  return results.map(outcomeOf).includes('accepted') ? 'accepted' : 'refused'
+}
+
+function outcomeOf(result: ProgramResult | null): Outcome {
+  if (result?.status !== 'replied') return 'refused'
   const reply = decodeProgramReply(result.reply)
   // The runner turns every exception into a reply. Only decoding errors are expected here.
   if (reply.type === 'failed')

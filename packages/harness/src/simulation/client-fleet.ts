@@ -12,6 +12,7 @@ import {
 import type { Operation } from '../workload/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
 import { isGeneratedKey } from '../workload/plan.ts'
+import type { BatchTally } from '../workload/port-batches.ts'
 import { type Load, type Tally, tallyOf, withEvictions, type WorkloadContext } from '../workload/workload.ts'
 import type { InvariantMonitor } from './invariant-monitor.ts'
 import { SeededRandom } from './seeded-random.ts'
@@ -45,6 +46,7 @@ export class ClientFleet {
   #loads: ReadonlyMap<string, Load> = new Map()
   /** The violations found by each workload's `judge` once it has finished, by workload name. */
   readonly #verdicts = new Map<string, readonly Violation[]>()
+  readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
   #started: Promise<unknown> = Promise.resolve()
@@ -108,7 +110,7 @@ export class ClientFleet {
   }
 
   tally(): Tally {
-    return tallyOf(this.#loads.values())
+    return { ...tallyOf(this.#loads.values()), ...this.#batches }
   }
 
   /**
@@ -189,7 +191,10 @@ export class ClientFleet {
       : undefined
     const name = pinnedNode === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${pinnedNode}`
     this.#world.note(name, `is ${role}${isNear ? ', with a near cache' : ''}`)
-    return createSimulatedClient(name, this.#world, this.#cluster, pinnedNode, kind)
+    return createSimulatedClient(name, this.#world, this.#cluster, pinnedNode, {
+      ...kind,
+      batches: this.#batches,
+    })
   }
 
   #answered(operation: Operation): void {

@@ -4,6 +4,7 @@ import type { Network } from '@quorate/runtime'
 import { ClientHost } from '../lab/client-host.ts'
 import type { ClientKind, ClientProcess } from '../workload/clients.ts'
 import { clockOn, optionsOn } from '../workload/near-clients.ts'
+import type { BatchTally } from '../workload/port-batches.ts'
 import { connectQuorate, type QuorateWorkload } from '../workload/quorate-client.ts'
 import type { WorkerClock } from '../workload/worker.ts'
 import { createProcessNetwork } from './process-network.ts'
@@ -46,7 +47,7 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   pinnedNode?: string,
-  { isNear = false, hasHost = false }: Partial<ClientKind> = {},
+  { isNear = false, hasHost = false, batches }: Partial<ClientKind & { batches: BatchTally }> = {},
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = withNameResolution(
@@ -73,7 +74,7 @@ export function createSimulatedClient(
     clock,
     random,
     connect: () =>
-      connectQuorate(endpoints, options).catch((error: unknown) => {
+      connectQuorate(endpoints, options, batches).catch((error: unknown) => {
         if (!(error instanceof QuorateError)) throw error
         world.note(name, `cannot connect: ${error.code}`)
         return null

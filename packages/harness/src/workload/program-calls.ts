@@ -1,4 +1,4 @@
-// Sends Redis commands as programs through the native client, as the Redis port does, and records them in the history.
+// Sends Redis commands as programs through the batches of the Redis port, and records them in the history.
 import { decodeProgramReply, encodeProgram, ErrorReply, MapReply, type Reply } from '@quorate/commands'
 import {
   pinnedDatabases,
@@ -8,7 +8,7 @@ import {
   type RawClient,
   slotOf,
 } from '@quorate/protocol'
-import { cacheOf } from './cache-of.ts'
+import { batcherOf, cacheOf } from './cache-of.ts'
 import type { ClientsOptions } from './clients.ts'
 import type { Operation } from './history.ts'
 import { type OperationSpec, type Outcome, type Step, unanswered, type Worker } from './worker.ts'
@@ -25,6 +25,12 @@ export interface ProgramCall {
   readonly isLarge?: boolean
   /** Nothing runs unless the operation's key has this version. */
   readonly watchedVersion?: number
+}
+
+export interface CalledProgram {
+  readonly operation: Operation
+  /** The reply of the last command, or undefined unless the operation is `ok`. */
+  readonly reply: Reply | undefined
 }
 
 export const PINNED_DATABASE = 16
@@ -73,33 +79,73 @@ export const evalOf = (script: string, keys: Argv, args: Argv = []): Argv => [
 ]
 
 /**
- * Runs the program in the slot of `spec.key`, and records it as that operation. `reply` is that of the last command, or undefined unless
- * the operation is `ok`. Rejects on an error reply that a correct store would not give.
+ * Runs the program in the slot of `spec.key`, and records it as that operation. Rejects on an error reply that a correct store would not
+ * give.
  */
-export async function callProgram(
-  { client, run, random, largeProgramShare }: Worker,
-  spec: OperationSpec,
-  call: ProgramCall,
-): Promise<{ readonly operation: Operation; readonly reply: Reply | undefined }> {
+export function callProgram(worker: Worker, spec: OperationSpec, call: ProgramCall): Promise<CalledProgram> {
+  const { client, random, largeProgramShare } = worker
   const isLarge = call.isLarge === true || (largeProgramShare > 0 && random.chance(largeProgramShare))
+  const program = programOf(spec.key, call)
+  return recorded(worker, spec, async () => {
+    const replies = isLarge ? 'tooLarge' : repliesOf((await batcherOf(client).run([program]))[0])
+    if (replies !== 'tooLarge') return replies
+    const cache = cacheOf(client) as unknown as RawClient
+    return repliesOf(await cache.runProgram({ ...program, isLarge: true }))
+  })
+}
+
+/** Sends writing programs as one connection's pipeline does. Each is recorded as `spec`, and as failed if it was left for a later call. */
+export function callInOrder(
+  worker: Worker,
+  spec: OperationSpec,
+  [first, ...others]: readonly [ProgramCall, ...ProgramCall[]],
+): Promise<CalledProgram[]> {
+  const programs = [programOf(spec.key, first), ...others.map((call) => programOf(spec.key, call))] as const
+  const ends = batcherOf(worker.client).run(programs)
+  return Promise.all(programs.map((_, at) => recorded(worker, spec, async () => repliesOf((await ends)[at]))))
+}
+
+/** Reads a counter of database 0 as the port's GET does. */
+export function readCounter({ client, run }: Worker, key: string): Promise<Operation> {
+  return run({ f: 'get', key }, () =>
+    batcherOf(client)
+      .read([storedKey(0, key)])
+      .then(([value]) => {
+        if (value === undefined) return unanswered('fail', 'REFUSED')
+        if (value?.type === 'bytes') throw new Error(`${key} holds no integer`)
+        return answered(false, value?.integer ?? null)
+      }, outcomeOfError),
+  )
+}
+
+async function recorded(
+  { run }: Worker,
+  spec: OperationSpec,
+  send: () => Promise<readonly Reply[] | string>,
+): Promise<CalledProgram> {
   let reply: Reply | undefined
-  const operation = await run(spec, async (): Promise<Outcome> => {
-    try {
-      const cache = cacheOf(client) as unknown as RawClient
-      const program = programOf(spec.key, call)
-      let replies = repliesOf(await cache.runProgram({ ...program, isLarge }))
-      if (replies === 'tooLarge' && !isLarge)
-        replies = repliesOf(await cache.runProgram({ ...program, isLarge: true }))
+  const operation = await run(spec, () =>
+    send().then((replies) => {
       if (typeof replies === 'string') return unanswered('fail', replies)
       reply = replies.at(-1)
-      const seen = { value: typeof reply === 'number' ? reply : null, version: null }
-      return { type: 'ok', applied: spec.f !== 'get', seen, position: null, shard: null, error: null }
-    } catch (error) {
-      if (!(error instanceof QuorateError)) throw error
-      return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
-    }
-  })
+      return answered(spec.f !== 'get', typeof reply === 'number' ? reply : null)
+    }, outcomeOfError),
+  )
   return { operation, reply }
+}
+
+const answered = (applied: boolean, value: number | null): Outcome => ({
+  type: 'ok',
+  applied,
+  seen: { value, version: null },
+  position: null,
+  shard: null,
+  error: null,
+})
+
+function outcomeOfError(error: unknown): Outcome {
+  if (!(error instanceof QuorateError)) throw error
+  return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
 }
 
 /** Repeats one of the final calls until it resolves with something other than undefined. */
@@ -133,12 +179,13 @@ function programOf(
     isTransaction: commands.length > 1,
     watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
   })
-  return { key, body, isReadOnly, raisesLevel: !isReadOnly }
+  return { key, body, isReadOnly }
 }
 
 /** Returns the replies, or the reason why the program changed nothing. */
-function repliesOf(result: ProgramResult | null): readonly Reply[] | string {
-  if (result === null) return 'LEVEL_TOO_LOW'
+function repliesOf(result: ProgramResult | Error | null | undefined): readonly Reply[] | string {
+  if (result instanceof Error) throw result
+  if (result === null || result === undefined) return 'NOT_RUN'
   if (result.status === 'replyInRows' || result.status === 'replyDropped')
     throw new Error(`the client did not hide the status ${result.status}`)
   if (result.status !== 'replied') return result.status

@@ -1,22 +1,29 @@
 // Runs workload operations on a Quorate client. Each call yields one outcome, which includes the position reported to the client's
 // observer.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
-import { QuorateError } from '@quorate/protocol'
+import { QuorateError, type RawClient } from '@quorate/protocol'
+import type { Batcher } from '@quorate/redis'
+import { createRealTimers } from '@quorate/runtime'
 import { noEntry } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
+import { type BatchTally, createBatcher } from './port-batches.ts'
 import { type Outcome, unanswered, type WorkloadClient } from './worker.ts'
 
 export interface QuorateWorkload extends WorkloadClient {
   readonly cache: Cache
+  readonly batcher: Batcher
 }
 
 /** Resolves when the cluster has answered once; rejects as `connect` does. */
 export async function connectQuorate(
   endpoints: readonly string[],
   options: ConnectOptions = {},
+  tally: BatchTally = {},
 ): Promise<QuorateWorkload> {
   const cache = await connect(endpoints, options)
-  return { cache, execute: (operation) => execute(cache, operation), close: () => cache.close() }
+  const timers = options.runtime?.timers ?? createRealTimers()
+  const batcher = createBatcher(cache as unknown as RawClient, timers, tally)
+  return { cache, batcher, execute: (operation) => execute(cache, operation), close: () => cache.close() }
 }
 
 async function execute(cache: Cache, operation: PlannedOperation): Promise<Outcome> {

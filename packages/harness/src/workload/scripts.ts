@@ -5,6 +5,7 @@ import { checkLeaks } from './hidden-rows.ts'
 import { groupBy, type Operation } from './history.ts'
 import { KeyGroup, startKeyGroup } from './key-group.ts'
 import {
+  callInOrder,
   callProgram,
   evalOf,
   HOT_TAGS,
@@ -13,6 +14,7 @@ import {
   PINNED_DATABASE,
   PLANNED_ERROR,
   programsSimulated,
+  readCounter,
   stringsIn,
 } from './program-calls.ts'
 import type { Step, Worker } from './worker.ts'
@@ -56,7 +58,7 @@ export const scripts: Workload = {
     const steps = new ScriptWorkloadSteps()
     const keys = (): string[] =>
       HOT_TAGS.map((tag) => `{${tag}}script-count-${Math.floor(context.clock.nowMs() / ROTATION_MS)}`)
-    const step: Step = (worker) => steps.step(worker, worker.random.pick(keys()))
+    const step: Step = (worker) => steps.step(worker, keys())
     const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts: { keys } })
     const counted = (): Operation[] => clients.history.filter(isCounter)
     const group = context.hasLargePrograms === true ? await startLargePrograms(context) : null
@@ -99,14 +101,17 @@ class ScriptWorkloadSteps {
   /** The latest deadline of a lease that an answer has shown as expired. */
   #expiredUpTo = 0
 
-  step(worker: Worker, key: string): Promise<unknown> {
+  step(worker: Worker, keys: readonly string[]): Promise<unknown> {
     const { random, run } = worker
+    const key = random.pick(keys)
     const increment = { f: 'incr', key, argument: 1 } as const
     return random.pick<() => Promise<unknown>>([
       () => run(increment),
       () => run({ f: 'get', key }),
       () => this.#increment(worker, key),
       () => this.#increment(worker, key),
+      () => this.#incrementInOrder(worker, key),
+      () => Promise.all(keys.map((one) => readCounter(worker, one))),
       () => Promise.all([this.#transact(worker, key), this.#transact(worker, key)]),
       () => callProgram(worker, increment, { commands: [evalOf(FAIL, [key])] }),
       () =>
@@ -124,6 +129,17 @@ class ScriptWorkloadSteps {
     const commands = [evalOf(INCREMENT, [key], [isLong ? LONG_LOOP : 0])]
     const { reply } = await callProgram(worker, { f: 'incr', key, argument: 1 }, { commands })
     if (reply !== undefined) this.tally[isLong ? 'long scripts answered' : 'scripts answered'] += 1
+  }
+
+  /** Both increments run in one log entry. The second must not run if the first is held back by a WATCH that fails. */
+  async #incrementInOrder(worker: Worker, key: string): Promise<void> {
+    const commands = [evalOf(INCREMENT, [key], [worker.random.chance(0.1) ? LONG_LOOP : 0])]
+    const first = worker.random.chance(0.2) ? { commands, watchedVersion: 1 } : { commands }
+    const called = await callInOrder(worker, { f: 'incr', key, argument: 1 }, [first, { commands }])
+    const [before, after] = called.map(({ reply }) => reply)
+    if (after === undefined || (typeof before === 'number' && after === before + 1)) return
+    const message = `ordered increments of ${key} returned ${JSON.stringify([before, after])}`
+    this.violations.push({ checker: 'scripts', message, operations: called.map((one) => one.operation) })
   }
 
   /** Reads the counter and writes it back plus one. The increment is atomic only if WATCH works. */

@@ -3,14 +3,14 @@ import { once } from 'node:events'
 import type { Cache, RedisSettings } from '@quorate/client'
 import { type ChainableCommander, Redis } from 'ioredis'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { startMemoryServer, withoutPrograms } from '../support/redis-test-server.ts'
+import { startMemoryServer } from '../support/redis-test-server.ts'
 
-async function open(settings: Partial<RedisSettings>, through = (cache: Cache): Cache => cache) {
+async function open(settings: Partial<RedisSettings>) {
   const caches: Cache[] = []
   const server = await startMemoryServer({
     withSnapshot: (cache) => {
       caches.push(cache)
-      return through(cache)
+      return cache
     },
   })
   onTestFinished(() => server.close())
@@ -107,12 +107,9 @@ describe('in standalone mode', () => {
   })
 })
 
-describe.each([
-  ['at the leader', undefined],
-  ['in the fallback', withoutPrograms],
-])('with lock prefixes and programs %s', (_, through) => {
+describe('with lock prefixes', () => {
   it('exactly the strings under the prefixes are pinned, also on a connection that was already open', async () => {
-    const { earlier: redis, cache } = await open({ lockPrefixes: ['lock:'] }, through)
+    const { earlier: redis, cache } = await open({ lockPrefixes: ['lock:'] })
     const pinnedBytes = async (): Promise<number> => {
       const [report] = await cache.status()
       const shards = report?.status?.['shards'] as readonly { pinnedBytes?: number }[]

@@ -67,6 +67,9 @@ it('in two seeds with large programs, nobody sees half a program, no job is lost
     'groups scanned',
     'groups watched',
     'queue elements popped',
+    'bundles of several slots',
+    'bundles with ordered programs',
+    'shared reads',
   ])
     expect((first[name] ?? 0) + (second[name] ?? 0), name).toBeGreaterThan(0)
 })

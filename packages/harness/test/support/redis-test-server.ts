@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createNode, type QuorateNode } from '@quorate/node'
-import type { Program, RawClient } from '@quorate/protocol'
 import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
 import { startMemoryNode } from '../../../testing/src/memory-node.ts'
@@ -30,14 +29,6 @@ export interface TestServerOptions {
   /** Stands between the server and its client of Quorate. */
   readonly withSnapshot?: (cache: Cache) => Cache
   readonly maxBytes?: number
-}
-
-/** Makes the port take the fallback for all but collections, as in a cluster whose level has not risen. */
-export function withoutPrograms(cache: Cache): Cache {
-  const run = (cache as Cache & RawClient).runProgram.bind(cache)
-  return Object.assign(cache, {
-    runProgram: async (program: Program) => (program.raisesLevel ? run(program) : null),
-  })
 }
 
 export async function startTestServer({

@@ -1,5 +1,5 @@
 // Client requests in the form in which a server passes them to a shard. Each is answered exactly once (rule 19).
-import type { Answer, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
+import type { Answer, BundledProgram, ChannelMessage, NearGrant, ScanSection } from '@quorate/protocol'
 import type { PlainErrorCode, Rejection } from './overloads.ts'
 
 /** Receives the outcome of a proposed write section. Exactly one of the methods is called, once. */
@@ -30,12 +30,19 @@ export interface QueuedRead extends ReadRequest {
   readonly renewsLocks?: true
 }
 
-export interface ProgramRequest {
-  /** The key by which the client chose the shard, and its slot. */
-  readonly key: Uint8Array
+export interface ClientProgram {
   readonly slot: number
   readonly body: Uint8Array
   readonly caller: ProgramCaller
+}
+
+export type ProgramOfBundle = ClientProgram & Pick<Required<BundledProgram>, 'followsPrevious' | 'isSkipped'>
+
+export interface ProgramRequest extends ClientProgram {
+  /** The key by which the client chose the shard. */
+  readonly key: Uint8Array
+  /** The programs in the body, if it is a bundle. */
+  readonly bundle?: readonly ProgramOfBundle[] | undefined
   /** The keys that a read-only program has read. They are set just before its answer, which must wait for their invalidations. */
   usedKeys: readonly Uint8Array[]
   /** For a read-only program that has waited for a change, the monotonic time in ms at which it stops waiting. */

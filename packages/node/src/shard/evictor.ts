@@ -193,9 +193,14 @@ export class Evictor {
     for (const [slot, added] of databases)
       if (!isReserved && !this.#databases.fits(slot, added))
         return this.#databaseEvictors.makeRoom(slot, added) ? 'eviction' : 'protected_entries'
-    if (!this.#fitsOrEvicts(growth)) return 'eviction'
+    // What a pinned database holds does not count against the shard's own limit.
+    const inShard = Math.max(
+      0,
+      databases.reduce((rest, [, added]) => rest - added, growth),
+    )
+    if (inShard > 0 && !this.#fitsOrEvicts(inShard)) return 'eviction'
     const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
-    const ended = this.#reserve({ growth, pinned, locks, databases })
+    const ended = this.#reserve({ growth: inShard, pinned, locks, databases })
     return {
       answers: (answers) => (ended(), requester.answers(answers)),
       refused: (code) => (ended(), requester.refused(code)),

@@ -1,6 +1,13 @@
 // A cluster of real nodes whose programs are functions of the test, so that a test decides what a program reads, writes and when it yields.
 import { type ProgramHost, type ProgramOutcome, ProgramRunner } from '@quorate/commands'
-import { type ClientReply, type Effect, pageKey, type ProgramAttempt } from '@quorate/protocol'
+import {
+  type ClientReply,
+  decodeBundleReply,
+  type Effect,
+  encodeBundle,
+  pageKey,
+  type ProgramAttempt,
+} from '@quorate/protocol'
 import { onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../../src/index.ts'
 import { TestCluster } from './cluster.ts'
@@ -13,6 +20,14 @@ export type TestProgram = (host: ProgramHost) => Partial<Omit<ProgramOutcome, 'r
   yields?: number
   /** A large program waits for this many pages before it ends, for 1 ms each. */
   waits?: number
+}
+
+/** A program of a bundle. `key` selects its slot. */
+export interface Part {
+  readonly key: string
+  readonly program: TestProgram
+  readonly followsPrevious?: boolean
+  readonly isSkipped?: boolean
 }
 
 export const bytes = (text: string | Uint8Array): Uint8Array => Buffer.from(text)
@@ -46,10 +61,10 @@ export function outcomeOf(reply: ClientReply): string {
   if (reply.type !== 'answers') return codeOf(reply)
   const [answer] = reply.answers
   if (answer.type === 'refused') return answer.code
-  return answer.result.status === 'replied'
-    ? Buffer.from(answer.result.reply).toString()
-    : answer.result.status
+  return textOf(answer.result)
 }
+
+const textOf = ({ status, reply }): string => (status === 'replied' ? Buffer.from(reply).toString() : status)
 
 export class ProgramWorld {
   readonly cluster: TestCluster
@@ -134,6 +149,23 @@ export class ProgramWorld {
     return this.#request(key, program, attempt && this.#attemptWith(attempt), true)
   }
 
+  /** Sends a bundle, which is read-only without an attempt. Resolves with the outcomes of the programs that the leader has come to. */
+  async bundle(
+    parts: readonly Part[],
+    attempt: Partial<ProgramAttempt> | null = {},
+  ): Promise<(string | null)[]> {
+    const body = encodeBundle(
+      parts.map(({ key, program, ...flags }) => ({
+        followsPrevious: false,
+        ...flags,
+        key: bytes(key),
+        body: this.#bodyOf(program),
+      })),
+    )
+    const { answers } = await this.#request(parts[0].key, body, attempt && this.#attemptWith(attempt), false)
+    return decodeBundleReply(answers[0].result.reply).map((result) => result && textOf(result))
+  }
+
   /** Puts the key into the near cache of a client that never confirms an invalidation. */
   async cacheSilently(key: string): Promise<void> {
     const reader = await this.cluster.client(this.leader.name)
@@ -156,9 +188,13 @@ export class ProgramWorld {
   }
 
   #request(key: string, program: TestProgram | Uint8Array, attempt: ProgramAttempt | null, isLarge: boolean) {
-    const body = typeof program === 'function' ? bytes(String(this.#programs.push(program) - 1)) : program
+    const body = typeof program === 'function' ? this.#bodyOf(program) : program
     const section = { group: 1, raisesLevel: false, attempt, key: bytes(key), body, isLarge }
     return this.client.request((requestId) => ({ type: 'program', requestId, section }))
+  }
+
+  #bodyOf(program: TestProgram): Uint8Array {
+    return bytes(String(this.#programs.push(program) - 1))
   }
 
   *#run(body: Uint8Array, host: ProgramHost): Generator<void, ProgramOutcome> {
@@ -177,7 +213,14 @@ export class ProgramWorld {
         host.read(pageKey(host.slot, new Uint8Array(8), left))
         if (host.waits.retractIfMissing()) yield
       }
-      return { effects: [], removesFirst: false, work: 10 + 5_000 * yields, ...rest, reply: bytes(reply) }
+      return {
+        effects: [],
+        removesFirst: false,
+        isComplete: true,
+        work: 10 + 5_000 * yields,
+        ...rest,
+        reply: bytes(reply),
+      }
     } finally {
       this.running -= 1
     }

@@ -129,14 +129,20 @@ export class RequestsWriter {
     this.#writer.raw(section)
   }
 
-  /** Writes a read request for the keys in `drafts`. The read is linearizable if `how` is null. */
-  keys(requestId: number, group: GroupId, drafts: readonly Draft[], how: RelaxedRead | null): void {
-    checkCount(drafts.length)
+  /** Writes a read request for the `count` keys in `drafts`. The read is linearizable if `how` is null. */
+  keys(
+    requestId: number,
+    group: GroupId,
+    drafts: readonly Draft[],
+    how: RelaxedRead | null,
+    count: number = drafts.length,
+  ): void {
+    checkCount(count)
     this.#writer.u8(how === null ? READ : RELAXED_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
     if (how !== null) writeConsistency(this.#writer, how)
     this.#writer.u32(group, 'group')
-    this.#writer.u16(drafts.length, 'keys')
+    this.#writer.u16(count, 'keys')
     this.#writeDrafts(drafts)
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { NULL_ARRAY } from '@quorate/commands'
 import type { ClientState, Context } from '../context.ts'
-import { errorReplyOf } from '../dispatch/failure-of.ts'
+import { errorReplyOf } from '../protocol/failure-of.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
 
 /** The longest delay that Node's timers support (24 days). A longer timer would fire at once, so a longer timeout is treated as none. */

@@ -10,13 +10,14 @@ import {
   parseTimeout,
   storedKey,
 } from '@quorate/commands'
-import { checkSlots, commonSlotOf, storedKeysOf } from '../cluster/slots.ts'
+import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Command, CommandHandler, Context, Request } from '../context.ts'
-import { errorReplyOf } from '../dispatch/failure-of.ts'
+import { errorReplyOf } from '../protocol/failure-of.ts'
+import { storedKeysOf } from '../keyspace/split.ts'
 import { runAtLeader } from '../programs/leader.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { probe } from '../programs/probe.ts'
-import { runAsProgram, runCommands } from '../programs/run-program.ts'
+import { runAsProgram, runOne } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import { BlockedClient, isNothing } from './blocked-client.ts'
 import { isTransient, longPoll } from './long-poll.ts'
@@ -42,10 +43,9 @@ function commandOf(
   return { database, argv, keys, script: null, isReadOnly, isPop: !isReadOnly }
 }
 
-async function runOne(context: Context, command: PreparedCommand): Promise<CommandReply> {
+function runCommand(context: Context, command: PreparedCommand): Promise<CommandReply> {
   const isAborted = command.isPop === true ? context.hasLeft : undefined
-  const [reply = null] = await runCommands(context, { ...programOf([command]), isAborted })
-  return reply
+  return runOne(context, { ...programOf([command], context), isAborted })
 }
 
 /** Returns the whole pop if its keys share a slot, and otherwise one pop for each key. */
@@ -70,7 +70,7 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
   for (const [at, pop] of pops.entries()) {
     // An earlier step can last as long as an election. If the worker has died meanwhile, its element would be lost.
     if (context.isEnding()) break
-    const reply = probes?.[at] === false ? null : await runOne(context, pop)
+    const reply = probes?.[at] === false ? null : await runCommand(context, pop)
     if (!isNothing(reply)) return reply
   }
   return null
@@ -78,11 +78,11 @@ async function popFirst(context: Context, pops: readonly PreparedCommand[]): Pro
 
 /** Probes for an element by running the pop as a read-only program. If there is one, the pop tries to write and fails. */
 async function mayFind(context: Context, pop: PreparedCommand): Promise<boolean> {
-  const reply = await runAtLeader(context, programOf([pop]), { isReadOnly: true })
-  return reply?.type !== 'ran' || !reply.replies.every(isNothing)
+  const reply = await runAtLeader(context, programOf([pop], context), { isReadOnly: true })
+  return reply.type !== 'ran' || !reply.replies.every(isNothing)
 }
 
-const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => ({
+export const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => ({
   mayBlock: () => true,
   run: async (args, context, request) => {
     if (request.keys.length > KEYS_MAX)
@@ -95,7 +95,9 @@ const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => 
     const leaves = request.keys.slice(0, layout === 'move' ? 1 : KEYS_MAX).map((key, at) => {
       const command = pops[at] ?? pops[0] ?? assert.fail('a pop has no command')
       const pop = (): Promise<CommandReply> =>
-        runOne(context, command).catch((error: unknown) => (isTransient(error) ? null : errorReplyOf(error)))
+        runCommand(context, command).catch((error: unknown) =>
+          isTransient(error) ? null : errorReplyOf(error),
+        )
       return joinQueue(context, commandOf(context, [word(length), key], [key], true), { blocked, pop })
     })
     return blocked.reply.finally(() => {
@@ -108,18 +110,18 @@ const blockingPop = (length: 'llen' | 'zcard', layout: Layout): BlockingPath => 
 async function resolveId(context: Context, key: Buffer, id: Buffer): Promise<Buffer> {
   if (id.toString('latin1') !== '$') return id
   const argv = [word('xrevrange'), key, ...['+', '-', 'COUNT', '1'].map(word)]
-  const entries = await runOne(context, { ...commandOf(context, argv, [key], true), needsDecoding: true })
+  const entries = await runCommand(context, { ...commandOf(context, argv, [key], true), needsDecoding: true })
   if (entries instanceof ErrorReply) throw new CommandError(entries)
   return Buffer.from((entries as [id: Buffer][])[0]?.[0] ?? word('0'))
 }
 
-const xread: CommandHandler = async (args, context, request) => {
+export const xread: CommandHandler = async (args, context, request) => {
   const { keys, ids, timeoutMs } = parseStreamRead(args)
   if (timeoutMs === null) return runAsProgram(request, context)
   if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
   const resolved = await Promise.all(keys.map((key, at) => resolveId(context, key, ids[at] ?? EMPTY_BUFFER)))
   const read = commandOf(context, [...request.argv.slice(0, -ids.length), ...resolved], keys, true)
-  const first = await runOne(context, read)
+  const first = await runCommand(context, read)
   if (!isNothing(first)) return first
   const blocked = new BlockedClient(context, timeoutMs)
   // XREAD consumes no entries, so each client polls independently and can safely abandon its poll.
@@ -139,13 +141,13 @@ const isGone = (reply: CommandReply): boolean =>
 
 /** Runs XREADGROUP once. A busy consumer skips the read-only attempt. */
 async function readFirst(context: Context, read: PreparedCommand): Promise<CommandReply> {
-  const unchanged = context.client.hasJustPopped ? null : await probe(context, programOf([read]))
+  const unchanged = context.client.hasJustPopped ? null : await probe(context, programOf([read], context))
   if (unchanged !== null) return unchanged.replies[0] ?? null
   // The attempt can last as long as an outage. If the consumer has died meanwhile, entries that it reads with NOACK would be lost.
-  return context.isEnding() ? null : runOne(context, read)
+  return context.isEnding() ? null : runCommand(context, read)
 }
 
-const xreadgroup: CommandHandler = async (args, context, request) => {
+export const xreadgroup: CommandHandler = async (args, context, request) => {
   const { keys, ids, count, timeoutMs, group, consumer, needsAck } = parseGroupRead(args)
   if (timeoutMs === null) return runAsProgram(request, context)
   if (keys.length > KEYS_MAX) throw new CommandError(`ERR a blocking command takes at most ${KEYS_MAX} keys`)
@@ -161,7 +163,7 @@ const xreadgroup: CommandHandler = async (args, context, request) => {
   const leaves = keys.map((key) => {
     const argv = [word('xreadgroup'), word('GROUP'), group, consumer, ...options, key, NEW_ENTRIES]
     const pop = (): Promise<CommandReply> =>
-      runOne(context, commandOf(context, argv, [key], false)).then(
+      runCommand(context, commandOf(context, argv, [key], false)).then(
         (reply) => (isGone(reply) ? null : reply),
         (error: unknown) => (isTransient(error) ? null : errorReplyOf(error)),
       )
@@ -181,15 +183,4 @@ const hasBlockOption = (args: readonly Buffer[]): boolean =>
 
 type BlockingPath = Required<Pick<Command, 'mayBlock' | 'run'>>
 
-export const blockingPaths: Readonly<Record<string, BlockingPath>> = {
-  blpop: blockingPop('llen', 'keys'),
-  brpop: blockingPop('llen', 'keys'),
-  blmpop: blockingPop('llen', 'counted'),
-  blmove: blockingPop('llen', 'move'),
-  brpoplpush: blockingPop('llen', 'move'),
-  bzpopmin: blockingPop('zcard', 'keys'),
-  bzpopmax: blockingPop('zcard', 'keys'),
-  bzmpop: blockingPop('zcard', 'counted'),
-  xread: { mayBlock: hasBlockOption, run: xread },
-  xreadgroup: { mayBlock: hasBlockOption, run: xreadgroup },
-}
+export const blockingStreamRead = (run: CommandHandler): BlockingPath => ({ mayBlock: hasBlockOption, run })

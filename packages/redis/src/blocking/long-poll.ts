@@ -4,10 +4,10 @@ import { QuorateError } from '@quorate/client'
 import { isEmptyReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { type PreparedCommand, programOf } from '../programs/prepare.ts'
-import { runCommands } from '../programs/run-program.ts'
+import { runOne } from '../programs/run-program.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 
-/** The minimum time between polls. A cluster that is too old for programs answers immediately, and a failing cluster may do so too. */
+/** The minimum time between polls. A failing cluster may answer immediately. */
 export const INTERVAL_MS_MIN = 100
 
 /** The errors that a retry cannot fix. All other errors come from elections, slot moves or overload. */
@@ -34,7 +34,7 @@ export async function longPoll(
   while (isWanted()) {
     const nextAt = performance.now() + INTERVAL_MS_MIN
     try {
-      const [reply = null] = await runCommands(context, { ...programOf([command]), blocksIfEmpty: true })
+      const reply = await runOne(context, { ...programOf([command], context), blocksIfEmpty: true })
       if (reply instanceof TranscodedReply || !isEmptyReply(reply)) return reply
     } catch (error) {
       if (!isTransient(error)) throw error

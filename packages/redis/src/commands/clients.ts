@@ -9,7 +9,7 @@ import {
   syntaxError,
 } from '@quorate/commands'
 import type { Context } from '../context.ts'
-import type { ClientQuery } from '../server/server-info.ts'
+import type { ClientQuery } from '../state/server-info.ts'
 
 /** No client is a master or a replica, but tools ask for those too. */
 const TYPES = new Set(['normal', 'pubsub', 'master', 'replica', 'slave'])

@@ -12,7 +12,7 @@ import { formatKeyspaceEvents, parseKeyspaceEvents, pinnedDatabases } from '@quo
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { maxMemoryOf } from '../keyspace/memory-use.ts'
-import { SLOW_ENTRIES_MAX, SLOW_MS } from '../server/slow-log.ts'
+import { SLOW_ENTRIES_MAX, SLOW_MS } from '../state/slow-log.ts'
 import { evictionPolicyOf } from './info.ts'
 
 const EVENTS = 'notify-keyspace-events'

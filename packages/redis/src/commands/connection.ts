@@ -50,6 +50,20 @@ function hello([version, ...rest]: readonly Buffer[], { client, server }: Contex
   ])
 }
 
+/** The number of HELLO arguments to search for AUTH and its token. */
+const HELLO_ARGUMENTS = 7
+
+/** The token is the password, and the username is ignored. */
+function tokenInHello(all: readonly Buffer[]): string | undefined {
+  const args = all.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
+  for (let at = 1; at < args.length; at += 2) {
+    const option = args[at]?.toLowerCase()
+    if (option === 'auth') return args[at + 2]
+    if (option !== 'setname') return undefined
+  }
+  return undefined
+}
+
 function reply(given: Buffer | undefined, client: Context['client']): Reply {
   const wanted = keywordOf(given).toLowerCase()
   if (wanted !== 'on' && wanted !== 'off' && wanted !== 'skip') return syntaxError()
@@ -116,13 +130,18 @@ function ping([text]: readonly Buffer[], { subscriber, server }: Context): Reply
 }
 
 export const connectionCommands: Commands = {
-  ping: { arguments: [0, 1], run: ping },
-  echo: { arguments: [1, 1], run: ([text = null]) => text },
-  hello: { arguments: [0, Infinity], run: hello },
+  ping: { arguments: [0, 1], order: 'inTurn', servesSubscribers: true, run: ping },
+  echo: { arguments: [1, 1], order: 'inTurn', run: ([text = null]) => text },
+  hello: { arguments: [0, Infinity], tokenIn: tokenInHello, run: hello },
   // The dispatcher has already verified the token and switched to it. A wrong token never reaches this handler.
-  auth: { arguments: [1, 2], run: () => OK },
+  auth: {
+    arguments: [1, 2],
+    tokenIn: (args) => (args.length > 2 ? undefined : args.at(-1)?.toString('latin1')),
+    run: () => OK,
+  },
   select: {
     arguments: [1, 1],
+    order: 'atOnce',
     run: ([args], { client }) => {
       client.database = parseDatabase(args, client.settings)
       return OK
@@ -130,6 +149,8 @@ export const connectionCommands: Commands = {
   },
   reset: {
     arguments: [0, 0],
+    inMulti: 'runs',
+    servesSubscribers: true,
     run: (_, { client, subscriber }) => {
       subscriber.unsubscribeAll()
       Object.assign(client, newClient(client.id, client.address, client.since, client.end, client.settings))
@@ -142,7 +163,7 @@ export const connectionCommands: Commands = {
     arguments: [0, 0],
     run: (_, { server }) => (server.isIsolated() ? ['slave', '', 0, 'connect', -1] : ['master', 0, []]),
   },
-  time: { arguments: [0, 0], run: (_, { now }) => timeReply(now()) },
+  time: { arguments: [0, 0], order: 'inTurn', run: (_, { now }) => timeReply(now()) },
   wait: {
     arguments: [2, 2],
     run: ([count = EMPTY_BUFFER, timeout], context) => {

@@ -3,11 +3,11 @@ import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'
 import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/commands'
-import { ownSlotFraction } from '../cluster/own-slots.ts'
+import { ownSlotFraction } from '../keyspace/own-slots.ts'
 import type { Context } from '../context.ts'
 import { countAllDatabases } from '../keyspace/count-keys.ts'
 import { databaseQuotaOf, maxMemoryOf, memoryMeasureOf, usedMemoryOf } from '../keyspace/memory-use.ts'
-import type { ServerInfo } from '../server/server-info.ts'
+import type { ServerInfo } from '../state/server-info.ts'
 
 /** The Redis version that this server reports. Clients use it to decide which commands are available. */
 export const REDIS_VERSION = '7.0.15'

@@ -14,18 +14,18 @@ import {
   wrongArgumentCount,
 } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
-import { splitBySlot } from '../cluster/slots.ts'
-import { type Command, type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
-import { errorReplyOf, failureOf, failureOfSome } from '../dispatch/failure-of.ts'
+import { type CommandHandler, type Context, keyOf, type Request } from '../context.ts'
+import { errorReplyOf, failureOf, failureOfSome } from '../protocol/failure-of.ts'
 import { inBatches } from '../keyspace/batches.ts'
 import { clientValueOf, isDecodedLargeHead, stringOfDecoded, typeOfDecoded } from '../keyspace/codec.ts'
 import { deleteMany, readMany } from '../keyspace/many-keys.ts'
+import { splitBySlot } from '../keyspace/split.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
-import { runAsProgram, runCommands } from '../programs/run-program.ts'
+import { runAsProgram, runOne } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 
-const mget: CommandHandler = async (names, context, request) => {
+export const mget: CommandHandler = async (names, context, request) => {
   const strings = names.map((): Buffer | null => null)
   const keys = names.map((name) => keyOf(context, name))
   const slotsWithLarge = new Set<number>()
@@ -52,16 +52,13 @@ const mget: CommandHandler = async (names, context, request) => {
 async function mgetAsProgram(request: Request, context: Context): Promise<readonly (Buffer | null)[]> {
   const command = prepareCommand(request, context.client.database)
   if (command instanceof ErrorReply) throw new CommandError(command)
-  const [reply] = await runCommands(
-    context,
-    programOf([{ ...command, needsDecoding: true }], context.earlierAnswered),
-  )
+  const reply = await runOne(context, programOf([{ ...command, needsDecoding: true }], context))
   if (reply instanceof ErrorReply) throw new CommandError(reply)
   return reply as readonly (Buffer | null)[]
 }
 
 /** Returns how many of the keys exist. A key that is listed twice is counted twice. */
-async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
+export async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
   let count = 0
   await readMany(
     context,
@@ -72,7 +69,7 @@ async function countOf(names: readonly Buffer[], context: Context): Promise<numb
   return count
 }
 
-async function deleteKeys(names: readonly Buffer[], context: Context): Promise<Reply> {
+export async function deleteKeys(names: readonly Buffer[], context: Context): Promise<Reply> {
   const results = await deleteMany(
     context,
     names.map((name) => keyOf(context, name)),
@@ -81,7 +78,7 @@ async function deleteKeys(names: readonly Buffer[], context: Context): Promise<R
   return failureOfSome(failed, results.length) ?? results.filter((end) => end === true).length
 }
 
-const mset: CommandHandler = async (args, context, request) => {
+export const mset: CommandHandler = async (args, context, request) => {
   if (args.length % 2 !== 0) throw new CommandError(wrongArgumentCount('mset'))
   const pieces = splitBySlot(request, context.client.database)
   const results = await inBatches(pieces, (some) =>
@@ -104,18 +101,4 @@ async function msetSlot(request: Request, context: Context): Promise<CommandRepl
   if (request.keys.length > 1 || isPinned || exceedsRow(request)) return runAsProgram(request, context)
   await context.cache.set(key, clientValueOf(storedValueOf(text)))
   return OK
-}
-
-type SplitPath = Pick<Command, 'split' | 'run'>
-
-const del: SplitPath = { split: 'count', run: deleteKeys }
-const exists: SplitPath = { split: 'count', run: countOf }
-
-export const splitPaths: Readonly<Record<string, SplitPath>> = {
-  del,
-  unlink: del,
-  exists,
-  touch: exists,
-  mget: { split: 'values', run: mget },
-  mset: { split: 'ok', run: mset },
 }

@@ -11,7 +11,7 @@ import {
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
 import type { Command, Commands, Context } from '../context.ts'
-import { failureOf } from '../dispatch/failure-of.ts'
+import { failureOf } from '../protocol/failure-of.ts'
 import { Confirmations, encodeReply, PushReply } from '../protocol/reply.ts'
 
 const NAMES_PER_STEP = 500

@@ -10,7 +10,7 @@ import {
   wrongArgumentCount,
 } from '@quorate/commands'
 import type { Commands, Context } from '../context.ts'
-import type { SlowEntry } from '../server/slow-log.ts'
+import type { SlowEntry } from '../state/slow-log.ts'
 
 const DEFAULT_COUNT = 10
 

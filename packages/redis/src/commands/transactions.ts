@@ -3,7 +3,7 @@ import { CommandError, ErrorReply, OK, type Reply } from '@quorate/commands'
 import { VACANT } from '@quorate/protocol'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { nameOf, readKey } from '../keyspace/key-read.ts'
-import type { Store, Watched, WatchedKey } from '../keyspace/store.ts'
+import type { Store, Watched, WatchedKey } from '../state/store.ts'
 import { executeMulti } from '../multi/execute.ts'
 import type { PortReply } from '../protocol/reply.ts'
 
@@ -70,15 +70,18 @@ async function exec(context: Context, executor: CommandExecutor): Promise<PortRe
 export const transactionCommands = (executor: CommandExecutor): Commands => ({
   multi: {
     arguments: [0, 0],
+    order: 'atOnce',
+    inMulti: 'runs',
     run: (_, { client }) => {
       if (client.queue !== null) throw new CommandError('ERR MULTI calls can not be nested')
       client.queue = { commands: [], bytes: 0, isDirty: false }
       return OK
     },
   },
-  exec: { arguments: [0, 0], run: (_, context) => exec(context, executor) },
+  exec: { arguments: [0, 0], inMulti: 'commits', run: (_, context) => exec(context, executor) },
   discard: {
     arguments: [0, 0],
+    inMulti: 'runs',
     run: (_, context) => {
       const { client } = context
       if (client.queue === null) throw new CommandError('ERR DISCARD without MULTI')
@@ -87,7 +90,7 @@ export const transactionCommands = (executor: CommandExecutor): Commands => ({
       return OK
     },
   },
-  watch: { arguments: [1, Infinity], run: watch },
+  watch: { arguments: [1, Infinity], inMulti: 'runs', run: watch },
   unwatch: {
     arguments: [0, 0],
     run: (_, context) => {

@@ -8,27 +8,27 @@ import {
   limitOf,
   UnsupportedReply,
 } from '@quorate/commands'
-import type { RawClient } from '@quorate/protocol'
+import { type RawClient, slotOf } from '@quorate/protocol'
+import type { Timers } from '@quorate/runtime'
+import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
-import type { ClientState, Context, MultiQueue, Request } from '../context.ts'
-import type { PortReply } from '../protocol/reply.ts'
+import type { ClientState, Context, Request } from '../context.ts'
+import { errorReplyOf, failureOf, isIndeterminate } from '../protocol/failure-of.ts'
+import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
-import type { ClientPool } from '../server/client-pool.ts'
-import type { CommandStats } from '../server/command-stats.ts'
-import type { ServerInfo } from '../server/server-info.ts'
-import { SLOW_MS, type SlowLog } from '../server/slow-log.ts'
+import type { ClientPool } from '../state/client-pool.ts'
+import type { CommandStats } from '../state/command-stats.ts'
+import type { ServerInfo } from '../state/server-info.ts'
+import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import { withoutCrossSlot } from './cross-database.ts'
-import { type DirectOwner, isLoneGet, startDirect } from './direct.ts'
-import { executeCommand } from './execute-command.ts'
-import { errorReplyOf, failureOf } from './failure-of.ts'
-import type { Job } from './pipeline.ts'
-import { startShared } from './shared-program.ts'
+import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
+import { type Job, jobOf } from './job.ts'
+import { startNative } from './start-native.ts'
+import { commandOf, type JobOwner, preparedOf, startPrograms } from './start-programs.ts'
 
-export interface DispatcherDeps extends Pick<
-  Context,
-  'keyMutex' | 'cursors' | 'scripts' | 'largeMemory' | 'now' | 'hasLevel'
-> {
+export interface DispatcherDeps extends Pick<Context, 'cursors' | 'scripts' | 'largeMemory' | 'now'> {
+  readonly timers: Timers
   readonly clientPool: ClientPool
   readonly slowLog: SlowLog
   readonly commandStats: CommandStats
@@ -46,7 +46,7 @@ export interface DispatcherDeps extends Pick<
   readonly failed: (error: unknown) => void
 }
 
-export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
+export interface DispatcherOwner extends Pick<JobOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly isEnding: boolean
@@ -55,18 +55,15 @@ export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed' 
   tokenChanged(token: string | null): void
 }
 
-interface AcquiredClient {
-  /** Every client that `connect` returns is also a `RawClient`. The public type hides this, because users must not depend on it. */
-  readonly cache: Cache & RawClient
-  readonly context: Context
-}
+/** Every client that `connect` returns is also a `RawClient`. The public type hides this, because users must not depend on it. */
+type PooledCache = Cache & RawClient
+
+const batchers = new WeakMap<PooledCache, Batcher>()
 
 const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
 const MODE_CHANGED = new ErrorReply(
   'ERR standalone mode was turned on or off; connect again; nothing was done',
 )
-/** The number of HELLO arguments to search for AUTH and its token. */
-const HELLO_ARGUMENTS = 7
 
 /** The name of an unsupported command is truncated to this length in the log. */
 const SHOWN_BYTES = 64
@@ -88,14 +85,14 @@ const sanitize = (word: Buffer): string =>
     .toLowerCase()
     .replaceAll(/[^!-~]/g, '?')
 
-export class Dispatcher implements DirectOwner {
+export class Dispatcher implements JobOwner {
   readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
   #token: string | null = null
   #hasAcquired = false
-  /** The pooled client and its context. They are reused across commands, because most connections never switch clients. */
-  #acquired: AcquiredClient | null = null
-  /** True if `#acquired` belongs to the current token. */
+  /** The context with the pooled client. It is reused across commands, because most connections never switch clients. */
+  #context: Context | null = null
+  /** True if `#context` belongs to the current token. */
   #isCurrent = false
   /** The number of jobs that are waiting for the pooled client. While it is non-zero, later jobs wait too, to preserve their order. */
   #acquiring = 0
@@ -120,53 +117,79 @@ export class Dispatcher implements DirectOwner {
     return this.#token === null && !this.#deps.allowsAnonymous()
   }
 
+  /** Null while a job that starts would have to wait for the pooled client. */
+  get #currentContext(): Context | null {
+    return this.#isCurrent && this.#acquiring === 0 ? this.#context : null
+  }
+
+  /** Decides what the command has to wait for, if it is the next that the pipeline takes. */
+  jobOf(request: Request, holdsLargeMemory: boolean): Job {
+    const { client, subscriber } = this.#owner
+    const servesAllCommands = !subscriber.isInSubscriberMode && !this.isUnauthenticated
+    return jobOf(request, {
+      client,
+      servesAllCommands,
+      mayRunEarly: this.#currentContext !== null && !holdsLargeMemory,
+    })
+  }
+
+  /** Does the part of a job that later commands depend on, because they are parsed before it starts. */
+  added(job: Job): void {
+    const { client } = this.#owner
+    const { replies } = client
+    // A barrier may be CLIENT REPLY ON, so only its end shows whether replies are off.
+    job.isSilent = replies === 'skip' || (replies === 'off' && job.order !== 'barrier')
+    job.mayRedirect = replies === 'on' && client.queue === null && client.watched.size === 0
+    if (replies === 'skip') client.replies = 'on'
+    // Preparing an EVAL caches its script, which a later EVALSHA in another slot may need first.
+    if (job.transaction !== null) {
+      client.queue = null
+      preparedOf(job)
+    } else if (job.order === 'key' && job.request.definition?.script !== undefined) commandOf(job)
+    else if (job.order === 'atOnce') this.start(job)
+  }
+
   start(job: Job): void {
     const before = this.#token
-    const token =
-      job.key !== null || this.#owner.subscriber.isInSubscriberMode ? undefined : tokenIn(job.request)
+    const { definition, args } = job.request
+    const token = this.#owner.subscriber.isInSubscriberMode ? undefined : definition?.tokenIn?.(args)
     if (token !== undefined) this.release(token)
     // Refuse without consulting the node. Libraries send a few setup commands first, and checking each with the node would take a second.
     if (this.isUnauthenticated) return this.finish(job, NO_TOKEN)
-    const acquired = this.#isCurrent && this.#acquiring === 0 ? this.#acquired : null
-    if (acquired === null) void this.#acquire(job, token, before)
-    else this.#dispatch(job, acquired)
+    const context = this.#currentContext
+    if (context === null) void this.#acquire(job, token, before)
+    else this.#dispatch(job, context)
   }
 
-  #dispatch(job: Job, { cache, context }: AcquiredClient): void {
+  #dispatch(job: Job, context: Context): void {
     if (this.isOutdated) return this.finish(job, MODE_CHANGED)
     try {
-      const mayShare =
-        job.key !== null && context.client.replies === 'on' && !context.subscriber.isInSubscriberMode
-      const isStarted =
-        mayShare &&
-        (job.isProgram && !isLoneGet(job, context)
-          ? startShared(job, context, this)
-          : startDirect(job, context, cache, this))
-      if (!isStarted) this.run(job, context)
+      // The later jobs that share this job's call have the same slot, and need no check.
+      const moved = redirection(job, context)
+      if (moved !== null) this.finish(job, moved)
+      else if (job.order !== 'key') this.#run(job, context)
+      else if (!startNative(job, context, this)) startPrograms(job, context, this)
     } catch (error) {
       this.finish(job, this.errorReply(error))
     }
   }
 
-  run(job: Job, context: Context): void {
-    job.startedAt = performance.now()
-    const { queue } = context.client
+  /** Executes a job through its command's `run` handler. */
+  #run(job: Job, context: Context): void {
+    const { request, order } = job
+    const { client } = context
+    if (order !== 'atOnce') job.startedAt = performance.now()
+    if (order === 'barrier' && request.definition?.inMulti === 'commits') job.transaction = client.queue
     const end = (reply: PortReply): void => {
-      if (queue !== null) this.#countTransaction(job, queue, reply)
+      if (order === 'barrier') job.isSilent ||= client.replies !== 'on'
+      if (reply === QUEUED) job.counter = null
       this.finish(job, reply)
-      this.proceed()
     }
-    const own = job.key === null ? context : { ...context, earlierAnswered: () => this.earlierAnswered(job) }
-    executeCommand(job.request, own).then(end, (error: unknown) => end(this.errorReply(error)))
-  }
-
-  /** As in Redis, a queued command counts only when EXEC has executed it. */
-  #countTransaction(job: Job, { commands }: MultiQueue, reply: PortReply): void {
-    const { commandStats } = this.#deps
-    if (commands.at(-1) === job.request) job.counter = null
-    else if (job.request.name === 'exec' && Array.isArray(reply))
-      for (const [at, request] of commands.entries())
-        commandStats.count(commandStats.counterOf(request), reply[at])
+    // A later MULTI may have begun while the job waited for its turn.
+    const reply = (order === 'inTurn' ? runCommand : executeCommand)(request, context)
+    if (reply instanceof Promise)
+      void reply.catch((error: unknown) => this.errorReply(error)).then((one) => (end(one), this.proceed()))
+    else end(reply)
   }
 
   /** Ends the job's timing for the slow log. A job that blocks counts only until then. */
@@ -183,24 +206,29 @@ export class Dispatcher implements DirectOwner {
   }
 
   finish(job: Job, reply: PortReply): void {
+    const { request, transaction } = job
+    const { commandStats } = this.#deps
     if (job.startedAt !== null) this.stopClock(job)
-    if (reply instanceof ErrorReply) this.#report(job.request, reply)
-    else if (job.request.name === 'exec' && Array.isArray(reply))
-      for (const one of reply) if (one instanceof ErrorReply) this.#reportLimit(job.request, one)
-    const sent = this.#owner.client.settings.isStandalone ? withoutCrossSlot(job.request, reply) : reply
-    if (job.counter !== null) this.#deps.commandStats.count(job.counter, sent)
-    this.#owner.finish(job, sent)
+    if (reply instanceof ErrorReply) this.#failed(job, reply)
+    else if (transaction !== null && Array.isArray(reply))
+      // As in Redis, a queued command counts only when EXEC has executed it.
+      for (const [at, queued] of transaction.commands.entries()) {
+        const one: PortReply = reply[at]
+        commandStats.count(commandStats.counterOf(queued), one)
+        if (one instanceof ErrorReply) this.#failed(job, one, true)
+      }
+    const sent = this.#owner.client.settings.isStandalone ? withoutCrossSlot(request, reply) : reply
+    if (job.counter !== null) commandStats.count(job.counter, sent)
+    this.#owner.finish(job, job.isSilent && !(sent instanceof Confirmations) ? NO_REPLY : sent)
   }
 
-  #report(request: Request, error: ErrorReply): void {
-    if (error instanceof UnsupportedReply) this.#deps.missing(unsupportedCommandName(request.argv))
-    else this.#reportLimit(request, error)
-  }
-
-  #reportLimit({ argv }: Request, error: ErrorReply): void {
+  #failed({ request: { argv }, database }: Job, error: ErrorReply, isQueued = false): void {
+    if (isIndeterminate(error)) this.#owner.client.hasIndeterminateWrite = true
+    if (error instanceof UnsupportedReply && !isQueued)
+      return this.#deps.missing(unsupportedCommandName(argv))
     const limit = limitOf(error)
     if (limit === null) return
-    const where = { limit, command: sanitize(argv[0] ?? EMPTY_BUFFER), database: this.#owner.client.database }
+    const where = { limit, command: sanitize(argv[0] ?? EMPTY_BUFFER), database }
     this.#deps.exceeded(where, error.text.slice(0, LOGGED_ERROR_LENGTH))
   }
 
@@ -212,7 +240,7 @@ export class Dispatcher implements DirectOwner {
     this.#owner.proceed()
   }
 
-  errorReply(error: unknown): PortReply {
+  errorReply(error: unknown): ErrorReply {
     if (error instanceof QuorateError || error instanceof CommandError) return errorReplyOf(error)
     this.#deps.failed(error)
     return new ErrorReply('ERR internal error; see the node log for details')
@@ -235,11 +263,11 @@ export class Dispatcher implements DirectOwner {
       // The connection holds only one reference to the pooled client, so drop the extra reference.
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
-      const cache = (await connecting) as AcquiredClient['cache']
+      const cache = (await connecting) as PooledCache
       if (token !== undefined) this.#owner.subscriber.changeToken(token)
-      if (this.#acquired?.cache !== cache) this.#acquired = { cache, context: this.#newContext(cache) }
+      if (this.#context?.cache !== cache) this.#context = this.#newContext(cache)
       this.#isCurrent = this.#hasAcquired
-      this.#dispatch(job, this.#acquired)
+      this.#dispatch(job, this.#context)
     } catch (error) {
       this.finish(job, this.#refusal(error, before))
     }
@@ -258,14 +286,16 @@ export class Dispatcher implements DirectOwner {
       : new ErrorReply('WRONGPASS invalid username-password pair or user is disabled.')
   }
 
-  #newContext(cache: AcquiredClient['cache']): Context {
-    const { keyMutex, cursors, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
+  #newContext(cache: PooledCache): Context {
+    const { cursors, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber } = this.#owner
     const server = serverInfoFor(this.#token)
     const topology = (): Topology => topologyOf(cache)
     if (server.isCluster) subscriber.ownRanges = (): readonly SlotRange[] => topology().own?.ranges ?? []
+    const batcher = batchers.get(cache) ?? new Batcher(cache, this.#deps.timers)
+    batchers.set(cache, batcher)
     return {
-      keyMutex,
+      batcher,
       cursors,
       scripts: this.#deps.scripts,
       largeMemory,
@@ -273,7 +303,6 @@ export class Dispatcher implements DirectOwner {
       server,
       topology,
       plainTopology: () => plainTopologyOf(cache),
-      hasLevel: this.#deps.hasLevel,
       isEnding: () => this.#owner.isEnding,
       hasLeft: () => this.#owner.hasLeft,
       blocked: () => this.#owner.blocked(),
@@ -285,15 +314,11 @@ export class Dispatcher implements DirectOwner {
   }
 }
 
-/** Returns the token in an AUTH or HELLO ... AUTH command. The token is the password, and the username is ignored. */
-function tokenIn({ name, args: all }: Request): string | undefined {
-  if (name !== 'auth' && name !== 'hello') return undefined
-  const args = all.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
-  if (name === 'auth') return args.length > 2 ? undefined : args.at(-1)
-  for (let at = 1; at < args.length; at += 2) {
-    const option = args[at]?.toLowerCase()
-    if (option === 'auth') return args[at + 2]
-    if (option !== 'setname') return undefined
-  }
-  return undefined
+/** Returns MOVED if the client's slot map is outdated. */
+function redirection(
+  { request, mayRedirect }: Job,
+  { clusterClient, topology, now }: Context,
+): ErrorReply | null {
+  const key = clusterClient === undefined || !mayRedirect ? undefined : request.keys[0]
+  return key === undefined ? null : (clusterClient?.redirect(slotOf(key), topology(), now()) ?? null)
 }

@@ -3,9 +3,7 @@ import {
   acceptsCount,
   EMPTY_BUFFER,
   ErrorReply,
-  evalCommands,
   fullNameOf,
-  keyCommands,
   keysIn,
   leftOutCommands,
   lowerCaseOf,
@@ -16,16 +14,13 @@ import {
   wrongArgumentCount,
   wrongKeyLength,
 } from '@quorate/commands'
-import { limits, slotOf } from '@quorate/protocol'
-import { blockingPaths } from '../blocking/commands.ts'
+import { limits } from '@quorate/protocol'
 import { clusterCommands } from '../commands/cluster.ts'
 import { configCommands } from '../commands/config.ts'
 import { connectionCommands } from '../commands/connection.ts'
+import { programCommands } from '../commands/key-commands.ts'
 import { latencyCommands } from '../commands/latency.ts'
-import { splitPaths } from '../commands/multi-key.ts'
-import { nativePaths } from '../commands/native.ts'
 import { pubsubCommands } from '../commands/pubsub.ts'
-import { queueRoles } from '../commands/queue-roles.ts'
 import { scanCommands } from '../commands/scans.ts'
 import { scriptCommands } from '../commands/scripts.ts'
 import { sentinelCommands } from '../commands/sentinel.ts'
@@ -35,35 +30,14 @@ import type { Command, CommandExecutor, Commands, Context, Request } from '../co
 import { introspectionCommands } from '../introspection/command.ts'
 import { exceedsRow } from '../keyspace/values.ts'
 import { tooManyArgumentBytes } from '../programs/leader.ts'
-import { runAsProgram } from '../programs/run-program.ts'
 import { ARGUMENTS_MAX, type SkippedCommand } from '../protocol/command-reader.ts'
-import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
-import { errorReplyOf, isIndeterminate } from './failure-of.ts'
+import type { PortReply } from '../protocol/reply.ts'
+import { errorReplyOf } from '../protocol/failure-of.ts'
 
 const executor: CommandExecutor = async (request, context) => {
   await context.client.slice.yieldIfOver()
   return runCommand(request, context)
 }
-
-const additions = new Set('hset hmset hsetnx hincrby sadd zadd zincrby lpush rpush xadd'.split(' '))
-
-/** The commands of the package `commands`. Each runs as a program, unless the port has another path for it. */
-const programCommands: Commands = Object.fromEntries(
-  [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, Command] => [
-    name,
-    {
-      ...spec,
-      fitsProgram: true,
-      run: (_, context, request) => runAsProgram(request, context),
-      ...(name in nativePaths && { prefersNative: true, ...nativePaths[name] }),
-      ...splitPaths[name],
-      ...blockingPaths[name],
-      ...queueRoles[name],
-      ...(name === 'pfadd' && { polls: true }),
-      ...(additions.has(name) && { onlyAdds: true }),
-    },
-  ]),
-)
 
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
 export const commands: Commands = {
@@ -125,48 +99,16 @@ const tooLong = new ErrorReply(`ERR a transaction must not exceed ${QUEUED_BYTES
 
 const notInTransaction = new ErrorReply('ERR Command not allowed inside a transaction')
 
-/** The commands that a RESP2 subscriber may send, in addition to subscribing and unsubscribing. */
-const allowedInSubscriberMode = new Set(['ping', 'reset'])
-
-/** These commands run immediately, even between MULTI and EXEC. */
-const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
-
-/** Executes a command and returns its reply, or `NO_REPLY` if CLIENT REPLY has suppressed it. */
-export async function executeCommand(request: Request, context: Context): Promise<PortReply> {
-  const { client } = context
-  const isSkipped = client.replies === 'skip'
-  if (isSkipped) client.replies = 'on'
-  const moved = isSkipped ? null : redirection(request, context)
-  const reply = moved ?? (await executeOrQueue(request, context))
-  if (Array.isArray(reply) ? reply.some(isIndeterminate) : isIndeterminate(reply))
-    client.hasIndeterminateWrite = true
-  if (reply instanceof Confirmations) return reply
-  return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
-}
-
-/**
- * Returns MOVED if the client's slot map is outdated. There is no redirect while replies are off or during MULTI or WATCH, because the
- * client could not retry the command at another node.
- */
-export function redirection(
-  { keys }: Request,
-  { client, clusterClient, topology, now }: Context,
-): ErrorReply | null {
-  if (clusterClient === undefined) return null
-  const [key] = keys
-  if (key === undefined || client.replies !== 'on' || client.queue !== null || client.watched.size > 0)
-    return null
-  return clusterClient.redirect(slotOf(key), topology(), now())
-}
+export const QUEUED: StatusReply = new StatusReply('QUEUED')
 
 /** Executes a command, or queues it if the client is inside MULTI. */
-function executeOrQueue(request: Request, context: Context): Promise<PortReply> | PortReply {
+export function executeCommand(request: Request, context: Context): Promise<PortReply> | PortReply {
   const { queue } = context.client
-  const { name, argv, bytes } = request
+  const { name, definition, argv, bytes } = request
   if (
     context.subscriber.isInSubscriberMode &&
     !changesSubscriptions(request) &&
-    !allowedInSubscriberMode.has(name)
+    definition?.servesSubscribers !== true
   )
     return (
       validateRequest(request) ??
@@ -174,7 +116,7 @@ function executeOrQueue(request: Request, context: Context): Promise<PortReply> 
         `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       )
     )
-  if (queue === null || unqueued.has(name)) return runCommand(request, context)
+  if (queue === null || definition?.inMulti !== undefined) return runCommand(request, context)
   queue.bytes += bytes + argv.length * ARGUMENT_BYTES
   const fault =
     queue.bytes > QUEUED_BYTES_MAX
@@ -185,7 +127,7 @@ function executeOrQueue(request: Request, context: Context): Promise<PortReply> 
     return fault
   }
   queue.commands.push(request)
-  return new StatusReply('QUEUED')
+  return QUEUED
 }
 
 /** Returns an error if the command is unknown or its arguments exceed the limits. */
@@ -216,11 +158,11 @@ const scriptTooLarge = new ErrorReply(
 
 const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
 
-async function runCommand(request: Request, context: Context): Promise<PortReply> {
-  const fault = validateRequest(request)
-  if (fault !== null) return fault
+/** An expected failure becomes the reply. A handler that does not wait has its reply at once. */
+export function runCommand(request: Request, context: Context): Promise<PortReply> | PortReply {
   try {
-    return (await request.definition?.run(request.args, context, request)) ?? null
+    const reply = validateRequest(request) ?? request.definition?.run(request.args, context, request) ?? null
+    return reply instanceof Promise ? reply.catch(errorReplyOf) : reply
   } catch (error) {
     return errorReplyOf(error)
   }

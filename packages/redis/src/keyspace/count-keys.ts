@@ -23,7 +23,7 @@ export async function countDatabase(context: Context): Promise<number> {
     .countKeys({ prefix: prefixOf(client.database), slots })
     .catch((error: unknown) => {
       // If the token lacks the right, listing fails too, and the node logs that refusal.
-      if (error instanceof QuorateError && ['MIXED_VERSIONS', 'NOT_ALLOWED'].includes(error.code)) return null
+      if (error instanceof QuorateError && error.code === 'NOT_ALLOWED') return null
       throw error
     })
   const { keys = 0, isExact = true } = counts?.find(({ database }) => database === client.database) ?? {}

@@ -4,7 +4,7 @@ import { bufferOf, OK, prefixOf, type Reply } from '@quorate/commands'
 import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
-import { failureOf, partialFailure } from '../dispatch/failure-of.ts'
+import { failureOf, partialFailure } from '../protocol/failure-of.ts'
 import { nameOf } from './key-read.ts'
 
 const BATCH_KEYS = 1_000

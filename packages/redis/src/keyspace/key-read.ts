@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Entry } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
 import type { Position, Value } from '@quorate/protocol'
-import type { Store } from './store.ts'
+import type { Store } from '../state/store.ts'
 
 export interface KeyRead {
   readonly entry: Entry | undefined

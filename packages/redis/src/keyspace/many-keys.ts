@@ -15,7 +15,7 @@ import {
   readSnapshot,
 } from './key-read.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../state/store.ts'
 
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
 const READ_BATCH_SIZE = 256

@@ -2,9 +2,9 @@
 import { isPinnedDatabase } from '@quorate/commands'
 import { META_GROUP, PINNED_DATABASE_FRACTION } from '@quorate/protocol'
 import type { Context } from '../context.ts'
-import type { MemoryMeasure } from '../server/server-info.ts'
+import type { MemoryMeasure } from '../state/server-info.ts'
 import { shardStatuses } from './shard-statuses.ts'
-import type { Store } from './store.ts'
+import type { Store } from '../state/store.ts'
 
 /** Returns the quota of each of the databases 16 to 31 in bytes, or 0 for no limit. */
 export const databaseQuotaOf = ({ topology }: Context): number =>
@@ -16,6 +16,26 @@ export const maxMemoryOf = (context: Context): number =>
 
 export const memoryMeasureOf = (context: Context): MemoryMeasure =>
   isPinnedDatabase(context.client.database) && maxMemoryOf(context) > 0 ? 'database' : 'cluster'
+
+/** The room that native writes need: a quarter of the quota, and twice the 16 MiB of writes that a shard queues. */
+const ROOM = { fraction: 0.25, bytes: 33_554_432, checkMs: 100 }
+
+const roomChecks = new WeakMap<Store, { readonly hasRoom: boolean; readonly at: number }>()
+
+/**
+ * Returns true if all pinned databases are known to be far from their quota. A leader charges a native write its whole size, even for an
+ * overwrite, so near the quota it would refuse or evict needlessly (decision 73).
+ */
+export function hasRoomInDatabases(context: Context): boolean {
+  const at = context.now()
+  const last = roomChecks.get(context.cache)
+  if (last !== undefined && Math.abs(at - last.at) < ROOM.checkMs) return last.hasRoom
+  const quota = databaseQuotaOf(context)
+  const used = context.server.numbers().largestDatabaseBytes ?? Infinity
+  const hasRoom = quota === 0 || quota - used >= Math.max(ROOM.fraction * quota, ROOM.bytes)
+  roomChecks.set(context.cache, { hasRoom, at })
+  return hasRoom
+}
 
 /** A plain INFO uses a report of up to this age in ms, so that a silent node does not delay every library that connects. */
 const REPORT_AGE_MS = 2_000

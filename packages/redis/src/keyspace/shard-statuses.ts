@@ -1,5 +1,5 @@
 // Reads the sizes of all shards from the status documents of the nodes.
-import type { Store } from './store.ts'
+import type { Store } from '../state/store.ts'
 
 export interface ShardStatus {
   readonly group: number

@@ -1,4 +1,4 @@
-// The values of direct commands.
+// The values of native operations.
 import { isUtf8 } from 'node:buffer'
 import {
   headerBytesOf,

@@ -18,13 +18,13 @@ import {
 import { slotOf } from '@quorate/protocol'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Command, CommandExecutor, Context, ListedKey, Request } from '../context.ts'
-import { errorReplyOf, failureOfSome } from '../dispatch/failure-of.ts'
+import { errorReplyOf, failureOfSome } from '../protocol/failure-of.ts'
 import { inBatches } from '../keyspace/batches.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import { tryAgain } from '../keyspace/retry.ts'
 import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import { publishAll, runProgram } from '../programs/run-program.ts'
-import { cacheScriptOf } from '../programs/script-cache.ts'
+import { cacheScriptOf } from '../state/script-cache.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
 import { type Part, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
 
@@ -169,6 +169,7 @@ class Execution {
       commands: sent.map(({ command }) => command),
       isTransaction: true,
       seed: newSeed(),
+      settings: this.#context.client.settings,
       watched,
       // A lone script can use any one slot, as it can outside MULTI.
       mayChangeSlot:

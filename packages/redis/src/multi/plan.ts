@@ -8,8 +8,9 @@ import {
   parseDatabase,
 } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
-import { checkSlots, commonSlotOf, type Piece, splitBySlot } from '../cluster/slots.ts'
+import { checkSlots, commonSlotOf } from '../cluster/slots.ts'
 import type { Request } from '../context.ts'
+import { type Piece, splitBySlot } from '../keyspace/split.ts'
 
 /** A command, or the part of a command that concerns one slot. */
 export interface Part extends Piece {
@@ -85,10 +86,10 @@ const joinsTransaction = ({ definition }: Request): boolean =>
   definition?.pubsub === 'publish' || definition?.script !== undefined || definition?.mayBlock !== undefined
 
 function usedKeysOf(
-  { request: { name, args }, keys, database }: Part,
+  { request: { definition, args }, keys, database }: Part,
   settings: CommandSettings,
 ): readonly Buffer[] {
-  if (name !== 'copy') return keys
+  if (definition?.crossesDatabases !== true) return keys
   try {
     const { source, target } = parseCopy(args, database, settings)
     return [source, target]

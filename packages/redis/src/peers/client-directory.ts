@@ -1,8 +1,8 @@
 // Finds the clients of all nodes, for CLIENT LIST, KILL and UNBLOCK (docs/internals/redis-port.md, "One server").
 import { ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
 import { limits, tokenHash, topicKinds } from '@quorate/protocol'
-import { TimeSlice } from '../dispatch/time-slice.ts'
-import type { ClientQuery, ListedClient } from '../server/server-info.ts'
+import { TimeSlice } from '../state/time-slice.ts'
+import type { ClientQuery, ListedClient } from '../state/server-info.ts'
 import type { Peers } from './peers.ts'
 
 /** An id is the node's number followed by ten digits that count its connections. It stays below 2^53. */

@@ -1,7 +1,7 @@
 // Makes loaded scripts known at every node, and after a restart. Scripts stay out of the log, so loading one needs no majority, no right to
 // write and no level (docs/internals/redis-port.md, "One server").
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
-import type { ScriptCache, ScriptRequest } from '../programs/script-cache.ts'
+import type { ScriptCache, ScriptRequest } from '../state/script-cache.ts'
 import type { Peers } from './peers.ts'
 import { isSha, type ScriptFiles } from './script-files.ts'
 

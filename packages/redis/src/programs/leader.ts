@@ -1,6 +1,5 @@
-// Sends a program to its slot's leader, as an ordinary or a large one (docs/internals/redis-port.md, "Programs").
+// Sends programs to their slot's leader, in a batch or as a large one (docs/internals/redis-port.md, "Programs").
 import assert from 'node:assert/strict'
-import { QuorateError } from '@quorate/client'
 import {
   CommandError,
   decodeLimitError,
@@ -9,61 +8,100 @@ import {
   ErrorReply,
   isLiftedWhenLarge,
   isPinnedDatabase,
-  limitOf,
   type ProgramBody,
   programBytes,
   programLimitError,
   type ProgramReply,
 } from '@quorate/commands'
-import { largeProgramLimits, levels, pinnedDatabaseOf, type Program, programLimits } from '@quorate/protocol'
+import { largeProgramLimits, limits, type Program, programLimits } from '@quorate/protocol'
+import { nodeTooOld, type ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'
-import { databaseFull, pinnedFull } from '../keyspace/pinned-writes.ts'
-import { explainUnknownCommands } from './consumer-groups.ts'
 import { onlyReads, type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { type PortProgramReply, TRANSCODED_BYTES_MIN, transcodeProgramReply } from './transcode.ts'
 
 export type Refusal = Extract<ProgramReply, { type: 'tooLarge' }>
 
-/** Resolves with null if the program has no slot yet, or if the cluster is too old for programs. */
+type SendOptions = Pick<Program, 'isReadOnly' | 'isLarge' | 'onOutage'>
+
+const pinnedFull = new ErrorReply(
+  'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
+)
+const databaseFull = new ErrorReply(
+  'OOM this database has reached its limit (half of --max-bytes), and its policy evicts nothing more; nothing was done',
+)
+
+/** The program must have a slot. */
 export async function runAtLeader(
   context: Context,
   program: PortProgram,
-  options: Pick<Program, 'isReadOnly' | 'raisesLevel' | 'isLarge' | 'onOutage'>,
+  options: SendOptions,
   body: ProgramBody = program,
-): Promise<PortProgramReply | null> {
-  const { key } = program
-  if (key === null) return null
-  const { isReadOnly, raisesLevel = false, isLarge = false, onOutage } = options
-  const lacksLevel = !isReadOnly && !raisesLevel && !context.hasLevel(levels.programs)
-  // Do not send a program that the leader would refuse. If the leader died before answering, the outcome would be unknown, and it would be
-  // unsafe to use the fallback.
-  if (lacksLevel && pinnedDatabaseOf(key) === undefined) return null
+): Promise<PortProgramReply> {
+  const { isLarge = false } = options
   const bytes = programBytes(body)
   if (!isLarge && bytes > programLimits.bodyBytes)
     return { type: 'tooLarge', error: programLimitError('argument_bytes', bytes) }
   if (!isLarge && program.commands.some(setsTooManyKeys))
     return { type: 'tooLarge', error: programLimitError('keys') }
-  // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
-  const awaitsReply = program.commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined
-  const result = await context.cache.runProgram({
-    key,
+  const request = requestOf(context, program, options, body)
+  // A bundle can neither wait at the leader nor end for only one of its programs, and an invalid key would fail all of them.
+  const travelsAlone =
+    isLarge ||
+    body.blocksIfEmpty === true ||
+    program.isAborted !== undefined ||
+    request.key.length > limits.keyBytes
+  const end = travelsAlone
+    ? await context.cache.runProgram(request)
+    : (await context.batcher.run([request]))[0]
+  return replyOf(context, program, options, end ?? nodeTooOld(), body)
+}
+
+/** Sends small programs of one slot, which run in their order. Resolves with the replies of the first ones. The others have had no effect. */
+export async function runAllAtLeader(
+  context: Context,
+  programs: readonly [PortProgram, ...PortProgram[]],
+): Promise<Promise<PortProgramReply>[]> {
+  const options = { isReadOnly: programs.every(onlyReads) }
+  const requests = programs.map((one) => requestOf(context, one, options, one)) as [Program, ...Program[]]
+  const ends = await context.batcher.run(requests)
+  return ends.map(async (end, at) => {
+    const program = programs[at] ?? assert.fail('a reply has no program')
+    return replyOf(context, program, options, end, program)
+  })
+}
+
+function requestOf(
+  context: Context,
+  { key, commands, isAborted }: PortProgram,
+  { isReadOnly, isLarge = false, onOutage }: SendOptions,
+  body: ProgramBody,
+): Program {
+  return {
+    key: key ?? assert.fail('a program has no slot'),
     body: encodeProgram(body),
     isReadOnly,
-    raisesLevel,
     isLarge,
-    awaitsReply,
-    isAborted: program.isAborted,
+    // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
+    awaitsReply: commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined,
+    isAborted,
     onOutage,
-  })
-  if (result === null) return null
-  if (result.status === 'tooLarge') return { type: 'tooLarge', error: decodeLimitError(result.reply) }
-  if (result.status !== 'replied')
-    throw new CommandError(result.status === 'pinnedFull' ? pinnedFull : databaseFull)
-  const reply =
-    result.reply.length < TRANSCODED_BYTES_MIN
-      ? decodeProgramReply(result.reply)
-      : await transcodeProgramReply(result.reply, program.commands, context.client)
-  if (reply.type === 'ran' && !context.hasLevel(levels.consumerGroups)) return explainUnknownCommands(reply)
+  }
+}
+
+function replyOf(
+  context: Context,
+  program: PortProgram,
+  options: SendOptions,
+  end: ProgramEnd,
+  body: ProgramBody,
+): PortProgramReply | Promise<PortProgramReply> {
+  if (end instanceof Error) throw end
+  if (end.status === 'tooLarge') return { type: 'tooLarge', error: decodeLimitError(end.reply) }
+  if (end.status !== 'replied')
+    throw new CommandError(end.status === 'pinnedFull' ? pinnedFull : databaseFull)
+  if (end.reply.length >= TRANSCODED_BYTES_MIN)
+    return transcodeProgramReply(end.reply, program.commands, context.client)
+  const reply = decodeProgramReply(end.reply)
   if (reply.type !== 'scriptMissing') return reply
   assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
   return runAtLeader(context, program, options, withScripts(program))
@@ -75,9 +113,6 @@ export async function runAsLarge(
   program: PortProgram,
   refusal: Refusal,
 ): Promise<PortProgramReply> {
-  if (program.key === null) return refusal
-  // Only the leaders of 0.4.0 refuse without naming a limit.
-  if (limitOf(refusal.error) === null) return withUpgradeAdvice(refusal)
   if (!isLiftedWhenLarge(refusal.error)) return refusal
   // The texts go along at once, because the worker thread has a script cache of its own, and a second request would be large too.
   const body = { ...withScripts(program), blocksIfEmpty: false }
@@ -88,28 +123,13 @@ export async function runAsLarge(
   // A reply that waited for earlier ones would stay in memory uncounted, and a pipeline has up to 256 commands in flight.
   await program.earlierAnswered?.()
   const isReadOnly = onlyReads(program)
-  const options = { isReadOnly, raisesLevel: !isReadOnly, isLarge: true }
-  try {
-    const reply = await largeMemory.withRoomForReply((onOutage) =>
-      runAtLeader(context, program, { ...options, onOutage }, body),
-    )
-    return reply ?? withUpgradeAdvice(refusal)
-  } catch (error) {
-    if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS' && error.outcome === 'not-done')
-      return withUpgradeAdvice(refusal)
-    throw error
-  }
+  return largeMemory.withRoomForReply((onOutage) =>
+    runAtLeader(context, program, { isReadOnly, isLarge: true, onOutage }, body),
+  )
 }
 
 export const tooManyArgumentBytes = (bytes: number, bodyBytes: number): ErrorReply =>
   programLimitError('argument_bytes', bytes, { ...largeProgramLimits, bodyBytes })
-
-const withUpgradeAdvice = ({ error: { text } }: Refusal): Refusal => ({
-  type: 'tooLarge',
-  error: new ErrorReply(
-    text.replace(/(?:; nothing was done)?(?: \(limit: \w+\))?$/, '; a finalized upgrade lifts this limit$&'),
-  ),
-})
 
 /** The leader would find this out only after the whole command, which cannot yield and may take longer than the election timeout. */
 function setsTooManyKeys({ argv, keys }: PreparedCommand): boolean {

@@ -1,5 +1,6 @@
 // Turns the requests of a client into the commands of a program.
 import {
+  type CommandSettings,
   declaresNoWrites,
   EMPTY_BUFFER,
   ErrorReply,
@@ -13,10 +14,10 @@ import {
   wrongKeyLength,
 } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
-import { storedKeysOf } from '../cluster/slots.ts'
-import type { Request } from '../context.ts'
-import { errorReplyOf } from '../dispatch/failure-of.ts'
-import { scriptCache } from './script-cache.ts'
+import type { Context, Request } from '../context.ts'
+import { errorReplyOf } from '../protocol/failure-of.ts'
+import { storedKeysOf } from '../keyspace/split.ts'
+import { scriptCache } from '../state/script-cache.ts'
 
 export interface PreparedCommand extends ProgramCommand {
   /** The declared keys, with their database prefix. */
@@ -37,6 +38,7 @@ export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
   readonly key: Buffer | null
   readonly commands: readonly PreparedCommand[]
   readonly seed: number
+  readonly settings: CommandSettings
   /** Set for a program in a pipeline. Resolves when all earlier commands are answered. */
   readonly earlierAnswered?: (() => Promise<void>) | undefined
   /** Set for the pop of a blocking command. The client asks before each attempt, so a worker that leaves during any wait takes nothing. */
@@ -84,17 +86,23 @@ export function prepareCommand(request: Request, database: number): PreparedComm
   return { database, argv: bySha, keys, script, isReadOnly: isReadOnly || declaresNoWrites(script.source) }
 }
 
-/** Makes a program of commands on one slot, which succeed or fail one by one. */
+/** Makes a program of at least one command on one slot. Unless they are a transaction, the commands succeed or fail one by one. */
 export function programOf(
-  commands: readonly [PreparedCommand, ...PreparedCommand[]],
+  commands: readonly PreparedCommand[],
+  { client: { settings } }: Pick<Context, 'client'>,
   earlierAnswered?: () => Promise<void>,
+  isTransaction = false,
 ): PortProgram {
-  const [{ keys, database }] = commands
+  const database = commands[0]?.database ?? 0
+  const key = commands.find(({ keys }) => keys.length > 0)?.keys[0]
   return {
-    key: keys[0] ?? (isPinnedDatabase(database) ? prefixOf(database) : null),
+    key: key ?? (isPinnedDatabase(database) ? prefixOf(database) : null),
     commands,
-    mayChangeSlot: true,
+    isTransaction,
+    // A lone script can use any one slot, also in a transaction.
+    mayChangeSlot: !isTransaction || commands.length === 1,
     seed: newSeed(),
+    settings,
     earlierAnswered,
   }
 }

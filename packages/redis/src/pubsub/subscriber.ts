@@ -9,7 +9,7 @@ import {
   topicKinds,
 } from '@quorate/protocol'
 import { hasSlot, type SlotRange } from '../cluster/topology.ts'
-import type { KnownClient } from '../server/server-info.ts'
+import type { KnownClient } from '../state/server-info.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 import { seesNotification } from './visible-notifications.ts'
 

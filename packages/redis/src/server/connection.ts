@@ -1,13 +1,12 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandSettings, EMPTY_BUFFER, ErrorReply, OK, storedKey } from '@quorate/commands'
-import { type CommandFlow, limits, type OpenFlow, redisCommandCost, slotOf } from '@quorate/protocol'
-import { type ClientState, newClient } from '../context.ts'
+import { type CommandSettings, ErrorReply, OK } from '@quorate/commands'
+import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
+import { type ClientState, newClient, type Request } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
 import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
-import { jobOf } from '../dispatch/job-of.ts'
-import { Job, Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
-import { cacheScriptOf } from '../programs/script-cache.ts'
+import type { Job } from '../dispatch/job.ts'
+import { Pipeline, type PipelineOwner } from '../dispatch/pipeline.ts'
 import {
   CommandReader,
   defaultLimits,
@@ -22,12 +21,12 @@ import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 import { LargeHolder, type LargeHolderOwner, TRANSFER_MS } from './large-holder.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
-import type { ListedClient } from './server-info.ts'
+import type { ListedClient } from '../state/server-info.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenFlow
   readonly settings: () => CommandSettings
-  /** Calls `run` after a delay of `ms`. */
+  /** Calls `run` after a delay of `ms`, without keeping the process alive. */
   readonly after: (ms: number, run: () => void) => void
 }
 
@@ -77,7 +76,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   /** This connection's flow in the fair queue. Null until the node has started and a command subject to fair queuing arrives. */
   #flow: CommandFlow | null = null
   /** A command that has been parsed but cannot start yet. */
-  #nextJob: Job | null = null
+  #nextRequest: Request | null = null
   /** The size of the last reply, used to estimate the size of the next replies. */
   #replyBytes = 0
   /**
@@ -216,37 +215,37 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
 
   /** Moves commands from the reader into the pipeline. Returns false if no command was ready to start. */
   #addJobs(): boolean {
-    // Checking the socket once is enough, because the loop below starts no job and sends nothing.
+    // Checking the socket once is enough, because the loop below sends nothing.
     if (this.#needsInput || this.#socket.destroyed || this.#replies.isFull) return false
     let hasAdded = false
     while (!this.#needsInput && this.#mayTakeCommand()) {
       const { isUnauthenticated } = this.#dispatcher
-      const job = this.#nextJob ?? this.#parse(isUnauthenticated)
-      if (job === null || (this.#nextJob === null && !isUnauthenticated && this.#fetchesScript(job))) break
+      const isNew = this.#nextRequest === null
+      const request = (this.#nextRequest ??= this.#parse(isUnauthenticated))
+      if (request === null || (isNew && !isUnauthenticated && this.#fetchesScript(request))) break
+      const job = this.#dispatcher.jobOf(request, this.#large.hasRoom)
+      if (!this.#pipeline.admits(job)) break
       // Two cases bypass fair queuing:
       // - An unauthenticated connection only gets errors, and must not be counted as a client.
       // - Pub/sub commands spend their time waiting for other nodes.
-      const mayBegin =
-        this.#pipeline.admits(job) && (isUnauthenticated || job.lane !== null || this.#admitToFlow(job))
-      this.#nextJob = mayBegin ? null : job
-      if (!mayBegin) break
+      if (!isUnauthenticated && job.messageBytes === 0 && !this.#admitToFlow(job)) break
+      this.#nextRequest = null
       this.#pipeline.add(job)
-      job.counter = this.#deps.commandStats.counterOf(job.request)
-      this.#lastCommand = job.counter.name
       if (this.#large.hasRoom && this.#reader.room === Infinity) this.#large.lastJob = job.number
-      if (job.isProgram && !isUnauthenticated) cacheScriptOf(job.request)
-      this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
+      job.counter = this.#deps.commandStats.counterOf(request)
+      this.#lastCommand = job.counter.name
+      this.#dispatcher.added(job)
+      this.#isSliceCheckDue = job.order === 'barrier' || job.number % COMMANDS_PER_CHECK === 0
       this.#needsInput = this.#reader.unreadBytes === 0
       hasAdded = true
     }
     return hasAdded
   }
 
-  /** Returns true if the job calls a script that is not in memory. Later commands wait behind it while the node searches. */
-  #fetchesScript(job: Job): boolean {
-    const sha = this.#deps.scripts.missingIn(job.request)
+  /** Returns true if the command calls a script that is not in memory. Later commands wait behind it while the node searches. */
+  #fetchesScript(request: Request): boolean {
+    const sha = this.#deps.scripts.missingIn(request)
     if (sha === null) return false
-    this.#nextJob = job
     this.#isSuspended = true
     void this.#deps.scripts.fetch(sha).then(this.#resume)
     return true
@@ -265,7 +264,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.proceed()
   }
 
-  #parse(isUnauthenticated: boolean): Job | null {
+  #parse(isUnauthenticated: boolean): Request | null {
     try {
       const reader = this.#reader
       const { queue } = this.client
@@ -273,9 +272,9 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       const isCovered = this.#large.hasRoom && (queue !== null || this.#large.lastJob === 0)
       reader.room = isCovered ? Infinity : LARGE_COMMAND_BYTES - (queue?.bytes ?? 0)
       const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
-      if (Array.isArray(command)) return jobOf(requestOf(command), this.client)
+      if (Array.isArray(command)) return requestOf(command)
       const { commandBytesMax } = this.#deps.largeMemory
-      if (command !== null) return jobOf(requestOfSkipped(command, commandBytesMax), this.client)
+      if (command !== null) return requestOfSkipped(command, commandBytesMax)
       this.#needsInput = !reader.needsRoom
       // Earlier commands may take long, and the memory would lie idle meanwhile.
       if (reader.needsRoom && this.#pipeline.inFlight === 0)
@@ -294,7 +293,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   }
 
   awaitsInput(): boolean {
-    return (this.#large.lastJob === 0 && this.#nextJob === null) || this.client.queue !== null
+    return (this.#large.lastJob === 0 && this.#nextRequest === null) || this.client.queue !== null
   }
 
   /** Releases the memory of a large command or transaction, unless it is still arriving or running. */
@@ -312,10 +311,6 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       `the client at ${address} took over ${TRANSFER_MS / 1_000} s to ${transfer} while others waited for memory, and was disconnected`,
     )
     this.#socket.destroy()
-  }
-
-  slotOfKey({ request }: Job): number {
-    return slotOf(storedKey(this.client.database, request.keys[0] ?? EMPTY_BUFFER))
   }
 
   /** Charges the job to this connection's flow in the fair queue. Returns false if the flow is throttled and the job must wait. */
@@ -345,7 +340,8 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       return this.#dispatcher.finish(job, OK)
     }
     if (this.#socket.destroyed) return this.finish(job, null)
-    if (job.lane?.name === 'subscribe') this.subscriber.pushes.holdUntil(job.number)
+    if (job.messageBytes > 0 && job.request.definition?.pubsub === 'subscribe')
+      this.subscriber.pushes.holdUntil(job.number)
     this.#dispatcher.start(job)
   }
 

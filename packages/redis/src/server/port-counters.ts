@@ -1,9 +1,14 @@
-// The statistics of a port, for INFO and CONFIG RESETSTAT (docs/internals/redis-port.md, "Statistics").
+// The statistics of a port, for INFO and CONFIG RESETSTAT.
 import type { Socket } from 'node:net'
 import { isSubscriber } from '../peers/client-directory.ts'
-import { CommandStats } from './command-stats.ts'
+import { CommandStats } from '../state/command-stats.ts'
 import type { Connection } from './connection.ts'
-import { emptyStats, type KeyspaceStats, type MemoryMeasure, type PortActivity } from './server-info.ts'
+import {
+  emptyStats,
+  type KeyspaceStats,
+  type MemoryMeasure,
+  type PortActivity,
+} from '../state/server-info.ts'
 
 /** The interval at which the owner must call `sample`. */
 export const SAMPLE_MS = 1_000

@@ -3,19 +3,19 @@ import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandSettings } from '@quorate/commands'
 import type { ClusterContact } from '@quorate/protocol'
+import { createRealTimers } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
-import { ClientPool, type Connect } from './client-pool.ts'
+import { ClientPool, type Connect } from '../state/client-pool.ts'
 import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { Failover } from './failover.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
 import { type TopologyDeps, TopologyCache } from '../cluster/topology.ts'
-import { type ClientQuery, type KeyspaceStats, emptyStats, type ServerInfo } from './server-info.ts'
+import { type ClientQuery, type KeyspaceStats, emptyStats, type ServerInfo } from '../state/server-info.ts'
 import { PortCounters, SAMPLE_MS } from './port-counters.ts'
 import { createSharedState, type SharedState } from './shared-state.ts'
 import { PushWriter } from '../pubsub/pushes.ts'
 import type { SubscriberDeps } from '../pubsub/subscriber.ts'
-import { KeyMutex } from '../keyspace/key-mutex.ts'
 
 export interface RedisServer {
   /** The bound address. If port 0 was requested, it contains the actual port. */
@@ -41,8 +41,6 @@ export interface RedisServerOptions
   readonly readsAllKeys?: (token: string | null) => boolean
   /** Returns true if the token may reset the statistics that all tokens share. By default, every token may. */
   readonly mayResetStats?: (token: string | null) => boolean
-  /** Returns true if the cluster is known to have the level. By default, each program asks its leader. */
-  readonly hasLevel?: (level: number) => boolean
   /** By default, the settings keep their defaults. */
   readonly watchSettings?: WatchSettings
   /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
@@ -94,7 +92,6 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const deps = {
     ...followed,
     allowsAnonymous,
-    hasLevel: options.hasLevel ?? (() => true),
     ...topologies,
     serverInfoFor: (token: string | null): ServerInfo => ({
       ...statisticsFor(token, counters, options),
@@ -112,7 +109,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
           : clientDirectory.queryCluster(query, token),
     }),
     commandStats: counters.commands,
-    keyMutex: new KeyMutex(),
+    timers: createRealTimers(),
     ...shared,
     now: options.now ?? (() => Date.now()),
     after,

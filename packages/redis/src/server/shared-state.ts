@@ -5,9 +5,9 @@ import { Peers } from '../peers/peers.ts'
 import { ScanCursors } from '../peers/scan-cursors.ts'
 import { ScriptFiles, type ScriptFilesOptions } from '../peers/script-files.ts'
 import { SharedScripts } from '../peers/shared-scripts.ts'
-import { scriptCache } from '../programs/script-cache.ts'
-import { LargeMemory } from './large-memory.ts'
-import { SlowLog } from './slow-log.ts'
+import { scriptCache } from '../state/script-cache.ts'
+import { LargeMemory } from '../state/large-memory.ts'
+import { SlowLog } from '../state/slow-log.ts'
 
 export interface SharedState {
   readonly largeMemory: LargeMemory

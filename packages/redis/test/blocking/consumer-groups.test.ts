@@ -1,7 +1,7 @@
-// What the port sends for idle and blocked consumers (docs/internals/redis-port.md, "Consumer groups").
+// What the port sends for idle and blocked consumers (docs/internals/redis-port.md, "Programs").
 import type { RawClient } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { ClientPool } from '../../src/server/client-pool.ts'
+import { ClientPool } from '../../src/state/client-pool.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 const { cluster, open } = await startNodes(['n1'])

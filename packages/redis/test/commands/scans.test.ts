@@ -82,16 +82,15 @@ it('KEYS and SCAN list a collection by its type, and FLUSHDB deletes placeholder
   expect(left.toSorted()).toEqual(['lock job', 'string \0db1\0other'])
 })
 
-it('the port lists, counts and flushes with plain scans at nodes that are too old for key scans', async () => {
+it('the port lists and flushes with plain scans at nodes that are too old for key scans', async () => {
   const cluster = await createFakeCluster({ shards: 3 })
   expect(cluster.features & FEATURE_KEY_SCANS).toBe(0)
   const { cache, send, answers } = await connectFake(cluster)
   const lock = { quorateLock: 'a'.repeat(32), ttl: 5_000, holder: 'host' }
   await cluster.time.until(cache.setMany([['job', lock], ...namesTo(12).map((name) => [name, 1] as const)]))
-  send(['DBSIZE', 'KEYS key:1?', 'FLUSHDB', 'DBSIZE', 'EXISTS job'])
-  expect((await answers()).toSorted()).toEqual(
-    [':12', '*2', 'key:10', 'key:11', '+OK', ':0', ':1'].toSorted(),
-  )
+  send(['KEYS key:1?', 'FLUSHDB', 'KEYS *'])
+  expect((await answers()).toSorted()).toEqual(['*2', 'key:10', 'key:11', '+OK', '*0'].toSorted())
+  expect(await cluster.time.until(cache.has('job'))).toBe(true)
   expect(
     cluster.received.filter(
       ({ request }) => request.type === 'scan' && request.section.returns !== undefined,

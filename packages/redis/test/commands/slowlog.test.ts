@@ -4,9 +4,8 @@ import { decodeProgram, NULL_ARRAY } from '@quorate/commands'
 import type { Program } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
-import type { Store } from '../../src/keyspace/store.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
-import { SlowLog } from '../../src/server/slow-log.ts'
+import { SlowLog } from '../../src/state/slow-log.ts'
 import { commandOf, replied, scriptedPort } from '../support/scripted-port.ts'
 
 /** A program takes as many milliseconds as the name of its key says. */
@@ -21,7 +20,7 @@ function open() {
     clock.ms += Number(String(key))
     return replied(...commands.map(({ argv }) => (String(argv[0]) === 'blpop' ? NULL_ARRAY : 1)))
   }
-  return { ...scriptedPort({ runProgram, getRaw: async () => null } as Partial<Store>), clock, spy }
+  return { ...scriptedPort({ runProgram, readRaw: async () => [null] }), clock, spy }
 }
 
 it('SLOWLOG GET lists the commands that took 100 ms or more, newest first, in the format of Redis', async () => {

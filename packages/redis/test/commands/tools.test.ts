@@ -5,7 +5,7 @@ import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts
 import { type Context, newClient } from '../../src/context.ts'
 import { TopologyCache } from '../../src/cluster/topology.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
-import { emptyStats } from '../../src/server/server-info.ts'
+import { emptyStats } from '../../src/state/server-info.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
 
 const names = ['n1', 'n2']

@@ -21,8 +21,10 @@ async function openDelayed(delayMs: () => number) {
       await new Promise<void>((resolve) => void cluster.time.timers.after(delayMs(), resolve))
       return call(argument).finally(() => (inFlight.now -= 1))
     }
+  const writeInOrder = cache.writeInOrder.bind(cache)
   Object.assign(cache, {
-    getRaw: delayed('read', cache.getRaw.bind(cache)),
+    readRaw: delayed('read', cache.readRaw.bind(cache)),
+    writeInOrder: delayed('write', (writes) => writeInOrder(writes, true)),
     runProgram: delayed('program', cache.runProgram.bind(cache)),
   })
   return { ...port, time: cluster.time, calls, inFlight }
@@ -54,22 +56,23 @@ test('a connection has one call in flight in database 16, and each GET sees exac
     expect(inFlight.most).toBe(1)
   })
   await fc.assert(property, { numRuns: 15, endOnFailure: true })
-  expect(new Set(calls)).toEqual(new Set(['read', 'program']))
+  expect(new Set(calls)).toEqual(new Set(['read', 'write', 'program']))
 })
 
-test('a lone GET in database 16 is a plain read, and pipelined GETs share one program', async () => {
+test('pipelined GETs in database 16 share one plain read, or the program of the commands behind them', async () => {
   const { ask, calls } = await openDelayed(() => 0)
   await ask('MSET a 1 b 2')
   calls.length = 0
   expect([await ask('GET a'), await ask('GET a', 'GET b', 'GET c')]).toEqual([['1'], ['1', '2', '$-1']])
-  expect(calls).toEqual(['read', 'program'])
+  expect(await ask('GET a', 'GET b', 'STRLEN a')).toEqual(['1', '2', ':1'])
+  expect(calls).toEqual(['read', 'read', 'program'])
 })
 
-test('a lone GET in database 16 answers as a pipelined one does for a list, a watched key and a key that is too long', async () => {
+test('a lone GET in database 16 answers as one in a program does for a list, a watched key and a key that is too long', async () => {
   const { ask } = await openDelayed(() => 0)
   await ask('RPUSH list x', 'WATCH watched')
   for (const key of ['list', 'watched', 'k'.repeat(1_020)]) {
-    const [pipelined] = await ask(`GET ${key}`, 'GET other')
+    const [pipelined] = await ask(`GET ${key}`, 'STRLEN other')
     expect(await ask(`GET ${key}`)).toEqual([pipelined])
   }
 })

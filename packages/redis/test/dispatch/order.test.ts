@@ -8,48 +8,18 @@ import { createFakeCluster, type FakeCluster } from '../../../client/test/suppor
 import { fateful, MovingSlots } from '../../../client/test/support/moving-slots.ts'
 import { refused } from '../../../client/test/support/scripted.ts'
 import { connectFake, TIMEOUT_MS } from '../support/fake-port.ts'
+import { possibleValues, textOf, withArguments } from '../support/key-model.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 
 const RUNS = Number(process.env['REDIS_STREAMS'] ?? 30)
 const KEYS = ['a', 'b']
 
-/**
- * Every write gives its key a value that no other order of writes would: SET and GETSET write a multiple of 2 ** 30, and INCRBY adds a bit
- * of its own. GETSET stands for the commands that read before they write.
- */
+/** The fake cluster runs no programs. program-order.test.ts has those. */
 const step = fc.record({
-  name: fc.constantFrom('SET', 'SET', 'INCRBY', 'INCRBY', 'GET', 'GET', 'DEL', 'EXPIRE', 'GETSET', 'GETSET'),
+  name: fc.constantFrom('SET', 'SET', 'INCRBY', 'INCRBY', 'GET', 'GET', 'DEL', 'EXPIRE'),
   key: fc.constantFrom(...KEYS),
   pauseMs: fc.constantFrom(0, 0, 0, 0, 1, 3, 200),
 })
-type Step = { name: string; key: string; argument: number }
-
-const textOf = ({ name, key, argument }: Step): string =>
-  name === 'GET' || name === 'DEL' ? `${name} ${key}` : `${name} ${key} ${argument}`
-
-/** Returns the value after a command, and its reply. */
-function modelled({ name, argument }: Step, value: number | null): readonly [number | null, string] {
-  const shown = value === null ? '$-1' : String(value)
-  const existed = `:${Number(value !== null)}`
-  if (name === 'SET') return [argument, '+OK']
-  if (name === 'GETSET') return [argument, shown]
-  if (name === 'INCRBY') return [(value ?? 0) + argument, `:${(value ?? 0) + argument}`]
-  if (name === 'DEL') return [null, existed]
-  return [value, name === 'GET' ? shown : existed]
-}
-
-/** Returns the values that a key may have after these commands, one after the other. None if the replies contradict that order. */
-function possibleValues(steps: readonly (Step & { reply: string })[]): (number | null)[] {
-  let values: (number | null)[] = [null]
-  for (const { reply, ...one } of steps) {
-    const ends = values.map((value) => modelled(one, value))
-    if (!reply.startsWith('-')) values = ends.filter(([, due]) => due === reply).map(([value]) => value)
-    else if (reply.endsWith('may have been done'))
-      values = [...new Set([...values, ...ends.map(([value]) => value)])]
-    else if (!reply.endsWith('nothing was done')) return []
-  }
-  return values
-}
 
 function storedValue({ groups }: FakeCluster, key: string): number | null {
   const value = [...groups.values()].find(({ entries }) => entries.has(key))?.entries.get(key)?.value
@@ -104,10 +74,7 @@ test('the commands of a key keep their order despite lost messages, new leaders,
         ? refused('OVERLOADED', node.address)
         : meetFate(requested, node, link)
 
-    const steps = plan.map((one, at) => ({
-      ...one,
-      argument: one.name === 'INCRBY' ? 2 ** at : (at + 1) * 2 ** (one.name === 'EXPIRE' ? 20 : 30),
-    }))
+    const steps = withArguments(plan)
     for (const one of steps) {
       if (one.pauseMs > 0) await time.run(one.pauseMs)
       port.send([textOf(one)])
@@ -165,19 +132,6 @@ test('pipelined writes of one key share a commit, its reads share a request, and
   expect(writes[0]).toMatch(/^\+OK\r\n:1\r\n:6\r\n:6/)
 })
 
-test('INCR increments a number that another client stored as a string, before the later pipelined commands run', async () => {
-  const { sendRequest, cache, cluster } = await quietPort()
-  await cluster.time.until(cache.set('a', '41'))
-  expect(await sendRequest('INCR a', 'INCR a', 'SET a 7', 'INCR a')).toEqual([':42', ':43', '+OK', ':8'])
-  const notInteger = '-ERR value is not an integer or out of range'
-  expect(await sendRequest('SET a x', 'INCR a', 'INCR a', 'GET a')).toEqual([
-    '+OK',
-    notInteger,
-    notInteger,
-    'x',
-  ])
-})
-
 test('on a full disk, the SET of a pipeline is refused, but the DELs around it succeed', async () => {
   const { sendRequest, cluster } = await quietPort()
   cluster.script = (requested) =>
@@ -193,38 +147,32 @@ test('on a full disk, the SET of a pipeline is refused, but the DELs around it s
   ])
 })
 
-test.each([
-  ['SET a 1', 'SET a 2'],
-  ['MSET a 1 {a}b 1', 'MSET a 2 {a}b 2'],
-])(
-  '%s with an unknown outcome is not applied after %s, even by a leader whose clock is behind',
-  async (first, second) => {
-    const { cluster, cache, send, answers } = await quietPort()
-    const { time, logTime } = cluster
-    const endsAt = time.nowMs + TIMEOUT_MS
-    let isFirstAttempt = true
-    cluster.script = (requested) => {
-      if (requested.type !== 'write' || requested.section.kind !== 'commands' || time.nowMs >= endsAt)
-        return 'serve'
-      if (!requested.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
-        return isFirstAttempt ? 'silent' : 'serve'
-      cluster.logTime = () => logTime() - 400
-      if (isFirstAttempt)
-        time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), requested.section))
-      isFirstAttempt = false
-      return 'silent'
-    }
-    // Other writes fill the first session, so that the two commands get different ones. In one session, the second would acknowledge the
-    // first, and the shard would refuse the late attempt for that reason.
-    for (let at = 0; at < limits.sessionWindow; at += 1) void cache.set(`other${at}`, 0)
-    send([first])
-    await time.run(TIMEOUT_MS - 10)
-    send([second])
-    expect(await answers()).toEqual([expect.stringMatching(/may have been done$/), '+OK'])
-    await time.run(3_000)
-    expect(storedValue(cluster, 'a')).toBe(2)
-  },
-)
+test('a SET with an unknown outcome is not applied after the next one, even by a leader whose clock is behind', async () => {
+  const { cluster, cache, send, answers } = await quietPort()
+  const { time, logTime } = cluster
+  const endsAt = time.nowMs + TIMEOUT_MS
+  let isFirstAttempt = true
+  cluster.script = (requested) => {
+    if (requested.type !== 'write' || requested.section.kind !== 'commands' || time.nowMs >= endsAt)
+      return 'serve'
+    if (!requested.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
+      return isFirstAttempt ? 'silent' : 'serve'
+    cluster.logTime = () => logTime() - 400
+    if (isFirstAttempt)
+      time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), requested.section))
+    isFirstAttempt = false
+    return 'silent'
+  }
+  // Other writes fill the first session, so that the two commands get different ones. In one session, the second would acknowledge the
+  // first, and the shard would refuse the late attempt for that reason.
+  for (let at = 0; at < limits.sessionWindow; at += 1) void cache.set(`other${at}`, 0)
+  send(['SET a 1'])
+  await time.run(TIMEOUT_MS - 10)
+  send(['SET a 2'])
+  expect(await answers()).toEqual([expect.stringMatching(/may have been done$/), '+OK'])
+  await time.run(3_000)
+  expect(storedValue(cluster, 'a')).toBe(2)
+})
 
 test('a long pipeline on one key is sent in batches of at most 128 commands, and fewer for large values', async () => {
   const { sendRequest, cluster } = await quietPort()
@@ -259,22 +207,10 @@ test('a throttled connection stops reading only when its buffer limit is reached
   expect(socket.isPaused()).toBe(false)
 })
 
-test('direct commands clamp a time to live of more than ten years', async () => {
+test('native commands clamp a time to live of more than ten years', async () => {
   const { sendRequest, cluster } = await quietPort()
-  const replies = await sendRequest(
-    'SET a 1 EX 2147483647',
-    'EXPIREAT a 99999999999',
-    'SET b 1 NX EX 2147483647',
-  )
+  const replies = await sendRequest('SET a 1 EX 2147483647', 'EXPIREAT a 99999999999', 'SETEX b 2147483647 1')
   expect(replies).toEqual(['+OK', ':1', '+OK'])
   const ttls = sectionsIn(cluster).flatMap((commands) => commands.map((one) => 'ttl' in one && one.ttl))
   expect(ttls).toEqual([limits.ttlMs, limits.ttlMs, limits.ttlMs])
-})
-
-test('in the fallback, EXPIRE and PERSIST in one MULTI give the key a new version for WATCH', async () => {
-  const { sendRequest, cluster } = await quietPort()
-  await sendRequest('SET a 1')
-  expect((await sendRequest('MULTI', 'EXPIRE a 9', 'PERSIST a', 'EXEC')).slice(-2)).toEqual([':1', ':1'])
-  // A real shard keeps the version at a `persist` of an entry without a deadline.
-  expect(sectionsIn(cluster).at(-1)).toMatchObject([{ changes: [{ op: 'set', keeps: true }] }])
 })

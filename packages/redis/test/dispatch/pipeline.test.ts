@@ -2,7 +2,8 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
-import { Job, Pipeline } from '../../src/dispatch/pipeline.ts'
+import { Job } from '../../src/dispatch/job.ts'
+import { Pipeline } from '../../src/dispatch/pipeline.ts'
 import type { PortReply } from '../../src/protocol/reply.ts'
 
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve))
@@ -18,14 +19,14 @@ async function through(
   const replies: PortReply[] = []
   const pipeline: Pipeline = new Pipeline({
     start: (job) => void run(job.number - 1).then((reply) => pipeline.finish(job, reply)),
-    slotOfKey: ({ key }) => slotOf(key),
     send: (reply) => {
       replies.push(reply)
       return replyBytes
     },
   })
   for (const key of keys) {
-    const job = new Job(requestOf([]), key, null)
+    const job = new Job(requestOf([]), key === null ? 'barrier' : 'key', 0, key)
+    job.slot = slotOf(key)
     for (; !pipeline.hasCapacity || !pipeline.admits(job); await turn()) pipeline.advance()
     pipeline.add(job)
   }

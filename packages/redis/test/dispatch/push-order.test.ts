@@ -2,15 +2,14 @@
 import { slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
 import { type Context, newClient } from '../../src/context.ts'
-import type { DirectOwner } from '../../src/dispatch/direct.ts'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
-import { jobOf } from '../../src/dispatch/job-of.ts'
-import { type Job, Pipeline } from '../../src/dispatch/pipeline.ts'
-import { startShared } from '../../src/dispatch/shared-program.ts'
+import { type Job, jobOf } from '../../src/dispatch/job.ts'
+import { Pipeline } from '../../src/dispatch/pipeline.ts'
+import { type JobOwner, startPrograms } from '../../src/dispatch/start-programs.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore, slotOfName } from '../support/model-store.ts'
+import { replied } from '../support/scripted-port.ts'
 
 /** The numbers of the commands that left in one call, and of those that had finished by then. Numbers begin at 0. */
 interface Call {
@@ -38,28 +37,32 @@ async function callsOf(lines: readonly string[], ends: (count: number) => number
   }
   const start = (first: Job): void => {
     const [answer, answered] = [deferred<unknown>(), deferred<void>()]
-    const context = { client, hasLevel: () => true, cache: { runProgram: () => answer.promise } }
+    const context = { client, batcher: { run: () => answer.promise } }
     const owner = { finish, proceed: answered.resolve }
-    const isShared =
-      first.isProgram && startShared(first, context as unknown as Context, owner as unknown as DirectOwner)
+    const isShared = first.request.definition?.native === undefined
+    if (isShared) startPrograms(first, context as unknown as Context, owner as unknown as JobOwner)
     const commands = [first.number - 1]
     for (let job = first.nextOfKey; job?.isStarted === true; job = job.nextOfKey)
       commands.push(job.number - 1)
     calls.push({ commands, finished: new Set(finished), round })
     inFlight.push(() => {
       if (!isShared) return finish(first)
-      const reply = encodeProgramReply({ type: 'ran', replies: commands, messages: [] })
-      answer.resolve({ type: 'program', status: 'replied', reply })
+      answer.resolve([replied(...commands)])
       return answered.promise
     })
   }
   const pipeline: Pipeline = new Pipeline({
     start,
-    slotOfKey: ({ key }) => slotOfName(String(key)),
     send: () => 1,
   })
   for (const line of lines)
-    pipeline.add(jobOf(requestOf(line.split(' ').map((word) => Buffer.from(word))), client))
+    pipeline.add(
+      jobOf(requestOf(line.split(' ').map((word) => Buffer.from(word))), {
+        client,
+        servesAllCommands: true,
+        mayRunEarly: true,
+      }),
+    )
   for (pipeline.advance(); inFlight.length > 0; pipeline.advance()) {
     const chosen = ends(inFlight.length)
     for (const end of chosen === 'all' ? inFlight.splice(0) : inFlight.splice(chosen, 1)) await end()

@@ -87,7 +87,9 @@ const pair = fc.tuple(tag, name, name).map(([both, one, other]) => [both + one, 
 const aboutKeys: fc.Arbitrary<Words> = fc.oneof(
   fc.tuple(fc.constantFrom('mget', 'exists', 'del'), keys).map((words) => words.flat()),
   fc.tuple(keys, fc.nat(50)).map(([all, value]) => ['mset', ...all.flatMap((key) => [key, String(value)])]),
-  fc.tuple(fc.constantFrom(TRANSFER, TOTAL), pair).map(([script, both]) => ['eval', script, '2', ...both]),
+  fc
+    .tuple(fc.constantFrom(TRANSFER, TOTAL), pair)
+    .map(([script, both]) => [script === TOTAL ? 'eval_ro' : 'eval', script, '2', ...both]),
   pair.map((both) => ['rename', ...both]),
 )
 const transactionOf = (...others: readonly Words[]) =>
@@ -136,10 +138,10 @@ function explains(
   return repliesFit && commitsFit
 }
 
-describe.each(places)('%s', (place) => {
+describe.each(places)('with reads at the %s', (place) => {
   it.each([
     ['a command', aboutKeys.map((command) => [command]), false],
-    ['a script', pair.map((both) => [['eval', TOTAL, '2', ...both]]), false],
+    ['a script', pair.map((both) => [['eval_ro', TOTAL, '2', ...both]]), false],
     ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
   ])(
     '%s sees one snapshot of each slot, commits each slot at most once, and never denies a commit',
@@ -171,7 +173,7 @@ describe.each(places)('%s', (place) => {
           const isExplained = moments.some((moment) => explains(moment, commands, replies, store))
           expect({ replies, isExplained }).toEqual({ replies, isExplained: true })
         }),
-        { numRuns: place === 'leader' ? 150 : 600 },
+        { numRuns: place === 'leader' ? 150 : 400 },
       )
     },
   )

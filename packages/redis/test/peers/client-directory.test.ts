@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { newClient } from '../../src/context.ts'
 import { ClientDirectory, type DirectoryEntry } from '../../src/peers/client-directory.ts'
 import { Peers } from '../../src/peers/peers.ts'
-import type { ListedClient } from '../../src/server/server-info.ts'
+import type { ListedClient } from '../../src/state/server-info.ts'
 import { PortMesh } from '../support/port-mesh.ts'
 
 /** Returns a directory without clients. Its peer has `count` clients, and calls `visit` whenever it describes one of them. */

@@ -15,7 +15,7 @@ interface Clocks {
   readonly leaderAheadMs: number
 }
 
-async function start({ wereAheadMs, leaderAheadMs }: Clocks, hasPrograms = true) {
+async function start({ wereAheadMs, leaderAheadMs }: Clocks) {
   const { cluster, open } = await startNodes(['n1', 'n2', 'n3'])
   const wallMs = (): number => Math.floor(VIRTUAL_EPOCH_MS + cluster.time.nowMs)
   const setClocks = async (offsetOf: (isLeader: boolean) => number): Promise<void> => {
@@ -24,7 +24,7 @@ async function start({ wereAheadMs, leaderAheadMs }: Clocks, hasPrograms = true)
     await cluster.run(2_000)
   }
   await setClocks(() => wereAheadMs)
-  const { ask } = await open({ now: wallMs, hasLevel: () => hasPrograms })
+  const { ask } = await open({ now: wallMs })
   await ask('SET stamped 1')
   await setClocks((isLeader) => (isLeader ? leaderAheadMs : 0))
   return { cluster, ask, wallMs }
@@ -114,11 +114,6 @@ describe.each([
     expectAgo(lastNumber([info[info.indexOf('worker') + 1] ?? '']), TTL_MS)
     expectAgo(lastNumber(info.slice(0, -1)), TTL_MS)
   })
-})
-
-it('deadlines are on the wall clock in the fallback', async () => {
-  const { ask, wallMs } = await start(wereAhead, false)
-  await expectDeadlines(ask, inScript(''), wallMs, 'in the fallback')
 })
 
 it('the ids of a stream ascend after the clocks were corrected', async () => {

@@ -1,9 +1,9 @@
 // When the port sends a program again as a large one, and when it must not.
 import { QuorateError } from '@quorate/client'
-import { decodeProgram, ErrorReply, OK, programLimitError } from '@quorate/commands'
+import { decodeProgram, OK, programLimitError } from '@quorate/commands'
 import { type Program, programLimits, type ProgramResult } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import type { Store } from '../../src/keyspace/store.ts'
+import type { Store } from '../../src/state/store.ts'
 import { ModelStore } from '../support/model-store.ts'
 import { commandOf, replied, scriptedPort, tooLarge } from '../support/scripted-port.ts'
 
@@ -11,19 +11,18 @@ type Answer = (program: Program) => ProgramResult | null
 
 const tooManyKeys = programLimitError('keys')
 
-/** The leader refuses every ordinary program, and the fallback has a store of its own. */
-function open(large: Answer, { level = 12, refusal = tooManyKeys } = {}) {
+/** The leader refuses every ordinary program, and runs at the port read from a store of their own. */
+function open(large: Answer, { refusal = tooManyKeys } = {}) {
   const store = new ModelStore()
   const sent: Program[] = []
   const cache = {
     getEntry: store.getEntry.bind(store),
-    transact: store.transact.bind(store),
     runProgram: async (program: Program) => {
       sent.push(program)
       return program.isLarge === true ? large(program) : tooLarge(refusal)
     },
   }
-  const port = scriptedPort(cache as unknown as Store, { level })
+  const port = scriptedPort(cache as unknown as Store)
   const calls = (): string[] =>
     sent.map(({ body, isLarge, isReadOnly }) =>
       [
@@ -60,18 +59,6 @@ it.each([
   expect(calls()).toEqual(expected)
 })
 
-it('below level 12, a write that the fallback can run does not raise the level', async () => {
-  const { send, calls, store } = open(() => replied(5), { level: 11 })
-  expect(await send('append a x\r\n')).toBe(':1\r\n')
-  expect([calls(), store.state.get('a')]).toEqual([['ordinary write 1'], 'x'])
-})
-
-it('below level 12, a write to a collection and any read run as large programs', async () => {
-  const { send, calls } = open(() => replied(5), { level: 11 })
-  expect(await send('sadd s x\r\n', 'scard s\r\n')).toBe(':5\r\n:5\r\n')
-  expect(calls()).toEqual(['ordinary write 1', 'large write 1', 'ordinary read 1', 'large read 1'])
-})
-
 it('only the first command of a refused shared program runs as a large one', async () => {
   const { send, calls } = open(() => replied(5))
   expect(await send('sadd s x\r\nsrem s y\r\n')).toBe(':5\r\n:5\r\n')
@@ -84,12 +71,13 @@ it('only the first command of a refused shared program runs as a large one', asy
   ])
 })
 
-it('the refusal of a large program is the reply, unless the fallback can run the command', async () => {
+it('the refusal of a large program is the reply, unless the command only reads strings', async () => {
   const error = programLimitError('written_bytes', 99)
-  const { send, calls, exceeded } = open(() => tooLarge(error))
+  const { send, calls, exceeded, store } = open(() => tooLarge(error))
   expect(await send('sadd s x\r\n')).toBe(`-${error.text}\r\n`)
   expect([calls(), exceeded]).toEqual([['ordinary write 1', 'large write 1'], ['written_bytes']])
-  expect(await send('append a x\r\n')).toBe(':1\r\n')
+  store.write([['a', 'abc']])
+  expect(await send('append a x\r\n', 'strlen a\r\n')).toBe(`-${error.text}\r\n:3\r\n`)
 })
 
 it('a limit that holds for large programs too is final', async () => {
@@ -98,28 +86,13 @@ it('a limit that holds for large programs too is final', async () => {
   expect([await send('sadd s x\r\n'), calls()]).toEqual([`-${refusal.text}\r\n`, ['ordinary write 1']])
 })
 
-const refusesLevel: Answer = () => {
-  throw new QuorateError('MIXED_VERSIONS', 'not-done', 'a node is too old')
-}
-
-it.each<[string, Answer, ErrorReply, string]>([
-  ['the level cannot be raised', refusesLevel, tooManyKeys, ' (limit: keys)'],
-  ['the node lacks large programs', () => null, tooManyKeys, ' (limit: keys)'],
-  ['a leader of 0.4.0 names no limit', () => replied(5), new ErrorReply(''), ''],
-])('if %s, the error says that a finalized upgrade lifts the limit', async (_, large, refusal, limit) => {
-  const { send } = open(large, { level: 11, refusal })
-  expect(await send('sadd s x\r\n')).toContain(
-    `; a finalized upgrade lifts this limit; nothing was done${limit}\r\n`,
-  )
-})
-
-it('a large program with an unknown outcome does not run again in the fallback', async () => {
-  const { send, store } = open(() => {
+it('a large program with an unknown outcome is not sent again', async () => {
+  const { send, calls } = open(() => {
     throw new QuorateError('TIMEOUT', 'unknown', 'the deadline passed')
   })
-  expect([await send('append a x\r\n'), store.state.size]).toEqual([
+  expect([await send('append a x\r\n'), calls()]).toEqual([
     expect.stringContaining('may have been done'),
-    0,
+    ['ordinary write 1', 'large write 1'],
   ])
 })
 

@@ -9,6 +9,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
 import { MemoryHost } from '../../../commands/test/memory-host.ts'
 import { openRedisServer } from '../../src/server/server.ts'
+import { mockLeader } from '../support/mock-leader.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 
 const until = <Value>(read: () => Value) => expect.poll(read, { interval: 5, timeout: 20_000 })
@@ -36,7 +37,7 @@ async function open() {
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: async () => ({ close: async () => undefined, runProgram }) as unknown as Cache,
+    connect: async () => ({ close: async () => undefined, ...mockLeader(runProgram) }) as unknown as Cache,
     openMessages: () => expect.unreachable(),
     openShare: () => ({
       ...unthrottledFlow(),
@@ -81,52 +82,6 @@ it('a full database refuses only those commands of a shared program that add dat
   leader.before = async (_, names) => (names.includes('rpush') ? 'databaseFull' : 'replied')
   const replies = await redis.pipeline().lpop('q').rpush('q', 'c').lpop('q').exec()
   expect(replies?.map(([error, reply]) => error?.message.slice(0, 3) ?? reply)).toEqual(['a', 'OOM', 'b'])
-})
-
-/** Sends one command on each of several connections, all in one turn of the event loop. Resolves with the replies or their errors' codes. */
-async function sendTogether(connections: readonly Redis[], ...commands: string[]): Promise<unknown[]> {
-  await Promise.all(connections.map((one) => one.ping()))
-  const replies = connections.map((one, at) => {
-    const [name = '', ...args] = commands[at]?.split(' ') ?? []
-    return one.call(name, ...args).catch(({ message }: Error) => message.split(' ')[0])
-  })
-  return Promise.all(replies)
-}
-
-it('additions of several connections to one collection share a program, and each gets its own reply', async () => {
-  const { leader, client } = await open()
-  const commands = ['rpush q a', 'rpush q b c', 'sadd q d', 'rpush other a', 'ltrim other 0 -1']
-  expect(await sendTogether(commands.map(client), ...commands)).toEqual([1, 3, 'WRONGTYPE', 1, 'OK'])
-  expect(leader.writes.map(String).toSorted()).toEqual(['ltrim', 'rpush', 'rpush,rpush,sadd'])
-})
-
-it('additions of connections with different tokens share no program', async () => {
-  const { leader, client } = await open()
-  const connections = [client(), client()]
-  await Promise.all(connections.map((one, at) => one.auth(`token${at}`)))
-  await sendTogether(connections, 'rpush q a', 'rpush q b')
-  expect(leader.writes).toEqual([['rpush'], ['rpush']])
-})
-
-it.each(['hset', 'hmset'])(
-  'if the leader refuses shared additions because of %s, the others run once',
-  async (refused) => {
-    const { leader, client, redis } = await open()
-    leader.before = async (_, names) => (names.includes(refused) ? 'databaseFull' : 'replied')
-    const commands = ['hset h a 1', 'hincrby h n 1', 'hmset h b 1']
-    expect(await sendTogether(commands.map(client), ...commands)).toEqual(
-      refused === 'hset' ? ['OOM', 1, 'OK'] : [1, 1, 'OOM'],
-    )
-    expect(leader.writes[0]).toHaveLength(3)
-    expect(await redis.hget('h', 'n')).toBe('1')
-  },
-)
-
-it('shared additions with an unknown outcome all fail, and none is sent again', async () => {
-  const { leader, client } = await open()
-  leader.before = () => Promise.reject(new QuorateError('TIMEOUT', 'unknown', 'the deadline passed'))
-  expect(await sendTogether([client(), client()], 'rpush q a', 'rpush q b')).toEqual(['ERR', 'ERR'])
-  expect(leader.writes).toEqual([['rpush', 'rpush']])
 })
 
 it('blocked workers write nothing and use no quota, and a push wakes only the worker that has waited longest', async () => {

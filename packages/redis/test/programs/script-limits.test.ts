@@ -2,17 +2,19 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Cache } from '@quorate/client'
+import { programLimitError } from '@quorate/commands'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { openRedisServer } from '../../src/server/server.ts'
+import { TransactionMemory } from '../../src/state/transaction-memory.ts'
+import { commandOf, scriptedPort, tooLarge } from '../support/scripted-port.ts'
 import { unthrottledFlow } from '../support/unthrottled-flow.ts'
 
 /** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */
-async function send(commands: readonly (readonly string[])[], cache: Partial<Cache> = {}): Promise<string> {
+async function send(commands: readonly (readonly string[])[]): Promise<string> {
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: () =>
-      Promise.resolve({ close: () => Promise.resolve(), runProgram: async () => null, ...cache } as Cache),
+    connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: '',
@@ -63,7 +65,8 @@ it.each([
   ['one script', [['TIME'], ['EVAL', 'for i=1,3e6 do local n=i+i+i end', '0'], ['TIME']]],
   ['a transaction', [['TIME'], ['MULTI'], ...many(50, ['PING']), ['EXEC'], ['TIME']]],
   ['a pipeline of scripts', [['TIME'], ...many(50, SHORT), ['TIME']]],
-  ['a pipeline of commands without keys', [['TIME'], ...many(50, ['PING']), ['TIME']]],
+  ['a pipeline of commands without keys', [['TIME'], ...many(50, ['CLIENT', 'ID']), ['TIME']]],
+  ['a pipeline of PINGs', [['TIME'], ...many(10_000, ['PING']), ['TIME']]],
 ])('the event loop keeps running during %s', async (_, commands) => {
   // Each look at the clock takes a millisecond, and TIME answers with the turns of the event loop.
   let [ms, turns] = [0, 0]
@@ -86,31 +89,21 @@ it.each([
   expect(last - first).toBeGreaterThan(2)
 })
 
-it('a large script in a pipeline builds its reply only after the earlier commands are answered', async () => {
-  const order: string[] = []
-  const write = (key: string): string => `redis.call('set', KEYS[1], '${key}')`
-  let answerGet: ((value: unknown) => void) | undefined
-  const transact = ([change]: [{ value: Uint8Array }]): Promise<unknown> => {
-    const value = Buffer.from(change.value).toString('latin1', 1)
-    order.push(value)
-    if (value === 'small')
-      setImmediate(() => {
-        order.push('get')
-        answerGet?.({ type: 'bytes', bytes: Buffer.from('\xa1v', 'latin1') })
-      })
-    return Promise.resolve({ applied: true })
-  }
-  const getRaw = (): Promise<unknown> => new Promise((resolve) => (answerGet = resolve))
-  const replies = await send(
-    [
-      ['GET', 'a'],
-      ['EVAL', `${write('large')} ${doubled(21)} return s`, '1', 'b'],
-      ['EVAL', `${write('small')} ${doubled(10)} return s`, '1', 'c'],
-    ],
-    { getRaw, transact } as Partial<Cache>,
+it('a script at the port builds a large reply only after the earlier commands are answered', async () => {
+  const answerGet: ((values: null[]) => void)[] = []
+  const { send: push } = scriptedPort({
+    readRaw: () => new Promise((resolve) => answerGet.push(resolve)),
+    runProgram: async () => tooLarge(programLimitError('read_only_work')),
+  }).connect()
+  const hold = vi.spyOn(TransactionMemory.prototype, 'hold')
+  onTestFinished(() => hold.mockRestore())
+  const heldKiB = (): number[] => hold.mock.calls.map(([, bytes]) => Math.floor(bytes / 1_024))
+  const script = (times: number, key: string): string =>
+    commandOf('EVAL_RO', `${doubled(times)} return s`, '1', key)
+  expect([await push('GET a\r\n', script(21, 'b'), script(10, 'c')), heldKiB()]).toEqual(['', [1]])
+  for (const answer of answerGet) answer([null])
+  expect((await push()).replaceAll(/x+/g, ({ length }) => `${length} x`)).toBe(
+    '$-1\r\n$2097152\r\n2097152 x\r\n$1024\r\n1024 x\r\n',
   )
-  expect(order).toEqual(['small', 'get', 'large'])
-  expect(replies.replaceAll(/x+/g, ({ length }) => `${length} x`)).toBe(
-    '$1\r\nv\r\n$2097152\r\n2097152 x\r\n$1024\r\n1024 x\r\n',
-  )
+  expect(heldKiB()).toEqual([1, 2_048])
 })

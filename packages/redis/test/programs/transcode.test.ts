@@ -15,7 +15,7 @@ import {
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
-import { TimeSlice } from '../../src/dispatch/time-slice.ts'
+import { TimeSlice } from '../../src/state/time-slice.ts'
 import { type ProgramReplies, transcodeProgramReply } from '../../src/programs/transcode.ts'
 import { encodeInParts, encodeReply, type RespVersion } from '../../src/protocol/reply.ts'
 import { commandOf, replied, scriptedPort } from '../support/scripted-port.ts'

@@ -15,9 +15,10 @@ const cluster = new Proxy(
   {
     get: (_, name) => {
       if (name === 'then') return undefined
+      if (name === 'shardOf') return () => 1
       return (key: unknown) => {
         if (name !== 'close') requested.push(`${String(name)} ${String(key)}`)
-        return Promise.resolve(null)
+        return Promise.resolve([null])
       }
     },
   },
@@ -102,5 +103,5 @@ it('inline commands work, even if an argument contains HTTP/1.1', async () => {
   expect(await answerTo('ping\r\n', '\r\necho "HTTP/1.1 is old"\n', 'GET a\n', 'QUIT\r\n')).toBe(
     '+PONG\r\n$15\r\nHTTP/1.1 is old\r\n$-1\r\n+OK\r\n',
   )
-  expect(requested).toEqual(['getRaw a'])
+  expect(requested).toEqual(['readRaw a'])
 })

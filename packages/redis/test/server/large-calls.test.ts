@@ -1,7 +1,7 @@
 // Large calls wait for room at the port, and for their shard (docs/correctness.md, rules 19, 20 and 32).
 import { type RawClient, slotOf } from '@quorate/protocol'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { LargeMemory } from '../../src/server/large-memory.ts'
+import { LargeMemory } from '../../src/state/large-memory.ts'
 import { TIMEOUT_MS } from '../support/fake-port.ts'
 import { startNodes } from '../support/node-ports.ts'
 import { commandOf } from '../support/scripted-port.ts'

@@ -110,3 +110,16 @@ it('unread large replies hold back further large programs, until their clients a
   await expireTimers()
   expect([inFlight.length, exceeded[0]]).toEqual([1, 'reply_bytes'])
 })
+
+it('the memory of a large command does not pass on to a transaction behind it', async () => {
+  const { connect, inFlight } = open({ holds: true })
+  const holders = many(4, connect)
+  await Promise.all(holders.map(({ send }) => send(LARGE_SET, 'multi\r\nget k\r\n')))
+  const waiter = connect()
+  await waiter.send(LARGE_SET)
+  for (let round = 0; round < 3; round += 1) {
+    for (const resolve of inFlight.splice(0)) resolve(replied(OK))
+    await settle()
+  }
+  expect(await waiter.send()).toBe('+OK\r\n')
+})

@@ -4,7 +4,7 @@ import { ErrorReply, OK } from '@quorate/commands'
 import { expect, it } from 'vitest'
 import type { Connection } from '../../src/server/connection.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
-import { emptyStats } from '../../src/server/server-info.ts'
+import { emptyStats } from '../../src/state/server-info.ts'
 
 const get = { name: 'get', definition: {}, args: [] }
 

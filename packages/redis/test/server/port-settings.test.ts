@@ -17,7 +17,8 @@ it('a write that waits for the plan is not done if the plan has another standalo
   const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
-    connect: async () => ({ close: async () => undefined, writeInOrder }) as unknown as Cache,
+    connect: async () =>
+      ({ close: async () => undefined, shardOf: () => 1, writeInOrder }) as unknown as Cache,
     watchSettings: (listener) => {
       listeners.push(listener)
       listener(defaultRedisSettings, false)

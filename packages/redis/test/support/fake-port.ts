@@ -1,28 +1,34 @@
 // One connection of the port, without a network. Its client of Quorate is real, and talks to a fake cluster in virtual time.
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { connect } from '@quorate/client'
+import { type Cache, connect } from '@quorate/client'
 import { defaultSettings } from '@quorate/commands'
 import { expect } from 'vitest'
 import type { FakeCluster } from '../../../client/test/support/fake-cluster.ts'
-import { ClientPool } from '../../src/server/client-pool.ts'
+import { ClientPool } from '../../src/state/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
-import { CommandStats } from '../../src/server/command-stats.ts'
+import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
-import { emptyStats } from '../../src/server/server-info.ts'
+import { emptyStats } from '../../src/state/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
-import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const TIMEOUT_MS = 900
 
+export interface FakePortOptions extends Partial<ConnectionDeps> {
+  readonly isIsolated?: () => boolean
+  /** The client of another connection. The two connections then share batches, as those of one port and token do. */
+  readonly cache?: Cache
+}
+
 export async function connectFake(
   cluster: Pick<FakeCluster, 'time' | 'runtime' | 'addresses'>,
-  { isIsolated = () => false, ...deps }: Partial<ConnectionDeps> & { isIsolated?: () => boolean } = {},
+  { isIsolated = () => false, cache: shared, largestDatabaseBytes = null, ...deps }: FakePortOptions = {},
 ) {
   const { time, runtime, addresses } = cluster
-  const cache = await time.until(connect(addresses, { runtime, codec: redisCodec, timeout: TIMEOUT_MS }))
+  const options = { runtime, codec: redisCodec, timeout: TIMEOUT_MS }
+  const cache = shared ?? (await time.until(connect(addresses, options)))
   /** The first line of each reply, or its text if it has one. */
   const replies: string[] = []
   const writes: string[] = []
@@ -44,7 +50,7 @@ export async function connectFake(
       serverInfoFor: () => ({
         isCluster: false,
         isIsolated,
-        numbers: () => ({ ...emptyStats, keys: 7 }),
+        numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
         commandStats,
         connectionsMax: () => Infinity,
@@ -53,10 +59,11 @@ export async function connectFake(
         clients: async () => [],
       }),
       topologyOf: () => ({ bytesMax: 0 }),
-      keyMutex: new KeyMutex(),
+      timers: time.timers,
+      exceeded: () => undefined,
+      missing: () => undefined,
       ...createSharedState(),
       commandStats,
-      hasLevel: () => true,
       settings: () => defaultSettings,
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),

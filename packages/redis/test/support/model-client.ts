@@ -1,8 +1,9 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
 import { ErrorReply, NULL_ARRAY, StatusReply } from '@quorate/commands'
+import { createRealTimers } from '@quorate/runtime'
+import { type BatchClient, Batcher } from '../../src/batch/batcher.ts'
 import { type Context, newClient } from '../../src/context.ts'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
-import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
 import type { PortReply } from '../../src/protocol/reply.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import type { ModelStore } from './model-store.ts'
@@ -22,10 +23,9 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     cache: store,
     client: newClient(1, 'test', 0),
     subscriber: { isInSubscriberMode: false, client: { countReceivers: async () => 0, publish } },
-    keyMutex: new KeyMutex(),
+    batcher: new Batcher(store as unknown as BatchClient, createRealTimers()),
     ...createSharedState(),
     server: { isCluster: false },
-    hasLevel: () => true,
     now: () => 0,
     ...deps,
   } as unknown as Context

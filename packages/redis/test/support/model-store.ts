@@ -6,7 +6,7 @@ import {
   type OperationOptions,
   QuorateError,
 } from '@quorate/client'
-import { decodeStored, ProgramRunner } from '@quorate/commands'
+import { decodeStored, encodeLimitError, programLimitError, ProgramRunner } from '@quorate/commands'
 import {
   type DatabaseCount,
   databaseOfKey,
@@ -34,8 +34,8 @@ const storedOf = (value: unknown): Value =>
     ? { type: 'integer', integer: value }
     : { type: 'bytes', bytes: Uint8Array.from(redisCodec.encode(value ?? null)) }
 
-/** Where programs run. With `fallback`, the store is too old for them. */
-export const places = ['leader', 'fallback'] as const
+/** Where read-only programs run. With `port`, the store refuses them as if they had yielded. */
+export const places = ['leader', 'port'] as const
 
 const runner = new ProgramRunner()
 
@@ -115,8 +115,18 @@ export class ModelStore {
     })
   }
 
+  /** Each slot is a shard of its own, so that its programs fail by themselves. */
+  shardOf(slot: number): number {
+    return slot
+  }
+
   async runProgram({ key, body, isReadOnly }: Program): Promise<ProgramResult | null> {
-    if (this.#place === 'fallback') return null
+    if (this.#place === 'port' && isReadOnly)
+      return {
+        type: 'program',
+        status: 'tooLarge',
+        reply: encodeLimitError(programLimitError('read_only_work')),
+      }
     return this.#operate(key, (): ProgramResult => {
       const run = runner.run(body, {
         now: 0,
@@ -163,7 +173,6 @@ export class ModelStore {
   }
 
   async countKeys({ prefix, slots }: KeyRange): Promise<DatabaseCount[] | null> {
-    if (this.#place === 'fallback') return null
     const counts = new Map<number, number>()
     for await (const { keys } of this.scanKeys({ prefix, slots }))
       for (const { key, kind } of keys)

@@ -1,21 +1,48 @@
 // Connections of the port to a cluster of real nodes in virtual time.
-import { createSeededRandom } from '@quorate/runtime'
-import { onTestFinished } from 'vitest'
+import { createSeededRandom, type Network } from '@quorate/runtime'
+import { expect, onTestFinished } from 'vitest'
+import type { NodeOptions } from '../../../node/src/index.ts'
 import { TestCluster } from '../../../node/test/support/cluster.ts'
 import { clientAddress } from '../../../node/test/support/machine.ts'
-import { connectFake } from './fake-port.ts'
+import { connectFake, type FakePortOptions } from './fake-port.ts'
 
-export async function startNodes(names: readonly string[], shards = 1) {
+/** The network in memory carries no tokens. The nodes get the token of each host from the returned map instead. */
+function presentTokens(hub: TestCluster['hub']): Map<string, string | undefined> {
+  const tokens = new Map<string, string | undefined>()
+  const networkFor = hub.networkFor.bind(hub)
+  hub.networkFor = (host): Network => {
+    const network = networkFor(host)
+    return {
+      dial: (address, handlers) => network.dial(address, handlers),
+      listen: (address, accept) =>
+        network.listen(address, (connection) =>
+          accept(Object.assign(connection, { token: tokens.get(connection.remote.split(':')[0] ?? '') })),
+        ),
+    }
+  }
+  return tokens
+}
+
+export async function startNodes(names: readonly string[], shards = 1, options: Partial<NodeOptions> = {}) {
   const cluster = new TestCluster({ names, shards })
-  await cluster.formed({ allowAdmin: true })
+  const tokens = presentTokens(cluster.hub)
+  await cluster.formed({ allowAdmin: true, ...options })
   const { time, hub } = cluster
   let ports = 0
-  /** Each connection has a client of its own, as if it went to another node's port. */
-  const open = async (deps: Parameters<typeof connectFake>[1] = {}) => {
+  /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
+  const open = async ({ token, ...deps }: FakePortOptions & { readonly token?: string } = {}) => {
     ports += 1
+    tokens.set(`client-port${ports}`, token)
     const network = hub.networkFor(`client-port${ports}`)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
-    const port = await connectFake({ time, runtime, addresses: names.map(clientAddress) }, deps)
+    const port = await connectFake(
+      { time, runtime, addresses: names.map(clientAddress) },
+      {
+        openMessages: (_, listener) =>
+          (cluster.machines[0]?.node ?? expect.unreachable()).openMessages(_, listener),
+        ...deps,
+      },
+    )
     onTestFinished(() => void port.socket.destroy())
     const ask = (...commands: string[]): Promise<string[]> => {
       port.send(commands)
@@ -25,3 +52,5 @@ export async function startNodes(names: readonly string[], shards = 1) {
   }
   return { cluster, open }
 }
+
+export type NodePort = Awaited<ReturnType<Awaited<ReturnType<typeof startNodes>>['open']>>

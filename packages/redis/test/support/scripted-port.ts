@@ -4,16 +4,16 @@ import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
 import { defaultSettings, encodeLimitError, type ErrorReply, type Reply } from '@quorate/commands'
-import type { ProgramResult } from '@quorate/protocol'
+import type { ProgramResult, RawClient } from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
 import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
-import { KeyMutex } from '../../src/keyspace/key-mutex.ts'
-import type { Store } from '../../src/keyspace/store.ts'
+import type { Store } from '../../src/state/store.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
-import { ClientPool } from '../../src/server/client-pool.ts'
+import { ClientPool } from '../../src/state/client-pool.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
-import { CommandStats } from '../../src/server/command-stats.ts'
+import { CommandStats } from '../../src/state/command-stats.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
+import { mockLeader } from './mock-leader.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const replied = (...replies: Reply[]): ProgramResult => ({
@@ -36,22 +36,29 @@ export async function settle(): Promise<void> {
   for (let turn = 0; turn < 30; turn += 1) await nextTurn()
 }
 
-export function scriptedPort(cache: Partial<Store>, { level = 12, commandBytesMax = 6_000_000 } = {}) {
+/** A batch waits only one turn for the previous one. */
+function nextTurnTimer(run: () => void) {
+  const immediate = setImmediate(run)
+  return { cancel: () => clearImmediate(immediate) }
+}
+
+export function scriptedPort(cache: Partial<Store & RawClient>, { commandBytesMax = 6_000_000 } = {}) {
   const shared = createSharedState(commandBytesMax)
   const timers: (() => void)[] = []
   const exceeded: string[] = []
+  const { runProgram = () => expect.unreachable() } = cache
+  const client = { close: async () => undefined, ...cache, ...mockLeader(runProgram) }
   const deps = {
     ...shared,
     commandStats: new CommandStats(),
-    clientPool: new ClientPool(async () => ({ close: async () => undefined, ...cache }) as Cache),
+    clientPool: new ClientPool(async () => client as unknown as Cache),
     allowsAnonymous: () => true,
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
       isIsolated: () => false,
       slowLog: shared.slowLog.viewFor(token, () => token === 'reader'),
     }),
-    keyMutex: new KeyMutex(),
-    hasLevel: (wanted: number) => wanted <= level,
+    timers: { endOfTurn: setImmediate, after: (_: number, run: () => void) => nextTurnTimer(run) },
     settings: () => defaultSettings,
     now: () => 7_000,
     after: (_: number, run: () => void) => void timers.push(run),

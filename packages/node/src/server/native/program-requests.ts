@@ -1,5 +1,12 @@
 // Checks one connection's programs, and passes them to their shards (docs/internals/programs.md).
-import { type Answer, type ChannelMessage, type ClientRequest, LEVEL_MIN, slotOf } from '@quorate/protocol'
+import {
+  type Answer,
+  type ChannelMessage,
+  type ClientRequest,
+  decodeBundle,
+  LEVEL_MIN,
+  slotOf,
+} from '@quorate/protocol'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ProgramCaller, ProgramRequest, Requester } from '../../base/requests.ts'
 import type { HotKeySampler } from '../../observability/hot/hot-key-sampler.ts'
@@ -37,12 +44,20 @@ export function beginProgram(
   const { leaderTime } = shard
   if (!caller.rights.has(attempt === null ? 'read' : 'write')) return end.denied()
   if (leaderTime === null) return end.refused('NOT_LEADER')
-  hot.counts?.read([key])
+  const bundle = isLarge ? null : decodeBundle(body)
+  hot.counts?.read(bundle?.map((one) => one.key) ?? [key])
   const program: ProgramRequest = {
     key,
     slot: slotOf(key),
     body,
     caller: new ProgramRights(caller, service, logDenial),
+    bundle: bundle?.map((one) => ({
+      slot: slotOf(one.key),
+      body: one.body,
+      caller: new ProgramRights(caller, service, logDenial),
+      followsPrevious: one.followsPrevious,
+      isSkipped: one.isSkipped,
+    })),
     usedKeys: [],
     blockedUntil: null,
   }

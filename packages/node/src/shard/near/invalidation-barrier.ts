@@ -147,13 +147,13 @@ export class InvalidationBarrier {
   }
 
   /**
-   * Like `write`, but for a program whose effects become the next log entry. `keys` lists every key that the program read or wrote, or is
-   * null if it did not run. In that case it may be a retry that gets a stored answer. That answer must not overtake the original, so it
+   * Like `write`, but for a program or bundle whose effects become the next log entry. `keys` lists what each program read or wrote, or is
+   * null if none ran. It may then be a retry that gets a stored answer. That answer must not overtake the original, so it
    * waits for all invalidations.
    */
-  program(keys: readonly Uint8Array[] | null, requester: Requester): Requester {
+  program(keys: readonly (readonly Uint8Array[])[] | null, requester: Requester): Requester {
     if (this.#trackingFlag.phase === 'clear') return requester
-    if (keys !== null) return this.#writeTo([keys], requester, null)
+    if (keys !== null) return this.#writeTo(keys, requester, null)
     return {
       answers: (answers) =>
         this.passAll(

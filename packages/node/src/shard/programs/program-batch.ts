@@ -22,8 +22,10 @@ import {
   type ShardState,
 } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
-import type { ProgramCaller, ProgramRequest } from '../../base/requests.ts'
+import type { ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
 import type { ProgramAdmission } from '../evictor.ts'
+import { BundleProgress } from './bundle-progress.ts'
+import type { LoggedRun } from './coalesce.ts'
 import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } from './miss-policy.ts'
 import { SLICE_WORK } from './program-executor.ts'
 import { changesOf, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
@@ -35,11 +37,25 @@ const REWRITTEN_BYTES = 4_194_304
 /** A script can use hundreds of thousands of missing keys. Going through this many takes a few milliseconds. */
 const GUESSES_PER_SLICE = 8_192
 
-export type BatchedProgram = { readonly slot: number } & (
-  | { readonly attempt: ProgramAttempt; readonly request: ProgramRequest }
-  /** A program of the leader itself. It frees space, so it is always admitted. */
-  | { readonly attempt: null; readonly run: (host: ProgramHost) => ProgramOutcome }
-)
+/** A bundle that begins adds at least two programs to the section. */
+const LOGGED_MAX = limits.sectionCommands - 2
+
+const noBytes = new Uint8Array(0)
+
+interface SessionProgram {
+  readonly slot: number
+  readonly attempt: ProgramAttempt
+  readonly request: ProgramRequest
+}
+
+/** A program of the leader itself. It frees space, so it is always admitted. */
+interface OwnProgram {
+  readonly slot: number
+  readonly attempt: null
+  readonly run: (host: ProgramHost) => ProgramOutcome
+}
+
+export type BatchedProgram = SessionProgram | OwnProgram
 
 const leaderRights: ProgramCaller = { may: () => true, receivers: () => null }
 
@@ -51,20 +67,22 @@ export interface ProgramBatchDeps {
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
 }
 
-/** The batch's decision about one program. */
-export interface ProgramRun {
-  /** A refused program leaves no trace in the log. */
-  readonly logged: LoggedProgram | Rejection
-  /** The logged effects, with whole values instead of splices. */
-  readonly changes: readonly KeyChange[]
-  /** Null if the program did not run. */
-  readonly view: ProgramView | null
+export interface AdmittedRun extends LoggedRun {
   /** Frees the space that was reserved for the effects. It must be called once. */
   readonly release: () => void
 }
 
-/** The steps of a batch. Each yields the keys to fetch into `rows` before continuing, or an empty list if a program only paused. */
-export type BatchSteps = Generator<readonly Uint8Array[], void, void>
+/** The batch's decision about one program or bundle. */
+export interface ProgramRun {
+  /** The last of these gets the answer. A refused program leaves no trace in the log. */
+  readonly logged: readonly AdmittedRun[] | Rejection
+  /** One for each program that ran. */
+  readonly views: readonly ProgramView[]
+}
+
+/** Each step yields the keys to fetch into `rows` before continuing, or an empty list if a program only paused. */
+type Steps<Result> = Generator<readonly Uint8Array[], Result, void>
+export type BatchSteps = Steps<void>
 
 export const nothingReserved = (): void => {}
 
@@ -79,10 +97,13 @@ export class ProgramBatch {
   readonly #stamp: number
   readonly #source: ViewSource
   /** The random numbers of each program that has begun. */
-  readonly #draws: number[][] = []
+  readonly #draws = new Map<object, number[]>()
+  /** How many programs of each bundle have run. */
+  readonly #reached = new Map<SessionProgram, number>()
   #restarts = 0
   #waits = 0
-  // These four fields summarize `runs`.
+  /** The logged programs of `runs`, and then those of an unfinished bundle. The next four fields summarize them. */
+  readonly #logged: AdmittedRun[] = []
   readonly #pending = new Map<string, ProgramEntry | null>()
   #sessions: ProgramSessions
   #bytes = EFFECTS_HEADER_BYTES
@@ -124,17 +145,19 @@ export class ProgramBatch {
     }
     const [first] = this.#programs
     if (this.#programs.length === 1 && first !== undefined)
-      this.#add(withoutEffects(first, tooLarge('fetches', this.#restarts), null))
+      this.runs.push(this.#withoutEffects(first, tooLarge('fetches', this.#restarts), []))
   }
 
-  /** Discards the runs from `index` on. */
+  /** Discards the runs from `index` on, and an unfinished bundle. */
   undoFrom(index: number): void {
-    for (const { release } of this.runs.splice(index)) release()
+    this.runs.splice(index)
+    const kept = this.runs.flatMap(({ logged }) => (typeof logged === 'string' ? [] : logged))
+    for (const { release } of this.#logged.splice(0).slice(kept.length)) release()
     this.#pending.clear()
     this.#sessions = this.#deps.state.programSessions(this.#stamp)
     this.#bytes = EFFECTS_HEADER_BYTES
     this.#rewrittenBytes = 0
-    for (const run of this.runs.splice(0)) this.#add(run)
+    for (const one of kept) this.#record(one)
   }
 
   get #effort(): BatchEffort {
@@ -147,47 +170,120 @@ export class ProgramBatch {
   }
 
   /** Visits the guessed keys of the runs from `from` on, until `visit` returns false. Returns the index of that key's run, or -1. */
-  *#visitGuesses(
-    from: number,
-    visit: (key: Uint8Array) => boolean,
-  ): Generator<readonly Uint8Array[], number, void> {
+  *#visitGuesses(from: number, visit: (key: Uint8Array) => boolean): Steps<number> {
     let visited = 0
     for (let index = from; index < this.runs.length; index += 1)
-      for (const key of this.runs[index]?.view?.guessed ?? []) {
-        if (!visit(key)) return index
-        visited += 1
-        if (visited % GUESSES_PER_SLICE === 0) yield []
-      }
+      for (const { guessed } of this.runs[index]?.views ?? [])
+        for (const key of guessed) {
+          if (!visit(key)) return index
+          visited += 1
+          if (visited % GUESSES_PER_SLICE === 0) yield []
+        }
     return -1
   }
 
   *#runMore(policy: MissPolicy): BatchSteps {
     for (const program of this.#programs.slice(this.runs.length)) {
-      if (this.runs.length > 0 && this.#isFull) return
-      if (!this.#mayRun(program)) {
-        this.#add(withoutEffects(program, null, null))
-        continue
-      }
-      const isOwn = program.attempt === null
-      const draws = (this.#draws[this.runs.length] ??= [])
-      const view = new ProgramView(
-        this.#source,
-        program.slot,
-        isOwn ? leaderRights : program.request.caller,
-        draws,
-      )
-      if (policy !== 'guess') view.waitFor(policy === 'wait' ? 'all' : 'pages', () => mayWait(this.#effort))
-      const outcome = isOwn ? program.run(view) : yield* this.#runBody(program.request.body, view)
-      this.work += outcome.work
-      const changes =
-        policy === 'wait' ? yield* awaitChanges(view, outcome) : changesOf(view, outcome.effects)
-      const run = this.#decide(program, view, outcome, changes)
+      if (this.runs.length > 0 && (this.work >= SLICE_WORK || !this.#hasSpace)) return
+      let run: ProgramRun | null
+      if (!this.#mayRun(program)) run = this.#withoutEffects(program, null, [])
+      else if (program.attempt === null) run = yield* this.#runOwn(program, policy)
+      else if (program.request.bundle === undefined) run = yield* this.#runAlone(program, policy)
+      else run = yield* this.#runBundle(program, program.request.bundle, policy)
       if (run === null) return
-      this.#add(run)
+      this.runs.push(run)
     }
   }
 
-  *#runBody(body: Uint8Array, view: ProgramView): Generator<readonly Uint8Array[], ProgramOutcome, void> {
+  /** These three methods return null if the program does not fit beside the earlier ones. */
+  *#runOwn(program: OwnProgram, policy: MissPolicy): Steps<ProgramRun | null> {
+    const view = this.#viewFor(program, leaderRights, policy)
+    const outcome = program.run(view)
+    const changes = yield* this.#changesOf(view, outcome, policy)
+    const logged = loggedOf(null, view.slot, replied(outcome.reply), changes)
+    if (excessOf(view, logged) !== null) return this.#withoutEffects(program, null, [view])
+    if (!this.#fits(loggedProgramBytes(logged))) return null
+    return { logged: [this.#record({ logged, changes, release: nothingReserved })], views: [view] }
+  }
+
+  *#runAlone(program: SessionProgram, policy: MissPolicy): Steps<ProgramRun | null> {
+    const { attempt, request } = program
+    const view = this.#viewFor(request, request.caller, policy)
+    const outcome = yield* this.#runBody(request.body, view)
+    const changes = yield* this.#changesOf(view, outcome, policy)
+    const logged = loggedOf(attempt, view.slot, replied(outcome.reply), changes)
+    const excess = excessOf(view, logged)
+    if (excess !== null) return this.#withoutEffects(program, excess, [view])
+    if (!this.#fits(loggedProgramBytes(logged))) return null
+    // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
+    if (!this.#sessions.mayStore(attempt, outcome.reply.length))
+      return this.#withoutEffects(program, null, [view])
+    const admission = this.#admit(view.slot, changes, outcome)
+    if (typeof admission === 'function')
+      return { logged: [this.#record({ logged, changes, release: admission })], views: [view] }
+    if (isFullQuota(admission)) return this.#withoutEffects(program, withoutReply(admission), [view])
+    return { logged: admission, views: [view] }
+  }
+
+  /**
+   * Logs the effects of each program as those of a program without a session, which replicas of 0.5.0 apply too. A last logged program has
+   * the bundle's name and all the replies. The section applies whole or not at all, so no effect lacks its stored reply.
+   */
+  *#runBundle(
+    program: SessionProgram,
+    bundle: readonly ProgramOfBundle[],
+    policy: MissPolicy,
+  ): Steps<ProgramRun | null> {
+    const { attempt, slot } = program
+    const results = new BundleProgress(bundle, this.#deps.state)
+    const views: ProgramView[] = []
+    const from = this.#logged.length
+    const lastBytes = loggedProgramBytes(loggedOf(attempt, slot, replied(noBytes), []))
+    if (!this.#fits(lastBytes + results.replyBytes)) return null
+    // After a wrong guess, the undone work does not count. The bundle then runs as far as before, but no further, so that the guesses end.
+    const reached = this.#reached.get(program)
+    const workMax = SLICE_WORK + (reached === undefined ? 0 : this.work)
+    const mayGoOn = (): boolean => this.work < workMax && this.#hasSpace && views.length !== reached
+    for (let one = results.next(); one !== null; one = mayGoOn() ? results.next() : null) {
+      const view = this.#viewFor(one, one.caller, policy)
+      views.push(view)
+      const outcome = yield* this.#runBody(one.body, view)
+      const changes = yield* this.#changesOf(view, outcome, policy)
+      const logged = loggedOf(null, one.slot, replied(noBytes), changes)
+      // A program that is too large for the bundle runs again alone, and learns there whether it exceeds a limit.
+      const replyBytes = results.replyBytes + outcome.reply.length
+      const fits =
+        view.exceeded === null &&
+        results.hasRoomFor(outcome.reply) &&
+        this.#fits(loggedProgramBytes(logged) + lastBytes + replyBytes) &&
+        this.#sessions.mayStore(attempt, replyBytes)
+      const admission = fits ? this.#admit(one.slot, changes, outcome) : null
+      if (typeof admission === 'function') {
+        if (changes.length > 0) this.#record({ logged, changes, release: admission })
+        results.add(replied(outcome.reply), outcome.isComplete === true)
+      } else results.add(isFullQuota(admission) ? withoutReply(admission) : null, false)
+    }
+    this.#reached.set(program, views.length)
+    const reply = results.encode()
+    const hasRoom = this.#logged.length > from || this.#sessions.mayStore(attempt, reply.length)
+    this.#withoutEffects(program, hasRoom ? replied(reply) : null, views)
+    return { logged: this.#logged.slice(from), views }
+  }
+
+  #viewFor(program: { readonly slot: number }, caller: ProgramCaller, policy: MissPolicy): ProgramView {
+    let draws = this.#draws.get(program)
+    if (draws === undefined) this.#draws.set(program, (draws = []))
+    const view = new ProgramView(this.#source, program.slot, caller, draws)
+    if (policy !== 'guess') view.waitFor(policy === 'wait' ? 'all' : 'pages', () => mayWait(this.#effort))
+    return view
+  }
+
+  *#changesOf(view: ProgramView, outcome: ProgramOutcome, policy: MissPolicy): Steps<KeyChange[]> {
+    this.work += outcome.work
+    return policy === 'wait' ? yield* awaitChanges(view, outcome) : changesOf(view, outcome.effects)
+  }
+
+  *#runBody(body: Uint8Array, view: ProgramView): Steps<ProgramOutcome> {
     const run: Iterator<void, ProgramOutcome> = this.#deps.runner.run(body, view)
     try {
       for (;;) {
@@ -202,9 +298,11 @@ export class ProgramBatch {
     }
   }
 
-  get #isFull(): boolean {
+  get #hasSpace(): boolean {
     return (
-      this.work >= SLICE_WORK || this.#bytes >= limits.entryBytes || this.#rewrittenBytes >= REWRITTEN_BYTES
+      this.#bytes < limits.entryBytes &&
+      this.#rewrittenBytes < REWRITTEN_BYTES &&
+      this.#logged.length < LOGGED_MAX
     )
   }
 
@@ -214,40 +312,29 @@ export class ProgramBatch {
       : this.#sessions.mayRun(attempt, slot)
   }
 
-  /** Returns null if the program's effects do not fit beside the earlier ones. */
-  #decide(
-    program: BatchedProgram,
-    view: ProgramView,
-    outcome: ProgramOutcome,
-    changes: readonly KeyChange[],
-  ): ProgramRun | null {
-    const { attempt } = program
-    const { reply } = outcome
-    const result = { type: 'program', status: 'replied', reply } as const
-    const shortened = changes.map(({ effect, before }) => spliced(effect, before))
-    const logged = { attempt, slot: view.slot, result, effects: shortened }
-    const bytes = loggedProgramBytes(logged)
-    if (view.exceeded !== null) return withoutEffects(program, tooLarge(view.exceeded), view)
-    if (reply.length > programLimits.storedReplyBytes)
-      return withoutEffects(program, tooLarge('reply_bytes', reply.length), view)
-    if (EFFECTS_HEADER_BYTES + bytes > limits.sectionBytes)
-      return withoutEffects(program, tooLarge('written_bytes', EFFECTS_HEADER_BYTES + bytes), view)
-    if (this.#bytes + bytes > limits.sectionBytes) return null
-    if (attempt === null) return { logged, changes, view, release: nothingReserved }
-    // If the session has no room for the reply, skip the program. The client retries after acknowledging earlier replies.
-    if (!this.#sessions.mayStore(attempt, reply.length)) return withoutEffects(program, null, view)
-    const admission =
-      changes.length > 0 ? this.#deps.admit(writesOf(view.slot, changes, outcome)) : nothingReserved
-    if (typeof admission === 'function') return { logged, changes, view, release: admission }
-    if (admission === 'pinnedFull' || admission === 'databaseFull')
-      return withoutEffects(program, withoutReply(admission), view)
-    return { logged: admission, changes: [], view, release: nothingReserved }
+  #fits(bytes: number): boolean {
+    return this.#bytes + bytes <= limits.sectionBytes
   }
 
-  #add(run: ProgramRun): void {
-    this.runs.push(run)
-    const { logged, changes } = run
-    if (typeof logged === 'string') return
+  #admit(slot: number, changes: readonly KeyChange[], outcome: ProgramOutcome): ProgramAdmission {
+    return changes.length > 0 ? this.#deps.admit(writesOf(slot, changes, outcome)) : nothingReserved
+  }
+
+  /** The leader's own programs have no session to store a result in, so they are refused instead. */
+  #withoutEffects(
+    { attempt, slot }: BatchedProgram,
+    result: ProgramResult | null,
+    views: readonly ProgramView[],
+  ): ProgramRun {
+    if (attempt === null) return { logged: 'not_ready', views }
+    const logged = { attempt, slot, result, effects: [] }
+    return { logged: [this.#record({ logged, changes: [], release: nothingReserved })], views }
+  }
+
+  /** Adds a program to the log entry, and shows its effects to the later programs. */
+  #record(one: AdmittedRun): AdmittedRun {
+    const { logged, changes } = one
+    this.#logged.push(one)
     this.#sessions.add(logged)
     this.#bytes += loggedProgramBytes(logged)
     for (const { effect, name, after } of changes) {
@@ -259,14 +346,38 @@ export class ProgramBatch {
       )
       this.#pending.set(name, after)
     }
+    return one
   }
 }
 
+const replied = (reply: Uint8Array): ProgramResult => ({ type: 'program', status: 'replied', reply })
+
+const isFullQuota = (admission: ProgramAdmission | null): admission is 'pinnedFull' | 'databaseFull' =>
+  admission === 'pinnedFull' || admission === 'databaseFull'
+
+const loggedOf = (
+  attempt: ProgramAttempt | null,
+  slot: number,
+  result: ProgramResult,
+  changes: readonly KeyChange[],
+): LoggedProgram => ({
+  attempt,
+  slot,
+  result,
+  effects: changes.map(({ effect, before }) => spliced(effect, before)),
+})
+
+/** Returns the result of a run that exceeds a limit even in a batch of its own, and otherwise null. */
+function excessOf({ exceeded }: ProgramView, logged: LoggedProgram): ProgramResult | null {
+  if (exceeded !== null) return tooLarge(exceeded)
+  const replyBytes = logged.result?.reply.length ?? 0
+  if (replyBytes > programLimits.storedReplyBytes) return tooLarge('reply_bytes', replyBytes)
+  const bytes = EFFECTS_HEADER_BYTES + loggedProgramBytes(logged)
+  return bytes > limits.sectionBytes ? tooLarge('written_bytes', bytes) : null
+}
+
 /** Waits for the keys that the run has written without reading them. A wrong guess of their sizes would repeat the whole run. */
-function* awaitChanges(
-  view: ProgramView,
-  outcome: ProgramOutcome,
-): Generator<readonly Uint8Array[], KeyChange[], void> {
+function* awaitChanges(view: ProgramView, outcome: ProgramOutcome): Steps<KeyChange[]> {
   const waits = view.waits ?? assert.fail('the view does not wait')
   for (;;) {
     waits.beginCommand()
@@ -275,15 +386,3 @@ function* awaitChanges(
     yield view.awaited.splice(0)
   }
 }
-
-/** Builds a run that changes nothing. The leader's own programs have no session to store a result in, so they are refused instead. */
-const withoutEffects = (
-  { attempt, slot }: BatchedProgram,
-  result: ProgramResult | null,
-  view: ProgramView | null,
-): ProgramRun => ({
-  logged: attempt === null ? 'not_ready' : { attempt, slot, result, effects: [] },
-  changes: [],
-  view,
-  release: nothingReserved,
-})

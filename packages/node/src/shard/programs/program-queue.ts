@@ -10,10 +10,16 @@ import type { Replica } from '../../replication/group/replica.ts'
 import type { Evictor, ProgramAdmission } from '../evictor.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
-import { coalesce, type LoggedRun } from './coalesce.ts'
+import { coalesce } from './coalesce.ts'
 import { fetchRows } from './fetch-rows.ts'
 import type { LargeProgram, RunOwner } from './large/large-program.ts'
-import { type BatchedProgram, type BatchSteps, nothingReserved, ProgramBatch } from './program-batch.ts'
+import {
+  type AdmittedRun,
+  type BatchedProgram,
+  type BatchSteps,
+  nothingReserved,
+  ProgramBatch,
+} from './program-batch.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import type { ProgramWrites } from './program-growth.ts'
 import type { ProgramSettings } from './program-view.ts'
@@ -219,28 +225,27 @@ export class ProgramQueue {
     this.#running = null
     this.#runsAlone = runs.length === 0
     // The leader's own programs may have read the effects of others, so they skip the log only if nothing else is logged.
-    const isEmpty = runs.every(
-      ({ logged }) => typeof logged === 'string' || (logged.attempt === null && logged.effects.length === 0),
-    )
-    const accepted: LoggedRun[] = []
-    const requesters: Requester[] = []
+    const isEmpty = runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
+    const accepted: AdmittedRun[] = []
+    const requesters = new Map<number, Requester>()
     for (const [at, { requester }] of this.#take(runs.length).entries()) {
-      const { logged, changes, view } = runs[at] ?? assert.fail('a program has no run')
+      const { logged, views } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
       else {
-        accepted.push({ logged, changes })
-        requesters.push(barrier.program(view?.keys ?? null, requester))
+        accepted.push(...logged)
+        const keys = views.length === 0 ? null : views.map((view) => view.keys)
+        requesters.set(accepted.length - 1, barrier.program(keys, requester))
       }
     }
     const programs = coalesce(accepted)
     if (programs.length > 0)
       replica.proposals.prepend({
         bytes: encodeSection({ kind: 'effects', group: replica.group, base, programs }),
-        requester: combine(requesters, [
-          ...runs.map(({ release }) => release),
-          () => blocked.applied(programs),
-        ]),
+        requester: combine(requesters, () => {
+          for (const { release } of accepted) release()
+          blocked.applied(programs)
+        }),
         stamp,
         // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.
         needsOwnEntry: wasSuspended,
@@ -251,11 +256,13 @@ export class ProgramQueue {
   }
 }
 
-/** Returns the requester of an `effects` section, which gives each program its own answer. `onEnd` runs first, whatever the outcome. */
-function combine(requesters: readonly Requester[], onEnd: readonly (() => void)[]): Requester {
+const isIdle = ({ logged }: AdmittedRun): boolean => logged.attempt === null && logged.effects.length === 0
+
+/** Returns the requester of an `effects` section, which gives each requester the answer at its index. `onEnd` runs first, whatever the outcome. */
+function combine(requesters: ReadonlyMap<number, Requester>, onEnd: () => void): Requester {
   const end = (notify: (requester: Requester, at: number) => void): void => {
-    for (const callback of onEnd) callback()
-    for (const [at, requester] of requesters.entries()) notify(requester, at)
+    onEnd()
+    for (const [at, requester] of requesters) notify(requester, at)
   }
   return {
     answers: (answers) => end((requester, at) => requester.answers(answers.slice(at, at + 1))),

@@ -3,15 +3,16 @@ import type { ProgramOutcome } from '@quorate/commands'
 import { isCollectionKey, programLimits, type ProgramResult } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import { isExpired, isServed, keyName, type ProgramRows, type ShardState } from '@quorate/state-machine'
-import type { ProgramRequest } from '../../base/requests.ts'
+import type { ClientProgram, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
 import type { BlockedReads } from './blocked-reads.ts'
+import { BundleProgress } from './bundle-progress.ts'
 import { fetchRows } from './fetch-rows.ts'
 import { FETCHED_BYTES_MAX } from './miss-policy.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
-import { type ProgramSettings, ProgramView, tooLarge } from './program-view.ts'
+import { type ProgramSettings, ProgramView, tooLarge, type ViewSource } from './program-view.ts'
 
 /**
  * A program that keeps finding new keys is given up after this many runs, or this much work. Each run fetches at least one key, and a
@@ -30,13 +31,31 @@ export interface ReadOnlyProgramDeps {
   readonly settings: () => ProgramSettings
 }
 
+interface FinishedRun {
+  readonly views: readonly ProgramView[]
+  readonly result: ProgramResult
+  readonly work: number
+  readonly blocks: boolean
+  readonly isComplete: boolean
+}
+
+/** `outcome` is null if the program has yielded. */
+function resultOf({ exceeded }: ProgramView, outcome: ProgramOutcome | null): ProgramResult {
+  if (exceeded !== null) return tooLarge(exceeded)
+  if (outcome === null) return tooLarge('read_only_work', SLICE_WORK / 1_000)
+  const { reply } = outcome
+  if (reply.length > programLimits.replyBytes) return tooLarge('reply_bytes', reply.length)
+  return { type: 'program', status: 'replied', reply }
+}
+
 export class ReadOnlyProgram {
   readonly #deps: ReadOnlyProgramDeps
   readonly #request: ProgramRequest
   readonly #t: number
   readonly #callbacks: ReadCallbacks
   readonly #state: ShardState
-  readonly #draws: number[] = []
+  /** The random numbers of each program that has begun. */
+  readonly #draws = new Map<ClientProgram, number[]>()
   #rows: ProgramRows
   #runs = 0
   #work = 0
@@ -72,31 +91,58 @@ export class ReadOnlyProgram {
     this.#runs += 1
     if (!this.#rows.isCurrent) this.#rows = this.#state.programRows()
     const source = { rows: this.#rows, now: this.#now, pending: null, settings: this.#deps.settings() }
-    const view = new ProgramView(source, this.#request.slot, this.#request.caller, this.#draws)
-    const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(this.#request.body, view)
-    const step = run.next()
-    // The state could change during a yield, so a long program is left to the port's fallback.
-    if (step.done !== true) run.return?.()
-    const work = step.done === true ? step.value.work : SLICE_WORK
+    const { bundle } = this.#request
+    const { views, result, work, blocks } =
+      bundle === undefined ? this.#runOne(this.#request, source) : this.#runBundle(bundle, source)
     this.#work += work
+    const guessed = views.flatMap((view) => view.guessed)
     const mayFetch =
       this.#runs < RUNS_MAX && this.#work < WORK_MAX && this.#rows.fetchedBytes <= FETCHED_BYTES_MAX
-    if (view.guessed.length > 0 && mayFetch) this.#fetch(view.guessed)
-    else if (view.guessed.length > 0) this.#answer(tooLarge('fetches', this.#runs))
-    else if (view.exceeded !== null) this.#answer(tooLarge(view.exceeded))
-    else if (step.done !== true) this.#answer(tooLarge('read_only_work', SLICE_WORK / 1_000))
-    else if (step.value.blocks !== true || !this.#block(view)) this.#reply(view, step.value.reply)
+    if (guessed.length > 0 && mayFetch) this.#fetch(guessed)
+    else if (guessed.length > 0) this.#answer(tooLarge('fetches', this.#runs))
+    else if (result.status !== 'replied') this.#answer(result)
+    else if (!blocks || !this.#block(views)) this.#reply(views, result, source.now)
     return work
   }
 
+  #runOne(program: ClientProgram, source: ViewSource): FinishedRun {
+    let draws = this.#draws.get(program)
+    if (draws === undefined) this.#draws.set(program, (draws = []))
+    const view = new ProgramView(source, program.slot, program.caller, draws)
+    const run: Iterator<void, ProgramOutcome> = this.#deps.executor.runner.run(program.body, view)
+    const step = run.next()
+    // The state could change during a yield, so the port has to send a long program in another way.
+    if (step.done !== true) run.return?.()
+    const outcome = step.done === true ? step.value : null
+    const result = resultOf(view, outcome)
+    const { work = SLICE_WORK, blocks = false, isComplete = false } = outcome ?? {}
+    return { views: [view], result, work, blocks, isComplete: isComplete && result.status === 'replied' }
+  }
+
+  #runBundle(bundle: readonly ProgramOfBundle[], source: ViewSource): FinishedRun {
+    const results = new BundleProgress(bundle, this.#state)
+    const views: ProgramView[] = []
+    let work = 0
+    for (let one = results.next(); one !== null; one = work < SLICE_WORK ? results.next() : null) {
+      const run = this.#runOne(one, source)
+      const fits = results.hasRoomFor(run.result.reply)
+      results.add(fits ? run.result : null, fits && run.isComplete)
+      views.push(...run.views)
+      work += run.work
+    }
+    const result = { type: 'program', status: 'replied', reply: results.encode() } as const
+    return { views, result, work, blocks: false, isComplete: true }
+  }
+
   /** Returns false if the program has waited long enough. */
-  #block({ entries }: ProgramView): boolean {
+  #block(views: readonly ProgramView[]): boolean {
+    const names = views.flatMap(({ entries }) => [...entries.keys()])
     const { host, blocked } = this.#deps
     this.#request.blockedUntil ??= host.now() + BLOCKED_MS
     const leftMs = Math.floor(this.#request.blockedUntil - host.now())
-    if (leftMs <= 0 || entries.size === 0) return false
+    if (leftMs <= 0 || names.length === 0) return false
     this.#runs = this.#work = 0
-    blocked.add([...entries.keys()], leftMs, () => this.start())
+    blocked.add(names, leftMs, () => this.start())
     return true
   }
 
@@ -111,21 +157,23 @@ export class ReadOnlyProgram {
     )
   }
 
-  #reply({ keys: all, entries, now }: ProgramView, reply: Uint8Array): void {
-    if (reply.length > programLimits.replyBytes) return this.#answer(tooLarge('reply_bytes', reply.length))
-    const keys = all.filter((key) => !isCollectionKey(key))
+  #reply(views: readonly ProgramView[], result: ProgramResult, now: number): void {
+    const keys: Uint8Array[] = []
     let hits = 0
-    for (const key of keys) {
-      const entry = entries.get(keyName(key)) ?? null
-      if (entry === null || isExpired(entry.expiresAt, this.#state.clock)) continue
-      // No client may see an expiry before the log clock has reached it, or the next leader could show the entry again (rule 22).
-      if (isExpired(entry.expiresAt, now)) return this.#callbacks.tick(now)
-      hits += 1
-    }
+    for (const view of views)
+      for (const key of view.keys) {
+        if (isCollectionKey(key)) continue
+        keys.push(key)
+        const entry = view.entries.get(keyName(key)) ?? null
+        if (entry === null || isExpired(entry.expiresAt, this.#state.clock)) continue
+        // No client may see an expiry before the log clock has reached it, or the next leader could show the entry again (rule 22).
+        if (isExpired(entry.expiresAt, now)) return this.#callbacks.tick(now)
+        hits += 1
+      }
     // Do not count the repeated runs of a blocked read, or idle workers would lower the hit rate.
     if (this.#request.blockedUntil === null) this.#rows.count(hits, keys.length - hits)
     this.#request.usedKeys = keys
-    this.#answer({ type: 'program', status: 'replied', reply })
+    this.#answer(result)
   }
 
   /** `result` is null if the shard does not serve the slot. */

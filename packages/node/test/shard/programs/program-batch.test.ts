@@ -48,7 +48,7 @@ function shard(programsOf = coalesce) {
   const plan = (stamp: number, ...programs) => {
     const batched = programs.map(({ body, key = 'n', version = 1, ...attempt }) => ({
       slot: slotOf(bytes(key)),
-      request: { body },
+      request: { slot: slotOf(bytes(key)), body },
       attempt: {
         session: { group, version },
         sequence: (sequence += 1),
@@ -64,7 +64,7 @@ function shard(programsOf = coalesce) {
       kind: 'effects',
       group,
       base: state.appliedIndex,
-      programs: programsOf(batch.runs),
+      programs: programsOf(batch.runs.flatMap(({ logged }) => logged)),
     }
   }
   const run = (stamp: number, ...programs) => apply(stamp, plan(stamp, ...programs))[0].map(textOf)

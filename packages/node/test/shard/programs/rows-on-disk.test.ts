@@ -31,7 +31,7 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
       isTransaction: true,
       commands: commands.map((words) => ({ database: 0, argv: words.map(bytes) })),
     })
-    return { slot: disk.slot, attempt: {}, request: { body, caller: source } }
+    return { slot: disk.slot, attempt: {}, request: { slot: disk.slot, body, caller: source } }
   })
   const batch = new ProgramBatch({ state, runner, settings, admit: () => () => {} }, programs, disk.now)
   let fetches = 0
@@ -49,7 +49,8 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
 
 function runBatch(disk: MemoryHost, commands: string[][], isInMemory: (name: string) => boolean) {
   const { batch, fetches } = finishBatch(disk, [commands], isInMemory)
-  const [{ logged, changes, view }] = batch.runs
+  const [{ logged, changes }] = batch.runs[0].logged
+  const [view] = batch.runs[0].views
   const { status, reply } = logged.result
   const replies =
     status === 'replied' ? shown(decodeProgramReply(reply).replies) : Buffer.from(reply).toString()

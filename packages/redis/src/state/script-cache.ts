@@ -30,13 +30,15 @@ export function guardScriptMemory(hasRoom: (bytes: number) => boolean): void {
   processHasRoom = hasRoom
 }
 
-/** Compiles new scripts, and runs the fallback. All ports of a process share it, and thereby its limit on Lua's memory. */
+/** Compiles new scripts, and runs programs at the port. All ports of a process share it, and thereby its limit on Lua's memory. */
 export const portRunner: ProgramRunner = new ProgramRunner((bytes) => processHasRoom?.(bytes) ?? true)
 
 /** Invariant: every cached script compiles. */
 export class ScriptCache {
   readonly #evaluated = new ScriptLru(BYTES_MAX, EVALUATED_MAX)
   readonly #loaded = new ScriptLru(BYTES_MAX)
+  /** A client that sends EVAL mostly repeats one text, and comparing it is far quicker than hashing it. */
+  #lastHashed: Script | null = null
 
   find(given: Buffer): Script | null {
     const sha = given.toString('latin1').toLowerCase()
@@ -77,7 +79,8 @@ export class ScriptCache {
   }
 
   #add(source: Buffer, scripts: ScriptLru): Script | ErrorReply {
-    const sha = shaOf(source)
+    if (this.#lastHashed?.source.equals(source) !== true) this.#lastHashed = { sha: shaOf(source), source }
+    const { sha } = this.#lastHashed
     const error = this.#sourceOf(sha) === undefined ? portRunner.checkScript(sha, source) : null
     if (error !== null) return new ErrorReply(error)
     scripts.add(sha, source)

@@ -1,7 +1,7 @@
 // Converts failed operations into Redis error replies.
 import { QuorateError } from '@quorate/client'
 import { CommandError, ErrorReply } from '@quorate/commands'
-import type { PortReply } from '../protocol/reply.ts'
+import type { PortReply } from './reply.ts'
 
 const suffixes = {
   'not-done': 'nothing was done',

@@ -1,6 +1,6 @@
-// Counts the calls and errors of a port's commands, for INFO (docs/internals/redis-port.md, "Statistics").
+// Counts the calls and errors of a port's commands, for INFO.
 import { ErrorReply, keywordOf } from '@quorate/commands'
-import { subcommands } from '../introspection/traits.ts'
+import { subcommands } from '../protocol/subcommands.ts'
 import type { PortReply } from '../protocol/reply.ts'
 
 /** A script can invent error codes. Redis has the same limit. Further codes count as `ERR`. */

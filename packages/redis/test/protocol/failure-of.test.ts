@@ -1,6 +1,6 @@
 import { overloadError } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { failureOf } from '../../src/dispatch/failure-of.ts'
+import { failureOf } from '../../src/protocol/failure-of.ts'
 
 test('the error for an overload has the prefix OVERLOADED, then the reason and the remedy, then the outcome', () => {
   expect(failureOf(overloadError('read_too_large')).text).toBe(

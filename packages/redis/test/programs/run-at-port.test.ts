@@ -1,13 +1,13 @@
-// A transaction with very many keys runs at the port, and must not stop the node's other work meanwhile.
+// A read of very many keys that runs at the port must not stop the node's other work meanwhile.
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { FallbackHost } from '../../src/programs/fallback-host.ts'
-import { TransactionMemory } from '../../src/programs/transaction-memory.ts'
+import { PortHost } from '../../src/programs/port-host.ts'
+import { TransactionMemory } from '../../src/state/transaction-memory.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
 
 it('the event loop runs between the steps of a transaction that reads thousands of keys at the port', async () => {
   const keys = Array.from({ length: 3_000 }, (_, at) => `{a}${at}`)
-  const store = new ModelStore('fallback')
+  const store = new ModelStore('port')
   store.write([['{a}0', 1]])
   // Handling a key takes a millisecond, so each pass over the keys uses up the connection's time slice.
   let [ms, ticks] = [0, 0]
@@ -24,9 +24,9 @@ it('the event loop runs between the steps of a transaction that reads thousands 
       return method.apply(this, args)
     }
   const hold = noting(turns.stored, Reflect.get(TransactionMemory.prototype, 'hold'))
-  const read = noting(turns.run, Reflect.get(FallbackHost.prototype, 'read'))
+  const read = noting(turns.run, Reflect.get(PortHost.prototype, 'read'))
   vi.spyOn(TransactionMemory.prototype, 'hold').mockImplementation(hold)
-  vi.spyOn(FallbackHost.prototype, 'read').mockImplementation(read)
+  vi.spyOn(PortHost.prototype, 'read').mockImplementation(read)
   vi.spyOn(performance, 'now').mockImplementation(() => ms)
   onTestFinished(() => {
     clearImmediate(next)

@@ -1,0 +1,66 @@
+// Collects calls while the previous batch is in flight. Fewer and larger batches need fewer read rounds and commits, whose cost is most of
+// the cost of a command (docs/internals/redis-port.md, "Batches").
+import type { Timer, Timers } from '@quorate/runtime'
+
+/** A call waits at most this long for the previous batch, so a slow script, a cold row or an outage holds up only its own batch. */
+export const WAIT_MS_MAX = 5
+/** So many calls need not wait, because a larger batch would save little, and would leave the node idle meanwhile. */
+const CALLS_ENOUGH = 128
+
+/** Sends the calls, and resolves when all of them have ended. Never rejects. */
+export type SendBatch<Call> = (calls: readonly Call[]) => Promise<unknown>
+
+/** The queue gives no order. A caller that needs one adds its next call only after the previous one has ended. */
+export class BatchQueue<Call> {
+  readonly #timers: Timers
+  readonly #send: SendBatch<Call>
+  #waiting: Call[] = []
+  /** The latest batch, until it ends. */
+  #inFlight: readonly Call[] | null = null
+  /** Invariant: exactly while calls wait, either this timer runs or `#isDue` is true. */
+  #timer: Timer | null = null
+  #isDue = false
+
+  constructor(timers: Timers, send: SendBatch<Call>) {
+    this.#timers = timers
+    this.#send = send
+  }
+
+  add(call: Call): void {
+    const count = this.#waiting.push(call)
+    if (count === 1) this.#schedule()
+    else if (count === CALLS_ENOUGH) this.#sendAtEndOfTurn()
+  }
+
+  /** Adds calls that have been sent before, and that the leader has not come to. */
+  addFirst(calls: readonly Call[]): void {
+    if (this.#waiting.unshift(...calls) === calls.length && calls.length > 0) this.#schedule()
+  }
+
+  #schedule(): void {
+    if (this.#inFlight === null) this.#sendAtEndOfTurn()
+    else this.#timer = this.#timers.after(WAIT_MS_MAX, this.#sendAtEndOfTurn)
+  }
+
+  readonly #sendAtEndOfTurn = (): void => {
+    this.#timer?.cancel()
+    this.#timer = null
+    if (this.#isDue) return
+    this.#isDue = true
+    this.#timers.endOfTurn(this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    const calls = this.#waiting
+    this.#waiting = []
+    this.#isDue = false
+    this.#inFlight = calls
+    void this.#send(calls).then(() => this.#ended(calls))
+  }
+
+  #ended(calls: readonly Call[]): void {
+    if (this.#inFlight !== calls) return
+    this.#inFlight = null
+    if (this.#waiting.length > 0) this.#sendAtEndOfTurn()
+  }
+}

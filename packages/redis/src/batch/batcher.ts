@@ -1,0 +1,89 @@
+// Batches the calls of all connections that share a client (docs/internals/redis-port.md, "Batches"). It knows neither sockets nor real
+// time, so the simulator's workloads use it too.
+import { type GroupId, type RawClient, type Result, slotOf } from '@quorate/protocol'
+import type { Timers } from '@quorate/runtime'
+import { BatchQueue } from './batch-queue.ts'
+import { Bundles, type ProgramCall, type ProgramEnd } from './bundles.ts'
+import { type ReadCall, type ReadValues, SharedReads } from './shared-reads.ts'
+import { SharedWrites, type WriteCall } from './shared-writes.ts'
+
+export type BatchClient = Pick<RawClient, 'shardOf' | 'readRaw' | 'writeInOrder' | 'runProgram'> &
+  Partial<Pick<RawClient, 'flush'>>
+
+type Call = ReadCall | WriteCall | ProgramCall
+
+export class Batcher {
+  readonly #client: BatchClient
+  readonly #timers: Timers
+  readonly #reads: SharedReads
+  readonly #writes: SharedWrites
+  readonly #bundles = new Map<GroupId, Bundles>()
+  // Reads have a queue of their own, because they wait for neither a disk nor a script. Each queue serves all shards, because the shards of
+  // a node share their read rounds, frames and syncs.
+  readonly #readQueue: BatchQueue<Call>
+  readonly #writeQueue: BatchQueue<Call>
+
+  constructor(client: BatchClient, timers: Timers) {
+    this.#client = client
+    this.#timers = timers
+    this.#reads = new SharedReads(client)
+    this.#writes = new SharedWrites(client)
+    this.#readQueue = new BatchQueue(timers, (calls) => this.#send(calls))
+    this.#writeQueue = new BatchQueue(timers, (calls) => this.#send(calls))
+  }
+
+  /** A read of more keys would probably be refused for the size of its values. */
+  get readKeysMax(): number {
+    return this.#reads.keysMax
+  }
+
+  /** Reads keys of one slot at one moment. */
+  read(keys: ReadCall['keys']): Promise<ReadValues> {
+    return new Promise((resolve, reject) => this.#readQueue.add({ type: 'read', keys, resolve, reject }))
+  }
+
+  /** Applies native writes, as `WriteCall` describes. */
+  write(writes: WriteCall['writes'], bytes: number): Promise<readonly Result[] | null> {
+    return new Promise((resolve, reject) =>
+      this.#writeQueue.add({ type: 'write', writes, bytes, resolve, reject }),
+    )
+  }
+
+  /** Runs ordinary programs that do not block, as `ProgramCall` describes. Never rejects. */
+  run(programs: ProgramCall['programs']): Promise<readonly ProgramEnd[]> {
+    const queue = programs[0].isReadOnly ? this.#readQueue : this.#writeQueue
+    return new Promise((resolve) => queue.add({ type: 'programs', programs, resolve }))
+  }
+
+  #send(calls: readonly Call[]): Promise<unknown> {
+    const writes: WriteCall[] = []
+    const reads = new Map<GroupId, ReadCall[]>()
+    const programs = new Map<GroupId, ProgramCall[]>()
+    for (const call of calls) {
+      if (call.type === 'write') writes.push(call)
+      else if (call.type === 'read') this.#addByShard(reads, call.keys[0], call)
+      else this.#addByShard(programs, call.programs[0].key, call)
+    }
+    const requests = writes.length > 0 ? this.#writes.send(writes) : []
+    for (const some of reads.values()) requests.push(...this.#reads.send(some))
+    for (const [shard, some] of programs) requests.push(...this.#bundlesOf(shard).send(some))
+    // This turn is already ending, so the client would send the batch only in the next one.
+    this.#client.flush?.()
+    return Promise.all(requests)
+  }
+
+  #addByShard<One>(byShard: Map<GroupId, One[]>, key: Uint8Array, call: One): void {
+    const shard = this.#client.shardOf(slotOf(key))
+    const calls = byShard.get(shard)
+    if (calls === undefined) byShard.set(shard, [call])
+    else calls.push(call)
+  }
+
+  #bundlesOf(shard: GroupId): Bundles {
+    const bundles =
+      this.#bundles.get(shard) ??
+      new Bundles(this.#client, this.#timers, (calls) => this.#writeQueue.addFirst(calls))
+    this.#bundles.set(shard, bundles)
+    return bundles
+  }
+}

@@ -1,0 +1,184 @@
+// Sends the programs of a batch in bundles, and sends alone what a bundle has not run (docs/internals/programs.md, "Bundles").
+import {
+  type BundledProgram,
+  bundleLimits,
+  decodeBundleReply,
+  encodeBundle,
+  type Program,
+  type ProgramResult,
+  QuorateError,
+  type RawClient,
+} from '@quorate/protocol'
+import { asError, type Timers } from '@quorate/runtime'
+
+export type ProgramEnd = ProgramResult | Error
+
+/** Programs of one slot that must run in their order. Either all are read-only, or none is. */
+export interface ProgramCall {
+  readonly type: 'programs'
+  readonly programs: readonly [Program, ...Program[]]
+  /** Gets the ends of the first programs, and at least one. The others have had no effect. */
+  readonly resolve: (ends: readonly ProgramEnd[]) => void
+  /** Set once the call has been put into a further bundle. */
+  deadline?: Deadline
+}
+
+interface Deadline {
+  hasPassed: boolean
+}
+
+/** A bundle ends before this size (1 MiB), which is half of what a node accepts. */
+const BUNDLE_BYTES_MAX = 1_048_576
+/** The framing of a program in a bundle. */
+const PROGRAM_BYTES = 7
+/** After a leader of 0.5.0 has refused a bundle, the shard gets none for this long. */
+const UNBUNDLED_MS = 10_000
+/** Each bundle has a deadline of its own, so a write that keeps waiting behind slow scripts needs another (rule 19). */
+const RESEND_MS_MAX = 5_000
+
+const awaitsReply = ({ programs }: ProgramCall): boolean =>
+  programs.some((one) => one.awaitsReply?.() === true)
+
+const outlastsDeadline = ({ programs }: ProgramCall): boolean =>
+  programs.some((one) => one.awaitsReply !== undefined)
+
+const bytesOf = ({ programs }: ProgramCall): number =>
+  programs.reduce((sum, { key, body }) => sum + PROGRAM_BYTES + key.length + body.length, 0)
+
+/** Serves one shard. */
+export class Bundles {
+  readonly #client: Pick<RawClient, 'runProgram'>
+  readonly #timers: Timers
+  readonly #requeue: (calls: readonly ProgramCall[]) => void
+  #isLeaderOld = false
+
+  /** `requeue` gets the writing calls that the leader has not come to. */
+  constructor(
+    client: Pick<RawClient, 'runProgram'>,
+    timers: Timers,
+    requeue: (calls: readonly ProgramCall[]) => void,
+  ) {
+    this.#client = client
+    this.#timers = timers
+    this.#requeue = requeue
+  }
+
+  /** Either all calls are read-only, or none is. The promises never reject. */
+  send(calls: readonly ProgramCall[]): Promise<void>[] {
+    if (this.#isLeaderOld) return calls.map((call) => this.#sendAlone(call))
+    // A bundle with a pop is resent for minutes, and would apply other writes long after their deadlines.
+    const kinds = [calls.filter(outlastsDeadline), calls.filter((call) => !outlastsDeadline(call))]
+    return kinds
+      .flatMap(splitBySize)
+      .map((some) =>
+        some.length === 1 && some[0].programs.length === 1
+          ? this.#sendAlone(some[0])
+          : this.#sendBundle(some),
+      )
+  }
+
+  #sendAlone({ programs: [first], resolve }: ProgramCall): Promise<void> {
+    return this.#client.runProgram(first).then(
+      (result) => resolve([result ?? nodeTooOld()]),
+      (error: unknown) => resolve([asError(error)]),
+    )
+  }
+
+  async #sendBundle(calls: Calls): Promise<void> {
+    const skipped = new Set<ProgramCall>()
+    let results: ReturnType<typeof decodeBundleReply>
+    try {
+      const result = await this.#client.runProgram(bundleOf(calls, skipped))
+      results = result?.status === 'replied' ? decodeBundleReply(result.reply) : null
+      if (result?.status === 'replied' && results === null) this.#noteOldLeader()
+    } catch (error) {
+      for (const { programs, resolve } of calls) resolve(programs.map(() => asError(error)))
+      return
+    }
+    const unreached: ProgramCall[] = []
+    let at = 0
+    for (const call of calls) {
+      const own = results?.slice(at, (at += call.programs.length)) ?? [null]
+      const ran = own.filter((result) => result !== null)
+      if (ran.length > 0) call.resolve(ran)
+      else if (skipped.has(call) || call.deadline?.hasPassed === true) call.resolve([deadlinePassed()])
+      else if (own.length === 0) unreached.push(call)
+      // The cause may last, as a frozen slot or a full shard does, so the next batch does not wait for this call.
+      else void this.#sendAlone(call)
+    }
+    if (unreached.length > 0) this.#sendAgain(unreached, calls.length - unreached.length)
+  }
+
+  /** The leader has ended a bundle after `reached` calls, for their work or the size of their replies. */
+  #sendAgain(calls: readonly ProgramCall[], reached: number): void {
+    if (calls[0]?.programs[0].isReadOnly === true) {
+      // Several bundles share a read round, whereas each further batch would need its own.
+      const size = Math.max(1, reached)
+      for (let at = 0; at < calls.length; at += size) void this.send(calls.slice(at, at + size))
+      return
+    }
+    let deadline: Deadline | undefined
+    for (const call of calls) call.deadline ??= deadline ??= newDeadline(this.#timers)
+    this.#requeue(calls)
+  }
+
+  #noteOldLeader(): void {
+    if (this.#isLeaderOld) return
+    this.#isLeaderOld = true
+    this.#timers.after(UNBUNDLED_MS, () => (this.#isLeaderOld = false)).keepAlive?.(false)
+  }
+}
+
+type Calls = [ProgramCall, ...ProgramCall[]]
+
+function splitBySize(calls: readonly ProgramCall[]): Calls[] {
+  const bundles: Calls[] = []
+  let [bytes, count] = [Infinity, 0]
+  for (const call of calls) {
+    const more = bytesOf(call)
+    if (bytes + more > BUNDLE_BYTES_MAX || count + call.programs.length > bundleLimits.programs) {
+      bundles.push([call])
+      bytes = count = 0
+    } else bundles.at(-1)?.push(call)
+    bytes += more
+    count += call.programs.length
+  }
+  return bundles
+}
+
+/** At each deadline, the calls whose connections have ended join `skipped`, so that no later attempt pops an element for them. */
+function bundleOf(calls: Calls, skipped: Set<ProgramCall>): Program {
+  const encode = (): Uint8Array => {
+    const bundled: BundledProgram[] = []
+    for (const call of calls) {
+      const isSkipped = skipped.has(call)
+      for (const program of call.programs)
+        bundled.push({
+          key: program.key,
+          body: program.body,
+          followsPrevious: program !== call.programs[0],
+          isSkipped,
+        })
+    }
+    return encodeBundle(bundled)
+  }
+  const [{ key, isReadOnly }] = calls[0].programs
+  const bundle = { key, body: encode(), isReadOnly, isShared: true }
+  if (!outlastsDeadline(calls[0])) return bundle
+  const laterBody = (): Uint8Array => {
+    for (const call of calls) if (!awaitsReply(call)) skipped.add(call)
+    return encode()
+  }
+  return { ...bundle, awaitsReply: () => calls.some(awaitsReply), laterBody }
+}
+
+function newDeadline(timers: Timers): Deadline {
+  const deadline = { hasPassed: false }
+  timers.after(RESEND_MS_MAX, () => (deadline.hasPassed = true)).keepAlive?.(false)
+  return deadline
+}
+
+const deadlinePassed = (): Error => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
+
+export const nodeTooOld = (): Error =>
+  new QuorateError('MIXED_VERSIONS', 'not-done', 'the node is too old to run Redis commands')

@@ -1,0 +1,75 @@
+// The commands of the package `commands`, with what the port adds to each. A command without an entry here is a plain program.
+import { evalCommands, keyCommands } from '@quorate/commands'
+import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/commands.ts'
+import type { Command, Commands } from '../context.ts'
+import { runAsProgram } from '../programs/run-program.ts'
+import { countOf, deleteKeys, mget, mset } from './multi-key.ts'
+import { nativeCount, nativeDelete, nativeExpire, nativeSet, nativeSetWith } from './native.ts'
+
+// Sorted sets rank lower than lists and streams, because a producer often adds a job to an index before it pushes the id.
+const sortedPush = { pushRank: 1 } as const
+const push = { pushRank: 2 } as const
+const pop = { isPop: true } as const
+
+const atThePort: Readonly<Record<string, Partial<Command>>> = {
+  get: { native: 'read' },
+  set: { native: nativeSet },
+  setex: { native: nativeSetWith('EX', 'setex') },
+  psetex: { native: nativeSetWith('PX', 'psetex') },
+  incr: { native: nativeCount(1) },
+  incrby: { native: nativeCount(1) },
+  decr: { native: nativeCount(-1) },
+  decrby: { native: nativeCount(-1) },
+  expire: { native: nativeExpire('EX', 'expire') },
+  pexpire: { native: nativeExpire('PX', 'pexpire') },
+  expireat: { native: nativeExpire('EXAT', 'expireat') },
+  pexpireat: { native: nativeExpire('PXAT', 'pexpireat') },
+  del: { native: nativeDelete, split: 'count', run: deleteKeys },
+  unlink: { native: nativeDelete, split: 'count', run: deleteKeys },
+  exists: { split: 'count', run: countOf },
+  touch: { split: 'count', run: countOf },
+  mget: { split: 'values', run: mget },
+  mset: { split: 'ok', run: mset },
+  copy: { crossesDatabases: true },
+  pfadd: { polls: true },
+  lpush: push,
+  rpush: push,
+  lpushx: push,
+  rpushx: push,
+  linsert: push,
+  lpop: pop,
+  rpop: pop,
+  lmpop: pop,
+  lmove: { ...push, ...pop },
+  rpoplpush: { ...push, ...pop },
+  blpop: { ...pop, ...blockingPop('llen', 'keys') },
+  brpop: { ...pop, ...blockingPop('llen', 'keys') },
+  blmpop: { ...pop, ...blockingPop('llen', 'counted') },
+  blmove: { ...push, ...pop, ...blockingPop('llen', 'move') },
+  brpoplpush: { ...push, ...pop, ...blockingPop('llen', 'move') },
+  spop: pop,
+  zadd: sortedPush,
+  zincrby: sortedPush,
+  zpopmin: pop,
+  zpopmax: pop,
+  zmpop: pop,
+  bzpopmin: { ...pop, ...blockingPop('zcard', 'keys') },
+  bzpopmax: { ...pop, ...blockingPop('zcard', 'keys') },
+  bzmpop: { ...pop, ...blockingPop('zcard', 'counted') },
+  xadd: push,
+  xread: blockingStreamRead(xread),
+  xreadgroup: { ...pop, polls: true, ...blockingStreamRead(xreadgroup) },
+  xautoclaim: { polls: true },
+}
+
+export const programCommands: Commands = Object.fromEntries(
+  [...Object.entries(keyCommands), ...evalCommands].map(([name, spec]): [string, Command] => [
+    name,
+    {
+      ...spec,
+      fitsProgram: true,
+      run: (_, context, request) => runAsProgram(request, context),
+      ...atThePort[name],
+    },
+  ]),
+)

@@ -1,0 +1,62 @@
+// The host of one run at the port. It answers from the reads that the port has made so far, and guesses that any other key is missing.
+import { bufferOf, type ProgramHost } from '@quorate/commands'
+import { type ChannelMessage, type ProgramEntry, slotOf } from '@quorate/protocol'
+import { type KeyRead, type KeyReads, nameOf } from '../keyspace/key-read.ts'
+
+/** No key has this slot, so a program without a slot stops at its first key. */
+const NO_SLOT = -1
+
+export const channelNameOf = ({ kind, channel }: ChannelMessage): string =>
+  `${kind} ${nameOf(bufferOf(channel))}`
+
+export class PortHost implements ProgramHost {
+  readonly now: number
+  readonly slot: number
+  readonly isReadOnly = false
+  // These two values never affect stored data, because the port discards any run that writes.
+  readonly collectionBytesMax: number = Infinity
+  readonly pageBytes = 2_048
+  /** The keys that the run has read, by name. */
+  readonly used: Map<string, Buffer> = new Map()
+  readonly guessedKeys: Buffer[] = []
+  readonly guessedChannels: Map<string, ChannelMessage> = new Map()
+  readonly #reads: KeyReads
+  readonly #receivers: ReadonlyMap<string, number>
+
+  constructor(key: Buffer | null, now: number, reads: KeyReads, receivers: ReadonlyMap<string, number>) {
+    this.slot = key === null ? NO_SLOT : slotOf(key)
+    this.now = Math.floor(now)
+    this.#reads = reads
+    this.#receivers = receivers
+  }
+
+  read(bytes: Uint8Array, name: string = nameOf(bufferOf(bytes))): ProgramEntry | null {
+    const key = bufferOf(bytes)
+    const read = this.#reads.get(name)
+    if (read === undefined && !this.used.has(name)) this.guessedKeys.push(key)
+    this.used.set(name, key)
+    return read?.stored === undefined
+      ? null
+      : { value: read.stored, version: read.version, expiresAt: this.#deadlineOf(read), pinned: false }
+  }
+
+  /** The cluster checks the rights, at each read. */
+  may(): boolean {
+    return true
+  }
+
+  receivers(message: ChannelMessage): number {
+    const count = this.#receivers.get(channelNameOf(message))
+    if (count === undefined) this.guessedChannels.set(channelNameOf(message), message)
+    return count ?? 0
+  }
+
+  random(): number {
+    return Math.random()
+  }
+
+  /** Moves a deadline from the log clock to the port's clock. */
+  #deadlineOf({ entry }: KeyRead): number {
+    return entry?.ttl === undefined ? 0 : this.now + Math.max(1, Math.floor(entry.ttl))
+  }
+}

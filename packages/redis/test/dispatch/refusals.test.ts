@@ -1,0 +1,193 @@
+// A refusal concerns only its own command, although many commands share a batch.
+import assert from 'node:assert/strict'
+import type { Cache } from '@quorate/client'
+import { describe, expect, it } from 'vitest'
+import { ClientPool } from '../../src/state/client-pool.ts'
+import { startNodes } from '../support/node-ports.ts'
+
+type Open = Awaited<ReturnType<typeof startNodes>>['open']
+
+/** Sends each pipeline on a connection of its own, all in one turn. Resolves with the replies, and with only the code of an error. */
+async function together(
+  open: Open,
+  cache: Cache,
+  database: number,
+  pipelines: readonly (readonly string[])[],
+): Promise<string[]> {
+  const ports = []
+  for (const lines of pipelines) ports.push({ lines, ...(await open({ cache })) })
+  for (const { ask } of ports) await ask(`SELECT ${database}`)
+  for (const { send, lines } of ports) send(lines)
+  const replies: string[] = []
+  for (const { answers } of ports)
+    replies.push((await answers()).map((line) => line.replace(/^(-\w+) .*/, '$1')).join(' '))
+  return replies
+}
+
+describe('with tokens', async () => {
+  const { cluster, open } = await startNodes(['n1'], 1, { tokens: { admin: 'first-admin-token' } })
+
+  it.each([0, 16])("in database %i, only the commands outside a token's prefix fail", async (database) => {
+    const { admin } = (await open({ token: 'first-admin-token' })).cache
+    const token = await cluster.wait(
+      admin.createToken(`web${database}`, { rights: ['read', 'write'], prefixes: ['web:'] }),
+    )
+    const { cache } = await open({ token })
+    const writes = [
+      ['SET web:a 1'],
+      ['SET other 1'],
+      ['HSET web:h f 1'],
+      ['HSET other f 1'],
+      ['SADD web:s a'],
+    ]
+    expect(await together(open, cache, database, writes)).toEqual(['+OK', '-NOPERM', ':1', '-NOPERM', ':1'])
+    const reads = [
+      ['GET web:a'],
+      ['GET other'],
+      ['HGET web:h f'],
+      ['HGET other f'],
+      ['GET web:a', 'GET other', 'GET web:a'],
+    ]
+    expect(await together(open, cache, database, reads)).toEqual([
+      '1',
+      '-NOPERM',
+      '1',
+      '-NOPERM',
+      '1 -NOPERM 1',
+    ])
+    const mixed = ['INCR web:a', 'MULTI', 'INCR other', 'EXEC', 'INCR other', 'MULTI', 'INCR web:a', 'EXEC']
+    expect(await together(open, cache, database, [mixed])).toEqual([
+      expect.stringMatching(/^:2 \+OK \+QUEUED (\*1 )?-NOPERM -NOPERM \+OK \+QUEUED \*1 :3$/),
+    ])
+  })
+
+  it.each([0, 16])(
+    'in database %i, a read-only token gets its reads before a refused transaction',
+    async (database) => {
+      const { admin } = (await open({ token: 'first-admin-token' })).cache
+      const token = await cluster.wait(admin.createToken(`reader${database}`, { rights: ['read'] }))
+      const { cache } = await open({ token })
+      const read = ['MULTI', 'GET {k}a', 'EXEC']
+      const lines = [...read, 'MGET {k}a {k}b', 'MULTI', 'SET {k}a 1', 'EXEC', ...read]
+      expect(await together(open, cache, database, [lines])).toEqual([
+        '+OK +QUEUED *1 $-1 *2 $-1 $-1 +OK +QUEUED -NOPERM +OK +QUEUED *1 $-1',
+      ])
+    },
+  )
+
+  it('a write-only token sets a key with NX, but gets no old value', async () => {
+    const { admin } = (await open({ token: 'first-admin-token' })).cache
+    const token = await cluster.wait(admin.createToken('writer', { rights: ['write'] }))
+    const { cache } = await open({ token })
+    const lines = ['SET lock me NX PX 9000', 'SETNX lock you', 'SET lock you NX GET']
+    expect(await together(open, cache, 0, [lines])).toEqual(['+OK :0 -NOPERM'])
+  })
+
+  it('a connection that changes its token has the rights of the new one', async () => {
+    const { admin } = (await open({ token: 'first-admin-token' })).cache
+    const caches = new Map<string | null, Cache>()
+    for (const name of ['one', 'two']) {
+      const token = await cluster.wait(admin.createToken(name, { rights: ['write'], prefixes: [name] }))
+      caches.set(name, (await open({ token })).cache)
+    }
+    const clientPool = new ClientPool(async (name) => caches.get(name) ?? assert.fail('no such token'))
+    const { ask } = await open({ clientPool, token: 'first-admin-token' })
+    const replies = await ask(...['one', 'two'].flatMap((name) => [`AUTH ${name}`, 'SET one 1', 'SET two 1']))
+    expect(replies.map((line) => line.split(' ')[0]).join(' ')).toBe('+OK +OK -NOPERM +OK -NOPERM +OK')
+  })
+})
+
+it('a full database refuses only the commands and transactions that add data', async () => {
+  const { open } = await startNodes(['n1'], 1, { maxBytes: 200_000 })
+  const { cache, ask } = await open()
+  await ask('SELECT 16', `SET filler ${'x'.repeat(60_000)}`, 'RPUSH q a b c d')
+  const large = `SET large ${'x'.repeat(50_000)}`
+  const pipelines = [['LPOP q'], [large], ['SET small 1'], ['INCR n', large, 'INCR n']]
+  expect(await together(open, cache, 16, pipelines)).toEqual(['a', '-OOM', '+OK', ':1 -OOM :2'])
+  const transactions = [['LPOP q'], [large, 'INCR n'], ['LPOP q']].flatMap((lines) => [
+    'MULTI',
+    ...lines,
+    'EXEC',
+  ])
+  expect(await together(open, cache, 16, [transactions])).toEqual([
+    '+OK +QUEUED *1 b +OK +QUEUED +QUEUED -OOM +OK +QUEUED *1 c',
+  ])
+})
+
+it.each([
+  [
+    'is too large for an ordinary program',
+    `EVAL "redis.call('KEYS','none') return redis.call('RPUSH',KEYS[1],2)" 1 log`,
+  ],
+  ['has a script that the leader lacks', `EVAL "local unseen return redis.call('RPUSH',KEYS[1],2)" 1 log`],
+])('a transaction that %s is sent again before the later ones of its connection', async (_, script) => {
+  const { open } = await startNodes(['n1'])
+  const { ask } = await open()
+  await ask('SELECT 16')
+  await ask(
+    ...['RPUSH log 1', script, 'RPUSH log 3'].flatMap((line) => ['MULTI', line, 'EXEC']),
+    'RPUSH log 4',
+  )
+  expect(await ask('LRANGE log 0 -1')).toEqual(['*4', '1', '2', '3', '4'])
+})
+
+it.each([0, 16])(
+  'in database %i, a full disk refuses a transaction, but not the reads and deletions around it',
+  async (database) => {
+    const { cluster, open } = await startNodes(['n1'])
+    const { cache, ask } = await open()
+    await ask(`SELECT ${database}`, 'SET {k}a 1', 'SET {k}b 2', 'HSET {k}h f 3')
+    await cluster.fill(cluster.machine('n1').disk)
+    await cluster.run(2_000)
+    const write = ['MULTI', 'APPEND {k}a a-longer-string', 'EXEC']
+    const pipelines = [
+      ['MULTI', 'GET {k}a', 'EXEC', ...write, 'MGET {k}a {k}h', ...write, 'MULTI', 'DEL {k}b', 'EXEC'],
+      ['HDEL {k}h f'],
+      ['HSET {k}other f 1'],
+    ]
+    expect(await together(open, cache, database, pipelines)).toEqual([
+      '+OK +QUEUED *1 1 +OK +QUEUED -ERR *2 1 $-1 +OK +QUEUED -ERR +OK +QUEUED *1 :1',
+      ':1',
+      '-ERR',
+    ])
+  },
+)
+
+it.each([
+  ['far from', 400_000_000, 100_000_000, ['writeInOrder']],
+  ['near', 400_000_000, 160_000_000, ['runProgram']],
+  ['within 32 MiB of', 80_000_000, 10_000_000, ['runProgram']],
+  ['at an unknown distance from', 400_000_000, null, ['runProgram']],
+])(
+  '%s the quota, the SETs of all connections to database 16 share one call',
+  async (_, bytesMax, used, expected) => {
+    const { open } = await startNodes(['n1'])
+    const { cache } = await open()
+    const calls: string[] = []
+    for (const name of ['writeInOrder', 'runProgram']) {
+      const call = cache[name].bind(cache)
+      cache[name] = (...args: unknown[]) => (calls.push(name), call(...args))
+    }
+    const openThere: Open = (options) =>
+      open({ ...options, topologyOf: () => ({ bytesMax }), largestDatabaseBytes: used })
+    const pipelines = [['SET a 1', 'SET b 2 EX 100'], ['SETEX c 100 3']]
+    expect(await together(openThere, cache, 16, pipelines)).toEqual(['+OK +OK', '+OK'])
+    expect(calls).toEqual(expected)
+    expect(await together(open, cache, 16, [['MGET a b c']])).toEqual(['*3 1 2 3'])
+  },
+)
+
+it("a key that is too long with its prefix fails no other connection's command", async () => {
+  const { open } = await startNodes(['n1'])
+  const { cache } = await open()
+  const long = 'k'.repeat(1_024)
+  const pipelines = [
+    [`BLPOP ${long} 0`],
+    ['HGET h f'],
+    [`SET ${long} 1`],
+    ['SET a 1'],
+    [`GET ${long}`],
+    ['GET b'],
+  ]
+  expect(await together(open, cache, 16, pipelines)).toEqual(['-ERR', '$-1', '-ERR', '+OK', '-ERR', '$-1'])
+})

@@ -1,0 +1,88 @@
+// Pipelined commands and transactions share log entries, and each still has its own events.
+import { describe, expect, it } from 'vitest'
+import { startNodes } from '../support/node-ports.ts'
+
+const { cluster, open } = await startNodes(['n1'], 1, { redisNotify: 'KA' })
+const lastIndex = (): number => cluster.machine('n1').shard(1)?.lastIndex ?? 0
+
+describe.each([0, 16])('in database %i', (database) => {
+  it.each([
+    ['transactions on one key', ['MULTI', 'INCR limit', 'EXPIRE limit 60', 'EXEC']],
+    ['transactions on keys of their own', ['MULTI', 'INCR limit#', 'EXPIRE limit# 60', 'EXEC']],
+    ['pairs of SET and PUBLISH', ['SET page# 1', 'PUBLISH changed #']],
+    ['SETs between PING and SELECT', ['SET page# 1', 'PING', `SELECT ${database}`]],
+  ])('200 %s take at most 30 log entries', async (_, lines) => {
+    const { ask } = await open()
+    await ask(`SELECT ${database}`, 'SET warm-up 1')
+    const before = lastIndex()
+    const all = Array.from({ length: 200 }, (__, at) => lines.map((line) => line.replace('#', String(at))))
+    const replies = await ask(...all.flat())
+    expect(replies.filter((reply) => reply === '+OK').length).toBeGreaterThanOrEqual(200)
+    expect(replies.filter((reply) => reply.startsWith('-'))).toEqual([])
+    expect(lastIndex() - before).toBeLessThanOrEqual(30)
+  })
+})
+
+/** Release 0.5.0, in which no two transactions shared a commit, gives the same events. */
+describe('watchers and subscribers', () => {
+  const transaction = (...commands: string[]): string[] => ['MULTI', ...commands, 'EXEC']
+  let keys = 0
+
+  it.each([
+    [0, 'native writes', [['SET k 1', 'INCR k', 'SET k 3', 'DEL k']], 'set incrby set del', '1 2 3 gone'],
+    [
+      0,
+      'native writes between programs',
+      [['GETSET k 1', 'STRLEN k', 'SET k 2', 'INCR k', 'GETSET k 4']],
+      'set set incrby set',
+      '1 2 3 4',
+    ],
+    [
+      0,
+      'transactions',
+      [[...transaction('SET k 1', 'INCR k'), ...transaction('INCR k'), ...transaction('DEL k')]],
+      'set set del',
+      '2 3 gone',
+    ],
+    [
+      16,
+      'transactions between commands',
+      [['SET k 1', ...transaction('INCR k'), ...transaction('INCR k'), 'DEL k']],
+      'set set set del',
+      '1 2 3 gone',
+    ],
+    [
+      0,
+      'scripts of three connections',
+      [1, 2, 3].map(() => [`EVAL "redis.call('incr',KEYS[1])" 1 k`]),
+      'set set set',
+      '1 2 3',
+    ],
+    [16, 'commands of three connections', [['INCR k'], ['INCR k'], ['INCR k']], 'set set set', '1 2 3'],
+  ])('in database %i see each change of %s', async (database, _, pipelines, notifications, changes) => {
+    const key = `watched${(keys += 1)}`
+    const subscriber = await open()
+    const { cache } = await open()
+    await subscriber.ask(`SUBSCRIBE __keyspace@${database}__:${key}`)
+    const watch = subscriber.cache.watch({ key: database === 0 ? key : `\0db16\0{16}${key}` })
+    await cluster.wait(watch.ready)
+    const ports = []
+    for (const lines of pipelines) ports.push({ lines, ...(await open({ cache })) })
+    for (const { ask } of ports) await ask(`SELECT ${database}`)
+    for (const { send, lines } of ports) send(lines.map((line) => line.replace(/ k\b/, ` ${key}`)))
+    for (const { answers } of ports) await answers()
+    const heard = await subscriber.ask('UNSUBSCRIBE')
+    expect(heard.filter((__, at) => heard[at - 2] === 'message').join(' ')).toBe(notifications)
+
+    await ports[0]?.ask(`SET ${key} 99`)
+    const seen: unknown[] = []
+    const collect = async (): Promise<void> => {
+      for await (const change of watch) {
+        if (change.type === 'set' && change.value === 99) return
+        seen.push(change.type === 'set' ? change.value : change.type)
+      }
+    }
+    await cluster.wait(collect())
+    expect(seen.join(' ')).toBe(changes)
+  })
+})

@@ -4,7 +4,7 @@ import type { Timer, Timers } from '@quorate/runtime'
 
 /** A call waits at most this long for the previous batch, so a slow script, a cold row or an outage holds up only its own batch. */
 export const WAIT_MS_MAX = 5
-/** So many calls need not wait, because a larger batch would save little, and would leave the node idle meanwhile. */
+/** A batch of this many calls does not wait, because a larger one would save little, and would leave the node idle meanwhile. */
 const CALLS_ENOUGH = 128
 
 /** Sends the calls, and resolves when all of them have ended. Never rejects. */

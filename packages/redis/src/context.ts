@@ -163,6 +163,11 @@ export interface Command extends CommandSpec {
   readonly isPop?: true
   /** Set if the command often writes nothing, as when idle workers repeat it. The port tries it as a read-only program first. */
   readonly polls?: true
+  /**
+   * Set if the command changes one collection, and never deletes it or changes its deadline. Watchers and keyspace notifications therefore
+   * lose nothing if the commands of several connections share a program.
+   */
+  readonly onlyAdds?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */

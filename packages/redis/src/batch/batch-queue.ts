@@ -15,9 +15,11 @@ export class BatchQueue<Call> {
   readonly #timers: Timers
   readonly #send: SendBatch<Call>
   #waiting: Call[] = []
+  /** Each adds calls when the next batch is about to leave. */
+  #preparations: (() => void)[] = []
   /** The latest batch, until it ends. */
   #inFlight: readonly Call[] | null = null
-  /** Invariant: exactly while calls wait, either this timer runs or `#isDue` is true. */
+  /** Invariant: exactly while calls or preparations wait, either this timer runs or `#isDue` is true. */
   #timer: Timer | null = null
   #isDue = false
 
@@ -37,7 +39,13 @@ export class BatchQueue<Call> {
     if (this.#waiting.unshift(...calls) === calls.length && calls.length > 0) this.#schedule()
   }
 
+  beforeNextBatch(prepare: () => void): void {
+    this.#preparations.push(prepare)
+    this.#schedule()
+  }
+
   #schedule(): void {
+    if (this.#isDue || this.#timer !== null) return
     if (this.#inFlight === null) this.#sendAtEndOfTurn()
     else this.#timer = this.#timers.after(WAIT_MS_MAX, this.#sendAtEndOfTurn)
   }
@@ -51,6 +59,7 @@ export class BatchQueue<Call> {
   }
 
   readonly #flush = (): void => {
+    if (this.#preparations.length > 0) for (const prepare of this.#preparations.splice(0)) prepare()
     const calls = this.#waiting
     this.#waiting = []
     this.#isDue = false
@@ -61,6 +70,6 @@ export class BatchQueue<Call> {
   #ended(calls: readonly Call[]): void {
     if (this.#inFlight !== calls) return
     this.#inFlight = null
-    if (this.#waiting.length > 0) this.#sendAtEndOfTurn()
+    if (this.#timer !== null) this.#sendAtEndOfTurn()
   }
 }

@@ -49,6 +49,11 @@ export class Batcher {
     )
   }
 
+  /** Calls `prepare` when the next batch of writes is about to leave. The calls that it makes join that batch. */
+  beforeNextWrites(prepare: () => void): void {
+    this.#writeQueue.beforeNextBatch(prepare)
+  }
+
   /** Runs ordinary programs that do not block, as `ProgramCall` describes. Never rejects. */
   run(programs: ProgramCall['programs']): Promise<readonly ProgramEnd[]> {
     const queue = programs[0].isReadOnly ? this.#readQueue : this.#writeQueue

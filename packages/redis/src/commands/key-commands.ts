@@ -10,6 +10,7 @@ import { nativeCount, nativeDelete, nativeExpire, nativeSet, nativeSetWith } fro
 const sortedPush = { pushRank: 1 } as const
 const push = { pushRank: 2 } as const
 const pop = { isPop: true } as const
+const addition = { onlyAdds: true } as const
 
 const atThePort: Readonly<Record<string, Partial<Command>>> = {
   get: { native: 'read' },
@@ -32,8 +33,12 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
   mset: { split: 'ok', run: mset },
   copy: { crossesDatabases: true },
   pfadd: { polls: true },
-  lpush: push,
-  rpush: push,
+  hset: addition,
+  hmset: addition,
+  hsetnx: addition,
+  hincrby: addition,
+  lpush: { ...push, ...addition },
+  rpush: { ...push, ...addition },
   lpushx: push,
   rpushx: push,
   linsert: push,
@@ -47,16 +52,17 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
   blmpop: { ...pop, ...blockingPop('llen', 'counted') },
   blmove: { ...push, ...pop, ...blockingPop('llen', 'move') },
   brpoplpush: { ...push, ...pop, ...blockingPop('llen', 'move') },
+  sadd: addition,
   spop: pop,
-  zadd: sortedPush,
-  zincrby: sortedPush,
+  zadd: { ...sortedPush, ...addition },
+  zincrby: { ...sortedPush, ...addition },
   zpopmin: pop,
   zpopmax: pop,
   zmpop: pop,
   bzpopmin: { ...pop, ...blockingPop('zcard', 'keys') },
   bzpopmax: { ...pop, ...blockingPop('zcard', 'keys') },
   bzmpop: { ...pop, ...blockingPop('zcard', 'counted') },
-  xadd: push,
+  xadd: { ...push, ...addition },
   xread: blockingStreamRead(xread),
   xreadgroup: { ...pop, polls: true, ...blockingStreamRead(xreadgroup) },
   xautoclaim: { polls: true },

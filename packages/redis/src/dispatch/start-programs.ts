@@ -10,6 +10,7 @@ import { mayConcernOneCommand, publishAll, runProgram } from '../programs/run-pr
 import type { PortProgramReply, ProgramReplies } from '../programs/transcode.ts'
 import { failureOfSome } from '../protocol/failure-of.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
+import { Additions } from './additions.ts'
 import type { Job } from './job.ts'
 
 /** The limits of one connection's call. A series must fit into one section, and takes as many places in its session's window of 1,024. */
@@ -46,7 +47,12 @@ export function startPrograms(first: Job, context: Context, owner: JobOwner): vo
       job.isStarted = true
       job.startedAt = startedAt
     }
-  if (parts.length === 1) return complete(part, null, context, owner)
+  if (parts.length === 1) {
+    const { key } = part.program
+    if (key === null || part.jobs.length > 1 || !isSmallAddition(first))
+      return complete(part, null, context, owner)
+    return additions.add(context.batcher, key.toString('latin1'), { part, context, owner })
+  }
   const programs = parts.map(({ program }) => program) as [PortProgram, ...PortProgram[]]
   runAllAtLeader(context, programs).then(
     (replies) => {
@@ -63,6 +69,49 @@ export function startPrograms(first: Job, context: Context, owner: JobOwner): vo
         error,
         owner,
       ),
+  )
+}
+
+interface Addition {
+  readonly part: Part
+  readonly context: Context
+  readonly owner: JobOwner
+}
+
+/** A full group of such commands is no larger than one connection's call. */
+const isSmallAddition = ({ request }: Job): boolean =>
+  request.definition?.onlyAdds === true && request.bytes <= CALL_BYTES_MAX / CALL_COMMANDS_MAX
+
+const additions = new Additions<Addition>((group) => {
+  while (group.length > CALL_COMMANDS_MAX) addTogether(group.splice(-CALL_COMMANDS_MAX))
+  addTogether(group)
+})
+
+const addAlone = ({ part, context, owner }: Addition): void => complete(part, null, context, owner)
+
+/** Each command that the leader has not run is sent again alone, so that a command which the leader refuses delays no other twice. */
+function addTogether(group: Addition[]): void {
+  const first = group[0] ?? assert.fail('a group is empty')
+  if (group.length === 1) return addAlone(first)
+  // The program must not wait for one client's earlier replies, which may wait for another client of the group.
+  const program = programOf(
+    group.flatMap(({ part }) => part.program.commands),
+    first.context,
+  )
+  runProgram(first.context, program).then(
+    (result) => {
+      const { replies } = result ?? assert.fail('a program watches keys')
+      for (const later of group.splice(replies.length)) addAlone(later)
+      for (const [at, { part, owner }] of group.entries()) {
+        owner.finish(part.jobs[0], replies[at] ?? null)
+        owner.proceed()
+      }
+      return undefined
+    },
+    (error: unknown) => {
+      if (mayConcernOneCommand(error)) for (const later of group.splice(1)) addAlone(later)
+      for (const { part, owner } of group) failJobs(part.jobs, error, owner)
+    },
   )
 }
 

@@ -1,6 +1,8 @@
 // A refusal concerns only its own command, although many commands share a batch.
 import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
+import { decodeProgram } from '@quorate/commands'
+import { decodeBundle, type Program } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { startNodes } from '../support/node-ports.ts'
@@ -190,4 +192,22 @@ it("a key that is too long with its prefix fails no other connection's command",
     ['GET b'],
   ]
   expect(await together(open, cache, 16, pipelines)).toEqual(['-ERR', '$-1', '-ERR', '+OK', '-ERR', '$-1'])
+})
+
+it('additions of several connections to one collection share a program, and each succeeds or fails alone', async () => {
+  const { open } = await startNodes(['n1'], 1, { maxBytes: 20_000 })
+  const { cache, ask } = await open()
+  await ask('SELECT 16', `SET filler ${'x'.repeat(8_500)}`, 'RPUSH q first')
+  const runProgram = cache.runProgram.bind(cache)
+  const sizes: number[] = []
+  cache.runProgram = (program: Program) => {
+    const bodies = decodeBundle(program.body) ?? [program]
+    sizes.push(...bodies.map(({ body }) => decodeProgram(body).commands.length))
+    return runProgram(program)
+  }
+  const pipelines = [['RPUSH q a'], ['RPUSH q b c'], ['SADD q d'], ['LTRIM q 0 -1']]
+  expect(await together(open, cache, 16, pipelines)).toEqual([':2', ':4', '-WRONGTYPE', '+OK'])
+  expect(sizes.toSorted((one, other) => one - other)).toEqual([1, 3])
+  const withLarge = [['RPUSH q e'], [`RPUSH q ${'x'.repeat(2_000)}`], ['RPUSH q f']]
+  expect(await together(open, cache, 16, withLarge)).toEqual([':5', '-OOM', ':6'])
 })

@@ -17,7 +17,7 @@ const cluster = new Proxy(
       if (name === 'then') return undefined
       if (name === 'shardOf') return () => 1
       return (key: unknown) => {
-        if (name !== 'close') requested.push(`${String(name)} ${String(key)}`)
+        if (name !== 'close' && name !== 'flush') requested.push(`${String(name)} ${String(key)}`)
         return Promise.resolve([null])
       }
     },

@@ -36,10 +36,12 @@ const READ = `return tonumber(redis.call('GET', KEYS[1]))`
 
 /**
  * KEYS[1] is a lease, and KEYS[2] remembers its deadline for ever. Returns the time and both values, or 0 for a missing one. With an
- * argument, it then takes the lease if that is free.
+ * argument, it then takes the lease if that is free. The time is the age of KEYS[3] on the log clock, because TIME follows the wall clock,
+ * and goes back when a leader finds the log clock ahead.
  */
-const LEASE = `local time = redis.call('TIME')
-  local now = time[1] * 1000 + math.floor(time[2] / 1000)
+const LEASE = `if ARGV[1] then redis.call('SET', KEYS[3], 0, 'NX', 'PX', 1e9) end
+  local left = redis.call('PTTL', KEYS[3])
+  local now = left < 0 and 0 or 1e9 - left
   local lease, deadline = redis.call('GET', KEYS[1]), redis.call('GET', KEYS[2])
   if ARGV[1] and not lease then
     redis.call('SET', KEYS[1], now + ARGV[1], 'PX', ARGV[1])
@@ -162,7 +164,7 @@ class ScriptWorkloadSteps {
   async #lease(worker: Worker): Promise<void> {
     const isReadOnly = worker.random.chance(0.5)
     const expiredBefore = this.#expiredUpTo
-    const commands = [evalOf(LEASE, ['lease', 'lease-deadline'], isReadOnly ? [] : [LEASE_MS])]
+    const commands = [evalOf(LEASE, ['lease', 'lease-deadline', 'lease-clock'], isReadOnly ? [] : [LEASE_MS])]
     const spec = { f: isReadOnly ? 'get' : 'set', key: 'lease' } as const
     const { operation, reply } = await callProgram(worker, spec, {
       database: PINNED_DATABASE,

@@ -2,6 +2,7 @@
 import { type Codec, resolveCodec } from '@quorate/client'
 import { redisStringOf, toRedisString } from '@quorate/commands'
 import {
+  isCollectionHead,
   isLargeValueHead,
   KEEPS_LARGE_HEAD,
   KEEPS_TAG_HEADER,
@@ -23,6 +24,8 @@ export const redisCodec: Codec & { readonly [KEEPS_TAG_HEADER]: true; readonly [
   [KEEPS_TAG_HEADER]: true,
   encode: (value) => (value instanceof OpaqueBytes ? value : msgpack.encode(value)),
   decode: (bytes) => {
+    // The decoder would throw, which takes longer than the whole read.
+    if (isCollectionHead(bytes)) return new OpaqueBytes(bytes)
     try {
       return msgpack.decode(bytes)
     } catch {

@@ -13,7 +13,7 @@ import {
 } from '../keyspace/key-read.ts'
 import { CONFLICT, retryOnConflict } from '../keyspace/retry.ts'
 import { PortHost } from './port-host.ts'
-import { type PortProgram, withScripts } from './prepare.ts'
+import { type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
 import { portRunner } from '../state/script-cache.ts'
 import { PortLimitError, TransactionMemory } from '../state/transaction-memory.ts'
 
@@ -91,6 +91,8 @@ class PortRun {
   /** Repeats the run until it makes no wrong guess. Resolves with null if the program reads the pages of a collection. */
   async #runWithoutGuesses(): Promise<FinishedRun | null | typeof LONG_REPLY> {
     let work = 0
+    // These commands read all their keys, so a first run on guesses would be wasted.
+    await this.#fetchDeclared(({ script, isReadOnly }) => script === null && isReadOnly)
     for (let fetches = 0; work < REPEATED_WORK_MAX; fetches += 1) {
       const finished = await this.#runOnce()
       if (finished === LONG_REPLY) return finished
@@ -98,7 +100,7 @@ class PortRun {
       if (host.guessedKeys.some((key) => isCollectionKey(key))) return null
       if (await this.#confirmGuesses(host)) return finished
       if (fetches > 0) work += finished.work
-      if (fetches === FETCHES_BEFORE_DECLARED) await this.#fetchDeclared(host.slot)
+      if (fetches === FETCHES_BEFORE_DECLARED) await this.#fetchDeclared(({ script }) => script !== null)
     }
     throw new PortLimitError('ERR the script reads too many keys that it does not declare; nothing was done')
   }
@@ -137,10 +139,18 @@ class PortRun {
     return isRight
   }
 
-  async #fetchDeclared(slot: number): Promise<void> {
-    const declared = this.#program.commands.flatMap(({ script, keys }) => (script === null ? [] : keys))
-    const unread = declared.filter((key) => slotOf(key) === slot && !this.#reads.has(nameOf(key)))
-    await this.#remember(await readSnapshot(this.#context.cache, unread))
+  async #fetchDeclared(isWanted: (command: PreparedCommand) => boolean): Promise<void> {
+    const { key: first, commands } = this.#program
+    if (first === null) return
+    const slot = slotOf(first)
+    const unread = new Map<string, Buffer>()
+    await this.#context.client.slice.forEach(commands.filter(isWanted), ({ keys }) => {
+      for (const key of keys) {
+        const name = nameOf(key)
+        if (!this.#reads.has(name) && slotOf(key) === slot) unread.set(name, key)
+      }
+    })
+    await this.#remember(await readSnapshot(this.#context.cache, [...unread.values()]))
   }
 
   /** Resolves with true if all keys that the run has read had these values at a single point in time. */

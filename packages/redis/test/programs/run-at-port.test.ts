@@ -36,9 +36,9 @@ it('the event loop runs between the steps of a transaction that reads thousands 
   const replies = await modelClient(store).multi(['mget', ...keys])
 
   expect(replies).toEqual([keys.map((_, at) => (at === 0 ? '1' : null))])
-  // The first run guesses that all keys are missing. The port then stores its reads, runs again, and validates the reads.
-  const [first = 0, second = 0] = turns.run
-  expect(first, 'turns while the keys are checked').toBeGreaterThan(0)
-  expect([...turns.stored].filter((turn) => turn > first && turn < second)).not.toEqual([])
-  expect(ticks).toBeGreaterThan(second)
+  // The port stores its reads of the declared keys, runs the command once, and validates the reads.
+  expect(turns.run.size).toBe(1)
+  const [run = 0] = turns.run
+  expect([...turns.stored].filter((turn) => turn < run).length).toBeGreaterThan(1)
+  expect(ticks).toBeGreaterThan(run)
 })

@@ -6,8 +6,8 @@ import type { Machine } from '../lab/machine.ts'
 
 const KEYS = ['{counters}left', '{counters}right'] as const
 const SCRIPT = "return { redis.call('incr', KEYS[1]), redis.call('incr', KEYS[2]) }"
-/** Leaves most of the CPU to the nodes, and lets each client win some conflicts. */
-const PAUSE_MS = 30
+/** Leaves most of the CPU to the nodes. */
+const PAUSE_MS = 60
 
 export class RedisCounters {
   readonly keys: readonly string[] = KEYS
@@ -55,18 +55,15 @@ export class RedisCounters {
     redis.on('error', () => {})
     try {
       while (!signal.aborted) {
-        const count = this.completed(node)
         const before = this.#highest
-        const replies = await (count % 2 === 0 ? byScript(redis) : byTransaction(redis)).catch(
-          (error: unknown) => [error],
-        )
-        if (replies.some(isConflict)) continue
-        const [left, right] = replies
-        if (typeof left !== 'number' || left !== right || left <= before || this.#confirmed.has(left))
-          throw new Error(`an increment after ${before} returned ${String(left)} and ${String(right)}`)
-        this.#confirmed.add(left)
-        this.#highest = Math.max(this.#highest, left)
-        this.#completed.set(node.name, count + 1)
+        // The port sends both in one bundle, which a leader of the release before does not know.
+        for (const [left, right] of await Promise.all([byScript(redis), byTransaction(redis)])) {
+          if (typeof left !== 'number' || left !== right || left <= before || this.#confirmed.has(left))
+            throw new Error(`an increment after ${before} returned ${String(left)} and ${String(right)}`)
+          this.#confirmed.add(left)
+          this.#highest = Math.max(this.#highest, left)
+          this.#completed.set(node.name, this.completed(node) + 1)
+        }
         await sleep(PAUSE_MS)
       }
     } finally {
@@ -74,9 +71,6 @@ export class RedisCounters {
     }
   }
 }
-
-/** Below level 11, a port gives up after many conflicts. It has then changed nothing, which `verify` checks. */
-const isConflict = (reply: unknown): boolean => reply instanceof Error && reply.message.startsWith('TRYAGAIN')
 
 const byScript = async (redis: Redis): Promise<unknown[]> =>
   (await redis.eval(SCRIPT, KEYS.length, ...KEYS)) as unknown[]

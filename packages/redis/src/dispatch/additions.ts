@@ -1,33 +1,72 @@
 // Groups the commands with which several connections add to one collection in the same batch. They share a program, so the leader reads
 // and encodes the collection's head once (decision 65).
+import assert from 'node:assert/strict'
 import type { Batcher } from '../batch/batcher.ts'
+import type { Context } from '../context.ts'
+import { programOf } from '../programs/prepare.ts'
+import { mayConcernOneCommand, runProgram } from '../programs/run-program.ts'
+import { complete, failJobs, type JobOwner, type Part } from './finish-jobs.ts'
+import { CALL_BYTES_MAX, CALL_COMMANDS_MAX } from './job.ts'
 
-type Group<Addition> = [Addition, ...Addition[]]
+interface Addition {
+  readonly part: Part
+  readonly context: Context
+  readonly owner: JobOwner
+}
 
 /** The groups of each batcher's next batch, by stored key. A program has the rights of its token, so tokens share no group. */
-export class Additions<Addition> {
-  readonly #waiting = new WeakMap<Batcher, Map<string, Group<Addition>>>()
-  readonly #send: (group: Group<Addition>) => void
+const waiting = new WeakMap<Batcher, Map<string, Addition[]>>()
 
-  /** `send` is called just before the batch leaves, so its program joins that batch. */
-  constructor(send: (group: Group<Addition>) => void) {
-    this.#send = send
-  }
+/** An addition is so small that a full group is no larger than one connection's call. */
+export const isAddition = ({ jobs: [{ request }, second] }: Part): boolean =>
+  second === undefined &&
+  request.definition?.onlyAdds === true &&
+  request.bytes <= CALL_BYTES_MAX / CALL_COMMANDS_MAX
 
-  add(batcher: Batcher, name: string, addition: Addition): void {
-    const groups = this.#waiting.get(batcher) ?? this.#begin(batcher)
-    const group = groups.get(name)
-    if (group === undefined) groups.set(name, [addition])
-    else group.push(addition)
-  }
+export function startAddition(part: Part, context: Context, owner: JobOwner): void {
+  const name = (part.program.key ?? assert.fail('an addition has no key')).toString('latin1')
+  const groups = waiting.get(context.batcher) ?? beginGroups(context.batcher)
+  const group = groups.get(name)
+  if (group === undefined) groups.set(name, [{ part, context, owner }])
+  else group.push({ part, context, owner })
+}
 
-  #begin(batcher: Batcher): Map<string, Group<Addition>> {
-    const groups = new Map<string, Group<Addition>>()
-    this.#waiting.set(batcher, groups)
-    batcher.beforeNextWrites(() => {
-      this.#waiting.delete(batcher)
-      for (const group of groups.values()) this.#send(group)
-    })
-    return groups
-  }
+/** The groups are sent just before the batch leaves, so their programs join that batch. */
+function beginGroups(batcher: Batcher): Map<string, Addition[]> {
+  const groups = new Map<string, Addition[]>()
+  waiting.set(batcher, groups)
+  batcher.beforeNextWrites(() => {
+    waiting.delete(batcher)
+    for (const group of groups.values())
+      while (group.length > 0) addTogether(group.splice(0, CALL_COMMANDS_MAX))
+  })
+  return groups
+}
+
+const addAlone = ({ part, context, owner }: Addition): void => complete(part, null, context, owner)
+
+/** Each command that the leader has not run is sent again alone, so that a command which the leader refuses delays no other twice. */
+function addTogether(group: Addition[]): void {
+  const first = group[0] ?? assert.fail('a group is empty')
+  if (group.length === 1) return addAlone(first)
+  // The program must not wait for one client's earlier replies, which may wait for another client of the group.
+  const program = programOf(
+    group.flatMap(({ part }) => part.program.commands),
+    first.context,
+  )
+  runProgram(first.context, program).then(
+    (result) => {
+      const { replies } = result ?? assert.fail('a program watches keys')
+      for (const later of group.splice(replies.length)) addAlone(later)
+      for (const [at, { part, owner }] of group.entries()) {
+        owner.finish(part.jobs[0], replies[at] ?? null)
+        owner.proceed()
+      }
+      return undefined
+    },
+    (error: unknown) => {
+      if (mayConcernOneCommand(error)) for (const later of group.splice(1)) addAlone(later)
+      for (const { part, owner } of group) failJobs(part.jobs, error, owner)
+    },
+  )
 }

@@ -23,9 +23,10 @@ import type { ServerInfo } from '../state/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import { withoutCrossSlot } from './cross-database.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
-import { type Job, jobOf } from './job.ts'
+import type { JobOwner } from './finish-jobs.ts'
+import { commandOf, type Job, jobOf, preparedOf } from './job.ts'
 import { startNative } from './start-native.ts'
-import { commandOf, type JobOwner, preparedOf, startPrograms } from './start-programs.ts'
+import { startPrograms } from './start-programs.ts'
 
 export interface DispatcherDeps extends Pick<Context, 'cursors' | 'scripts' | 'largeMemory' | 'now'> {
   readonly timers: Timers

@@ -5,7 +5,7 @@ import { commonSlotOf } from '../cluster/slots.ts'
 import { mayTakeSteps } from '../commands/pubsub.ts'
 import type { ClientState, MultiQueue, Request } from '../context.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
-import type { PreparedCommand } from '../programs/prepare.ts'
+import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { CommandCounter } from '../state/command-stats.ts'
 import { validateRequest } from './execute-command.ts'
@@ -26,6 +26,10 @@ export type Order = 'key' | 'atOnce' | 'inTurn' | 'subscribe' | 'unsubscribe' | 
 const ARGUMENT_COST_BYTES = 4_096
 /** A longer transaction (1 MiB of arguments) is a barrier, whose preparation yields to the event loop. */
 const TRANSACTION_BYTES_MAX = 1_048_576
+
+/** The limits of one connection's call. A series must fit into one section, and takes as many places in its session's window of 1,024. */
+export const CALL_COMMANDS_MAX = 128
+export const CALL_BYTES_MAX = 262_144
 
 export class Job {
   readonly request: Request
@@ -89,6 +93,16 @@ export class Job {
   get waitsForOtherSlots(): boolean {
     return this.awaited > 1
   }
+}
+
+/** Returns the job's command as a part of a program, or its reply if it fails before that. */
+export const commandOf = (job: Job): PreparedCommand | ErrorReply =>
+  (job.command ??= prepareCommand(job.request, job.database))
+
+/** Returns the commands of a transaction. One that fails without a program, as with NOSCRIPT, does not stop the others. */
+export function preparedOf(job: Job): readonly (PreparedCommand | ErrorReply)[] {
+  job.commands ??= (job.transaction?.commands ?? []).map((request) => prepareCommand(request, job.database))
+  return job.commands
 }
 
 export interface JobSetting {

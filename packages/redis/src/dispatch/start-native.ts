@@ -16,14 +16,9 @@ import type { Context } from '../context.ts'
 import { hasRoomInDatabases } from '../keyspace/memory-use.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
-import type { Job } from './job.ts'
-import {
-  CALL_BYTES_MAX,
-  CALL_COMMANDS_MAX,
-  failJobs,
-  type JobOwner,
-  startPrograms,
-} from './start-programs.ts'
+import { failJobs, type JobOwner } from './finish-jobs.ts'
+import { CALL_BYTES_MAX, CALL_COMMANDS_MAX, type Job } from './job.ts'
+import { startPrograms } from './start-programs.ts'
 
 /** Starts the job together with the later jobs that can share its call. Returns false if the job needs a program. */
 export function startNative(first: Job, context: Context, owner: JobOwner): boolean {

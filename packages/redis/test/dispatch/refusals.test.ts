@@ -1,9 +1,11 @@
 // A refusal concerns only its own command, although many commands share a batch.
+import { storedKey } from '@quorate/commands'
 import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
 import { decodeProgram } from '@quorate/commands'
 import { decodeBundle, type Program } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
+import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { startNodes } from '../support/node-ports.ts'
 
@@ -210,4 +212,29 @@ it('additions of several connections to one collection share a program, and each
   expect(sizes.toSorted((one, other) => one - other)).toEqual([1, 3])
   const withLarge = [['RPUSH q e'], [`RPUSH q ${'x'.repeat(2_000)}`], ['RPUSH q f']]
   expect(await together(open, cache, 16, withLarge)).toEqual([':5', '-OOM', ':6'])
+})
+
+it('additions of connections with different tokens share no program', async () => {
+  const { cluster, open } = await startNodes(['n1'], 1, { tokens: { admin: 'first-admin-token' } })
+  const { admin } = (await open({ token: 'first-admin-token' })).cache
+  const openWith = async (...rights: ('read' | 'write')[]) =>
+    open({ token: await cluster.wait(admin.createToken(rights.join('-'), { rights })) })
+  const [writer, reader] = [await openWith('read', 'write'), await openWith('read')]
+  for (const { ask } of [writer, reader]) await ask('LLEN q')
+  for (const { send } of [writer, reader]) send(['RPUSH q a'])
+  expect([await writer.answers(), await reader.answers()]).toEqual([
+    [':1'],
+    [expect.stringMatching(/^-NOPERM/)],
+  ])
+})
+
+it('a native SET in a pinned database evicts nothing from a full shard', async () => {
+  const { cluster, open } = await startNodes(['n1'], 1, { maxBytes: 100_000 })
+  const { cache, ask } = await open()
+  for (let at = 0; at < 8; at += 1) await ask(`SET k${at} ${'x'.repeat(10_500)}`)
+  const { definition, args } = requestOf(['SET', 'k', 'x'.repeat(47_000)].map((word) => Buffer.from(word)))
+  const write = { key: storedKey(16, Buffer.from('k')), command: definition.native(args, Date.now, true) }
+  expect(await cluster.wait(cache.writeInOrder([write], true))).toMatchObject([{ type: 'written' }])
+  await cluster.run(1_000)
+  expect(await ask('EXISTS k0 k1 k2 k3 k4 k5 k6 k7')).toEqual([':8'])
 })

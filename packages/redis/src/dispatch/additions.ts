@@ -17,11 +17,8 @@ interface Addition {
 /** The groups of each batcher's next batch, by stored key. A program has the rights of its token, so tokens share no group. */
 const waiting = new WeakMap<Batcher, Map<string, Addition[]>>()
 
-/** An addition is so small that a full group is no larger than one connection's call. */
 export const isAddition = ({ jobs: [{ request }, second] }: Part): boolean =>
-  second === undefined &&
-  request.definition?.onlyAdds === true &&
-  request.bytes <= CALL_BYTES_MAX / CALL_COMMANDS_MAX
+  second === undefined && request.definition?.onlyAdds === true
 
 export function startAddition(part: Part, context: Context, owner: JobOwner): void {
   const name = (part.program.key ?? assert.fail('an addition has no key')).toString('latin1')
@@ -38,9 +35,20 @@ function beginGroups(batcher: Batcher): Map<string, Addition[]> {
   batcher.beforeNextWrites(() => {
     waiting.delete(batcher)
     for (const group of groups.values())
-      while (group.length > 0) addTogether(group.splice(0, CALL_COMMANDS_MAX))
+      while (group.length > 0) addTogether(group.splice(0, fittingCount(group)))
   })
   return groups
+}
+
+/** A shared program is no larger than one connection's call. */
+function fittingCount(group: readonly Addition[]): number {
+  let [count, bytes] = [0, 0]
+  for (const { part } of group) {
+    bytes += part.jobs[0].request.bytes
+    if (count === CALL_COMMANDS_MAX || (count > 0 && bytes > CALL_BYTES_MAX)) break
+    count += 1
+  }
+  return count
 }
 
 const addAlone = ({ part, context, owner }: Addition): void => complete(part, null, context, owner)

@@ -147,7 +147,8 @@ class PortRun {
     await this.#context.client.slice.forEach(commands.filter(isWanted), ({ keys }) => {
       for (const key of keys) {
         const name = nameOf(key)
-        if (!this.#reads.has(name) && slotOf(key) === slot) unread.set(name, key)
+        // A read of a reserved key would fail the whole call, and not only its command.
+        if (!this.#reads.has(name) && slotOf(key) === slot && !isCollectionKey(key)) unread.set(name, key)
       }
     })
     await this.#remember(await readSnapshot(this.#context.cache, [...unread.values()]))

@@ -55,11 +55,11 @@ export class RedisCounters {
     redis.on('error', () => {})
     try {
       while (!signal.aborted) {
-        const before = this.#highest
-        // The port sends both in one bundle, which a leader of the release before does not know.
-        for (const [left, right] of await Promise.all([byScript(redis), byTransaction(redis)])) {
+        let before = this.#highest
+        for (const [left, right] of await incrementTwice(redis)) {
           if (typeof left !== 'number' || left !== right || left <= before || this.#confirmed.has(left))
             throw new Error(`an increment after ${before} returned ${String(left)} and ${String(right)}`)
+          before = left
           this.#confirmed.add(left)
           this.#highest = Math.max(this.#highest, left)
           this.#completed.set(node.name, this.completed(node) + 1)
@@ -72,10 +72,9 @@ export class RedisCounters {
   }
 }
 
-const byScript = async (redis: Redis): Promise<unknown[]> =>
-  (await redis.eval(SCRIPT, KEYS.length, ...KEYS)) as unknown[]
-
-async function byTransaction(redis: Redis): Promise<unknown[]> {
-  const replies = await redis.multi().incr(KEYS[0]).incr(KEYS[1]).exec()
-  return (replies ?? []).map(([error, reply]) => error ?? reply)
+/** Both calls arrive together, so the port sends them in one bundle, which a leader of 0.5.0 does not know. */
+async function incrementTwice(redis: Redis): Promise<unknown[][]> {
+  const pipeline = redis.pipeline().eval(SCRIPT, KEYS.length, ...KEYS)
+  const replies = (await pipeline.call('MULTI').incr(KEYS[0]).incr(KEYS[1]).call('EXEC').exec()) ?? []
+  return [replies[0], replies.at(-1)].map((one) => [one?.[0] ?? one?.[1]].flat())
 }

@@ -42,7 +42,7 @@ test("a write does not wait for a greedy client's queue, even if it must invalid
   await near.wait(writer.cache.set(first, 'old'))
   await near.remember(greedy, first)
   const { done } = await flood(near, greedy, first)
-  // The write can queue behind the greedy requests that were admitted before it, so it takes two to five syncs, depending on the seed.
+  // The write can queue behind the greedy requests that were admitted before it, so it takes up to five syncs, depending on the seed.
   expect(await near.time(writer.cache.set(first, 'new'))).toBeLessThan(5 * SYNC_MS)
   expect(await near.time(done)).toBeGreaterThan(10 * SYNC_MS)
   expect(await near.wait(greedy.cache.get(first))).toBe('new')

@@ -17,7 +17,8 @@ import {
 import type { Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
-const KEY = 'group-stream'
+/** Must not begin with the prefix that key-group.ts scans. */
+const KEY = 'consumer-stream'
 const GROUP = 'workers'
 const CONSUMERS = ['a', 'b', 'c'] as const
 const BATCH_MAX = 6

@@ -8,6 +8,9 @@ export const ENTRY_BYTES_MIN = 1_000
 const BURST_BYTES = 524_288
 const WAIT_MS_MIN = 10
 
+/** Returns the bytes that the limiter charges for an entry of this size. */
+export const chargeOf = (bytes: number): number => Math.max(bytes, ENTRY_BYTES_MIN)
+
 export class EntryRateLimiter {
   readonly #bytesPerMs: number
   readonly #now: () => number
@@ -23,9 +26,7 @@ export class EntryRateLimiter {
 
   /** Charges for the given entries, and returns how long to wait before sending more, in ms. */
   consume(entries: readonly CopiedEntry[]): number {
-    return this.#consumeBytes(
-      entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0),
-    )
+    return this.#consumeBytes(entries.reduce((sum, entry) => sum + chargeOf(sizeOf(entry)), 0))
   }
 
   /**
@@ -33,8 +34,13 @@ export class EntryRateLimiter {
    * batches.
    */
   consumeOne(bytes: number): number {
-    const waitMs = this.#consumeBytes(Math.max(bytes, ENTRY_BYTES_MIN))
+    const waitMs = this.#consumeBytes(chargeOf(bytes))
     return waitMs < WAIT_MS_MIN ? 0 : waitMs
+  }
+
+  /** Takes back the charge for an entry that was skipped after all. */
+  refund(bytes: number): void {
+    if (this.#bytesPerMs > 0) this.#nextFreeAt -= chargeOf(bytes) / this.#bytesPerMs
   }
 
   #consumeBytes(bytes: number): number {

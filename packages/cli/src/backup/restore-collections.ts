@@ -101,7 +101,7 @@ async function runStep(
     await writer.release()
   } catch (error) {
     await writer.release()
-    if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
+    if (!(error instanceof QuorateError)) throw error
     recordRefusal(counts, error)
   }
   return true

@@ -12,9 +12,8 @@ import {
   QuorateError,
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
-import { setIfMissing } from '../set-if-missing.ts'
+import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
-import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
 import { RedisContent, type RestoreTarget } from './restore-target.ts'
 import { countWithoutPages, pageBytesOf } from './saved-collections.ts'
@@ -73,12 +72,6 @@ export const emptyRestoreCounts = (): RestoreCounts => ({
 
 /** Must match the constant in packages/node/src/shard/version-bumps.ts. */
 const VERSIONS_PER_MS = 1_000
-/** The maximum number of writes in flight. */
-const WRITES_MAX = 256
-/** The maximum number of attempts per write. Each attempt gets the full timeout. */
-const ATTEMPTS_MAX = 2
-/** The restore aborts after this many failed writes, because the problem is then the cluster rather than individual entries. */
-const FAILED_MAX = 100
 
 /**
  * Reads and validates the whole file.
@@ -216,95 +209,60 @@ export function isInOccupiedDatabase({ target }: RestoreDeps, { key }: CopiedEnt
  * Writes all but the collections that have pages, and updates `counts` as it progresses. On failure, the entries already written are kept,
  * and the restore can safely be repeated.
  */
-export async function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
-  const { source, checked, rateLimiter, sleep } = work
-  const keyv = new KeyvWriter(work.cache, work.replaces)
+export function restoreEntries(work: RestoreDeps, counts: RestoreCounts): Promise<void> {
+  const { cache, call, rateLimiter, checked, replaces, clock, clockLeadMs = 0 } = work
+  return writeEntries(
+    {
+      cache,
+      call,
+      rateLimiter,
+      counts,
+      generations: checked.generations,
+      replace: replaces,
+      attemptsMax: 2,
+      sizeOf: ({ copied }) => sizeOf(copied),
+      optionsOf: ({ copied }) => ({
+        ttl:
+          copied.expiresAt === 0
+            ? undefined
+            : Math.min(copied.expiresAt + clockLeadMs - clock(), limits.ttlMs),
+        evict: !copied.pinned,
+        // A saved lock must not overwrite a lock that is currently held, because the holder may still be working.
+        keepExisting: isSavedLock(copied),
+      }),
+      onFailure: (_, error) => recordRefusal(counts, error),
+    },
+    selectedEntries(work, counts),
+  )
+}
+
+/** Yields the entries to write, and counts the entries that are left out. */
+async function* selectedEntries(
+  work: RestoreDeps,
+  counts: RestoreCounts,
+): AsyncGenerator<SavedEntry & { readonly copied: CopiedEntry }> {
   let part = -1
-  for await (const item of source.items()) {
+  for await (const item of work.source.items()) {
     if (item.type === 'part') part += 1
-    if (item.type !== 'entries' || checked.parts[part] !== true) continue
-    for (let at = 0; at < item.entries.length; at += WRITES_MAX) {
-      const batch = item.entries.slice(at, at + WRITES_MAX)
-      const wereSent = await Promise.all(batch.map((entry) => restoreEntry(work, keyv, counts, entry)))
-      const waitMs = rateLimiter.consume(batch.filter((_, place) => wereSent[place]))
-      if (waitMs > 0) await sleep(waitMs)
+    if (item.type !== 'entries' || work.checked.parts[part] !== true) continue
+    for (const entry of item.entries) {
+      if (isCollectionKey(entry.key)) continue
+      counts.entries += 1
+      const skipReason = work.select(entry)
+      if (skipReason !== null) counts.leftOut[skipReason] += 1
+      else if (isInOccupiedDatabase(work, entry)) counts.unrestorable.occupied += 1
+      else if (pageBytesOf(entry) === 0) {
+        // Copy the entry, because with views each write in flight could keep another chunk of the file in memory.
+        const copied = { ...entry, key: Buffer.from(entry.key), value: Buffer.from(entry.value) }
+        yield Object.assign(toSavedEntry(copied), { copied })
+      }
     }
   }
 }
 
-/** Resolves with true if the entry was sent to the cluster. */
-async function restoreEntry(
-  work: RestoreDeps,
-  keyv: KeyvWriter,
-  counts: RestoreCounts,
-  entry: CopiedEntry,
-): Promise<boolean> {
-  if (isCollectionKey(entry.key)) return false
-  counts.entries += 1
-  const skipReason = work.select(entry)
-  if (skipReason !== null) {
-    counts.leftOut[skipReason] += 1
-    return false
-  }
-  if (isInOccupiedDatabase(work, entry)) {
-    counts.unrestorable.occupied += 1
-    return false
-  }
-  return pageBytesOf(entry) === 0 && writeWithRetries(work, keyv, counts, entry)
-}
-
-async function writeWithRetries(
-  work: RestoreDeps,
-  keyv: KeyvWriter,
-  counts: RestoreCounts,
-  entry: CopiedEntry,
-): Promise<boolean> {
-  for (let tries = 1; ; tries += 1) {
-    const now = work.clock() - (work.clockLeadMs ?? 0)
-    const ttl = entry.expiresAt === 0 ? undefined : Math.min(entry.expiresAt - now, limits.ttlMs)
-    if (ttl !== undefined && ttl <= 0) {
-      counts.expired += 1
-      return false
-    }
-    try {
-      const outcome = await write(work, keyv, entry, ttl)
-      counts[outcome] += 1
-      return outcome !== 'cleared'
-    } catch (error) {
-      if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
-      if (!isPermanentError(error) && tries < ATTEMPTS_MAX) continue
-      recordRefusal(counts, error)
-      return true
-    }
-  }
-}
-
-async function write(
-  { cache, call, checked, replaces }: RestoreDeps,
-  keyv: KeyvWriter,
-  entry: CopiedEntry,
-  ttl: number | undefined,
-): Promise<KeyvOutcome> {
-  const saved = toSavedEntry(entry)
-  const options = {
-    ...call,
-    ...(ttl === undefined ? {} : { ttl }),
-    ...(entry.pinned ? { evict: false } : {}),
-  }
-  const role = checked.generations.roleOf(saved)
-  if (role !== null) return keyv.write(saved, role, options)
-  // A saved lock must not overwrite a lock that is currently held, because the holder may still be working.
-  const { applied } = await (replaces && !isSavedLock(entry)
-    ? cache.set(saved.key, saved.stored, options)
-    : setIfMissing(cache, saved.key, saved.stored, options))
-  return applied ? 'written' : 'present'
-}
-
-const isPermanentError = ({ code }: QuorateError): boolean =>
-  code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'
-
-/** @throws QuorateError once `FAILED_MAX` writes have failed for reasons other than an invalid value. */
+/** @throws QuorateError after Ctrl-C, and once `FAILED_MAX` writes have failed for reasons other than an invalid value. */
 export function recordRefusal(counts: RestoreCounts, error: QuorateError): void {
+  if (error.code === 'ABORTED') throw error
   // The client rejects values that look like the placeholder for a key being loaded. Skip the entry, because no caller is waiting for that
   // load any more.
   if (error.code === 'VALUE_INVALID') {

@@ -1,6 +1,7 @@
 // `quorate import FILE`
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
+import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
@@ -16,10 +17,10 @@ import { encodingNamed } from '../files/encodings.ts'
 import { openEntryFile } from '../files/entry-file.ts'
 import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
 import {
-  EntryWriter,
   type ImportCounts,
   type ImportDeps,
   emptyImportCounts,
+  importEntries,
   indexFile,
   selectedEntries,
 } from '../files/import-entries.ts'
@@ -52,8 +53,6 @@ interface ImportFlags extends FileFlags {
 
 /** The default rate in entries per second, which matches the default rate of a restore. */
 const RATE = 5_000
-/** The timeout is long because a write may have to wait for a leader election or for evictions. */
-const WRITE_TIMEOUT_MS = 20_000
 
 export const addImport: AddCommand = (program, context, finish) => {
   addFileOptions(program.command('import <file>'), RATE)
@@ -177,7 +176,7 @@ async function write(
   cache: Cache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
-  const { generations, counts, refusals, last } = indexed
+  const { counts, last } = indexed
   const { replace = false, evict, ttl } = options
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf] = await Promise.all([
@@ -187,19 +186,8 @@ async function write(
   const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
   const startedAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - startedAt))
-  const writer = new EntryWriter({
-    cache,
-    call,
-    rateLimiter,
-    generations,
-    counts,
-    refusals,
-    replace,
-    evict,
-    ttl,
-    clockLeadOf,
-  })
-  const [end] = await Promise.allSettled([writer.writeAll(selectedEntries(indexed, last))])
+  const target = { cache, call, rateLimiter, replace, evict, ttl, clockLeadOf }
+  const [end] = await Promise.allSettled([importEntries(indexed, last, target)])
   progress.end()
   // A failed import may already have changed the cluster, so print the summary before the error.
   const code = await printSummary(context, options, indexed, await evictions())

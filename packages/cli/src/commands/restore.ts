@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { RedisSettings } from '@quorate/protocol'
 import { Option } from 'commander'
+import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
@@ -39,8 +40,6 @@ interface RestoreFlags extends ClientOptions, SelectionFlags {
 
 /** The default number of bytes per second. It is low because a majority of nodes must write and sync every byte. */
 const RATE = '5MB'
-/** The timeout is long because a write may have to wait for a leader election or for evictions. */
-const WRITE_TIMEOUT_MS = 20_000
 
 export const addRestore: AddCommand = (program, context, finish) => {
   addSelection(addClientOptions(program.command('restore <file>')))

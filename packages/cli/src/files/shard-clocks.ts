@@ -8,21 +8,19 @@ const READING_MS_MAX = 10_000
 
 export class ShardClocks {
   readonly #cache: Pick<Cache, 'set' | 'shardMap'>
-  readonly #call: CallOptions
   /** `offset` is the log clock minus `performance.now()`. Response latency makes it an underestimate, so no entry expires early. */
   readonly #readings = new Map<GroupId, { readonly offset: number; readonly readAt: number }>()
 
-  constructor(cache: Pick<Cache, 'set' | 'shardMap'>, call: CallOptions) {
+  constructor(cache: Pick<Cache, 'set' | 'shardMap'>) {
     this.#cache = cache
-    this.#call = call
   }
 
   /** Resolves with the log clock of the key's shard, in ms. It can fail like a write to the key, but never modifies data. */
-  async now(key: Uint8Array): Promise<number> {
+  async now(key: Uint8Array, call: CallOptions): Promise<number> {
     const group = this.#cache.shardMap().slots[slotOf(key)] ?? 0
     const known = this.#offsetOf(group)
     if (known !== undefined) return Math.floor(known + performance.now())
-    const measured = await this.#measure(key)
+    const measured = await this.#measure(key, call)
     // Concurrent writes may have measured the clock too. Keep the largest offset, which comes from the fastest response and is the most
     // accurate.
     const offset = Math.max(measured, this.#offsetOf(group) ?? measured)
@@ -39,12 +37,12 @@ export class ShardClocks {
   }
 
   /** Reads the clock with a write whose condition never matches, because the token may lack read access. */
-  async #measure(key: Uint8Array): Promise<number> {
+  async #measure(key: Uint8Array, call: CallOptions): Promise<number> {
     const offsets: number[] = []
     const observer = ({ position }: OperationEvent): void => {
       if (position !== null) offsets.push(position.t - performance.now())
     }
-    await this.#cache.set(key, 0, { ...this.#call, ifVersion: Number.MAX_SAFE_INTEGER, observer })
+    await this.#cache.set(key, 0, { ...call, ifVersion: Number.MAX_SAFE_INTEGER, observer })
     const [offset] = offsets
     if (offset === undefined) throw new Error('the response has no log position')
     return offset

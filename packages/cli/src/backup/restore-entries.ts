@@ -14,7 +14,7 @@ import {
 import type { Cache, CallOptions } from '../context.ts'
 import { FAILED_MAX, writeEntries } from './bulk-writer.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, EMPTY_TOTALS, sizeOf } from './format.ts'
-import type { EntryRateLimiter } from './rate-limiter.ts'
+import { chargeOf, type EntryRateLimiter } from './rate-limiter.ts'
 import { RedisContent, type RestoreTarget } from './restore-target.ts'
 import { countWithoutPages, pageBytesOf } from './saved-collections.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
@@ -29,6 +29,8 @@ export interface CheckedBackup {
   readonly totals: BackupTotals
   /** The totals of the entries selected for restore, including any that have expired since the backup. */
   readonly wanted: BackupTotals
+  /** An estimate of the bytes that the rate limiter will charge for the selected entries that have not expired. */
+  readonly chargedBytes: number
   /** For each shard copy in file order, whether it is complete. Incomplete copies are ignored. */
   readonly parts: readonly boolean[]
   /**
@@ -83,6 +85,8 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
   let [totals, wanted, partTotals] = [EMPTY_TOTALS, EMPTY_TOTALS, EMPTY_TOTALS]
   let [ahead, clock] = [0, 0]
   let [count, partCount] = [0, 0]
+  let [chargedBytes, partCharged] = [0, 0]
+  const now = Date.now()
   let part: BackupPart | null = null
   // The slots of an abandoned shard copy appear again later in the file, so generations recorded from that copy get overwritten.
   const generations = new SavedGenerations()
@@ -94,6 +98,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
       part = item.part
       partTotals = EMPTY_TOTALS
       partCount = 0
+      partCharged = 0
       partContent = new RedisContent()
       parts.push(false)
     } else if (item.type === 'entries') {
@@ -104,12 +109,15 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
         partContent.add(entry)
         generations.add(toSavedEntry(entry))
         entries += 1
-        bytes += sizeOf(entry) + pageBytesOf(entry)
+        const size = sizeOf(entry) + pageBytesOf(entry)
+        bytes += size
+        if (entry.expiresAt === 0 || entry.expiresAt > now) partCharged += chargeOf(size)
       }
       partTotals = { entries, bytes }
     } else if (item.type === 'partEnd' && part !== null) {
       parts[parts.length - 1] = true
       count += partCount
+      chargedBytes += partCharged
       content.addPart(partContent)
       wanted = { entries: wanted.entries + partTotals.entries, bytes: wanted.bytes + partTotals.bytes }
       ahead = Math.max(ahead, part.lastVersion - part.clock * VERSIONS_PER_MS)
@@ -117,7 +125,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
     } else if (item.type === 'end') totals = { entries: count, bytes: item.totals.bytes }
   }
   if (header === null) throw new Error('a complete backup must have a header')
-  return { header, totals, wanted, parts, ahead, clock, generations, content }
+  return { header, totals, wanted, chargedBytes, parts, ahead, clock, generations, content }
 }
 
 function toSavedEntry({ key, value: tagged, version, expiresAt }: CopiedEntry): SavedEntry {

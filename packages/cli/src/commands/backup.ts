@@ -5,6 +5,7 @@ import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT_VERSION } from '../backup/format.ts'
+import { hintAtReadRate, type RateFlags } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { fetchRedisSettings } from '../backup/redis-settings.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
@@ -21,8 +22,7 @@ import { pluralize, humanBytes, humanDuration } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 
-interface BackupFlags extends ClientOptions, SelectionFlags {
-  readonly rate: number
+interface BackupFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly force?: true
 }
 
@@ -44,6 +44,7 @@ export const addBackup: AddCommand = (program, context, finish) => {
     .addOption(
       new Option('--rate <bytes>', 'bytes to read per second; 0: no limit')
         .argParser(parseBackupRate)
+        .implies({ isRateGiven: true })
         .default(parseRate(RATE), RATE),
     )
     .option('--force', 'replace an existing file once the new backup is complete')
@@ -75,6 +76,7 @@ async function backup(
     fetchClockLeads(cache, call),
   ])
   const destination = await openDestination(context, file, force)
+  await hintAtReadRate(context, options, cache, call)
   const counts = emptyBackupCounts()
   const startedAt = performance.now()
   const shards = cache.shardMap().groups.length - 1

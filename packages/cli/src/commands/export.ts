@@ -1,5 +1,6 @@
 // `quorate export FILE`
 import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
+import { hintAtReadRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
@@ -68,6 +69,7 @@ async function exportTo(
       : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
+  if (options.prefix === undefined) await hintAtReadRate(context, options, cache, call)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, collections: 0, leftOut: 0, refused: 0 }
   const refusals = new RefusalReporter(context, options.output)
   const startedAt = performance.now()

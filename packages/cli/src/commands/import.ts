@@ -2,6 +2,7 @@
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
+import { hintAtRate } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
@@ -17,6 +18,7 @@ import { encodingNamed } from '../files/encodings.ts'
 import { openEntryFile } from '../files/entry-file.ts'
 import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
 import {
+  type FileIndex,
   type ImportCounts,
   type ImportDeps,
   emptyImportCounts,
@@ -24,7 +26,6 @@ import {
   indexFile,
   selectedEntries,
 } from '../files/import-entries.ts'
-import type { LastLineIndex } from '../files/last-lines.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { type FileCodec, codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
@@ -123,9 +124,8 @@ function parseTimeZone(text: string): TimeZone {
   }
 }
 
-interface IndexedImport extends ImportDeps {
+interface IndexedImport extends ImportDeps, FileIndex {
   readonly refusals: RefusalReporter
-  readonly last: LastLineIndex
   readonly startedAt: number
 }
 
@@ -151,9 +151,9 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       refusals,
     }
     const progress = reportProgress(context, () => `checked ${pluralize(deps.counts.lines, 'line')}`)
-    const last = await indexFile(deps).finally(() => progress.end())
+    const index = await indexFile(deps, options.ttl).finally(() => progress.end())
     for (const text of warnings.all) context.err(`warning: ${escapeLine(text)}\n`)
-    const indexed = { ...deps, last, startedAt }
+    const indexed = { ...deps, ...index, startedAt }
     if (options.check) return await check(context, options, indexed)
     const work = (cache: Cache, call: CallOptions) => write(context, options, indexed, cache, call)
     return await withCache(context, options, work, { codec: 'raw' })
@@ -178,6 +178,7 @@ async function write(
 ): Promise<ExitCode> {
   const { counts, last } = indexed
   const { replace = false, evict, ttl } = options
+  hintAtRate(context, options, indexed.chargedBytes)
   const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
   const [evictions, clockLeadOf] = await Promise.all([
     countEvictions(cache, call),

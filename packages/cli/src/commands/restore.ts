@@ -6,6 +6,7 @@ import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
+import { hintAtRate, type RateFlags } from '../backup/rate-hint.ts'
 import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import {
   checkBackup,
@@ -32,8 +33,7 @@ import { pluralize, formatCounts, humanBytes, humanDuration } from '../operator/
 import { printOne } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 
-interface RestoreFlags extends ClientOptions, SelectionFlags {
-  readonly rate: number
+interface RestoreFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly replace?: true
   readonly check?: true
 }
@@ -50,6 +50,7 @@ export const addRestore: AddCommand = (program, context, finish) => {
     .addOption(
       new Option('--rate <bytes>', 'bytes to write per second; 0: no limit')
         .argParser(parseRate)
+        .implies({ isRateGiven: true })
         .default(parseRate(RATE), RATE),
     )
     .option('--check', 'only verify the file and count its entries; needs no cluster')
@@ -154,6 +155,7 @@ async function restore(
     context.err(`warning: database ${number} is not empty, so nothing is restored into it\n`)
   warnIfOverLimit(context, checked, bytesMax)
   warnOfRedisSettings(context, checked, await fetchRedisSettings(cache, { signal, timeout }))
+  hintAtRate(context, options, checked.chargedBytes)
   const counts = emptyRestoreCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
   try {

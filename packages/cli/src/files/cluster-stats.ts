@@ -1,4 +1,4 @@
-// Extracts the statistics that export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
+// Extracts the statistics that backup, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
@@ -8,7 +8,10 @@ type StatusSource = Pick<Cache, 'status'>
 /** Limits how long a dead node can delay the command. */
 const STATUS_TIMEOUT_MS = 2_000
 
-async function nodesOf(cache: StatusSource, { signal }: CallOptions): Promise<ReturnType<typeof listNodes>> {
+export async function nodesOf(
+  cache: StatusSource,
+  { signal }: CallOptions,
+): Promise<ReturnType<typeof listNodes>> {
   return listNodes(await cache.status({ signal, timeout: STATUS_TIMEOUT_MS }).catch(() => []))
 }
 

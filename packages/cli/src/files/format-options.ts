@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { choiceOption, parseRate } from '../arguments.ts'
+import type { RateFlags } from '../backup/rate-hint.ts'
 import { ENTRY_BYTES_MIN } from '../backup/rate-limiter.ts'
 import type { SelectionFlags } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
@@ -11,12 +12,10 @@ import { type DecimalMark, decimalMarks } from './csv-cells.ts'
 const formatNames = ['jsonl', 'csv'] as const
 export type FormatName = (typeof formatNames)[number]
 
-export interface FileFlags extends ClientOptions, SelectionFlags {
+export interface FileFlags extends ClientOptions, SelectionFlags, RateFlags {
   readonly format?: FormatName
   readonly delimiter?: string
   readonly decimal?: DecimalMark
-  /** The rate in bytes per second, as charged by `EntryRateLimiter`, or 0 for no limit. */
-  readonly rate: number
 }
 
 /** `rate` is the default for `--rate`, in entries per second. */
@@ -25,6 +24,7 @@ export const addFileOptions = (command: Command, rate: number): Command =>
     .addOption(
       new Option('--rate <entries>', 'entries per second; a large entry counts once per kB; 0: no limit')
         .argParser(parseEntryRate)
+        .implies({ isRateGiven: true })
         .default(rate * ENTRY_BYTES_MIN, String(rate)),
     )
     .addOption(

@@ -2,6 +2,7 @@
 // (docs/operations/files.md, "What an import does").
 import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
+import { chargeOf } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
@@ -57,18 +58,36 @@ export interface ImportDeps {
 
 type EntryLine = Extract<Line, { type: 'entry' }>
 
+export interface FileIndex {
+  readonly last: LastLineIndex
+  /** An estimate of the bytes that the rate limiter will charge. It counts a repeated key by its first line. */
+  readonly chargedBytes: number
+}
+
 /**
- * The first pass: reads the whole file and indexes its lines.
+ * The first pass: reads the whole file and indexes its lines. With a `ttl`, expired entries will be written too.
  * @throws HintedError for an error that affects more than one line.
  */
-export async function indexFile({ file, select, generations, counts }: ImportDeps): Promise<LastLineIndex> {
+export async function indexFile(
+  { file, select, generations, counts }: ImportDeps,
+  ttl: number | undefined,
+): Promise<FileIndex> {
   const last = new LastLineIndex(file.bytes)
+  const expiredUntil = ttl === undefined ? Date.now() : -Infinity
+  let chargedBytes = 0
   for await (const lines of file.lines()) {
     counts.lines += lines.length
-    for (const { key, line } of lines) if (key !== null && select({ key }) === null) last.add(key, line)
-    for (const line of lines) if (line.type === 'entry' && select(line) === null) generations.add(line)
+    for (const line of lines) {
+      const { key } = line
+      if (key === null || select({ key }) !== null) continue
+      const isFirst = last.add(key, line.line)
+      if (line.type !== 'entry') continue
+      generations.add(line)
+      if (isFirst && (line.expiresAt ?? Infinity) > expiredUntil)
+        chargedBytes += chargeOf(sizeOf(key, line.stored))
+    }
   }
-  return last
+  return { last, chargedBytes }
 }
 
 /** Reads the file again, yields the entries to write, and tallies all other lines in `counts`. */

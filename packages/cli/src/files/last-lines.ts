@@ -25,11 +25,11 @@ export class LastLineIndex {
   }
 
   /**
-   * Lines must be added in file order.
+   * Lines must be added in file order. Returns false if the key may have been added before.
    * @throws HintedError if too many keys are repeated.
    */
-  add(key: Uint8Array, line: number): void {
-    if (!this.#mark(key)) return
+  add(key: Uint8Array, line: number): boolean {
+    if (!this.#mark(key)) return true
     const name = nameOf(key)
     if (!this.#last.has(name)) this.#bytesLeft -= key.length + MAP_ENTRY_BYTES
     if (this.#bytesLeft < 0)
@@ -38,6 +38,7 @@ export class LastLineIndex {
         'import it in parts: choose them with --prefix, or split the file and add --replace',
       )
     this.#last.set(name, line)
+    return false
   }
 
   /** Call this only after all lines have been added. */

@@ -1,0 +1,105 @@
+// A command says at its start that its default rate will hold it back for over a minute.
+import { type CopiedEntry, limits } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { BackupWriter } from '../../src/backup/backup-writer.ts'
+import { checkBackup } from '../../src/backup/restore-entries.ts'
+import { restoredSelectionOf } from '../../src/backup/selection.ts'
+import { openSource } from '../../src/backup/source.ts'
+import type { CliContext } from '../../src/context.ts'
+import { answered, nodeStatus, shardStatus } from '../support/fake-cache.ts'
+import { openStored } from '../support/stored-cache.ts'
+
+const hint = (time: string): string =>
+  `hint: this takes about ${time} at the default rate, which spares other clients; use --rate 0 for no limit`
+const hintsIn = ({ err }: { err: string }): string[] =>
+  err.split('\n').filter((line) => line.includes('--rate 0'))
+
+test.each([
+  ['backup', { keys: 600_000, bytes: 60_000_000 }, [], [hint('2 min')]],
+  ['backup', { keys: 10, bytes: 350_000_000 }, ['--prefix', 'a'], [hint('70 s')]],
+  ['backup', { keys: 300_000, bytes: 60_000_000 }, [], []],
+  ['backup', { keys: 600_000 }, ['--rate', '10MB'], []],
+  ['export', { keys: 600_000 }, [], [hint('2 min')]],
+  ['export', { keys: 600_000 }, ['--prefix', 'a'], []],
+  ['export', { keys: 600_000 }, ['--rate', '10000'], []],
+])('%s of two shards with %j and the flags %j prints %j', async (command, size, flags, hints) => {
+  const terminal = openStored()
+  terminal.cache.reports = ['leader', 'follower'].map((role) =>
+    answered(
+      nodeStatus(
+        role,
+        [0, 1, 2].map((group) => shardStatus(group, role, size)),
+      ),
+    ),
+  )
+  // Stop before the first request for entries, because these shards exist only in the status.
+  terminal.interruption.abort()
+  expect(hintsIn(await terminal.type(command, '-', ...flags))).toEqual(hints)
+})
+
+/** Runs a command on this input, and presses Ctrl-C at its first write. */
+async function hintsOf(command: string, input: string | Uint8Array, ...flags: string[]): Promise<string[]> {
+  const terminal = openStored()
+  terminal.input = input
+  terminal.before = () => terminal.interruption.abort()
+  const result = await terminal.type(command, '-', '-o', 'json', ...flags)
+  expect(result.out).not.toContain('hint')
+  return hintsIn(result)
+}
+
+const entry = (key: string, bytes = 1, expiresAt = 0): CopiedEntry => ({
+  key: Buffer.from(key),
+  value: new Uint8Array(bytes),
+  version: 1,
+  expiresAt,
+  pinned: false,
+})
+
+function backupOf(pages: readonly (readonly CopiedEntry[])[]): Buffer {
+  const writer = new BackupWriter()
+  const slots = new Uint8Array(limits.slots / 8).fill(0xff)
+  return Buffer.concat([
+    writer.begin({ format: 1, cluster: 'c', createdAt: 'then', quorate: '1' }),
+    writer.part({ shard: 1, index: 1, clock: 1, lastVersion: 1, slots }),
+    ...pages.map((page) => writer.entries(page)),
+    writer.endPart(),
+    writer.end(),
+  ])
+}
+
+test('a restore of 305,000 small entries names --rate 0, unless it has --rate', async () => {
+  const file = backupOf(
+    Array.from({ length: 305 }, (_, page) =>
+      Array.from({ length: 1_000 }, (_entry, at) => entry(`{k}${100 + page}${1_000 + at}`)),
+    ),
+  )
+  expect(await hintsOf('restore', file)).toEqual([hint('61 s')])
+  expect(await hintsOf('restore', file, '--rate', '5MB')).toEqual([])
+})
+
+test('the estimate of a restore has only the selected entries that have not expired', async () => {
+  const file = backupOf([[entry('{k}a'), entry('{k}b', 5_000), entry('{k}c', 1, 5), entry('{k}d')]])
+  const context = {
+    screen: {},
+    async *inputChunks() {
+      yield file
+    },
+  }
+  const source = await openSource(context as unknown as CliContext, '-')
+  const checked = await checkBackup(source, restoredSelectionOf({ except: ['{k}d'] }))
+  await source.close()
+  expect(checked.chargedBytes).toBe(1_000 + 5_068)
+})
+
+test('an import names --rate 0, and counts neither repeated, expired nor excluded lines', async () => {
+  const rows = (count: number, rowOf: (at: number) => string): string =>
+    Array.from({ length: count }, (_, at) => `${rowOf(at)}\n`).join('')
+  const file = [
+    'key,value,expiresAt\n',
+    rows(305_000, (at) => `key${at},a,`),
+    rows(5_000, (at) => `key${at},b,`),
+    rows(5_000, (at) => `old${at},a,2020-01-01T00:00:00Z`),
+    rows(5_000, (at) => `other${at},a,`),
+  ].join('')
+  expect(await hintsOf('import', file, '--except', 'other')).toEqual([hint('61 s')])
+})

@@ -14,7 +14,10 @@ import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
 import type { InvalidationRetries } from './tags/invalidation-retries.ts'
 import type { TagScope } from './tags/tag-scope.ts'
+import { withBuffers } from './values/buffers.ts'
+import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import type { ValueSettings } from './values/settings.ts'
+import { isBuiltIn } from './values/value.ts'
 import type { WatchRegistry } from './watch/watch-registry.ts'
 
 export interface QuorateCacheOptions extends ValueSettings {
@@ -42,4 +45,10 @@ export interface QuorateCacheOptions extends ValueSettings {
   /** The tags of a keyspace; undefined without that option. */
   readonly tags: readonly string[] | undefined
   readonly timeoutMs: number
+}
+
+export function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {
+  const canClone = isBuiltIn(codec)
+  const decoding = bytes === 'buffer' ? withBuffers(codec, canClone) : codec
+  return { codec: isFrozen ? withFrozen(decoding, canClone) : decoding, isFrozen, canClone }
 }

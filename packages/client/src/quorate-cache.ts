@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import {
   type Change as WireChange,
+  type CopyAttempt,
   type KeyCommandBody,
   type Program,
   type ProgramResult,
@@ -20,6 +21,7 @@ import {
   type TagHeader,
   type Value,
 } from '@quorate/protocol'
+import { requestCopy } from './admin/request-copy.ts'
 import type { Admin } from './api/admin.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
@@ -65,7 +67,7 @@ import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
 import type { ReadBody } from './calls/operation-body.ts'
-import type { QuorateCacheOptions } from './cache-options.ts'
+import { decodePolicyOf, type QuorateCacheOptions } from './cache-options.ts'
 import { clearKeys } from './clear-keys.ts'
 import { KeyAccess } from './key-access.ts'
 import { writeMany } from './dispatch/run-many.ts'
@@ -89,12 +91,9 @@ import { TaggedWrites } from './tagged-writes.ts'
 import { TagInspector } from './tag-inspector.ts'
 import { TagScope } from './tags/tag-scope.ts'
 import type { Codec } from './values/codec.ts'
-import { withBuffers } from './values/buffers.ts'
-import { type DecodePolicy, withFrozen } from './values/cached-value.ts'
 import { existed, AnswerDecoder, touched, transacted, written } from './answer-decoder.ts'
 import { valueSettings } from './values/settings.ts'
 import { withStoredForm } from './values/stringify.ts'
-import { isBuiltIn } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
@@ -324,6 +323,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     return countKeys(range, { topology, fetch: (page) => this.#operations.keyPage(page, timeout) })
   }
 
+  requestCopy(attempt: CopyAttempt): ReturnType<RawClient['requestCopy']> {
+    return requestCopy(this.#options, attempt)
+  }
+
   scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {
     return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
   }
@@ -490,10 +493,4 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
-}
-
-function decodePolicyOf({ codec, bytes, isFrozen }: QuorateCacheOptions): DecodePolicy {
-  const canClone = isBuiltIn(codec)
-  const decoding = bytes === 'buffer' ? withBuffers(codec, canClone) : codec
-  return { codec: isFrozen ? withFrozen(decoding, canClone) : decoding, isFrozen, canClone }
 }

@@ -1,5 +1,6 @@
 // The low-level client methods that the Redis port and the command line use (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
+import type { CopyAnswer, ShardCopyRequest } from './copy.ts'
 import type { GroupId } from './identity.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
 import type { Program, ProgramResult } from './program.ts'
@@ -30,6 +31,17 @@ export interface RawWrite {
   readonly key: Uint8Array
   readonly command: CommandBody
 }
+
+export interface CopyAttempt {
+  readonly group: GroupId
+  readonly request: ShardCopyRequest
+  /** The node that has the open copy. By default, the request goes to the shard's presumed leader. */
+  readonly address?: string | undefined
+  readonly signal?: AbortSignal
+}
+
+/** A node's answer, and its client address. */
+export type CopyReply = CopyAnswer & { readonly address?: string }
 
 export interface RawClient {
   /** Returns the shard that the client would ask for a key of this slot, or 0 if it knows none. */
@@ -65,4 +77,9 @@ export interface RawClient {
    * still counting its stored keys, and rejects with `MIXED_VERSIONS` if a node is too old. `timeout` applies to each request.
    */
   countKeys(range: KeyRange, timeout?: number): Promise<CountPage['databases']>
+  /**
+   * Makes one attempt, and notes where the shard's next attempt should go. Never rejects: a broken connection, an abort and 20 s without an
+   * answer give refusals too.
+   */
+  requestCopy(attempt: CopyAttempt): Promise<CopyReply>
 }

@@ -1,8 +1,8 @@
 // Copies every slot of a cluster exactly once, shard by shard, even if slots move during the copy (docs/operations/backup.md, "What is in
 // it").
 import type { StartedCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
+import { type ClusterRpc, RETRY_DELAY_MS, ShardRequests } from './cluster-rpc.ts'
 import type { BackupPart } from './format.ts'
-import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
 import { hasSlot, isEmpty, emptySlotBitmap, difference } from './slot-bitmap.ts'
 
 export type CopyStep =
@@ -31,7 +31,7 @@ export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): Asyn
     }
     if (found) continue
     if (cluster.now() - copier.endedAt >= timeoutMs)
-      throw copier.leaders.failure('some slots could not be copied')
+      throw copier.requests.failure('some slots could not be copied')
     await cluster.sleep(RETRY_DELAY_MS)
   }
 }
@@ -46,7 +46,7 @@ function shardsWith({ slots }: ShardMap, missing: Uint8Array): GroupId[] {
 }
 
 class ShardCopier {
-  readonly leaders: ShardLeaders
+  readonly requests: ShardRequests
   /**
    * When the last copy finished or was interrupted. The timeout is measured from this time, so that a shard still has time to elect a new
    * leader after hours of copying.
@@ -57,24 +57,23 @@ class ShardCopier {
 
   constructor(cluster: ClusterRpc) {
     this.#cluster = cluster
-    this.leaders = new ShardLeaders(cluster)
+    this.requests = new ShardRequests(cluster)
     this.endedAt = cluster.now()
   }
 
   /** Copies the missing slots that the shard owns. Returns the copied slots, or null if none were copied. */
   async *copy(group: GroupId, missing: Uint8Array): AsyncGenerator<CopyStep, Uint8Array | null> {
-    const { leaders } = this
-    const address = leaders.addressOf(group)
-    if (address === null) return null
-    const begun = await leaders.request(group, address, { type: 'begin', group, slots: missing })
-    if (begun?.type !== 'begun') return null
-    const { copy, slots } = begun
+    const { requests } = this
+    const begun = await requests.send({ group, request: { type: 'begin', group, slots: missing } })
+    if (begun.type !== 'begun') return null
+    // The copy stays with this node, even if another node becomes the leader.
+    const { copy, slots, address } = begun
     if (!isEmpty(slots)) {
       yield partOf(group, begun)
       for (let isLast = false; !isLast;) {
-        const page = await leaders.request(group, address, { type: 'next', copy })
-        if (page?.type !== 'entries') {
-          yield { type: 'abandoned', why: leaders.reason }
+        const page = await requests.send({ group, address, request: { type: 'next', copy } })
+        if (page.type !== 'entries') {
+          yield { type: 'abandoned', why: requests.reason }
           this.#countAbandoned(group)
           return null
         }
@@ -84,7 +83,7 @@ class ShardCopier {
       yield { type: 'partEnd' }
     }
     // The copy is complete even if the node never receives this request, so the response is ignored.
-    await leaders.request(group, address, { type: 'end', copy })
+    await requests.send({ group, address, request: { type: 'end', copy } })
     return isEmpty(slots) ? null : slots
   }
 
@@ -93,7 +92,7 @@ class ShardCopier {
     const times = (this.#abandoned.get(group) ?? 0) + 1
     this.#abandoned.set(group, times)
     if (times >= ABANDONED_MAX)
-      throw this.leaders.failure(`the copy of shard ${group} was interrupted ${times} times`)
+      throw this.requests.failure(`the copy of shard ${group} was interrupted ${times} times`)
   }
 }
 

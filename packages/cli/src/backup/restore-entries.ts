@@ -19,7 +19,7 @@ import { RedisContent, type RestoreTarget } from './restore-target.ts'
 import { countWithoutPages, pageBytesOf } from './saved-collections.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type SkipReason, type Selection } from './selection.ts'
-import { type ClusterRpc, RETRY_DELAY_MS, ShardLeaders } from './shard-leaders.ts'
+import { type ClusterRpc, RETRY_DELAY_MS, ShardRequests } from './cluster-rpc.ts'
 import type { Source } from './source.ts'
 
 /** The result of validating a whole backup file. */
@@ -142,7 +142,7 @@ export async function raiseVersions(
   { ahead, clock }: Pick<CheckedBackup, 'ahead' | 'clock'>,
   timeoutMs: number,
 ): Promise<() => number> {
-  const leaders = new ShardLeaders(cluster)
+  const requests = new ShardRequests(cluster)
   const lowest = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
   const raised = new Set<GroupId>([META_GROUP])
   // Use the slowest shard clock, so that clock skew makes restored entries expire late rather than early.
@@ -155,7 +155,7 @@ export async function raiseVersions(
     if (first === undefined) return () => Math.floor(minOffset + cluster.now())
     const before = raised.size
     for (const { group } of left) {
-      const answer = await raise(leaders, group, { ahead, lowest })
+      const answer = await raise(requests, group, { ahead, lowest })
       if (answer === null) continue
       minOffset = Math.min(minOffset, answer.clock - cluster.now())
       raisedAt = cluster.now()
@@ -164,7 +164,7 @@ export async function raiseVersions(
     // Retry at once after progress. Most shards need a second request, because the first one only reveals their leader.
     if (raised.size > before) continue
     if (cluster.now() - raisedAt >= timeoutMs)
-      throw leaders.failure(
+      throw requests.failure(
         `nothing was restored because the key versions of shard ${first.group} could not be raised`,
       )
     await cluster.sleep(RETRY_DELAY_MS)
@@ -175,15 +175,13 @@ type Raised = Extract<CopyAnswer, { type: 'raised' }>
 
 /** Raises one shard's version counter. Returns null if the shard is currently unable to do so. */
 async function raise(
-  leaders: ShardLeaders,
+  requests: ShardRequests,
   group: GroupId,
   { ahead, lowest }: { readonly ahead: number; readonly lowest: number },
 ): Promise<Raised | null> {
   const requestRaise = async (by: number): Promise<Raised | null> => {
-    const address = leaders.addressOf(group)
-    const answer =
-      address === null ? null : await leaders.request(group, address, { type: 'raise', group, ahead: by })
-    return answer?.type === 'raised' ? answer : null
+    const answer = await requests.send({ group, request: { type: 'raise', group, ahead: by } })
+    return answer.type === 'raised' ? answer : null
   }
   const answer = await requestRaise(ahead)
   // If this cluster's clock lags the original cluster's clock, a second raise is needed to reach `lowest`.

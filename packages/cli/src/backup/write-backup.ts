@@ -3,13 +3,13 @@ import type { CopiedEntry } from '@quorate/protocol'
 import type { ClockLeads } from '../clock-leads.ts'
 import { BackupReader } from './backup-reader.ts'
 import { BackupWriter } from './backup-writer.ts'
+import type { ClusterRpc } from './cluster-rpc.ts'
 import { copyCluster, type CopyStep } from './copy-cluster.ts'
 import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
 import type { EntryRateLimiter } from './rate-limiter.ts'
 import { countWithoutPages, withPagesOf } from './saved-collections.ts'
 import type { Selection } from './selection.ts'
-import type { ClusterRpc } from './shard-leaders.ts'
 
 export interface BackupCounts {
   /** The number of completed shard copies. It can exceed the number of shards if slots moved during the backup. */

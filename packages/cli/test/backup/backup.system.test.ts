@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { type Cache, connect, QuorateError } from '@quorate/client'
-import { type ShardCopyRequest, slotOf } from '@quorate/protocol'
+import { type CopyAttempt, slotOf } from '@quorate/protocol'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { openDestination } from '../../src/backup/destination.ts'
@@ -15,7 +15,6 @@ import { withClusterRpc } from '../../src/backup/cluster-rpc.ts'
 import { emptyBackupCounts, writeBackup } from '../../src/backup/write-backup.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { binPath } from '../../src/bin-path.ts'
-import type { ClientOptions } from '../../src/client-options.ts'
 import type { CliContext } from '../../src/context.ts'
 import { exitCodes } from '../../src/exit-code.ts'
 import { run } from '../../src/run.ts'
@@ -139,8 +138,8 @@ test('a backup has a consistent snapshot of each shard while clients write, slot
   let killed = ''
   let moved = -1
   /** Changes the cluster in the middle of shards: between two pages of the same copy. */
-  const disturb = async (address: string, { type }: ShardCopyRequest): Promise<void> => {
-    if (type !== 'next') return
+  const disturb = async ({ address = '', request }: CopyAttempt): Promise<void> => {
+    if (request.type !== 'next') return
     pages += 1
     if (pages === 2) {
       moved = (await typed('shard', 'move', '--from', '3', '--to', '1', '--count', '200', '--yes', '--wait'))
@@ -156,32 +155,28 @@ test('a backup has a consistent snapshot of each shard while clients write, slot
   }
   const context = { signal: new AbortController().signal }
   const counts = emptyBackupCounts()
-  await withClusterRpc(
-    context,
-    { endpoints, timeout: 30_000 } as unknown as ClientOptions,
-    cache,
-    async (nodes, timeoutMs) =>
-      writeBackup(
-        {
-          cluster: {
-            ...nodes,
-            request: async (address, query) => {
-              await disturb(address, query)
-              return nodes.request(address, query)
-            },
+  await withClusterRpc(context, { timeout: 30_000 }, cache, async (nodes, timeoutMs) =>
+    writeBackup(
+      {
+        cluster: {
+          ...nodes,
+          request: async (attempt) => {
+            await disturb(attempt)
+            return nodes.request(attempt)
           },
-          timeoutMs,
-          header: { format: FORMAT_VERSION, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
-          select: () => null,
-          rateLimiter: new EntryRateLimiter(0, () => performance.now()),
-          destination: await openDestination(
-            {} as Parameters<typeof openDestination>[0],
-            file('busy.bak'),
-            false,
-          ),
         },
-        counts,
-      ),
+        timeoutMs,
+        header: { format: FORMAT_VERSION, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
+        select: () => null,
+        rateLimiter: new EntryRateLimiter(0, () => performance.now()),
+        destination: await openDestination(
+          {} as Parameters<typeof openDestination>[0],
+          file('busy.bak'),
+          false,
+        ),
+      },
+      counts,
+    ),
   )
   await writer.end()
   expect([moved, killed !== '', counts.abandoned]).toEqual([0, true, 1])

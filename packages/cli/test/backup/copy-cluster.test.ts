@@ -1,5 +1,12 @@
 // A backup has every slot once, whatever moves, whoever leads and whatever is cut off while it is made; or it fails.
-import { type CopiedEntry, type CopyAnswer, type ShardCopyRequest, limits, slotOf } from '@quorate/protocol'
+import {
+  type CopiedEntry,
+  type CopyAnswer,
+  type CopyAttempt,
+  type ShardCopyRequest,
+  limits,
+  slotOf,
+} from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
@@ -49,7 +56,7 @@ class World {
   /** What each slot belongs to; the map says it later. */
   readonly owners = Uint32Array.from(this.map.slots)
   readonly leaders = ['', 'n1', 'n2', 'n3']
-  readonly #copies = new Map<number, CopiedEntry[]>()
+  readonly #copies = new Map<string, CopiedEntry[]>()
   readonly #happenings: (Happening | null)[]
   #ids = 0
   nowMs = 0
@@ -77,7 +84,7 @@ class World {
     if (query.type === 'next') this.nowMs += this.pageMs
     if (query.type === 'begin') return this.#begin(node, query)
     if (query.type !== 'next') return { type: 'ended' }
-    const left = this.#copies.get(query.copy)
+    const left = this.#copies.get(`${node}/${query.copy}`)
     if (left === undefined)
       return { type: 'refused', code: 'ARGUMENT_INVALID', leader: null, message: 'gone' }
     return { type: 'entries', entries: left.splice(0, 3), isLast: left.length === 0 }
@@ -92,7 +99,7 @@ class World {
         slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
     this.#ids += 1
     const entries = ordered.filter((key) => hasSlot(slots, slotOf(key))).map(entryOf)
-    this.#copies.set(this.#ids, entries)
+    this.#copies.set(`${node}/${this.#ids}`, entries)
     const numbers = { index: 1, clock: 1, lastVersion: 1, count: entries.length, bytes: 0 }
     return { type: 'begun', copy: this.#ids, slots, ...numbers }
   }
@@ -111,10 +118,16 @@ async function backupOf(world: World, timeoutMs = 10_000): Promise<string[]> {
     }
   }
   write(writer.begin({ format: 1, cluster: 'c', createdAt: '', quorate: '' }))
+  // As the client does, follow a leader hint, or else try another node.
+  const presumed = new Map<number, string>()
   const cluster = {
     map: () => ({ ...world.map }),
-    request: async (address: string, query: ShardCopyRequest) =>
-      world.answer(address.split(':')[0] ?? '', query),
+    request: async ({ group, request, address = presumed.get(group) ?? 'n1:7400' }: CopyAttempt) => {
+      const answer = world.answer(address.split(':')[0] ?? '', request)
+      if (answer.type === 'refused')
+        presumed.set(group, answer.leader ?? (address === 'n3:7400' ? 'n2:7400' : 'n3:7400'))
+      return { ...answer, address }
+    },
     now: () => world.nowMs,
     sleep: async (ms: number) => {
       world.nowMs += ms

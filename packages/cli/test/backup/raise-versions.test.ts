@@ -1,8 +1,7 @@
 // No lock token of before is valid after a restore: all shards give higher versions, whatever clocks say and shards do meanwhile.
-import type { CopyAnswer, ShardCopyRequest, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
+import type { CopyAnswer, CopyAttempt, ShardCopyRequest, GroupId, ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { raiseVersions } from '../../src/backup/restore-entries.ts'
-import { withEndpointFallback } from '../../src/backup/cluster-rpc.ts'
 import { shardMap } from '../support/fake-cache.ts'
 
 const CLOCK = 1_797_000_000_000
@@ -23,7 +22,7 @@ function world(shards: number, raising: (group: GroupId, map: (map: ShardMap) =>
   }
   const cluster = {
     map: () => map,
-    request: async (_: string, query: ShardCopyRequest) => answer(query),
+    request: async ({ request }: CopyAttempt) => answer(request),
     now: () => nowMs,
     sleep: async (ms: number) => void (nowMs += ms),
   }
@@ -49,30 +48,24 @@ test('a restore also raises the versions of a shard that is added meanwhile, and
 
 test('a restore fails and names the shard if it cannot raise the versions of a shard without a leader', async () => {
   const { cluster } = world(2)
-  const request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> =>
-    query.type === 'raise' && query.group === 2
+  const request = async (attempt: CopyAttempt): Promise<CopyAnswer> =>
+    attempt.group === 2
       ? { type: 'refused', code: 'NOT_LEADER', leader: null, message: '' }
-      : cluster.request(address, query)
+      : cluster.request(attempt)
   await expect(raiseVersions({ ...cluster, request }, { ahead: 0, clock: 1 }, 30_000)).rejects.toThrow(
     /nothing was restored.*shard 2/,
   )
   expect(cluster.now()).toBeLessThan(31_000)
 })
 
-test('a request that is refused with NOT_ALLOWED is retried at the endpoints that the user gave', async () => {
-  const requested: string[] = []
-  const refused = (code: ErrorCode): CopyAnswer => ({ type: 'refused', code, leader: null, message: '' })
-  const request = withEndpointFallback(
-    async (address) => {
-      requested.push(address)
-      if (address === '127.0.0.1:7400') return { type: 'raised', lastVersion: 1, clock: 1 }
-      return refused(address === '127.0.0.1:7401' ? 'NOT_LEADER' : 'NOT_ALLOWED')
-    },
-    ['quorates://127.0.0.1:7401', '127.0.0.1:7400'],
-  )
-  const raise = { type: 'raise', group: 1, ahead: 0 } as const
-  expect(await request('n1:7400', raise)).toMatchObject({ type: 'raised' })
-  expect(requested).toEqual(['n1:7400', '127.0.0.1:7401', '127.0.0.1:7400'])
-  const nowhere = withEndpointFallback(async () => refused('NOT_ALLOWED'), ['127.0.0.1:7400'])
-  expect(await nowhere('n1:7400', raise)).toMatchObject({ code: 'NOT_ALLOWED' })
-})
+test.each(['NOT_ALLOWED', 'MIXED_VERSIONS', 'ABORTED'] as const)(
+  'a restore ends at once after %s',
+  async (code) => {
+    const { cluster } = world(1)
+    const request = async (): Promise<CopyAnswer> => ({ type: 'refused', code, leader: null, message: 'why' })
+    await expect(
+      raiseVersions({ ...cluster, request }, { ahead: 0, clock: 1 }, 30_000),
+    ).rejects.toMatchObject({ code })
+    expect(cluster.now()).toBe(0)
+  },
+)

@@ -1,29 +1,51 @@
-// Requests that a node answers with a JSON document: status queries and admin operations.
-import { type ErrorCode, FEATURE_CLUSTER_PLAN, QuorateError, encodeClientFrame } from '@quorate/protocol'
+// Requests that go to one chosen node and are never batched or retried: status queries, admin operations and shard copies.
+import {
+  type CopyAnswer,
+  type ErrorCode,
+  FEATURE_CLUSTER_PLAN,
+  FEATURE_COPIES,
+  QuorateError,
+  type ServerFrame,
+  type ShardCopyRequest,
+  encodeClientFrame,
+} from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
 
-export type JsonRequest = { readonly type: 'status' } | { readonly type: 'operate'; readonly json: string }
+export type AdminRequest =
+  | { readonly type: 'status' }
+  | { readonly type: 'operate'; readonly json: string }
+  | { readonly type: 'copy'; readonly request: ShardCopyRequest }
+
+export type AnswerTo<Asked> =
+  | { readonly failure: QuorateError }
+  | (Asked extends { type: 'copy' } ? CopyAnswer : NodeAnswer)
 
 interface PendingRequest {
-  readonly request: JsonRequest
-  readonly answered: (answer: NodeAnswer) => void
+  readonly request: AdminRequest
+  readonly answered: (answer: AnswerTo<AdminRequest>) => void
   isSent: boolean
 }
 
-/** The unanswered admin and status requests to one node. They are sent as soon as the handshake completes. */
+/** The unanswered requests to one node. They are sent as soon as the handshake completes. */
 export class PendingAdminRequests {
   readonly #send: (frame: Uint8Array) => void
   readonly #pending = new Map<number, PendingRequest>()
   /** The node's feature bits; null until the handshake completes. */
   #features: number | null = null
+  /** The node's address and name, for messages. */
+  #node = ''
 
   constructor(send: (frame: Uint8Array) => void) {
     this.#send = send
   }
 
   /** Returns a cancel function, which in turn returns whether the request had already been sent. */
-  submit(requestId: number, request: JsonRequest, answered: PendingRequest['answered']): () => boolean {
-    const pending = { request, answered, isSent: false }
+  submit<Asked extends AdminRequest>(
+    requestId: number,
+    request: Asked,
+    answered: (answer: AnswerTo<Asked>) => void,
+  ): () => boolean {
+    const pending = { request, answered: answered as PendingRequest['answered'], isSent: false }
     this.#pending.set(requestId, pending)
     if (this.#features !== null) this.#transmit(requestId, pending, this.#features)
     return () => {
@@ -32,15 +54,20 @@ export class PendingAdminRequests {
     }
   }
 
-  welcomed(features: number): void {
+  welcomed(features: number, node: string): void {
+    this.#node = node
     this.#features = features
     for (const [requestId, pending] of this.#pending) this.#transmit(requestId, pending, features)
   }
 
-  answered(requestId: number, json: string): void {
-    const pending = this.#pending.get(requestId)
-    this.#pending.delete(requestId)
-    pending?.answered({ json, features: this.#features ?? 0 })
+  answered(frame: Extract<ServerFrame, { type: 'status' | 'operated' | 'copied' }>): void {
+    const pending = this.#pending.get(frame.requestId)
+    // An answer of the wrong kind is ignored, because the caller could not read it.
+    if (pending === undefined || (pending.request.type === 'copy') !== (frame.type === 'copied')) return
+    this.#pending.delete(frame.requestId)
+    pending.answered(
+      frame.type === 'copied' ? frame.answer : { json: frame.json, features: this.#features ?? 0 },
+    )
   }
 
   /** Fails all pending requests. An admin operation that was already sent may still be executed. */
@@ -59,6 +86,11 @@ export class PendingAdminRequests {
       this.#pending.delete(requestId)
       const message = 'the node is too old for admin requests'
       return answered({ failure: new QuorateError('UNKNOWN_COMMAND', 'not-done', message) })
+    }
+    if (request.type === 'copy' && (features & FEATURE_COPIES) === 0) {
+      this.#pending.delete(requestId)
+      const message = `${this.#node} must be upgraded first: its version does not support backups`
+      return answered({ failure: new QuorateError('MIXED_VERSIONS', 'not-done', message) })
     }
     pending.isSent = true
     this.#send(encodeClientFrame({ ...request, requestId }))

@@ -29,7 +29,6 @@ import { ProgramCall } from '../calls/program-call.ts'
 import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import { NearLink } from '../near/near-link.ts'
-import type { NodeAnswer } from '../observe/status.ts'
 import { encodeHello } from '../route/hello.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
@@ -41,7 +40,7 @@ import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { correctionFrame, frameOf, packFrames } from './pack.ts'
-import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
+import { type AdminRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
@@ -158,8 +157,8 @@ export class NodeLink implements Destination {
     return request
   }
 
-  /** Sends an admin or status request. Returns a cancel function, which in turn returns whether the request had already been sent. */
-  requestAdmin(request: JsonRequest, answered: (answer: NodeAnswer) => void): () => boolean {
+  /** Sends an admin, status or copy request. Returns a cancel function, which in turn returns whether the request had already been sent. */
+  requestAdmin<T extends AdminRequest>(request: T, answered: (answer: AnswerTo<T>) => void): () => boolean {
     if (this.isUnresponsive && this.#state === 'opening') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false
@@ -287,7 +286,7 @@ export class NodeLink implements Destination {
         this.#features = frame.features
         this.supportsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#links.map(frame.map)
-        return this.#welcomed(frame.features)
+        return this.#welcomed(frame.features, frame.node)
       case 'unwelcome':
         return this.close(frame.code, frame.message)
       case 'map':
@@ -304,15 +303,15 @@ export class NodeLink implements Destination {
         return this.locks.receive(frame.answers)
       case 'status':
       case 'operated':
-        return this.#adminRequests.answered(frame.requestId, frame.json)
+      case 'copied':
+        return this.#adminRequests.answered(frame)
       case 'begun':
       case 'changes':
       case 'ended':
       case 'progress':
         return this.watches.notice(frame)
       case 'admin':
-      case 'copied':
-        // This client never sends the requests that these frames answer.
+        // This client never sends the request that this frame answers.
         return
       case 'replies':
         for (const reply of frame.replies)
@@ -323,11 +322,11 @@ export class NodeLink implements Destination {
     }
   }
 
-  #welcomed(features: number): void {
+  #welcomed(features: number, nodeName: string): void {
     this.#welcomeTimer.cancel()
     this.#state = 'ready'
     this.isUnresponsive = false
-    this.#adminRequests.welcomed(features)
+    this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this)

@@ -6,7 +6,7 @@ import type { Drafts } from '../calls/drafts.ts'
 import { errorOf } from '../calls/failures.ts'
 import { KeysCall, type KeysResult } from '../calls/keys-call.ts'
 import { rawValue } from '../calls/outcome.ts'
-import { valueBytesOf } from '../calls/operation-body.ts'
+import { isConditional, valueBytesOf } from '../calls/operation-body.ts'
 import { mayConcernOnePart } from '../calls/retry-policy.ts'
 import type { Topology } from '../route/topology.ts'
 import type { UserOperations } from './user-operations.ts'
@@ -43,6 +43,7 @@ export class RawOperations {
     return this.#operations
       .runInternal<KeysResult>(bytes, (now, ended, timeoutMs) => {
         const call = new KeysCall(command.op, key, isShared, now, timeoutMs, this.#drafts, ended)
+        call.isConditional = isConditional(command)
         const group = call.groupIn(this.#topology)
         if (writes.length === 1) this.#drafts.write(call, group, key, command)
         else {

@@ -4,7 +4,14 @@ import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/
 import type { Command, Commands } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'
 import { countOf, deleteKeys, mget, mset } from './multi-key.ts'
-import { nativeCount, nativeDelete, nativeExpire, nativeSet, nativeSetWith } from './native.ts'
+import {
+  nativeCount,
+  nativeDelete,
+  nativeExpire,
+  nativeSet,
+  nativeSetIfAbsent,
+  nativeSetWith,
+} from './native.ts'
 
 // Sorted sets rank lower than lists and streams, because a producer often adds a job to an index before it pushes the id.
 const sortedPush = { pushRank: 1 } as const
@@ -17,6 +24,7 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
   set: { native: nativeSet },
   setex: { native: nativeSetWith('EX', 'setex') },
   psetex: { native: nativeSetWith('PX', 'psetex') },
+  msetnx: { native: nativeSetIfAbsent },
   incr: { native: nativeCount(1) },
   incrby: { native: nativeCount(1) },
   decr: { native: nativeCount(-1) },

@@ -32,6 +32,12 @@ export const nativeSet: NativeWrite = (args, now, isPinned) => {
   return ttl > 0 ? plainSet(text, ttl, isPinned) : null
 }
 
+/** Serves one key, as `quorate copy` sends it. If the key has an entry, which may be a placeholder, a program decides. */
+export const nativeSetIfAbsent: NativeWrite = ([, text = EMPTY_BUFFER, other], _, isPinned) =>
+  isPinned || other !== undefined
+    ? null
+    : { op: 'set', value: storedValueOf(text), condition: { type: 'ifAbsent' }, ttl: 0 }
+
 export const nativeSetWith =
   (unit: Unit, name: string): NativeWrite =>
   ([, ttl, text = EMPTY_BUFFER], now, isPinned) =>

@@ -133,10 +133,15 @@ function seriesOf(first: Job, write: RawWrite, context: Context): Series | null 
  *
  * - Only an INCR may follow an INCR. An INCR that finds a string fails and is repeated as a program, since the string may be numeric. No
  *   later write may overtake that program, and further INCRs cannot, because they fail on the same string.
+ * - Nothing follows a conditional write, which is repeated as a program too if it fails.
  * - Deletes share a series only with deletes, because they are still accepted when the disk is full.
  */
 const mayFollow = (last: CommandBody, next: CommandBody): boolean =>
-  last.op === 'incr' ? next.op === 'incr' : (last.op === 'del') === (next.op === 'del')
+  !isConditional(last) &&
+  (last.op === 'incr' ? next.op === 'incr' : (last.op === 'del') === (next.op === 'del'))
+
+const isConditional = (command: CommandBody): boolean =>
+  command.op === 'set' && command.condition.type !== 'always'
 
 function written(
   jobs: readonly Job[],
@@ -148,8 +153,9 @@ function written(
   if (results === null) return continueAsPrograms(jobs, context, owner)
   for (const [at, job] of jobs.entries()) {
     const result = results[at]
-    if (result?.type === 'notANumber') return continueAsPrograms(jobs.slice(at), context, owner)
-    owner.finish(job, replyOf(result))
+    if (result?.type === 'notANumber' || result?.type === 'lost')
+      return continueAsPrograms(jobs.slice(at), context, owner)
+    owner.finish(job, job.request.name === 'msetnx' ? 1 : replyOf(result))
   }
   owner.proceed()
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import type { Cache } from '@quorate/client'
 import { decodeProgram } from '@quorate/commands'
 import { decodeBundle, type Program } from '@quorate/protocol'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
 import { startNodes } from '../support/node-ports.ts'
@@ -237,4 +237,13 @@ it('a native SET in a pinned database evicts nothing from a full shard', async (
   expect(await cluster.wait(cache.writeInOrder([write], true))).toMatchObject([{ type: 'written' }])
   await cluster.run(1_000)
   expect(await ask('EXISTS k0 k1 k2 k3 k4 k5 k6 k7')).toEqual([':8'])
+})
+
+it('an MSETNX of one key needs a program only if the key exists, and the next write is applied once', async () => {
+  const { open } = await startNodes(['n1'])
+  const { cache, ask } = await open()
+  const runProgram = vi.spyOn(cache, 'runProgram')
+  expect(await ask('MSETNX k 5')).toEqual([':1'])
+  expect(runProgram).not.toHaveBeenCalled()
+  expect(await ask('MSETNX k 9', 'INCR k', 'MSETNX k 9', 'GET k')).toEqual([':0', ':6', ':0', '6'])
 })

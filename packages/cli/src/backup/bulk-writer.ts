@@ -1,6 +1,6 @@
 // Writes the entries of a file into a cluster, for `restore` and `import` (docs/operations/backup.md, "What a restore does").
 import { setMaxListeners } from 'node:events'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { interrupted } from '../files/entry-file.ts'
@@ -63,6 +63,7 @@ export async function writeEntries<Entry extends SavedEntry>(
   const inFlight = { writes: 0, bytes: 0 }
   // Once this is set, no new writes are started.
   let failure: Error | undefined
+  let isCutShort = false
   let grace: NodeJS.Timeout | undefined
   let wake: (() => void) | undefined
   const nextCompletion = (): Promise<void> =>
@@ -91,20 +92,26 @@ export async function writeEntries<Entry extends SavedEntry>(
   try {
     for await (const entry of entries) {
       while (inFlight.writes >= WRITES_MAX || inFlight.bytes >= WRITE_BYTES_MAX) await nextCompletion()
-      if (signal.aborted) throw interrupted()
-      if (failure !== undefined) throw failure
+      if (signal.aborted || failure !== undefined) {
+        isCutShort = true
+        break
+      }
       const bytes = deps.sizeOf(entry)
       const waitMs = rateLimiter.consumeOne(bytes)
       void track(entry, bytes)
+      if (waitMs === 0) continue
+      // An entry that has expired gets its charge back within this turn.
+      await nextTurn()
       // Ctrl-C cuts the sleep short, and the next iteration reports the interruption.
-      if (waitMs > 0) await sleep(waitMs, undefined, { signal }).catch(() => undefined)
+      await sleep(rateLimiter.consume([]), undefined, { signal }).catch(() => undefined)
     }
   } finally {
     while (inFlight.writes > 0) await nextCompletion()
     signal.removeEventListener('abort', interrupt)
     clearTimeout(grace)
   }
-  if (graceOver.signal.aborted) throw interrupted()
+  if (graceOver.signal.aborted) throw new QuorateError('ABORTED', 'unknown', 'interrupted')
+  if (isCutShort && signal.aborted) throw interrupted()
   if (failure !== undefined) throw failure
 }
 

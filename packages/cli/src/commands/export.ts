@@ -63,13 +63,13 @@ async function exportTo(
     pinnedEntriesOf(cache, call),
     fetchKeyClockLeads(cache, call),
   ])
+  if (options.prefix === undefined) await hintAtReadRate(context, options, cache, call)
   const format =
     formatOf(file, options) === 'csv'
       ? csvFormat({ delimiter, decimal }, pinned.mayExist && (await hasPinnedEntry(source)))
       : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
-  if (options.prefix === undefined) await hintAtReadRate(context, options, cache, call)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, collections: 0, leftOut: 0, refused: 0 }
   const refusals = new RefusalReporter(context, options.output)
   const startedAt = performance.now()

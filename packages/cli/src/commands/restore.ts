@@ -1,6 +1,6 @@
 // `quorate restore FILE`
 import { setTimeout as pause } from 'node:timers/promises'
-import type { RedisSettings } from '@quorate/protocol'
+import { QuorateError, type RedisSettings } from '@quorate/protocol'
 import { Option } from 'commander'
 import { WRITE_TIMEOUT_MS } from '../backup/bulk-writer.ts'
 import { fetchSizeLimit } from '../backup/size-limit.ts'
@@ -14,6 +14,7 @@ import {
   emptyRestoreCounts,
   raiseVersions,
   type RestoreCounts,
+  type RestoreDeps,
   restoreEntries,
 } from '../backup/restore-entries.ts'
 import { fetchRedisSettings, redisSettingsWarnings } from '../backup/redis-settings.ts'
@@ -172,15 +173,7 @@ async function restore(
     })
   } catch (error) {
     progress.end()
-    for (const database of counts.written > 0 ? checked.content.databaseBytes.keys() : [])
-      if (!target.occupied.has(database))
-        context.err(
-          `database ${database.number} may be incomplete: run FLUSHDB there before you restore again\n`,
-        )
-    if (counts.written > 0)
-      context.err(
-        `${pluralize(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,
-      )
+    adviseAfterFailure(context, error, { checked, target }, counts)
     throw error
   } finally {
     progress.end()
@@ -251,4 +244,22 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
 function warnOfRedisSettings(context: CliContext, checked: CheckedBackup, redis: RedisSettings | null): void {
   for (const warning of redis === null ? [] : redisSettingsWarnings(checked.header, redis))
     context.err(`warning: ${escapeLine(warning)}\n`)
+}
+
+function adviseAfterFailure(
+  context: CliContext,
+  error: unknown,
+  { checked, target }: Pick<RestoreDeps, 'checked' | 'target'>,
+  counts: RestoreCounts,
+): void {
+  const mayHaveWritten = counts.written > 0 || (error instanceof QuorateError && error.outcome === 'unknown')
+  for (const database of mayHaveWritten ? checked.content.databaseBytes.keys() : [])
+    if (!target.occupied.has(database))
+      context.err(
+        `database ${database.number} may be incomplete: run FLUSHDB there before you restore again\n`,
+      )
+  if (counts.written > 0)
+    context.err(
+      `${pluralize(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,
+    )
 }

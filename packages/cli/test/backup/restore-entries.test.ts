@@ -115,6 +115,15 @@ test('expired entries do not count against the rate of a restore', async () => {
   expect([counts.expired, counts.written, rateLimiter.consume([])]).toEqual([50, 3, 3])
 })
 
+test('a restore does not wait for the size of an entry that has expired', async () => {
+  // At this rate, the entry would take longer than the test may.
+  const rateLimiter = new EntryRateLimiter(1_000, () => 0)
+  const entries = many(2, { expiresAt: 1_000, value: new Uint8Array(1_000_000) })
+  const { counts, done } = restore(entries, async () => ({ applied: true }), { rateLimiter })
+  await done
+  expect(counts.expired).toBe(2)
+})
+
 test('a restore skips the tag state, whichever prefix is given', () => {
   const key = Buffer.from(`${tagStatePrefix('app:')}tag/news`)
   const entry = { key, value: Uint8Array.of(0, 1), pinned: false, expiresAt: 0 }

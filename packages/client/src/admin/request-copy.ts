@@ -30,8 +30,10 @@ export async function requestCopy(deps: CopyDeps, attempt: CopyAttempt): Promise
       const other = await send(deps, seed, attempt)
       if (other.type === 'raised') return other
     }
-  } else if (reply.leader === null ? !busyCodes.has(reply.code) : reply.leader !== address)
-    topology.recordNotLeader(group, address, reply.leader)
+  } else {
+    const isStillLeader = reply.leader === null ? busyCodes.has(reply.code) : reply.leader === address
+    if (!isStillLeader) topology.recordNotLeader(group, address, reply.leader)
+  }
   return reply
 }
 

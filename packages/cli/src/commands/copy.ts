@@ -23,7 +23,7 @@ export const addCopy: AddCommand = (program, context, finish) => {
     .option('--replace', 'overwrite keys that the target already has')
     .option(
       '--mirror',
-      "as --replace, then delete the selected keys that only the target has, including entries of Quorate's client in database 0; after the switch, this destroys new data",
+      "overwrite the keys that differ, then delete the selected keys that only the target has, including entries of Quorate's client in database 0; after the switch, this destroys new data",
     )
     .option(
       '--db <from:to>',
@@ -37,6 +37,8 @@ export const addCopy: AddCommand = (program, context, finish) => {
     command
       .option(`--${end}-password-file <file>`, password, parseDirectory)
       .option(`--${end}-ca <file>`, `trust this certificate authority for ${name}`, parseDirectory)
+      .option(`--${end}-cert <file>`, `present this client certificate to ${name}`, parseDirectory)
+      .option(`--${end}-key <file>`, 'the private key of that certificate', parseDirectory)
   }
   addOutputOption(command)
     .addOption(
@@ -54,7 +56,7 @@ export const addCopy: AddCommand = (program, context, finish) => {
         ],
         [
           'quorate copy --mirror redis://old:6379 redis://cache1:7450',
-          'copy again, and delete what the source has deleted',
+          'bring the changes since the first copy, including deletions',
         ],
         [
           'quorate copy redis://old:6379/0 redis://cache1:7450/16 --prefix bull:',

@@ -6,10 +6,10 @@ import { checkDistinct } from './distinct-databases.ts'
 import { ASKED_DATABASES_MAX, findDatabases } from './find-databases.ts'
 import { ALL_KEYS } from './key-selection.ts'
 import type { CopyOptions, DatabasePair, Passes } from './passes.ts'
+import type { Step } from './progress-line.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
 import { Sweep } from './sweep.ts'
 import {
-  bytesNeeded,
   evictsAnyKey,
   hasFunctions,
   hasQuota,
@@ -65,7 +65,9 @@ export class DatabaseCopy {
   mappings: readonly Mapping[] = []
   /** In a copy of all databases, those that have selected keys only in the target. Their keys at the source may have gone since an earlier copy. */
   #onlyInTarget: readonly Mapping[] = []
-  phase: 'connecting' | 'checking' | 'copying' | 'comparing' | 'sweeping' = 'connecting'
+  step: Step = { name: 'connecting', startedAt: 0, keysBefore: 0, keys: 0 }
+  /** The servers' counts of the keys in all chosen databases. */
+  #sourceKeys = 0
 
   constructor(ends: Ends, options: CopyOptions, passes: Passes) {
     this.#ends = ends
@@ -85,7 +87,14 @@ export class DatabaseCopy {
     await this.#forEachPair(async (pair) => {
       this.#refuseMerge(pair.target)
       this.#warnOfNativeEntries(pair)
+      this.#sourceKeys += await pair.source.size()
     })
+  }
+
+  #begin(name: Step['name']): void {
+    const { prefixes, excepted } = this.#options.selection
+    const keys = prefixes.length + excepted.length === 0 ? this.#sourceKeys : 0
+    this.step = { name, startedAt: performance.now(), keysBefore: this.#passes.finishedKeys, keys }
   }
 
   async #chooseDatabases({ source, target }: DatabasePair): Promise<void> {
@@ -128,6 +137,13 @@ export class DatabaseCopy {
         `the target ${formatAddress(this.#ends.to)} is a replica`,
         'name its primary as TO',
       )
+    if (target.writeRefusal !== null && this.#options.isCheck)
+      this.warnings.push(`the target refuses writes: ${target.writeRefusal.message}`)
+    else if (target.writeRefusal !== null)
+      throw new HintedError(
+        `the target ${formatAddress(this.#ends.to)} refuses writes: ${target.writeRefusal.message}`,
+        "make room on the server's disk, or correct the cause in its log, and run BGSAVE there",
+      )
     if (source.mayLackKeys)
       this.warnings.push(
         `the source is a replica ${source.field('master_link_status') === '' ? 'that may be ' : ''}without a link to its primary, so its keys may be old or missing`,
@@ -156,9 +172,7 @@ export class DatabaseCopy {
   }
 
   async check(): Promise<CheckFindings> {
-    this.phase = 'checking'
-    const { counts } = this.#passes
-    const neededSoFar = (): number => bytesNeeded(counts.copied, counts.bytes)
+    this.#begin('checking')
     const first = this.mappings[0] ?? { from: 0, to: 0 }
     // The statistics are read first, because the check's own commands enter them.
     const used = await this.#withPair(first, ({ source }) => usedCommands(source))
@@ -166,10 +180,10 @@ export class DatabaseCopy {
     const lacks: (string | null)[] = []
     const sharing: { readonly target: Database; readonly needed: number }[] = []
     await this.#forEachPair(async (pair) => {
-      const [before, addedBefore] = [neededSoFar(), this.#passes.addedBytes]
+      const [before, addedBefore] = [this.#passes.neededBytes, this.#passes.addedBytes]
       await this.#passes.check(pair)
       const added = this.#passes.addedBytes - addedBefore
-      const lack = hasQuota(pair.target) ? lackOfQuota(pair.target, neededSoFar() - before) : null
+      const lack = hasQuota(pair.target) ? lackOfQuota(pair.target, this.#passes.neededBytes - before) : null
       if (!hasQuota(pair.target)) sharing.push({ target: pair.target, needed: added })
       else if (lack === null) this.#warnOfQuota(pair.target, added)
       else lacks.push(lack)
@@ -198,7 +212,7 @@ export class DatabaseCopy {
   async copy(): Promise<void> {
     const { selection, mirrors } = this.#options
     if (mirrors) await this.#checkDistinct()
-    this.phase = 'copying'
+    this.#begin('copying')
     const emptyTargets = new Set<number>()
     await this.#forEachPair(async (pair) => {
       const first = await pair.target
@@ -210,13 +224,13 @@ export class DatabaseCopy {
       this.#warnOfEviction(pair)
     })
     // The comparison begins after the last write, because a write to one database can evict keys of another.
-    this.phase = 'comparing'
+    this.#begin('comparing')
     await this.#forEachPair((pair) => this.#passes.compare(pair))
     await this.#sweepAll(mirrors ? new Set() : emptyTargets)
   }
 
   async #sweepAll(exceptTargets: ReadonlySet<number>): Promise<void> {
-    this.phase = 'sweeping'
+    this.#begin('sweeping')
     for (const mapping of [...this.mappings, ...this.#onlyInTarget])
       if (!exceptTargets.has(mapping.to)) await this.#withPair(mapping, (pair) => this.sweep.run(pair))
   }

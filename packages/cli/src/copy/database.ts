@@ -4,15 +4,43 @@ import { DATABASES, isPinnedDatabase, prefixOf } from '@quorate/commands'
 import { limits, slotOf } from '@quorate/protocol'
 import type { CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
+import { hashOf } from './key-filter.ts'
 import { isSelected, type KeySelection } from './key-selection.ts'
 import { RedisConnection } from './redis-connection.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
-import { bytesOf, type Command, KeyError, listOf, type Reply, textOf, textsOf } from './resp.ts'
+import {
+  bytesOf,
+  type Command,
+  KeyError,
+  listOf,
+  nullForKeyError,
+  type Reply,
+  textOf,
+  textsOf,
+} from './resp.ts'
 import { type Info, parseInfo, readInfo, wasRefused } from './server-info.ts'
 import { isTemporaryKey } from './temporary-key.ts'
-import { TransactionBatcher } from './transaction-batcher.ts'
 
 const SCAN_COUNT = '1000'
+/** Quorate runs at most 256 commands of a connection at a time, which would leave it waiting for its disks. */
+const QUORATE_CONNECTIONS = 8
+
+/** Each pipeline has this much room (1 MiB) for short replies, and for those that exceed their estimates. */
+const SPARE_BYTES = 1_048_576
+
+interface Pipeline {
+  readonly commands: Command[]
+  bytesMax: number
+  replies: readonly Reply[]
+}
+
+/** Commands that use only the slot of `key`. */
+export interface KeyCommands {
+  readonly key: string
+  readonly commands: readonly Command[]
+  /** The bound for their replies, which the requests on one connection share. Short replies need none. */
+  readonly bytesMax?: number
+}
 
 /** The server cannot list all keys of a database. */
 export class ScanError extends HintedError {}
@@ -21,35 +49,35 @@ export class Database {
   readonly number: number
   /** The server and the database, for messages. */
   readonly name: string
-  readonly #address: string
+  readonly #url: RedisUrl
+  readonly #call: CallOptions
   /** The database that the connections are in. It differs from `number` only after `select`. */
   #selected: number
   readonly #primaries: RedisConnection[] = []
+  /** Further connections to a Quorate node, for commands with keys. */
+  readonly #others: RedisConnection[] = []
   /** Empty for a single server. */
   readonly #bySlot: RedisConnection[] = []
   #infos: readonly Info[] = []
   #slotPrefix = ''
-  /** Null for Redis, which is fast with a MULTI for each key, and which in a cluster allows only one slot in each. */
-  #batcher: TransactionBatcher | null = null
 
-  private constructor(url: RedisUrl, number: number) {
+  private constructor(url: RedisUrl, number: number, call: CallOptions) {
     this.number = number
     this.#selected = number
-    this.#address = formatAddress(url)
-    this.name = `${this.#address}, database ${number}`
+    this.#url = url
+    this.#call = call
+    this.name = `${formatAddress(url)}, database ${number}`
   }
 
   static async open(url: RedisUrl, number: number, call: CallOptions): Promise<Database> {
-    const database = new Database(url, number)
+    const database = new Database(url, number, call)
     try {
       await database.#connect(url, call)
       return database
     } catch (error) {
       database.close()
       if (!(error instanceof KeyError)) throw error
-      const message = `${database.name}: ${error.message}`
-      const isMissing = /DB index|SELECT/.test(error.message)
-      throw new HintedError(message, isMissing ? `map the databases, as in --db ${number}:0` : undefined)
+      throw new HintedError(`${database.name}: ${error.message}`, openingHint(error, url, number))
     }
   }
 
@@ -68,17 +96,21 @@ export class Database {
       this.#primaries.shift()?.close()
       this.#infos = await Promise.all(this.#primaries.map(readInfo))
     }
-    if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
+    if (this.number === 0) return
+    await this.sendToAll(['SELECT', String(this.number)])
     if (!this.isQuorate) return
     this.#slotPrefix = prefixOf(this.number).toString('latin1')
-    this.#batcher = new TransactionBatcher(async () => {
-      const connection = await RedisConnection.open(url, call)
-      await connection.send(['SELECT', String(this.number)]).catch((error: unknown) => {
-        connection.close()
-        throw error
-      })
-      return connection
-    })
+    // Quorate gives the limit and the eviction policy of the selected database.
+    this.#infos = await Promise.all(this.#primaries.map(readInfo))
+  }
+
+  /** Opens the further connections that a pass over all keys needs. */
+  async openForBulk(): Promise<void> {
+    while (this.isQuorate && this.#bySlot.length === 0 && this.#others.length < QUORATE_CONNECTIONS) {
+      const connection = await RedisConnection.open(this.#url, this.#call)
+      this.#others.push(connection)
+      if (this.number !== 0) await connection.send(['SELECT', String(this.number)])
+    }
   }
 
   async #connectPrimaries(ranges: readonly Reply[], url: RedisUrl, call: CallOptions): Promise<void> {
@@ -86,7 +118,7 @@ export class Database {
     for (const [first, last, primary] of ranges.map(listOf)) {
       const [host, port] = listOf(primary)
       // A node that does not know its own address leaves the host out.
-      const node = { ...url, host: textOf(host ?? '') || url.host, port: Number(port) }
+      const node = { ...url, host: textOf(host ?? '') || url.host, port: Number(port), clusterHost: url.host }
       let connection = byAddress.get(formatAddress(node))
       if (connection === undefined) {
         connection = await RedisConnection.open(node, call)
@@ -169,25 +201,56 @@ export class Database {
     return Promise.all(this.#primaries.map((connection) => connection.send(command)))
   }
 
-  /** Returns the connection to the node that serves the key. */
+  /** The error of a primary that cannot save its data, or null. */
+  get writeRefusal(): KeyError | null {
+    return this.#primaries.find(({ writeRefusal }) => writeRefusal !== null)?.writeRefusal ?? null
+  }
+
+  /** Returns a connection to the node that serves the key. After `openForBulk`, it is always the same one. */
   nodeOf(key: string): RedisConnection {
     const node =
-      this.#bySlot.length === 0 ? this.#primaries[0] : this.#bySlot[slotOf(bytesOf(this.#slotPrefix + key))]
+      this.#bySlot.length > 0
+        ? this.#bySlot[slotOf(bytesOf(this.#slotPrefix + key))]
+        : this.#others.length > 0
+          ? this.#others[hashOf(key) % this.#others.length]
+          : this.#primaries[0]
     return node ?? assert.fail('every slot has a node')
   }
 
-  /** Runs commands on the key's slot in one transaction. Resolves with their replies, or rejects with the first error among them. */
-  async transact(key: string, commands: readonly Command[]): Promise<readonly Reply[]> {
-    const replies =
-      (await this.#batcher?.run(commands)) ??
-      listOf(await this.nodeOf(key).send(['MULTI'], ...commands, ['EXEC']))
-    const error = replies.find((reply) => reply instanceof KeyError)
-    if (error !== undefined) throw error
-    return replies
+  /** Sends one pipeline on each connection. Resolves with the replies of each request, including errors. */
+  async pipeline(requests: readonly KeyCommands[]): Promise<(readonly Reply[])[]> {
+    const pipelines = new Map<RedisConnection, Pipeline>()
+    const places = requests.map(({ key, commands, bytesMax = 0 }) => {
+      const node = this.nodeOf(key)
+      let pipeline = pipelines.get(node)
+      if (pipeline === undefined)
+        pipelines.set(node, (pipeline = { commands: [], bytesMax: SPARE_BYTES, replies: [] }))
+      pipeline.bytesMax += bytesMax
+      return { pipeline, start: pipeline.commands.length, end: pipeline.commands.push(...commands) }
+    })
+    await Promise.all(
+      [...pipelines].map(
+        async ([node, one]) => (one.replies = await node.pipeline(one.commands, one.bytesMax)),
+      ),
+    )
+    return places.map(({ pipeline, start, end }) => pipeline.replies.slice(start, end))
   }
 
-  async exists(key: string): Promise<boolean> {
-    return (await this.nodeOf(key).send(['EXISTS', key])) !== '0'
+  /** Resolves with whether each key exists, or with the server's error for it. */
+  async exist(keys: readonly string[]): Promise<(boolean | KeyError)[]> {
+    // Quorate counts keys of any slots in one command, at a third of the cost, and mostly all of them exist or none.
+    if (this.isQuorate && keys.length > 1) {
+      const [count] = await this.nodeOf(keys[0] ?? '').pipeline([['EXISTS', ...keys]])
+      if (count === '0' || count === String(keys.length)) return keys.map(() => count !== '0')
+    }
+    const replies = await this.pipeline(keys.map((key) => ({ key, commands: [['EXISTS', key]] })))
+    return replies.map(([reply]) => (reply instanceof KeyError ? reply : reply !== '0'))
+  }
+
+  /** Resolves with the server's count of keys, or with 0 if it has none. The count is only a hint. */
+  async size(): Promise<number> {
+    const sizes = (await this.sendToAll(['DBSIZE']).catch(nullForKeyError)) ?? []
+    return sizes.reduce<number>((sum, size) => sum + (Number(size) || 0), 0)
   }
 
   /** Changes the database for `scan` and `hasKeys` only. Resolves with the error if the server refuses, and otherwise with null. */
@@ -204,12 +267,12 @@ export class Database {
 
   /** The temporary keys of a copy do not count. */
   async hasKeys(selection: KeySelection): Promise<boolean> {
-    for await (const key of this.scan(selection)) if (!isTemporaryKey(key)) return true
+    for await (const keys of this.scan(selection)) if (!keys.every(isTemporaryKey)) return true
     return false
   }
 
-  /** Yields the selected keys. As with any SCAN, a key may come twice. */
-  async *scan({ prefixes, excepted }: KeySelection): AsyncGenerator<string> {
+  /** Yields the selected keys, in batches that are not empty. As with any SCAN, a key may come twice. */
+  async *scan({ prefixes, excepted }: KeySelection): AsyncGenerator<string[]> {
     const distinct = [...new Set(prefixes.length === 0 ? [''] : prefixes)]
     const shortest = distinct.filter(
       (one) => !distinct.some((other) => other !== one && one.startsWith(other)),
@@ -227,7 +290,8 @@ export class Database {
             SCAN_COUNT,
           ])
           // The prefix is checked again, so that a server with other rules for patterns cannot widen what a mirror deletes.
-          yield* textsOf(keys).filter((key) => isSelected({ prefixes: [prefix], excepted }, key))
+          const selected = textsOf(keys).filter((key) => isSelected({ prefixes: [prefix], excepted }, key))
+          if (selected.length > 0) yield selected
           cursor = textOf(next)
         } while (cursor !== '0')
       }
@@ -239,18 +303,24 @@ export class Database {
       return listOf(await connection.send(command))
     } catch (error) {
       if (!(error instanceof KeyError)) throw error
-      const needsPrefix = this.isQuorate && error.message.startsWith('NOPERM')
+      const hint = this.isQuorate
+        ? 'the token needs the right to read; if it has a prefix, pass that as --prefix'
+        : 'the user needs +@read, which ACL SETUSER adds'
       throw new ScanError(
-        `${this.#address}, database ${this.#selected}: cannot list the keys: ${error.message}`,
-        needsPrefix
-          ? 'the token needs the right to read; if it has a prefix, pass that as --prefix'
-          : undefined,
+        `${formatAddress(this.#url)}, database ${this.#selected}: cannot list the keys: ${error.message}`,
+        error.code === 'NOPERM' ? hint : undefined,
       )
     }
   }
 
   close(): void {
-    this.#batcher?.close()
-    for (const connection of this.#primaries) connection.close()
+    for (const connection of [...this.#primaries, ...this.#others]) connection.close()
   }
+}
+
+function openingHint(error: KeyError, { end }: RedisUrl, number: number): string | undefined {
+  if (error.code === 'NOPERM')
+    return 'the user needs +select for a database other than 0, and +cluster|slots in a cluster; ACL SETUSER adds them'
+  if (!error.isGeneric(/DB index|SELECT/i)) return undefined
+  return end === 'to' ? `map the databases, as in --db ${number}:0` : 'name a database that the server has'
 }

@@ -23,7 +23,7 @@ export async function checkDistinct(
       ? new HintedError(`${target.name}: cannot write: ${error.message}`)
       : error
   })
-  const answers = await Promise.all(others.map((other) => other.exists(probe).catch(nullForKeyError)))
+  const answers = await Promise.all(others.map(async (other) => (await other.exist([probe]))[0]))
   await node.send(['DEL', probe]).catch(nullForKeyError)
   const same = others[answers.indexOf(true)]
   if (same !== undefined)

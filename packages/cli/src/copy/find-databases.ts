@@ -1,5 +1,5 @@
 // Finds the databases that hold keys. It asks SCAN, because some servers omit the keyspace from INFO, and Kvrocks counts 0 keys in INFO
-// and DBSIZE until it is told to count them.
+// and DBSIZE before DBSIZE SCAN has run.
 import { DATABASES } from '@quorate/commands'
 import { type Database, ScanError } from './database.ts'
 import type { KeySelection } from './key-selection.ts'
@@ -32,10 +32,10 @@ export async function findDatabases(server: Database, selection: KeySelection): 
   let next = 0
   for (; next < count; next += 1) {
     const refusal = next === 0 && server.number === 0 ? null : await server.select(next)
-    if (refusal?.message.startsWith('NOPERM') === true && inInfo.length === 0)
+    if (refusal?.code === 'NOPERM' && inInfo.length === 0)
       throw new ScanError(
         `${server.name}: cannot look into other databases: ${refusal.message}`,
-        'name the database, as in --db 0',
+        'name the database, as in --db 0, or give the user +select with ACL SETUSER',
       )
     if (refusal !== null) break
     await ask(next)

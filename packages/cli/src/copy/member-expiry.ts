@@ -1,48 +1,59 @@
 // Finds members that expire by themselves. A copy would make them permanent, and the comparison would not notice.
 import type { Database } from './database.ts'
 import type { PagedKey } from './page.ts'
-import type { RedisConnection } from './redis-connection.ts'
-import { type Command, KeyError, textsOf } from './resp.ts'
+import { type Command, KeyError, textOf, textsOf } from './resp.ts'
 import { numberIn } from './server-info.ts'
 
-/** For each connection, whether its server has a command. Each server is asked once, because most have neither of the two commands. */
-const knownCommands = new WeakMap<RedisConnection, Map<string | undefined, Promise<boolean>>>()
+/** For each database, whether its server has a command. Each server is asked once, because most have neither of the two commands. */
+const knownCommands = new WeakMap<Database, Map<string | undefined, Promise<boolean>>>()
 
 /** Redis and Valkey count hashes with expiring fields under different names. Only a count of 0 proves that there are none. */
-export const mayExpireMembers = ({ infos, number, isQuorate }: Database): boolean =>
+const mayExpireMembers = ({ infos, number, isQuorate }: Database): boolean =>
   !isQuorate &&
   infos.some((info) => numberIn(info.get(`db${number}`), '(?:subexpiry|keys_with_volatile_items)') !== 0)
 
+/** Resolves with the command for the deadlines of this type's members, or with null. `key` is any key of the type. */
+export async function memberExpiryCommandOf(
+  source: Database,
+  type: 'hash' | 'set',
+  key: string,
+): Promise<PagedKey['memberExpiryCommand']> {
+  if (!mayExpireMembers(source)) return null
+  if (type === 'hash' && (await hasCommand(source, ['HPEXPIRETIME', key, 'FIELDS', '1', 'field'])))
+    return 'HPEXPIRETIME'
+  // Dragonfly has this command instead, and lets the members of sets expire too.
+  return (await hasCommand(source, ['FIELDTTL', key, 'field'])) ? 'FIELDTTL' : null
+}
+
 /** @throws KeyError if one of these fields of a hash, or members of a set, has a deadline. */
 export async function checkMemberExpiry(
-  { source, key, mayHaveMemberExpiry }: PagedKey,
-  type: 'hash' | 'set',
-  members: readonly string[],
+  { source, key, memberExpiryCommand: command }: PagedKey,
+  members: readonly Command[],
 ): Promise<void> {
-  if (!mayHaveMemberExpiry) return
-  const [first = ''] = members
-  let times: readonly unknown[] = []
-  if (type === 'hash' && (await hasCommand(source, ['HPEXPIRETIME', key, 'FIELDS', '1', first])))
-    times = textsOf(await source.send(['HPEXPIRETIME', key, 'FIELDS', String(members.length), ...members]))
-  // Dragonfly has this command instead, and lets the members of sets expire too.
-  else if (await hasCommand(source, ['FIELDTTL', key, first]))
-    times = await Promise.all(members.map((member) => source.send(['FIELDTTL', key, member])))
+  if (command === null || members.length === 0) return
+  const names = members.map(([name = '']) => name)
+  const times =
+    command === 'HPEXPIRETIME'
+      ? textsOf(await source.send([command, key, 'FIELDS', String(names.length), ...names]))
+      : (await source.pipeline(names.map((name) => [command, key, name]))).map(textOf)
   if (times.some((time) => Number(time) >= 0))
     throw new KeyError(
-      `Quorate does not support the expiry of single ${type === 'hash' ? 'fields' : 'members'}`,
+      `Quorate does not support the expiry of single ${members[0]?.length === 2 ? 'fields' : 'members'}`,
     )
 }
 
-function hasCommand(server: RedisConnection, example: Command): Promise<boolean> {
-  const known = knownCommands.get(server) ?? new Map<string | undefined, Promise<boolean>>()
+function hasCommand(source: Database, example: Command): Promise<boolean> {
+  const [name, key = ''] = example
+  const known = knownCommands.get(source) ?? new Map<string | undefined, Promise<boolean>>()
   const answer =
-    known.get(example[0]) ??
-    server.send(example).then(
-      () => true,
+    known.get(name) ??
+    source
+      .nodeOf(key)
+      .pipeline([example])
       // Any other error comes again when the caller sends the command.
-      (error: unknown) =>
-        !(error instanceof KeyError && /unknown|unsupported|not supported/i.test(error.message)),
-    )
-  knownCommands.set(server, known.set(example[0], answer))
+      .then(
+        ([reply]) => !(reply instanceof KeyError && reply.isGeneric(/unknown|unsupported|not supported/i)),
+      )
+  knownCommands.set(source, known.set(name, answer))
   return answer
 }

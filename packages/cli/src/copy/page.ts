@@ -1,6 +1,6 @@
 // The unit in which a value is read, written and compared.
 import type { RedisConnection } from './redis-connection.ts'
-import { type Command, KeyError } from './resp.ts'
+import { type Command, KeyError, type Reply, ReplyTooLarge } from './resp.ts'
 
 export interface Page {
   /** The number of members in this page. */
@@ -20,8 +20,10 @@ export interface PagedKey {
   readonly length: number
   /** The number of members to ask for at a time. */
   readonly count: number
-  /** False if no collection in the database has members that expire. */
-  readonly mayHaveMemberExpiry: boolean
+  /** A longer reply to the read of a page is discarded. */
+  readonly replyBytesMax: number
+  /** The command that tells the deadlines of members, or null if none of them can have one. */
+  readonly memberExpiryCommand: 'HPEXPIRETIME' | 'FIELDTTL' | null
 }
 
 /** The size that a page, and a transaction at the target, should have. Quorate runs a call of this size as an ordinary program. */
@@ -35,13 +37,49 @@ export function checkMemberSize(bytes: number): void {
     throw new KeyError(`a member has ${bytes} bytes, and Quorate takes 8 MiB (limit: member_bytes)`)
 }
 
+const GROWTH = 1.25
 const CHANGED = 'it changed while it was read'
 
 export const changedWhileRead = (): KeyError => new KeyError(CHANGED)
 
 /** A key that another program deletes or replaces between two reads causes an error of the server. */
-export const isChangeError = ({ message }: KeyError): boolean =>
-  message === CHANGED || /^(?:WRONGTYPE|NOGROUP|ERR no such key)/.test(message)
+export const isChangeError = (error: KeyError): boolean =>
+  error.message === CHANGED ||
+  ['WRONGTYPE', 'NOGROUP'].includes(error.code) ||
+  error.isGeneric(/no such key/i)
 
 export const areEqual = (one: readonly unknown[], other: readonly unknown[]): boolean =>
   one.length === other.length && one.every((item, at) => item === other[at])
+
+/** Reads the pages of one key with fewer members while these are larger than the server's estimate has suggested. */
+export class PageReader {
+  /** The number of members that the last read has asked for. Between 1 and the planned count. */
+  count: number
+  readonly #paged: PagedKey
+  /** The count of the next read. It grows again after each page that has fit. */
+  #next: number
+
+  constructor(paged: PagedKey) {
+    this.#paged = paged
+    this.count = this.#next = paged.count
+  }
+
+  /** @throws ReplyTooLarge if not even one member fits, or if the page has an ordinary size and the bound was too low. */
+  async read(commandFor: (count: number) => Command): Promise<Reply> {
+    const { source, replyBytesMax, count: planned } = this.#paged
+    for (;;) {
+      this.count = this.#next
+      try {
+        const reply = await source.send(commandFor(this.count), replyBytesMax)
+        this.#next = Math.min(planned, Math.ceil(this.count * GROWTH))
+        return reply
+      } catch (error) {
+        if (!(error instanceof ReplyTooLarge) || this.count === 1 || error.bytes <= PAGE_BYTES) throw error
+        this.#next = Math.max(
+          1,
+          Math.floor((this.count * Math.max(replyBytesMax, PAGE_BYTES)) / error.bytes / 2),
+        )
+      }
+    }
+  }
+}

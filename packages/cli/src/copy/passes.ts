@@ -2,13 +2,14 @@
 import { limits } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
-import { forEachKey } from './for-each-key.ts'
+import { KeyFilter } from './key-filter.ts'
+import { forEachBatch, visitKeys } from './key-reader.ts'
 import type { KeySelection } from './key-selection.ts'
-import { ListedKeys } from './listed-keys.ts'
 import { isChangeError } from './page.ts'
+import { differenceOf, pagesOf } from './paged-key.ts'
 import { bytesOf, KeyError } from './resp.ts'
-import { Semaphore } from './semaphore.ts'
-import { describeKey, differenceOf, isExpiring, pagesOf, type SourceKey } from './source-key.ts'
+import { compareSmall, type SmallValue, writeSmall } from './small-values.ts'
+import { describeKeys, isExpiring, type SourceKey } from './source-key.ts'
 import { bytesNeeded } from './target-checks.ts'
 import { isTemporaryKey, withoutTemporarySuffix } from './temporary-key.ts'
 import { writeKey } from './write-key.ts'
@@ -31,7 +32,7 @@ export interface CopyCounts {
   copied: number
   /** The size of their names and data. */
   bytes: number
-  /** The keys that the target already had. They are not written, but compared. */
+  /** The keys that the target already had. They are not written, but compared. With `--mirror`, those that were equal. */
   existing: number
   /** The keys that do not fit, or that could not be read or written. */
   skipped: number
@@ -45,7 +46,8 @@ export interface CopyCounts {
   deleted: number
 }
 
-const BYTES_IN_FLIGHT = 8_388_608
+type Failure = 'skipped' | 'different'
+
 /** Bounds the memory for names. Beyond it, a skipped key is reported again by the comparison. */
 const SKIPPED_BYTES_MAX = 8_388_608
 /** A report shows this much of a name that is too long for Quorate. */
@@ -67,15 +69,20 @@ export class Passes {
   }
   /** The numbers of the target's databases that get a list or stream without a deadline, which is probably a queue. */
   readonly databasesWithQueues: Set<number> = new Set()
-  /** The keys that the comparison of a mirror has seen. Null with `--check`, because new keys of a running program would look unlisted. */
-  readonly listed: ListedKeys | null
+  /** The keys that a mirror has seen in the source. Null with `--check`, because new keys of a running program would look unlisted. */
+  readonly listed: KeyFilter | null
+  /** The keys that all scans have listed and that the passes are done with. It only serves to show progress. */
+  finishedKeys = 0
   /** True if a key was skipped, or could not be compared, because it changed meanwhile. */
   hasSeenWriter = false
+  /** With `--check`, the memory for the keys that the target would then hold, except those that it keeps without `--replace`. */
+  neededBytes = 0
   /** With `--check`, the memory for the keys that the target lacks. A key that is overwritten frees about as much as it takes. */
   addedBytes = 0
   readonly #options: CopyOptions
   readonly #report: (key: string, reason: string) => void
-  readonly #budget = new Semaphore(BYTES_IN_FLIGHT)
+  /** The keys that a mirror has not found equal in its first pass. Null exactly if `listed` is. */
+  readonly #unequal: KeyFilter | null
   /** As `database:key`. */
   readonly #skipped = new Set<string>()
   #skippedBytes = 0
@@ -83,111 +90,254 @@ export class Passes {
   constructor(options: CopyOptions, report: (key: string, reason: string) => void) {
     this.#options = options
     this.#report = report
-    this.listed = options.mirrors && !options.isCheck ? new ListedKeys() : null
+    const remembers = options.mirrors && !options.isCheck
+    this.listed = remembers ? new KeyFilter() : null
+    this.#unequal = remembers ? new KeyFilter() : null
   }
 
   /** Reads everything that `copy` would write, and compares the keys that it would leave alone. */
   check(pair: DatabasePair): Promise<void> {
-    return this.#forEachSourceKey(pair, 'skipped', async (key) => {
+    const { replaces, mirrors } = this.#options
+    return this.#forEachBatch(pair, async (keys) => {
       // Asked even with --replace, because the target's error reveals a name that it does not accept.
-      const exists = await pair.target.exists(key)
-      if (exists && !(await this.#replaces(pair, key))) {
-        this.counts.existing += 1
-        return this.#compareKey(pair, key).catch(ignoreChange)
+      const [present, absent] = await this.#splitByPresence(pair, keys)
+      await this.#measure(pair, absent, (described, bytes) => {
+        this.#countCopied(pair, described, bytes)
+        this.addedBytes += bytesNeeded(1, described.key.length + bytes)
+      })
+      if (!replaces) return this.#compare(pair, await this.#countExisting(pair, present), 'skipped')
+      const equal = mirrors ? await this.#findEqual(pair, present) : new Set()
+      const answers = await Promise.all(present.map((key) => this.#mayReplace(pair, key)))
+      const unlocked = present.filter((_, at) => answers[at] !== null)
+      return this.#measure(pair, unlocked, (described, bytes) => {
+        if (equal.has(described.key)) this.counts.existing += 1
+        else this.#countCopied(pair, described, bytes)
+      })
+    })
+  }
+
+  /** `isTargetEmpty` only saves questions. A write that must not replace a key is conditional, which protects a key that appears later. */
+  copy(pair: DatabasePair, isTargetEmpty: boolean): Promise<void> {
+    const { replaces, mirrors } = this.#options
+    return this.#forEachBatch(pair, async (keys) => {
+      if (mirrors) return this.#mirror(pair, keys, isTargetEmpty)
+      if (replaces || isTargetEmpty) return this.#write(pair, keys, replaces)
+      const [present, absent] = await this.#splitByPresence(pair, keys)
+      await Promise.all([this.#countExisting(pair, present), this.#write(pair, absent, false)])
+    })
+  }
+
+  async #mirror(pair: DatabasePair, keys: readonly string[], isTargetEmpty: boolean): Promise<void> {
+    const equal = isTargetEmpty ? new Set() : await this.#findEqual(pair, keys)
+    const unequal = keys.filter((key) => !equal.has(key))
+    this.counts.existing += equal.size
+    for (const key of keys) this.listed?.add(pair.source.number, key)
+    for (const key of unequal) this.#unequal?.add(pair.source.number, key)
+    // A database that looks empty may hold locks, and a conditional write spares them without a question for each key.
+    await this.#write(pair, unequal, !(isTargetEmpty && pair.target.isSharedWithClient))
+  }
+
+  /** Of a key that a mirror has just found equal, it only asks whether a later write has evicted it. */
+  compare(pair: DatabasePair): Promise<void> {
+    const { number } = pair.source
+    const wasEqual = (key: string): boolean =>
+      this.listed?.mayHave(number, key) === true && this.#unequal?.mayHave(number, key) === false
+    return this.#forEachBatch(pair, async (all) => {
+      const [equal, others]: [string[], string[]] = [[], []]
+      for (const key of all)
+        if (this.#skipped.size === 0 || !this.#skipped.has(`${number}:${key}`))
+          (wasEqual(key) ? equal : others).push(key)
+      for (const [at, exists] of (await pair.target.exist(equal)).entries()) {
+        if (exists === true) this.counts.identical += 1
+        else others.push(equal[at] ?? '')
       }
-      return this.#withKey(pair, key, async (described) => {
+      for (const key of others) {
+        this.listed?.add(number, key)
+        this.#unequal?.add(number, key)
+      }
+      await this.#compare(pair, others, 'different')
+    })
+  }
+
+  async #forEachBatch(
+    { source, target }: DatabasePair,
+    work: (keys: string[]) => Promise<void>,
+  ): Promise<void> {
+    await source.openForBulk()
+    await target.openForBulk()
+    await forEachBatch(source.scan(this.#options.selection), async (keys) => {
+      await work(keys.filter((key) => !isTemporaryKey(key)))
+      this.finishedKeys += keys.length
+    })
+  }
+
+  /** Skips the keys that the target does not accept. */
+  async #splitByPresence(pair: DatabasePair, keys: string[]): Promise<[present: string[], absent: string[]]> {
+    const answers = await pair.target.exist(keys)
+    for (const [at, answer] of answers.entries())
+      if (answer instanceof KeyError) this.#failed(pair, keys[at] ?? '', 'skipped', answer)
+    return [keys.filter((_, at) => answers[at] === true), keys.filter((_, at) => answers[at] === false)]
+  }
+
+  /** Counts the keys that stay as the target has them, and skips those that could not have been copied. Resolves with the former. */
+  async #countExisting(pair: DatabasePair, keys: readonly string[]): Promise<string[]> {
+    const described = await describeKeys(pair.source, keys, (key, error) =>
+      this.#failed(pair, key, 'skipped', error),
+    )
+    this.counts.existing += described.length
+    return described.map(({ key }) => key)
+  }
+
+  #sparesLocks({ target }: DatabasePair): boolean {
+    return this.#options.mirrors && target.isSharedWithClient
+  }
+
+  /**
+   * A mirror must not overwrite a lock, so it skips such a key, and this resolves with null. It resolves with false for a missing key,
+   * because a client may lock that before the write.
+   */
+  async #mayReplace(pair: DatabasePair, key: string): Promise<boolean | null> {
+    if (!this.#sparesLocks(pair)) return true
+    try {
+      const kind = await kindOfKey(pair.target, key)
+      if (kind === 'lock') throw new KeyError("the target has a lock of Quorate's client with this name")
+      return kind === 'data'
+    } catch (error) {
+      if (!(error instanceof KeyError)) throw error
+      this.#failed(pair, key, 'skipped', error)
+      return null
+    }
+  }
+
+  /** A key that fails is not equal, and fails again when it is written. */
+  async #findEqual(pair: DatabasePair, keys: readonly string[]): Promise<Set<string>> {
+    const equal = new Set<string>()
+    const add = (described: SourceKey): void => {
+      equal.add(described.key)
+      this.#noteQueue(pair, described)
+    }
+    await visitKeys(pair.source, keys, {
+      small: async (values) => {
+        const areEqual = await compareSmall(values, pair.target)
+        for (const [at, { described }] of values.entries()) if (areEqual[at] === true) add(described)
+        return []
+      },
+      paged: async (described) => {
+        if ((await differenceOf(described, pair.target)) === null) add(described)
+      },
+      failed: () => undefined,
+    })
+    return equal
+  }
+
+  /** A key that cannot be read counts as `failure`. */
+  #compare(pair: DatabasePair, keys: readonly string[], failure: Failure): Promise<void> {
+    return visitKeys(pair.source, keys, {
+      small: async (values) => {
+        const areEqual = await compareSmall(values, pair.target)
+        // Comparing in pages tells what differs.
+        const others = values.filter((_, at) => areEqual[at] !== true)
+        this.counts.identical += values.length - others.length
+        return others.map(({ described }) => described)
+      },
+      paged: async (described) => {
+        const difference = await differenceOf(described, pair.target)
+        if (difference === null) this.counts.identical += 1
+        else if (!isExpiring(described.deadline)) this.#fail(pair, described.key, 'different', difference)
+      },
+      failed: (key, error) => this.#failed(pair, key, failure, error),
+    })
+  }
+
+  #write(pair: DatabasePair, keys: readonly string[], replaces: boolean): Promise<void> {
+    const count = (described: SourceKey, bytes: number | null): void => {
+      if (bytes === null) this.counts.existing += 1
+      else this.#countCopied(pair, described, bytes)
+    }
+    const writeAll = async (values: readonly SmallValue[], overwrites: boolean): Promise<void> => {
+      const results = await writeSmall(values, pair.target, overwrites)
+      for (const [at, { described, bytes }] of values.entries()) {
+        const result = results[at]
+        if (!(result instanceof KeyError)) count(described, result === true ? bytes : null)
+        else if (!isExpiring(described.deadline)) this.#failed(pair, described.key, 'skipped', result)
+      }
+    }
+    return visitKeys(pair.source, keys, {
+      small: async (values) => {
+        if (!replaces || !this.#sparesLocks(pair)) await writeAll(values, replaces)
+        else {
+          const answers = await Promise.all(
+            values.map(({ described }) => this.#mayReplace(pair, described.key)),
+          )
+          await Promise.all(
+            [true, false].map((one) =>
+              writeAll(
+                values.filter((_, at) => answers[at] === one),
+                one,
+              ),
+            ),
+          )
+        }
+        return []
+      },
+      paged: async (described) => {
+        const overwrites = replaces && (await this.#mayReplace(pair, described.key))
+        if (overwrites !== null) count(described, await writeKey(described, pair.target, overwrites))
+      },
+      failed: (key, error) => this.#failed(pair, key, 'skipped', error),
+    })
+  }
+
+  #measure(
+    pair: DatabasePair,
+    keys: readonly string[],
+    measured: (described: SourceKey, bytes: number) => void,
+  ): Promise<void> {
+    const add = (described: SourceKey, bytes: number): void => {
+      this.neededBytes += bytesNeeded(1, described.key.length + bytes)
+      measured(described, bytes)
+    }
+    return visitKeys(pair.source, keys, {
+      small: async (values) => {
+        for (const { described, bytes } of values) add(described, bytes)
+        return []
+      },
+      paged: async (described) => {
         let bytes = 0
         try {
           for await (const page of pagesOf(described)) bytes += page.bytes
         } catch (error) {
-          ignoreChange(error)
+          if (!(error instanceof KeyError && isChangeError(error))) throw error
         }
-        this.#countCopied(pair, described, bytes)
-        if (!exists) this.addedBytes += bytesNeeded(1, key.length + bytes)
-      }).catch(ignoreChange)
+        add(described, bytes)
+      },
+      failed: (key, error) => this.#failed(pair, key, 'skipped', error),
     })
   }
 
-  /** `isTargetEmpty` only saves a question for each key. RENAMENX protects a key that appears later. */
-  copy(pair: DatabasePair, isTargetEmpty: boolean): Promise<void> {
-    return this.#forEachSourceKey(pair, 'skipped', (key) =>
-      this.#withKey(pair, key, async (described) => {
-        const isKept = !this.#options.replaces && !isTargetEmpty && (await pair.target.exists(key))
-        const bytes = isKept ? null : await writeKey(described, pair.target, await this.#replaces(pair, key))
-        if (bytes === null) this.counts.existing += 1
-        else this.#countCopied(pair, described, bytes)
-      }),
-    )
-  }
-
-  compare(pair: DatabasePair): Promise<void> {
-    return this.#forEachSourceKey(pair, 'different', async (key) => {
-      this.listed?.add(pair.source.number, key)
-      if (!this.#skipped.has(`${pair.source.number}:${key}`)) await this.#compareKey(pair, key)
-    })
-  }
-
-  /** A mirror must not overwrite a lock. If the key is missing, RENAMENX protects a lock that a client takes before the write. */
-  async #replaces({ target }: DatabasePair, key: string): Promise<boolean> {
-    const { replaces, mirrors } = this.#options
-    if (!mirrors || !target.isSharedWithClient) return replaces
-    const kind = await kindOfKey(target, key)
-    if (kind === 'lock') throw new KeyError("the target has a lock of Quorate's client with this name")
-    return kind === 'data'
-  }
-
-  #compareKey(pair: DatabasePair, key: string): Promise<void> {
-    return this.#withKey(pair, key, async (described) => {
-      const difference = await differenceOf(described, pair.target)
-      if (difference === null) this.counts.identical += 1
-      else if (!isExpiring(described.deadline)) this.#fail(pair, key, 'different', difference)
-    })
-  }
-
-  #forEachSourceKey(
-    pair: DatabasePair,
-    failure: 'skipped' | 'different',
-    work: (key: string) => Promise<void>,
-  ): Promise<void> {
-    return forEachKey(pair.source.scan(this.#options.selection), async (key) => {
-      try {
-        if (!isTemporaryKey(key)) await work(key)
-      } catch (error) {
-        if (!(error instanceof KeyError)) throw error
-        this.hasSeenWriter ||= isChangeError(error)
-        this.#fail(pair, key, failure, bytesOf(withoutTemporarySuffix(error.message)).toString())
-      }
-    })
-  }
-
-  /** Runs `work` within the memory budget. A key that is gone or expires meanwhile is no failure. */
-  async #withKey(pair: DatabasePair, key: string, work: (key: SourceKey) => Promise<void>): Promise<void> {
-    const described = await describeKey(pair.source, key)
-    if (described === null) return
-    try {
-      await this.#budget.run(described.pageBytes, () => work(described))
-    } catch (error) {
-      if (!(error instanceof KeyError && isExpiring(described.deadline))) throw error
-    }
-  }
-
-  #countCopied({ target }: DatabasePair, { key, type, deadline }: SourceKey, bytes: number): void {
+  #countCopied(pair: DatabasePair, described: SourceKey, bytes: number): void {
     this.counts.copied += 1
-    this.counts.bytes += key.length + bytes
+    this.counts.bytes += described.key.length + bytes
+    this.#noteQueue(pair, described)
+  }
+
+  #noteQueue({ target }: DatabasePair, { type, deadline }: SourceKey): void {
     if (deadline === null && (type === 'list' || type === 'stream'))
       this.databasesWithQueues.add(target.number)
   }
 
-  #fail({ source }: DatabasePair, key: string, failure: 'skipped' | 'different', reason: string): void {
+  #failed(pair: DatabasePair, key: string, failure: Failure, error: KeyError): void {
+    // A check runs beside the programs, so a key that changes meanwhile is no finding.
+    if (isChangeError(error) && this.#options.isCheck) return
+    this.hasSeenWriter ||= isChangeError(error)
+    this.#fail(pair, key, failure, bytesOf(withoutTemporarySuffix(error.message)).toString())
+  }
+
+  #fail({ source }: DatabasePair, key: string, failure: Failure, reason: string): void {
     this.counts[failure] += 1
     this.#report(shortName(key), `${reason} (database ${source.number})`)
     if (failure !== 'skipped' || this.#skippedBytes > SKIPPED_BYTES_MAX) return
     this.#skipped.add(`${source.number}:${key}`)
     this.#skippedBytes += key.length + 1
   }
-}
-
-/** A check runs beside the programs, so a key that changes meanwhile is no finding. The copy itself runs when they have stopped. */
-function ignoreChange(error: unknown): void {
-  if (!(error instanceof KeyError && isChangeError(error))) throw error
 }

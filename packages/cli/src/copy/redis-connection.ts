@@ -1,55 +1,62 @@
 // One pipelined connection to a Redis server. It never reconnects or resends, because a repeated RPUSH would corrupt a list.
+import assert from 'node:assert/strict'
 import { connect, isIP, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
-import { QuorateError } from '@quorate/protocol'
+import { checkServerIdentity, connect as connectTls } from 'node:tls'
 import { messageOf } from '@quorate/runtime'
 import type { CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
+import { connectError } from './connect-errors.ts'
 import { formatAddress, type RedisUrl } from './redis-url.ts'
-import { binaryOf, type Command, encodeCommand, KeyError, type Reply, ReplyParser } from './resp.ts'
+import { ReplyParser } from './reply-parser.ts'
+import { binaryOf, type Command, encodeCommand, KeyError, type Reply } from './resp.ts'
+
+/** 20 MiB, which holds the longest string, or the two largest entries of a stream in the reply of XINFO. */
+const REPLY_BYTES_MAX = 20_971_520
 
 interface Request {
-  /** The replies that are still due. */
-  left: number
-  /** The first error among the replies so far. */
-  error: KeyError | null
-  readonly resolve: (reply: Reply) => void
+  readonly count: number
+  readonly bytesMax: number
+  /** Fewer than `count`, while the request is pending. */
+  readonly replies: Reply[]
+  readonly resolve: (replies: readonly Reply[]) => void
   readonly reject: (error: Error) => void
 }
 
 export class RedisConnection {
+  /** The reply to the first PING of a server that cannot save its data. Such a server refuses writes, but serves reads. */
+  writeRefusal: KeyError | null = null
   readonly #socket: Socket
   readonly #address: string
+  readonly #parser = new ReplyParser()
   /** In the order of their replies. */
   readonly #requests: Request[] = []
   #unsent = ''
   #failure: Error | null = null
 
   private constructor(url: RedisUrl, { timeout, signal }: CallOptions) {
-    const { host, port, ca } = url
     this.#address = formatAddress(url)
-    this.#socket = url.isTls
-      ? connectTls({ host, port, ca, ...(isIP(host) === 0 && { servername: host }) })
-      : connect({ host, port })
-    const parser = new ReplyParser()
+    this.#socket = openSocket(url)
     const interrupt = (): void => this.#fail('interrupted')
     signal.addEventListener('abort', interrupt)
     this.#socket
       .setNoDelay()
       .setTimeout(timeout)
       .on('timeout', () => {
-        if (this.#requests.length > 0) this.#fail(`no reply within ${timeout / 1_000} s`)
+        const cause = this.#socket.connecting ? { code: 'ETIMEDOUT' } : undefined
+        if (this.#requests.length > 0) this.#fail(`no reply within ${timeout / 1_000} s`, cause)
         // A server with the setting `timeout` closes idle connections, and a primary of a cluster is idle while another one is scanned.
         else this.send(['PING']).catch(() => null)
       })
-      .on('error', (error: NodeJS.ErrnoException) => this.#fail(error.message.trim() || String(error.code)))
+      .on('error', (error: NodeJS.ErrnoException) =>
+        this.#fail(error.message.trim() || String(error.code), error),
+      )
       .on('close', () => {
         signal.removeEventListener('abort', interrupt)
         this.#fail('the server closed the connection')
       })
       .on('data', (chunk: Buffer) => {
         try {
-          for (const reply of parser.push(chunk)) this.#receive(reply)
+          for (const reply of this.#parser.push(chunk)) this.#receive(reply)
         } catch (error) {
           this.#fail(messageOf(error))
         }
@@ -62,32 +69,36 @@ export class RedisConnection {
     const { user, password } = url
     const connection = new RedisConnection(url, call)
     try {
-      const credentials = password === null ? [] : user === '' ? [password] : [user, password]
-      await connection.send(password === null ? ['PING'] : ['AUTH', ...credentials.map(binaryOf)])
+      if (password !== null)
+        await connection.send(['AUTH', ...(user === '' ? [password] : [user, password]).map(binaryOf)])
+      const [pong] = await connection.pipeline([['PING']])
+      if (!(pong instanceof KeyError)) return connection
+      if (pong.code === 'MISCONF') connection.writeRefusal = pong
+      // An ACL or a proxy may allow reads, and not PING.
+      else if (pong.code !== 'NOPERM' && !pong.isGeneric(/unknown command/i)) throw pong
       return connection
     } catch (error) {
       connection.close()
-      const isRefused = error instanceof KeyError && !error.message.includes('requires TLS')
-      // A server that lacks AUTH repeats the arguments in its error.
-      const reason =
-        error instanceof KeyError
-          ? `${formatAddress(url)}: ${error.message.replace(/, with args.*/s, '')}`
-          : messageOf(error)
-      throw new QuorateError(isRefused ? 'NOT_ALLOWED' : 'CANNOT_CONNECT', 'not-done', reason, {
-        hint: isRefused
-          ? 'pass the password or token with --from-password-file or --to-password-file'
-          : 'check the port, and whether it needs redis:// or rediss://; --from-ca and --to-ca name a certificate authority',
-      })
+      throw connectError(url, error)
     }
   }
 
-  /** Sends the commands with no others between them. Resolves with the last reply, or rejects with the first error reply. */
-  send(...commands: readonly Command[]): Promise<Reply> {
+  /** Resolves with the reply, and rejects with an error reply. */
+  async send(command: Command, bytesMax: number = REPLY_BYTES_MAX): Promise<Reply> {
+    const [reply = null] = await this.pipeline([command], bytesMax)
+    if (reply instanceof KeyError) throw reply
+    return reply
+  }
+
+  /** Sends the commands with no others between them. Resolves with their replies, including errors. `bytesMax` bounds them all together. */
+  pipeline(commands: readonly Command[], bytesMax: number = REPLY_BYTES_MAX): Promise<readonly Reply[]> {
+    assert(commands.length > 0, 'a request has no command')
     if (this.#failure !== null) return Promise.reject(this.#failure)
     if (this.#unsent === '') setImmediate(() => this.#flush())
     for (const command of commands) this.#unsent += encodeCommand(command)
+    if (this.#requests.length === 0) this.#parser.room = bytesMax
     return new Promise((resolve, reject) => {
-      this.#requests.push({ left: commands.length, error: null, resolve, reject })
+      this.#requests.push({ count: commands.length, bytesMax, replies: [], resolve, reject })
     })
   }
 
@@ -103,17 +114,32 @@ export class RedisConnection {
   #receive(reply: Reply): void {
     const [request] = this.#requests
     if (request === undefined) throw new Error('it sent a reply without a request')
-    if (reply instanceof KeyError) request.error ??= reply
-    request.left -= 1
-    if (request.left > 0) return
+    if (request.replies.push(reply) < request.count) return
     this.#requests.shift()
-    if (request.error === null) request.resolve(reply)
-    else request.reject(request.error)
+    this.#parser.room = this.#requests[0]?.bytesMax ?? REPLY_BYTES_MAX
+    request.resolve(request.replies)
   }
 
-  #fail(reason: string): void {
-    this.#failure ??= new HintedError(`${this.#address}: ${reason}`, 'run the command again to finish')
+  #fail(reason: string, cause?: Pick<NodeJS.ErrnoException, 'code'>): void {
+    this.#failure ??= Object.assign(
+      new HintedError(`${this.#address}: ${reason}`, 'run the command again to finish'),
+      { cause },
+    )
     this.#socket.destroy()
     for (const { reject } of this.#requests.splice(0)) reject(this.#failure)
   }
+}
+
+/** A cluster may have one certificate for the name in its URL, and list its nodes by IP address. */
+function openSocket({ host, port, isTls, secureContext, clusterHost = host }: RedisUrl): Socket {
+  if (!isTls) return connect({ host, port })
+  const servername = [host, clusterHost].find((name) => isIP(name) === 0)
+  return connectTls({
+    host,
+    port,
+    secureContext,
+    servername,
+    checkServerIdentity: (_, certificate) =>
+      checkServerIdentity(host, certificate) && checkServerIdentity(clusterHost, certificate),
+  })
 }

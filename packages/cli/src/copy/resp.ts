@@ -6,12 +6,44 @@ export type Command = readonly string[]
 export type Reply = string | null | KeyError | readonly Reply[]
 
 /** A failure that concerns one key, such as an error reply. The copy reports the key and goes on. */
-export class KeyError extends Error {}
+export class KeyError extends Error {
+  /** The first word of an error reply, such as NOPERM. Empty for a failure that the copy has found itself. */
+  get code(): string {
+    return /^[A-Z]+(?= |$)/.exec(this.message)?.[0] ?? ''
+  }
+
+  /** Tests the text of an error whose code is ERR, or that has none. Servers word their errors differently, so any other error is judged by its code alone. */
+  isGeneric(text: RegExp): boolean {
+    return (this.code === 'ERR' || this.code === '') && text.test(this.message)
+  }
+}
+
+/** Stands for a reply that was discarded while it arrived. */
+export class ReplyTooLarge extends KeyError {
+  readonly bytes: number
+
+  constructor(bytes: number) {
+    super(
+      `the server sends ${bytes} bytes of it at once, which the copy does not hold in memory; split its largest members`,
+    )
+    this.bytes = bytes
+  }
+}
 
 /** For `catch`: turns an error reply into null, but not a lost connection. */
 export function nullForKeyError(error: unknown): null {
   if (error instanceof KeyError) return null
   throw error
+}
+
+/** Returns the failure of one key as a value, so that the other keys of a batch go on. */
+export function orKeyError<Result>(work: () => Result): Result | KeyError {
+  try {
+    return work()
+  } catch (error) {
+    if (error instanceof KeyError) return error
+    throw error
+  }
 }
 
 export function encodeCommand(command: Command): string {
@@ -39,71 +71,4 @@ export const textsOf = (reply: Reply | undefined): string[] => listOf(reply).map
 /** Splits a flat array such as `field, value, field, value`. */
 export function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {
   return Array.from({ length: items.length >> 1 }, (_, at) => items.slice(2 * at, 2 * at + 2) as [Item, Item])
-}
-
-const TYPES = '+-:$*'
-
-/** Parses replies from chunks that may end anywhere. */
-export class ReplyParser {
-  #chunks: Buffer[] = []
-  #bytes = 0
-  /** Parsing resumes when this many bytes have arrived, so that a long string is joined only once. */
-  #bytesNeeded = 0
-  /** The incomplete arrays, outermost first. */
-  readonly #open: { readonly items: Reply[]; readonly length: number }[] = []
-
-  /** Returns the replies that the chunk completes. Throws if the bytes are not RESP2. */
-  push(chunk: Buffer): Reply[] {
-    this.#chunks.push(chunk)
-    this.#bytes += chunk.length
-    if (this.#bytes < this.#bytesNeeded) return []
-    const bytes = this.#chunks.length === 1 ? chunk : Buffer.concat(this.#chunks)
-    const replies: Reply[] = []
-    this.#bytesNeeded = 0
-    let at = 0
-    while (at < bytes.length) {
-      const next = this.#parseOne(bytes, at, replies)
-      if (next === null) break
-      at = next
-    }
-    this.#bytes = bytes.length - at
-    this.#chunks = this.#bytes === 0 ? [] : [bytes.subarray(at)]
-    return replies
-  }
-
-  /** Parses a scalar or the header of an array. Returns the offset after it, or null if it is incomplete. */
-  #parseOne(bytes: Buffer, at: number, replies: Reply[]): number | null {
-    const type = String.fromCodePoint(bytes[at] ?? 0)
-    if (!TYPES.includes(type)) throw new Error('it does not speak the Redis protocol')
-    const lineEnd = bytes.indexOf(0x0a, at)
-    if (lineEnd === -1) return null
-    const line = bytes.toString('latin1', at + 1, lineEnd - 1)
-    const end = lineEnd + 1
-    if (type !== '$' && type !== '*') {
-      this.#complete(type === '-' ? new KeyError(line) : line, replies)
-      return end
-    }
-    const length = Number(line)
-    if (!Number.isSafeInteger(length)) throw new Error('it does not speak the Redis protocol')
-    if (length < 0) this.#complete(null, replies)
-    else if (type === '$') {
-      if (end + length + 2 > bytes.length) {
-        this.#bytesNeeded = end + length + 2 - at
-        return null
-      }
-      this.#complete(bytes.toString('latin1', end, end + length), replies)
-      return end + length + 2
-    } else if (length === 0) this.#complete([], replies)
-    else this.#open.push({ items: [], length })
-    return end
-  }
-
-  #complete(reply: Reply, replies: Reply[]): void {
-    const array = this.#open.at(-1)
-    if (array === undefined) replies.push(reply)
-    else if (array.items.push(reply) === array.length) {
-      this.#open.pop()
-      this.#complete(array.items, replies)
-    }
-  }
 }

@@ -1,25 +1,21 @@
 // Runs `quorate copy` with its flags, and prints the result.
-import { readFileSync } from 'node:fs'
-import process from 'node:process'
-import { decodeText, messageOf } from '@quorate/runtime'
 import { reportProgress } from '../backup/report-progress.ts'
 import type { OutputOptions } from '../client-options.ts'
 import type { CliContext } from '../context.ts'
 import { escapeLine } from '../escape-controls.ts'
-import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
+import { type ExitCode, exitCodes, HintedError } from '../exit-code.ts'
 import { RefusalReporter } from '../files/refusal-reporter.ts'
 import { formatCounts, humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { type CheckFindings, DatabaseCopy, type Mapping, namedMappings } from './copy-databases.ts'
 import { ScanError } from './database.ts'
-import { type CopyCounts, Passes } from './passes.ts'
-import { parseRedisUrl, type RedisUrl } from './redis-url.ts'
+import { type EndFlags, resolveEnd } from './end-flags.ts'
+import { type CopyCounts, type CopyOptions, Passes } from './passes.ts'
+import { progressLine } from './progress-line.ts'
 import { binaryOf, bytesOf } from './resp.ts'
 import type { Sweep } from './sweep.ts'
 
-type End = 'from' | 'to'
-
-export interface CopyFlags extends OutputOptions, Partial<Record<`${End}${'PasswordFile' | 'Ca'}`, string>> {
+export interface CopyFlags extends OutputOptions, EndFlags {
   readonly check?: true
   readonly replace?: true
   readonly mirror?: true
@@ -39,23 +35,16 @@ export async function runCopy(
   const call = { timeout: flags.timeout, signal: context.signal }
   const ends = { from: resolveEnd('from', from, flags), to: resolveEnd('to', to, flags), call }
   const named = namedMappings(ends, flags.db ?? [])
-  const selection = {
-    prefixes: flags.prefix?.map(binaryOf) ?? [],
-    excepted: flags.except?.map(binaryOf) ?? [],
-  }
   const refusals = new RefusalReporter(context, flags.output)
-  const mirrors = flags.mirror === true
-  const options = {
-    selection,
-    isCheck: flags.check === true,
-    replaces: mirrors || flags.replace === true,
-    mirrors,
-  }
+  const options = optionsOf(flags)
+  const { mirrors } = options
   const passes = new Passes(options, (key, reason) => refusals.add(null, bytesOf(key), reason))
   const { counts } = passes
   const run = new DatabaseCopy(ends, options, passes)
   const startedAt = performance.now()
-  const progress = reportProgress(context, () => progressLine(run, counts))
+  const progress = reportProgress(context, () =>
+    progressLine(run.step, passes.finishedKeys, counts.bytes, performance.now()),
+  )
   let findings: CheckFindings = { missingCommands: null, exceededLimits: [] }
   try {
     await run.prepare(named)
@@ -100,47 +89,23 @@ export async function runCopy(
   return problems + (findings.missingCommands?.length ?? 0) === 0 ? exitCodes.done : exitCodes.failed
 }
 
+const optionsOf = ({ prefix = [], except = [], check, replace, mirror }: CopyFlags): CopyOptions => ({
+  selection: { prefixes: prefix.map(binaryOf), excepted: except.map(binaryOf) },
+  isCheck: check === true,
+  replaces: mirror === true || replace === true,
+  mirrors: mirror === true,
+})
+
 function withMirrorHint({ message, hint }: ScanError): HintedError {
   const advice =
     '--mirror deletes nothing in a database that it cannot list whole; to start afresh, run FLUSHDB in the target, and copy again'
   return new HintedError(message, hint === undefined ? advice : `${hint}; ${advice}`)
 }
 
-/** Adds the password and the CA to a URL. A password in a file goes first, then one in the URL, then one in the environment. */
-function resolveEnd(end: End, text: string, flags: CopyFlags): RedisUrl {
-  const name = end === 'from' ? 'FROM' : 'TO'
-  const url = parseRedisUrl(text, name)
-  const [passwordFile, caFile] = [flags[`${end}PasswordFile`], flags[`${end}Ca`]]
-  if (caFile !== undefined && !url.isTls) throw new UsageError(`--${end}-ca needs a rediss:// URL as ${name}`)
-  const password = passwordFile === undefined ? url.password : readText(passwordFile).trim()
-  return {
-    ...url,
-    password: password ?? process.env[`QUORATE_${name}_PASSWORD`] ?? null,
-    ...(caFile !== undefined && { ca: readText(caFile) }),
-  }
-}
-
-function readText(file: string): string {
-  try {
-    return decodeText(readFileSync(file))
-  } catch (error) {
-    throw new UsageError(`cannot read ${file}: ${messageOf(error)}`)
-  }
-}
-
-function progressLine({ phase }: DatabaseCopy, counts: CopyCounts): string {
-  const keys = counts.copied + counts.existing
-  if (phase === 'sweeping')
-    return `looking for keys that only the target has: ${counts.deleted + counts.onlyInTarget} found`
-  if (phase === 'comparing')
-    return `comparing: ${counts.identical + counts.different} of ${pluralize(keys, 'key')}`
-  return `${phase}: ${pluralize(keys + counts.skipped, 'key')}, ${humanBytes(counts.bytes)}`
-}
-
 function countsTable(
   counts: CopyCounts,
   mappings: readonly Mapping[],
-  { check }: CopyFlags,
+  { check, mirror }: CopyFlags,
   ms: number,
 ): string {
   const databases = mappings.map(({ from, to }) => (from === to ? `${from}` : `${from} to ${to}`)).join(', ')
@@ -150,7 +115,7 @@ function countsTable(
       counts.copied,
       `${check ? 'would be copied' : 'copied'}${where}: ${humanBytes(counts.bytes)}, ${humanDuration(ms)}`,
     ],
-    [counts.existing, 'already in the target, and not overwritten'],
+    [counts.existing, `already in the target, and ${mirror ? 'equal' : 'not overwritten'}`],
     [counts.skipped, check ? 'would be skipped' : 'skipped'],
     [counts.identical, 'compared and identical'],
     [counts.different, 'compared and different'],

@@ -1,7 +1,7 @@
 // Reads a stream in pages: first its groups and consumers, then ranges of ids with their entries and pending entries, then its counters.
-import { areEqual, checkMemberSize, type Page, type PagedKey } from './page.ts'
+import { areEqual, checkMemberSize, type Page, type PagedKey, PageReader } from './page.ts'
 import type { RedisConnection } from './redis-connection.ts'
-import { type Command, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
+import { type Command, KeyError, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
 
 /** The milliseconds in the upper 64 bits, and the sequence number in the lower ones. */
 type StreamId = bigint
@@ -49,25 +49,36 @@ const ID_MAX = 2n ** 128n - 1n
 const DELIVERY_TOLERANCE_MS = 10_000
 const PLACEHOLDER_FIELDS = ['', '']
 
-export async function* streamPages({ source, key, count }: PagedKey): AsyncGenerator<Page> {
+export async function* streamPages(paged: PagedKey): AsyncGenerator<Page> {
+  const { source, key, replyBytesMax } = paged
+  const reader = new PageReader(paged)
   const header = await readHeader(source, key)
   const groups = header.groups.filter(({ hasPending }) => hasPending).map(({ name }) => name)
   yield groupsPage(key, header)
   for (let start = 0n; start <= ID_MAX;) {
-    const lists = await readRange(source, key, groups, { start, end: ID_MAX }, count)
+    const rest = { start, end: ID_MAX }
+    const read = entriesOf(await reader.read((count) => rangeCommand(key, rest, count)))
+    const { count } = reader
+    const lists = { entries: read, pending: await readPending(source, key, groups, rest, count) }
     // The page ends where the first of its lists was cut off, so it has everything within its range.
     const cuts = [lists.entries, ...lists.pending].map((list) => list[count - 1]?.id ?? ID_MAX)
     const end = cuts.reduce((lowest, id) => (id < lowest ? id : lowest))
     const entries = lists.entries.filter(({ id }) => id <= end)
     const pending = lists.pending.flat().filter(({ id }) => id <= end)
     for (const { fields } of entries) checkMemberSize(sizeOf(fields))
+    for (const one of pending) checkConsumer(header, one)
     const range = { start, end }
     yield {
       members: entries.length,
       bytes: entries.reduce((sum, { fields }) => sum + sizeOf(fields), 0),
       writes: (name) => rangeWrites(name, header, entries, pending),
-      difference: async (target) =>
-        rangeDifference(entries, pending, await readRange(target, key, groups, range, count + 1)),
+      difference: async (target) => {
+        const [rows, others] = await Promise.all([
+          target.send(rangeCommand(key, range, count + 1), 2 * replyBytesMax),
+          readPending(target, key, groups, range, count + 1),
+        ])
+        return rangeDifference(entries, pending, { entries: entriesOf(rows), pending: others })
+      },
     }
     start = end + 1n
   }
@@ -77,6 +88,14 @@ export async function* streamPages({ source, key, count }: PagedKey): AsyncGener
     writes: (name, target) => finalWrites(name, target.isBeforeRedis7 ? withoutCounters(header) : header),
     difference: async () => null,
   }
+}
+
+/** XNACK, which Redis 8.8 added, leaves an entry pending without a consumer. XPENDING shows an empty name for it. */
+function checkConsumer({ groups }: Header, { id, group, consumer }: PendingEntry): void {
+  if (consumer === '' && groups.find(({ name }) => name === group)?.consumers.includes('') !== true)
+    throw new KeyError(
+      `its pending entry ${formatId(id)} has no consumer since an XNACK, which Quorate lacks; let a consumer of the group ${group} take such entries with XAUTOCLAIM, or acknowledge them`,
+    )
 }
 
 function groupsPage(key: string, header: Header): Page {
@@ -161,7 +180,7 @@ function headerDifference(source: Header, target: Header): string | null {
 function rangeDifference(
   entries: readonly Entry[],
   pending: readonly PendingEntry[],
-  target: Awaited<ReturnType<typeof readRange>>,
+  target: { readonly entries: readonly Entry[]; readonly pending: readonly PendingEntry[][] },
 ): string | null {
   if (!areEqual(entries.flatMap(wordsOfEntry), target.entries.flatMap(wordsOfEntry))) return 'entries'
   const others = target.pending.flat()
@@ -204,28 +223,40 @@ async function readGroup(server: RedisConnection, key: string, info: Map<Reply, 
   }
 }
 
-/** Reads up to `count` entries, and as many pending entries of each group. */
-async function readRange(
+const rangeCommand = (key: string, { start, end }: Range, count: number): Command => [
+  'XRANGE',
+  key,
+  formatId(start),
+  formatId(end),
+  'COUNT',
+  String(count),
+]
+
+const entriesOf = (rows: Reply): Entry[] =>
+  listOf(rows)
+    .map(listOf)
+    .map(([id, fields]) => ({ id: parseId(id), fields: textsOf(fields) }))
+
+/** Reads up to `count` pending entries of each group. */
+function readPending(
   server: RedisConnection,
   key: string,
   groups: readonly string[],
   { start, end }: Range,
   count: number,
-): Promise<{ entries: Entry[]; pending: PendingEntry[][] }> {
-  const bounds = [formatId(start), formatId(end)]
-  const readPending = async (group: string): Promise<PendingEntry[]> => {
-    const rows = listOf(await server.send(['XPENDING', key, group, ...bounds, String(count)]))
+): Promise<PendingEntry[][]> {
+  const readOne = async (group: string): Promise<PendingEntry[]> => {
+    // Kvrocks 2.14 finds nothing if the end is an id.
+    const rows = await server.send(['XPENDING', key, group, formatId(start), '+', String(count)])
     const now = Date.now()
-    return rows.map(textsOf).map(([id, consumer = '', idleMs, deliveries = '']) => {
-      return { id: parseId(id), group, consumer, deliveredAt: now - Number(idleMs), deliveries }
-    })
+    return listOf(rows)
+      .map(textsOf)
+      .map(([id, consumer = '', idleMs, deliveries = '']) => {
+        return { id: parseId(id), group, consumer, deliveredAt: now - Number(idleMs), deliveries }
+      })
+      .filter(({ id }) => id <= end)
   }
-  const [rows, pending] = await Promise.all([
-    server.send(['XRANGE', key, ...bounds, 'COUNT', String(count)]),
-    Promise.all(groups.map(readPending)),
-  ])
-  const entries = listOf(rows).map(listOf)
-  return { entries: entries.map(([id, fields]) => ({ id: parseId(id), fields: textsOf(fields) })), pending }
+  return Promise.all(groups.map(readOne))
 }
 
 const fieldsOf = (reply: Reply): Map<Reply, Reply> => new Map(pairsOf(listOf(reply)))

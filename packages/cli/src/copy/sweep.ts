@@ -4,11 +4,11 @@ import { pluralize } from '../operator/sizes.ts'
 import { keyName } from '../output.ts'
 import { kindOfKey } from './client-lock.ts'
 import { type Database, ScanError } from './database.ts'
-import { forEachKey } from './for-each-key.ts'
+import { forEachBatch } from './key-reader.ts'
 import { isSelected } from './key-selection.ts'
 import { type CopyCounts, type CopyOptions, type DatabasePair, type Passes, shortName } from './passes.ts'
-import { bytesOf, KeyError, nullForKeyError } from './resp.ts'
-import { isExpiring, typeAndDeadline } from './source-key.ts'
+import { bytesOf, KeyError, orKeyError } from './resp.ts'
+import { headerCommands, headerOf, isExpiring } from './source-key.ts'
 import { isTemporaryKey, keyOfTemporary } from './temporary-key.ts'
 
 export interface TargetKey {
@@ -69,7 +69,15 @@ export class Sweep {
     if (isCheck) this.#counts.deleted += survey.lasting
     else {
       const pass = { hasSourceEmptied: false }
-      await forEachKey(target.scan(selection), (key) => this.#delete(pair, key, pass))
+      await forEachBatch(target.scan(selection), async (all) => {
+        const keys = all.filter((key) => !isTemporaryKey(key))
+        // It asks the source again, because a list of the keys that the survey has found would need unbounded memory.
+        const answers = await askSource(source, keys)
+        const absent = keys
+          .map((key, at) => ({ key, answer: answers[at] }))
+          .filter(({ answer }) => answer !== true)
+        await Promise.all(absent.map(({ key, answer }) => this.#delete(pair, key, answer, pass)))
+      })
       if (pass.hasSourceEmptied)
         this.failures.push(
           `--mirror stopped deleting in database ${target.number} of the target, because database ${source.number} of the source has lost all its keys; the target keeps the keys that were copied`,
@@ -83,11 +91,17 @@ export class Sweep {
     const { selection, mirrors, isCheck } = this.#options
     const survey: Survey = { absent: 0, lasting: 0, doubt: null }
     // The temporary key of a selected key can begin with an excepted prefix.
-    await forEachKey(target.scan({ ...selection, excepted: [] }), async (key) => {
-      if (!isSelected(selection, keyOfTemporary(key))) return
-      if (!isTemporaryKey(key)) await this.#surveyKey(pair, key, isSourceEmpty, survey)
+    await forEachBatch(target.scan({ ...selection, excepted: [] }), async (all) => {
+      const [keys, temporary]: [string[], string[]] = [[], []]
+      for (const key of all) {
+        const isTemporary = isTemporaryKey(key)
+        if (isSelected(selection, isTemporary ? keyOfTemporary(key) : key))
+          (isTemporary ? temporary : keys).push(key)
+      }
+      await this.#surveyKeys(pair, keys, isSourceEmpty, survey)
       // A temporary key that stays after an error expires by itself.
-      else if (!isCheck) await target.nodeOf(key).send(['DEL', key]).catch(nullForKeyError)
+      if (!isCheck) await target.pipeline(temporary.map((key) => ({ key, commands: [['DEL', key]] })))
+      this.#passes.finishedKeys += all.length
     }).catch((error: unknown) => {
       if (mirrors || !(error instanceof ScanError)) throw error
       this.#warnings.push(`the target may have keys that the source lacks: ${error.message}`)
@@ -95,27 +109,35 @@ export class Sweep {
     return survey
   }
 
-  async #surveyKey(
+  async #surveyKeys(
     { source, target }: DatabasePair,
-    key: string,
+    keys: readonly string[],
     isSourceEmpty: boolean,
     survey: Survey,
   ): Promise<void> {
-    const answer = !isSourceEmpty && (await askSource(source, key))
-    if (answer === true) {
+    const answers = isSourceEmpty ? [] : await askSource(source, keys)
+    const absent: string[] = []
+    for (const [at, key] of keys.entries()) {
+      const answer = answers[at]
+      if (answer instanceof KeyError)
+        survey.doubt ??= `it does not tell whether it has the key ${shown(key)}: ${answer.message}`
+      if (answer !== true) absent.push(key)
       // The copy has not overwritten a key that SCAN left out.
-      if (this.#passes.listed?.mayHave(source.number, key) === false)
+      else if (this.#passes.listed?.mayHave(source.number, key) === false)
         survey.doubt ??= `SCAN left out its key ${shown(key)}`
-      return
     }
-    if (answer !== false)
-      survey.doubt ??= `it does not tell whether it has the key ${shown(key)}: ${answer.message}`
-    survey.absent += 1
-    // A key that has just expired at the source does not count, although the target may still have it.
-    const [type, deadline = null] = (await typeAndDeadline(target, key).catch(nullForKeyError)) ?? []
-    if (type === 'none' || isExpiring(deadline)) return
-    survey.lasting += 1
-    if (this.examples.length < EXAMPLES_MAX) this.examples.push({ database: target.number, key: shown(key) })
+    survey.absent += absent.length
+    const headers = await target.pipeline(
+      absent.map((key) => ({ key, commands: headerCommands(target, key) })),
+    )
+    for (const [at, key] of absent.entries()) {
+      const header = orKeyError(() => headerOf(target, headers[at] ?? []))
+      // A key that has just expired at the source does not count, although the target may still have it.
+      if (!(header instanceof KeyError) && (header[0] === 'none' || isExpiring(header[1]))) continue
+      survey.lasting += 1
+      if (this.examples.length < EXAMPLES_MAX)
+        this.examples.push({ database: target.number, key: shown(key) })
+    }
   }
 
   /** Records the reason if the mirror must not delete in this database. */
@@ -147,18 +169,18 @@ export class Sweep {
     return !isSourceEmpty && !hasFailed
   }
 
-  /** Asks the source again, because a list of the keys that the survey has found would need unbounded memory. */
+  /** `answer` is what the source has just said about the key. */
   async #delete(
     { source, target }: DatabasePair,
     key: string,
+    answer: boolean | KeyError | undefined,
     pass: { hasSourceEmptied: boolean },
   ): Promise<void> {
-    if (isTemporaryKey(key) || pass.hasSourceEmptied) return
+    if (pass.hasSourceEmptied) return
     try {
-      const answer = await askSource(source, key)
       if (answer instanceof KeyError) throw answer
       // A client may have taken a lock of this name since SCAN listed the key.
-      if (answer || (target.isSharedWithClient && (await kindOfKey(target, key)) !== 'data')) return
+      if (answer !== false || (target.isSharedWithClient && (await kindOfKey(target, key)) !== 'data')) return
       // The source loses a key that it had in the comparison if the key expires, but also if it is a replica whose primary restarts empty.
       if (
         this.#passes.listed?.mayHave(source.number, key) === true &&
@@ -179,12 +201,10 @@ export class Sweep {
   }
 }
 
-/** Resolves with whether the source has the key, or with its error. An error proves nothing: the key may be in a slot that moves. */
-async function askSource(source: Database, key: string): Promise<boolean | KeyError> {
-  if (source.isQuorate && (key === '' || source.storedPrefix.length + key.length > limits.keyBytes))
-    return false
-  return source.exists(key).catch((error: unknown) => {
-    if (error instanceof KeyError) return error
-    throw error
-  })
+/** Resolves with whether the source has each key, or with its error. An error proves nothing: the key may be in a slot that moves. */
+async function askSource(source: Database, keys: readonly string[]): Promise<(boolean | KeyError)[]> {
+  const bytesMax = source.isQuorate ? limits.keyBytes - source.storedPrefix.length : Infinity
+  const isImpossible = (key: string): boolean => key.length > bytesMax || (key === '' && source.isQuorate)
+  const answers = await source.exist(keys)
+  return answers.map((answer, at) => !isImpossible(keys[at] ?? '') && answer)
 }

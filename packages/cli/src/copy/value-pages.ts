@@ -1,113 +1,139 @@
-// Reads strings, hashes, sets, lists and sorted sets in pages.
-import { checkMemberExpiry } from './member-expiry.ts'
-import { areEqual, changedWhileRead, checkMemberSize, type Page, PAGE_BYTES, type PagedKey } from './page.ts'
-import { type Command, KeyError, listOf, pairsOf, sizeOf, textOf, textsOf } from './resp.ts'
+// The commands that read, write and compare a page of a string, hash, set, list or sorted set. This module does no I/O.
+import { areEqual, changedWhileRead, checkMemberSize, PAGE_BYTES, type PagedKey } from './page.ts'
+import { type Command, KeyError, listOf, pairsOf, type Reply, sizeOf, textOf, textsOf } from './resp.ts'
 
+export interface ValuePage {
+  /** Each member as its arguments of the command that writes it. A string is one member. */
+  readonly members: readonly Command[]
+  /** The cursor or index of the next page, or null. */
+  readonly next: string | null
+  /** Reads the same part of the target's key. */
+  readonly check: Command
+  /** Returns true if the reply to `check` shows the same members. */
+  readonly matches: (reply: Reply) => boolean
+}
+
+export interface PageFormat {
+  /** What a difference is said to be in. */
+  readonly part: string
+  readonly writeCommand: string
+  readonly read: (key: string, position: string, count: number) => Command
+  readonly parse: (reply: Reply, paged: PagedKey, position: string, previous: ValuePage | null) => ValuePage
+}
+
+export const FIRST_POSITION = '0'
 /** Members of a sorted set with the same score must differ within this many bytes in Quorate. */
 const COMMON_PREFIX_BYTES_MAX = 262_144
 
-export async function* stringPages({ source, key }: PagedKey): AsyncGenerator<Page> {
-  const reply = await source.send(['GET', key])
-  if (reply === null) throw changedWhileRead()
-  const value = textOf(reply)
-  yield {
-    members: 1,
-    bytes: value.length,
-    // Without NX, because Quorate would take a short value for a lock.
-    writes: (name) => [['SET', name, value]],
+export const stringFormat: PageFormat = {
+  part: 'value',
+  // Without NX, because Quorate would take a short value for a lock.
+  writeCommand: 'SET',
+  read: (key) => ['GET', key],
+  parse: (reply, { key }) => {
+    if (reply === null) throw changedWhileRead()
+    const value = textOf(reply)
     // Unlike GET, GETRANGE bounds the reply if the target has a far longer value.
-    difference: async (target) =>
-      (await target.send(['GETRANGE', key, '0', String(value.length)])) === value ? null : 'value',
-  }
+    const check = ['GETRANGE', key, '0', String(value.length)]
+    return { members: [[value]], next: null, check, matches: (other) => other === value }
+  },
 }
 
-export async function* hashPages(paged: PagedKey): AsyncGenerator<Page> {
-  const { key } = paged
-  for await (const words of scanMembers('HSCAN', paged)) {
-    const pairs = pairsOf(words)
-    const [fields, values] = [pairs.map(([field]) => field), pairs.map(([, value]) => value)]
-    await checkMemberExpiry(paged, 'hash', fields)
-    yield pageOf('HSET', pairs, async (target) =>
-      areEqual(listOf(await target.send(['HMGET', key, ...fields])), values) ? null : 'fields',
-    )
-  }
+export const hashFormat: PageFormat = {
+  part: 'fields',
+  writeCommand: 'HSET',
+  read: (key, cursor, count) => ['HSCAN', key, cursor, 'COUNT', String(count)],
+  parse: (reply, { key }) => {
+    const [next, words] = scanned(reply)
+    const members = checked(pairsOf(words))
+    const values = members.map(([, value]) => value)
+    const check = ['HMGET', key, ...members.map(([field]) => field)]
+    return { members, next, check, matches: (other) => areEqual(listOf(other), values) }
+  },
 }
 
-export async function* setPages(paged: PagedKey): AsyncGenerator<Page> {
-  for await (const members of scanMembers('SSCAN', paged)) {
-    await checkMemberExpiry(paged, 'set', members)
-    yield pageOf('SADD', singlesOf(members), async (target) =>
-      listOf(await target.send(['SMISMEMBER', paged.key, ...members])).includes('0') ? 'members' : null,
-    )
-  }
+export const setFormat: PageFormat = {
+  part: 'members',
+  writeCommand: 'SADD',
+  read: (key, cursor, count) => ['SSCAN', key, cursor, 'COUNT', String(count)],
+  parse: (reply, { key }) => {
+    const [next, words] = scanned(reply)
+    const check = ['SMISMEMBER', key, ...words]
+    return { members: singlesOf(words), next, check, matches: (other) => !listOf(other).includes('0') }
+  },
 }
 
-export async function* listPages({ source, key, length, count }: PagedKey): AsyncGenerator<Page> {
-  for (let start = 0; start < length; start += count) {
-    const read = ['LRANGE', key, String(start), String(start + count - 1)]
-    const elements = textsOf(await source.send(read))
-    yield pageOf('RPUSH', singlesOf(elements), async (target) =>
-      areEqual(listOf(await target.send(read)), elements) ? null : 'elements',
-    )
-  }
+export const listFormat: PageFormat = {
+  part: 'elements',
+  writeCommand: 'RPUSH',
+  read: (key, start, count) => ['LRANGE', key, start, String(Number(start) + count - 1)],
+  parse: (reply, { key, length }, start) => {
+    const elements = textsOf(reply)
+    return {
+      members: singlesOf(elements),
+      next: nextIndex(start, elements.length, length),
+      check: listFormat.read(key, start, elements.length),
+      matches: (other) => areEqual(listOf(other), elements),
+    }
+  },
 }
 
-export async function* sortedSetPages({ source, key, length, count }: PagedKey): AsyncGenerator<Page> {
-  let previous = { member: '', score: '' }
-  for (let start = 0; start < length; start += count) {
-    const read = ['ZRANGE', key, String(start), String(start + count - 1), 'WITHSCORES']
-    const words = textsOf(await source.send(read))
-    const scored = pairsOf(words).map(([member, score]) => {
-      const isLong = member.length > COMMON_PREFIX_BYTES_MAX && score === previous.score
-      if (isLong && previous.member.startsWith(member.slice(0, COMMON_PREFIX_BYTES_MAX)))
+export const sortedSetFormat: PageFormat = {
+  part: 'members or scores',
+  writeCommand: 'ZADD',
+  read: (key, start, count) => ['ZRANGE', key, start, String(Number(start) + count - 1), 'WITHSCORES'],
+  parse: (reply, { key, length }, start, previous) => {
+    const words = textsOf(reply)
+    const members = checked(pairsOf(words).map(([member, score]): [string, string] => [score, member]))
+    for (const [at, [score, member]] of members.entries()) {
+      if (member.length <= COMMON_PREFIX_BYTES_MAX) continue
+      const [scoreBefore, before = ''] = members[at - 1] ?? previous?.members.at(-1) ?? []
+      if (score === scoreBefore && before.startsWith(member.slice(0, COMMON_PREFIX_BYTES_MAX)))
         throw new KeyError('members with the same score share their first 256 KiB (limit: member_bytes)')
-      previous = { member, score }
-      return [score, member]
-    })
-    yield pageOf('ZADD', scored, async (target) =>
-      areEqual(withNumbers(textsOf(await target.send(read))), withNumbers(words))
-        ? null
-        : 'members or scores',
-    )
-  }
+    }
+    return {
+      members,
+      next: nextIndex(start, members.length, length),
+      check: sortedSetFormat.read(key, start, members.length),
+      matches: (other) => areEqual(withNumbers(textsOf(other)), withNumbers(words)),
+    }
+  },
 }
 
 /** Servers print the same score differently, for example as 0.1 and as 0.10000000000000001. */
 const withNumbers = (words: readonly string[]): (string | number)[] =>
   words.map((word, at) => (at % 2 === 0 ? word : Number(word.replace('inf', 'Infinity'))))
 
-const singlesOf = (members: readonly string[]): string[][] => members.map((member) => [member])
-
-async function* scanMembers(command: string, { source, key, count }: PagedKey): AsyncGenerator<string[]> {
-  let cursor = '0'
-  do {
-    const [next, found] = listOf(await source.send([command, key, cursor, 'COUNT', String(count)]))
-    const words = textsOf(found)
-    if (words.length > 0) yield words
-    cursor = textOf(next)
-  } while (cursor !== '0')
+function checked<Member extends Command>(members: Member[]): Member[] {
+  for (const member of members) checkMemberSize(sizeOf(member))
+  return members
 }
 
-/** Each member is given as its arguments of `command`. */
-function pageOf(command: string, members: readonly Command[], difference: Page['difference']): Page {
-  // A page can be far larger than planned if its members vary in size, so it may need several commands.
-  const batches: string[][] = []
-  let [bytes, batchBytes] = [0, Infinity]
+const singlesOf = (members: readonly string[]): string[][] => checked(members.map((member) => [member]))
+
+const nextIndex = (start: string, count: number, length: number): string | null =>
+  count > 0 && Number(start) + count < length ? String(Number(start) + count) : null
+
+function scanned(reply: Reply): [next: string | null, words: string[]] {
+  const [cursor, words] = listOf(reply)
+  return [cursor === FIRST_POSITION ? null : textOf(cursor), textsOf(words)]
+}
+
+export const bytesOfPage = ({ members }: ValuePage): number =>
+  members.reduce((sum, member) => sum + sizeOf(member), 0)
+
+/** A page can be larger than planned if its members vary in size, so it may need several commands. */
+export function writesOfPage({ writeCommand }: PageFormat, { members }: ValuePage, key: string): Command[] {
+  const commands: string[][] = []
+  let bytes = Infinity
   for (const member of members) {
     const size = sizeOf(member)
-    checkMemberSize(size)
-    if (batchBytes + size > PAGE_BYTES) {
-      batches.push([])
-      batchBytes = 0
+    if (bytes + size > PAGE_BYTES) {
+      commands.push([writeCommand, key])
+      bytes = 0
     }
-    batches.at(-1)?.push(...member)
-    batchBytes += size
+    commands.at(-1)?.push(...member)
     bytes += size
   }
-  return {
-    members: members.length,
-    bytes,
-    writes: (key) => batches.map((batch) => [command, key, ...batch]),
-    difference,
-  }
+  return commands
 }

@@ -1,13 +1,14 @@
 // Writes one key so that it appears whole or not at all. The value is built in a temporary key, and renamed when it is complete.
 import type { Database } from './database.ts'
 import { PAGE_BYTES } from './page.ts'
-import { type Command, KeyError, sizeOf } from './resp.ts'
-import { pagesOf, type SourceKey } from './source-key.ts'
+import { pagesOf } from './paged-key.ts'
+import { type Command, KeyError, listOf, type Reply, sizeOf } from './resp.ts'
+import type { SourceKey } from './source-key.ts'
 import { temporaryKeyFor } from './temporary-key.ts'
-import { MULTI_COMMANDS_MAX } from './transaction-batcher.ts'
 
 /** Each transaction renews it, so only the temporary key of a copy that has died expires. */
 const TEMPORARY_TTL_MS = String(10 * 60_000)
+const MULTI_COMMANDS_MAX = 500
 
 /** Resolves with the bytes written, or with null if the target has the key and `replaces` is false. */
 export async function writeKey(
@@ -63,26 +64,50 @@ class TemporaryKey {
     // A transaction goes on after a failed command. So the rename may share one only with a command that writes the whole value: if that
     // command fails, there is nothing to rename.
     if (this.#queued.length > (this.#exists ? 0 : 1)) await this.#flush()
-    const replies = await this.#target.transact(this.#key, [
-      ...this.#queued,
-      ...(deadline !== null ? [['PEXPIREAT', this.name, String(deadline)]] : []),
-      ...(deadline === null && this.#exists ? [['PERSIST', this.name]] : []),
-      [replaces ? 'RENAME' : 'RENAMENX', this.name, this.#key],
-      ['DEL', this.name],
-    ])
-    return replies.at(-2) !== '0'
+    const persists = deadline === null && this.#exists
+    const writes = [...this.#queued, ...(persists ? [['PERSIST', this.name]] : [])]
+    return wasRenamed(await this.#send(renaming(writes, this.name, { key: this.#key, deadline }, replaces)))
+  }
+
+  #send(commands: readonly Command[]): Promise<readonly Reply[]> {
+    return this.#target.nodeOf(this.#key).pipeline(commands)
   }
 
   async #flush(): Promise<void> {
-    const [found] = await this.#target.transact(this.#key, [
-      ['EXISTS', this.name],
-      ...this.#queued,
-      ['PEXPIRE', this.name, TEMPORARY_TTL_MS],
-    ])
+    const renewal = ['PEXPIRE', this.name, TEMPORARY_TTL_MS]
+    const [found] = executed(
+      await this.#send([['MULTI'], ['EXISTS', this.name], ...this.#queued, renewal, ['EXEC']]),
+    )
     // Otherwise these commands have created the key anew, without the earlier pages.
     if (this.#exists && found === '0') throw new KeyError('the target evicted or deleted its temporary key')
     this.#exists = true
     this.#queued = []
     this.#queuedBytes = 0
   }
+}
+
+/** Returns the transaction that completes a temporary key with `writes`, and gives it the key's name. */
+export const renaming = (
+  writes: readonly Command[],
+  name: string,
+  { key, deadline }: Pick<SourceKey, 'key' | 'deadline'>,
+  replaces: boolean,
+): Command[] => [
+  ['MULTI'],
+  ...writes,
+  ...(deadline === null ? [] : [['PEXPIREAT', name, String(deadline)]]),
+  [replaces ? 'RENAME' : 'RENAMENX', name, key],
+  ['DEL', name],
+  ['EXEC'],
+]
+
+/** Takes the replies to `renaming`. */
+export const wasRenamed = (replies: readonly Reply[]): boolean => executed(replies).at(-2) !== '0'
+
+/** Takes the replies from MULTI to EXEC, and returns those of the commands. Throws the first error, which is the cause of any others. */
+function executed(replies: readonly Reply[]): readonly Reply[] {
+  const last = replies.at(-1)
+  const error = [...replies, ...(Array.isArray(last) ? last : [])].find((reply) => reply instanceof KeyError)
+  if (error !== undefined) throw error
+  return listOf(last)
 }

@@ -7,7 +7,9 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Semaphore } from '../../src/copy/semaphore.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
-import { bytesOf, encodeCommand, KeyError, ReplyParser } from '../../src/copy/resp.ts'
+import { progressLine } from '../../src/copy/progress-line.ts'
+import { ELEMENT_BYTES, ReplyParser } from '../../src/copy/reply-parser.ts'
+import { bytesOf, encodeCommand, KeyError, ReplyTooLarge } from '../../src/copy/resp.ts'
 import { isTemporaryKey, temporaryKeyFor, withoutTemporarySuffix } from '../../src/copy/temporary-key.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
@@ -26,8 +28,63 @@ test('the parser returns the same replies wherever the chunks end', () => {
   )
 })
 
+test('the parser discards exactly the replies that do not fit into its room', () => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.array(binary)),
+      fc.nat(300),
+      fc.integer({ min: 1, max: 40 }),
+      (arrays, room, size) => {
+        const bytes = bytesOf(arrays.map(encodeCommand).join(''))
+        const parser = Object.assign(new ReplyParser(), { room })
+        const replies = []
+        for (let at = 0; at < bytes.length; at += size)
+          replies.push(...parser.push(bytes.subarray(at, at + size)))
+        let left = room
+        const expected = arrays.map((words) => {
+          const needed = words.join('').length + words.length * ELEMENT_BYTES
+          return needed > left ? new ReplyTooLarge(needed) : ((left -= needed), words)
+        })
+        expect(replies).toEqual(expected)
+      },
+    ),
+  )
+})
+
+test('the parser keeps no chunk of a string that does not fit', () => {
+  const parser = Object.assign(new ReplyParser(), { room: 100 })
+  const concat = vi.spyOn(Buffer, 'concat')
+  onTestFinished(() => concat.mockRestore())
+  const chunks = ['$2000\r\n', 'x'.repeat(1_000), 'x'.repeat(1_000), '\r\n+OK\r\n']
+  expect(chunks.flatMap((chunk) => [...parser.push(bytesOf(chunk))])).toEqual([
+    new ReplyTooLarge(2_000),
+    'OK',
+  ])
+  expect(concat).not.toHaveBeenCalled()
+})
+
+test('the progress shows the rate, and the time that remains if the number of keys is known', () => {
+  const step = { name: 'comparing', startedAt: 1_000, keysBefore: 900, keys: 900 } as const
+  expect(progressLine(step, 1_200, 0, 11_000)).toBe(
+    'comparing (2/3): 300 of 900 keys, 30 per second, 20 s left',
+  )
+  expect(progressLine({ ...step, keys: 0 }, 1_200, 0, 11_000)).toBe(
+    'comparing (2/3): 300 keys, 30 per second',
+  )
+})
+
+test.each([
+  ['valkey://host', false],
+  ['VALKEYS://host', true],
+  ['redis://host', false],
+])('%s is a URL, and its TLS is %s', (text, isTls) => {
+  expect(parseRedisUrl(text, 'from')).toMatchObject({ host: 'host', isTls })
+})
+
 test('the parser refuses the answer of an HTTP server', () => {
-  expect(() => new ReplyParser().push(bytesOf('HTTP/1.1 400'))).toThrow('does not speak the Redis protocol')
+  expect(() => [...new ReplyParser().push(bytesOf('HTTP/1.1 400'))]).toThrow(
+    'does not speak the Redis protocol',
+  )
 })
 
 test('a temporary key has the slot and the prefix of its key, and fits the limit for keys', () => {
@@ -63,7 +120,8 @@ test('tasks stay within the budget, and a task larger than the budget runs alone
 })
 
 test('a URL gives the user, the decoded password, the IPv6 host and the database', () => {
-  expect(parseRedisUrl('rediss://ada:p%40ss@[::1]/16', 'TO')).toEqual({
+  expect(parseRedisUrl('rediss://ada:p%40ss@[::1]/16', 'to')).toEqual({
+    end: 'to',
     host: '::1',
     port: 6379,
     isTls: true,
@@ -80,6 +138,8 @@ test.each([
   ['redis://:hunter2@127.0.0.1:2', [], 'the same database'],
   ['redis://:hunter2@127.0.0.1:1/1', ['--db', '0'], 'not both'],
   ['redis://:hunter2@127.0.0.1:1', ['--db', '0:2', '--db', '1:2'], 'twice'],
+  ['rediss://:hunter2@127.0.0.1:1', ['--from-key', 'key.pem'], '--from-key needs --from-cert'],
+  ['127.0.0.1:1', [], 'begin it with redis://'],
   ['redis://:hunter2@127.0.0.1:1', ['--from-ca', 'ca.pem'], 'needs a rediss:// URL'],
 ])('copy from %s with %j is a usage error that does not print the password', async (from, flags, message) => {
   const { code, err } = await openTerminal().type('copy', from, 'redis://127.0.0.1:2', ...flags)
@@ -117,7 +177,7 @@ test('a port that requires TLS gets the hint to use rediss://', async () => {
 
 test('an idle connection sends PING, so that the server does not close it', async () => {
   let requests = 0
-  const url = parseRedisUrl(await startServer('+PONG\r\n', () => (requests += 1)), 'FROM')
+  const url = parseRedisUrl(await startServer('+PONG\r\n', () => (requests += 1)), 'from')
   const connection = await RedisConnection.open(url, { timeout: 500, signal: new AbortController().signal })
   onTestFinished(() => connection.close())
   await vi.waitFor(() => expect(requests).toBeGreaterThan(1), { timeout: 4_000 })

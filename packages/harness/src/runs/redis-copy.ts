@@ -1,4 +1,4 @@
-// Copies keys of all types from redis-server to a node and on to a second redis-server, and kills the first copy halfway
+// Copies keys of all types from redis-server to a node and on to a second redis-server, kills the first copy halfway, and mirrors later changes
 // (docs/guide/from-redis.md, "Moving from Redis"). The verdict comes from the servers' own digests, and not from the copy's comparison.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -24,10 +24,13 @@ const POLL_MS = 100
 /** One key in this many is a collection that needs several transactions. */
 const LARGE_EVERY = 10_007
 const LARGE_MEMBERS = 20_000
+/** A prime, so that keys of every type change. */
+const CHANGED_EVERY = 101
 
 export const redisCopy: NamedRun = checkRun({
   name: 'redis-copy',
-  about: 'time quorate copy from redis-server to a node and back, with one kill -9, and compare the digests',
+  about:
+    'time quorate copy from redis-server to a node and back, with one kill -9 and a mirror, and compare the digests',
   flags: { keys: count('number of keys', 100_000) },
   packages: redisPackage,
   check: async ({ keys }, directory) => {
@@ -41,14 +44,19 @@ export const redisCopy: NamedRun = checkRun({
     try {
       await fill(source, keys)
       const codes = [
-        await copy('to Quorate, killed halfway', first, node, async () => (await middle.dbsize()) > keys / 2),
-        await copy('to Quorate, second run', first, node),
-        await copy('back', node, last),
+        await copy(
+          'to Quorate, killed halfway',
+          [first, node],
+          async () => (await middle.dbsize()) > keys / 2,
+        ),
+        await copy('to Quorate, second run', [first, node]),
       ]
+      await change(source, keys)
+      codes.push(await copy('mirror', [first, node, '--mirror']), await copy('back', [node, last]))
       const [before, after] = await Promise.all([source, target].map((one) => one.call('DEBUG', 'DIGEST')))
       const held = await middle.dbsize()
       return [
-        ...(codes.join() === 'SIGKILL,0,0' ? [] : [`the three copies ended with ${codes.join(', ')}`]),
+        ...(codes.join() === 'SIGKILL,0,0,0' ? [] : [`the four copies ended with ${codes.join(', ')}`]),
         ...(held === keys ? [] : [`the node has ${held} keys instead of ${keys}`]),
         ...(before === after ? [] : ['the digests of the two servers differ']),
       ]
@@ -60,14 +68,9 @@ export const redisCopy: NamedRun = checkRun({
 })
 
 /** Resolves with the exit code, or with the signal that ended the copy. */
-async function copy(
-  title: string,
-  from: string,
-  to: string,
-  isDue?: () => Promise<boolean>,
-): Promise<string> {
+async function copy(title: string, args: readonly string[], isDue?: () => Promise<boolean>): Promise<string> {
   const startedMs = performance.now()
-  const child = spawn(process.execPath, [launcher, 'copy', from, to], { stdio: 'inherit' })
+  const child = spawn(process.execPath, [launcher, 'copy', ...args], { stdio: 'inherit' })
   killAtExit(child)
   const exit = once(child, 'exit')
   let peakKiB = 0
@@ -91,9 +94,19 @@ async function fill(redis: Redis, keys: number): Promise<void> {
   }
 }
 
+/** Renames one key in a hundred, so that a mirror has to write and to delete. */
+async function change(redis: Redis, keys: number): Promise<void> {
+  const renames = Array.from({ length: Math.floor(keys / CHANGED_EVERY) }, (_, at) =>
+    keyOf(at * CHANGED_EVERY),
+  )
+  await Promise.all(renames.map((key, at) => redis.rename(key, `renamed:${at}`)))
+}
+
+const keyOf = (at: number): Buffer => Buffer.from(`key:${at}${at % 7 === 0 ? '\xff' : ''}`, 'latin1')
+
 /** Half of the keys are strings, and a tenth are of each other type. A third have a deadline. */
 function writesOf(at: number): (string | Buffer)[][] {
-  const key = Buffer.from(`key:${at}${at % 7 === 0 ? '\xff' : ''}`, 'latin1')
+  const key = keyOf(at)
   const length = at % LARGE_EVERY === 0 ? LARGE_MEMBERS : 5
   const members = Array.from({ length }, (_, place) => `member ${place} of ${at}`)
   const byType = [

@@ -1,6 +1,6 @@
 // What `quorate copy --mirror` deletes, and what it must leave (docs/correctness.md, rule 44).
 import { expect, onTestFinished, test } from 'vitest'
-import { ListedKeys } from '../../../cli/src/copy/listed-keys.ts'
+import { KeyFilter } from '../../../cli/src/copy/key-filter.ts'
 import { KeyError, listOf, textsOf } from '../../../cli/src/copy/resp.ts'
 import { openTerminal } from '../../../cli/test/support/fake-cache.ts'
 import { type CopyEnd, useCopyEnds } from '../support/copy-ends.ts'
@@ -93,7 +93,7 @@ test.each([
   await copyEarlier(1)
   let [hasCopied, scans] = [false, 0]
   const to = await startProxy(target.port, {
-    EXEC: (__, forward) => ((hasCopied = true), forward()),
+    GETRANGE: (__, forward) => ((hasCopied = true), forward()),
     SCAN: async ([cursor], forward) => {
       if (hasCopied && cursor === '0' && (scans += 1) === scanOfTarget) await source.db(1).flushdb()
       return forward()
@@ -189,8 +189,69 @@ test('a mirror deletes nothing outside its prefix at a target that ignores MATCH
   expect(await keysOf(target, 1)).toEqual(['ended', 'user', 'visits'])
 })
 
+const WRITES = ['SET', 'MSETNX', 'RENAME', 'RENAMENX']
+
+test('a mirror writes only the keys that differ, whatever their type and size', async () => {
+  const redis = source.db(1)
+  const long = Array.from({ length: 2_500 }, (_, at) => `member ${at}`)
+  for (const name of ['same', 'new'])
+    await Promise.all([
+      redis.set(`${name}:string`, 'a'),
+      redis.set(`${name}:deadline`, 'a', 'EX', 900),
+      redis.hset(`${name}:hash`, 'f', 'a'),
+      redis.sadd(`${name}:set`, 'a', 'b'),
+      redis.zadd(`${name}:zset`, 1, 'a'),
+      redis.rpush(`${name}:list`, ...long),
+      redis.xadd(`${name}:stream`, '1-1', 'f', 'a'),
+    ])
+  expect(await runCopy(source.url, target.url)).toMatchObject({ code: 0, copied: 14 })
+  await Promise.all([
+    redis.set('new:string', 'b'),
+    redis.expire('new:deadline', 1_800),
+    redis.hset('new:hash', 'f', 'b'),
+    redis.srem('new:set', 'b'),
+    redis.zincrby('new:zset', 1, 'a'),
+    redis.lset('new:list', -1, 'b'),
+    redis.xgroup('CREATE', 'new:stream', 'all', '0'),
+  ])
+  const written: string[] = []
+  const note: Overrides[string] = (args, forward) => {
+    written.push(...args.filter((arg) => /^(?:same|new):\w+$/.test(arg)))
+    return forward()
+  }
+  const to = await startProxy(target.port, Object.fromEntries(WRITES.map((name) => [name, note])))
+  expect(await mirror(source.url, to, '--check')).toMatchObject({ copied: 7, existing: 7 })
+  expect(await mirror(source.url, to)).toMatchObject({ code: 0, copied: 7, existing: 7, identical: 14 })
+  expect(written.toSorted()).toEqual((await keysOf(source, 1)).filter((key) => key.startsWith('new:')))
+  expect(await mirror(source.url, to)).toMatchObject({ code: 0, copied: 0, identical: 14 })
+})
+
+test.each<[string, () => Promise<unknown>]>([
+  ['a write evicts a key that it has found equal', () => target.db(1).del('user')],
+  ['a program changes a key that it has written', () => source.db(1).incr('visits')],
+])('a mirror exits 1 and deletes nothing if %s', async (_, disturb) => {
+  await copyEarlier(1)
+  const to = await startProxy(target.port, {
+    SET: async ([key], forward) => (key === 'visits' && (await disturb()), forward()),
+  })
+  expect(await mirror(source.url, to, '--db', '1')).toMatchObject({ code: 1, different: 1, deleted: 0 })
+})
+
+test('a mirror compares a key that only its second scan lists', async () => {
+  await copyEarlier(1)
+  let hasCopied = false
+  const from = await startProxy(source.port, {
+    GET: (_, forward) => ((hasCopied = true), forward()),
+    SCAN: (args, forward) => (hasCopied ? forward() : withoutVisits(args, forward)),
+  })
+  expect(await mirror(from, target.url, '--db', '1')).toMatchObject({
+    code: 1,
+    refusals: [{ key: 'visits' }],
+  })
+})
+
 test('the filter of listed keys knows each of a million keys, and takes few others for listed', () => {
-  const listed = new ListedKeys()
+  const listed = new KeyFilter()
   const keys = Array.from({ length: 1_000_000 }, (_, at) => `session:${at}`)
   for (const key of keys) listed.add(0, key)
   expect(keys.every((key) => listed.mayHave(0, key))).toBe(true)

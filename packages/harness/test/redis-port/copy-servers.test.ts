@@ -1,6 +1,6 @@
 // `quorate copy` with servers that tell less than Redis does, or whose keys change. A proxy before a node imitates them.
 import { expect, test } from 'vitest'
-import { KeyError } from '../../../cli/src/copy/resp.ts'
+import { KeyError, textsOf } from '../../../cli/src/copy/resp.ts'
 import { type CopyEnd, useCopyEnds } from '../support/copy-ends.ts'
 import { type Overrides, startProxy } from '../support/redis-proxy.ts'
 import { runCopy } from '../support/run-copy.ts'
@@ -163,4 +163,98 @@ test.each<[string, Overrides]>([
   ])
   expect(await copyFrom(overrides, '--db', '1', '--check')).toMatchObject({ code: 0, skipped: 0 })
   expect(await copyFrom(overrides, '--db', '1')).toMatchObject({ code: 1, skipped: 1 })
+})
+
+test.each<[string, string, RegExp]>([
+  ['is loading its data', 'LOADING Redis is loading the dataset in memory', /LOADING.*has loaded its data/s],
+  ['runs a long script', 'BUSY Redis is busy running a script', /SCRIPT KILL/],
+  ['is a replica that serves nothing', 'MASTERDOWN Link with MASTER is down', /name the primary/],
+  ['needs a password', 'NOAUTH Authentication required.', /--from-password-file/],
+  ['has too many clients', 'ERR max number of clients reached', /max number of clients.*at the server/s],
+])('the error for a source that %s names the way out', async (_, reply, text) => {
+  const { code, err } = await copyFrom({ PING: () => new KeyError(reply) })
+  expect([code, err]).toEqual([4, expect.stringMatching(text)])
+  expect(err.includes('password')).toBe(reply.startsWith('NOAUTH'))
+})
+
+test('a server that cannot save is a source, but no target', async () => {
+  await source.db(0).set('key', 'value')
+  const failing = { PING: () => new KeyError('MISCONF Errors writing to the AOF file') }
+  expect(await runCopy(source.url, await startProxy(target.port, failing))).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/refuses writes: MISCONF.*BGSAVE/s),
+  })
+  expect(await copyFrom(failing)).toMatchObject({ code: 0, copied: 1 })
+})
+
+test('a pending entry without a consumer is skipped with the way out, unless a consumer has the empty name', async () => {
+  const redis = source.db(0)
+  for (const [key, consumer] of [
+    ['released', 'ada'],
+    ['nameless', ''],
+  ]) {
+    await redis.xadd(key, '1-1', 'job', 'x')
+    await redis.xgroup('CREATE', key, 'all', '0')
+    await redis.xreadgroup('GROUP', 'all', consumer, 'STREAMS', key, '>')
+  }
+  const XPENDING: Overrides[string] = ([key], forward) =>
+    key === 'released' ? [['1-1', '', '-1', '1']] : forward()
+  const refusals = [{ key: 'released', reason: expect.stringMatching(/XNACK.*XAUTOCLAIM/) }]
+  expect(await copyFrom({ XPENDING }, '--check')).toMatchObject({ code: 1, refusals })
+  expect(await copyFrom({ XPENDING })).toMatchObject({ code: 1, copied: 1, identical: 1, refusals })
+  expect(await target.db(0).keys('*')).toEqual(['nameless'])
+})
+
+test('members that are far larger than the estimate are read a few at a time', async () => {
+  const redis = source.db(0)
+  const elements = Array.from({ length: 60 }, (_, at) =>
+    String(at).padEnd(at === 50 ? 1_000_000 : at > 29 ? 20_000 : 0),
+  )
+  await redis.rpush('list', ...elements)
+  await Promise.all(elements.map((element) => redis.xadd('stream', '*', 'job', element)))
+  const counts: number[] = []
+  const result = await copyFrom({
+    MEMORY: () => '60',
+    LRANGE: async (_, forward) => {
+      const reply = await forward()
+      counts.push(textsOf(reply).length)
+      return reply
+    },
+  })
+  expect(result).toMatchObject({ code: 0, copied: 2, identical: 2 })
+  expect(await target.db(0).lrange('list', 0, -1)).toEqual(elements)
+  expect(await target.db(0).xrange('stream', '-', '+')).toEqual(await redis.xrange('stream', '-', '+'))
+  expect(Math.min(...counts)).toBeLessThan(30)
+})
+
+test.each<[string, (redis: CopyEnd) => Promise<unknown>]>([
+  ['a string', (end) => end.db(0).set('key', 'ours')],
+  ['a short string with a deadline', (end) => end.db(0).set('key', 'ours', 'EX', 900)],
+  ['a long string with a deadline', (end) => end.db(0).set('key', 'x'.repeat(200), 'EX', 900)],
+  ['a hash', (end) => end.db(0).hset('key', 'field', 'ours')],
+])('%s neither overwrites a key that has just appeared, nor becomes a lock', async (_, write) => {
+  await write(source)
+  const from = await startProxy(source.port, {
+    TYPE: async (__, forward) => (await target.db(0).set('key', 'theirs'), forward()),
+  })
+  expect(await runCopy(from, target.url)).toMatchObject({ code: 1, copied: 0, existing: 1, different: 1 })
+  expect([await target.db(0).get('key'), await target.db(0).ttl('key')]).toEqual(['theirs', -1])
+  await target.db(0).del('key')
+  expect(await runCopy(source.url, target.url)).toMatchObject({ code: 0, copied: 1 })
+  const [{ status }] = await target.cache.status()
+  expect(new Set(status.shards.map(({ pinnedBytes }) => pinnedBytes))).toEqual(new Set([0]))
+})
+
+test('a key that Quorate cannot hold is skipped, even if the target has its name', async () => {
+  await Promise.all([source, target].map((end) => end.db(0).set('key', 'value')))
+  expect(await copyFrom({ TYPE: () => 'ReJSON-RL' })).toMatchObject({ skipped: 1, existing: 0, different: 0 })
+})
+
+test('pending entries are copied from a server whose XPENDING takes no id as its end', async () => {
+  const redis = source.db(0)
+  await redis.xadd('stream', '1-1', 'job', 'x')
+  await redis.xgroup('CREATE', 'stream', 'all', '0')
+  await redis.xreadgroup('GROUP', 'all', 'ada', 'STREAMS', 'stream', '>')
+  const XPENDING: Overrides[string] = (args, forward) => (args[3] === '+' ? forward() : [])
+  expect(await copyFrom({ XPENDING })).toMatchObject({ code: 0, identical: 1 })
 })

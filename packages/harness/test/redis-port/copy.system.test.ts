@@ -183,6 +183,66 @@ test('a copy over TLS needs the right authority and password, and prints no pass
   expect(await runCopy(`rediss://127.0.0.1:${tlsPort}`, to, ...ca)).toMatchObject({ code: 0, identical: 1 })
 })
 
+test('a cluster with client certificates, and one certificate for its name, is copied in both directions', async () => {
+  const authority = await createAuthority({ name: 'ca', days: 1 })
+  const filesOf = async (name: string, signer = authority): Promise<[string, string]> => {
+    const { cert, key } = await createCertificate(signer, { name, hosts: [name], days: 1 })
+    return [fileWith(`${name}.pem`, cert), fileWith(`${name}.key`, key)]
+  }
+  const [[cert, key], client] = [await filesOf('localhost'), await filesOf('client')]
+  const stranger = await filesOf('stranger', await createAuthority({ name: 'other', days: 1 }))
+  const [ca, port] = [fileWith('cluster-ca.pem', authority.cert), await freePort()]
+  const { redis } = await startRedis(
+    ...`--cluster-enabled yes --cluster-port ${await freePort()} --cluster-announce-ip 127.0.0.1 --tls-cluster yes`.split(
+      ' ',
+    ),
+    '--tls-port',
+    String(port),
+    '--tls-cert-file',
+    cert,
+    '--tls-key-file',
+    key,
+    '--tls-ca-cert-file',
+    ca,
+  )
+  await send(redis, 'CLUSTER ADDSLOTSRANGE 0 16383')
+  await vi.waitFor(async () => expect(await redis.cluster('INFO')).toContain('cluster_state:ok'), WAIT)
+  await redis.set('key', 'value')
+  const [url, quorate] = [`valkeys://localhost:${port}`, await startQuorate()]
+  const flags = (end: string, [one, its]: string[]) => [
+    `--${end}-ca`,
+    ca,
+    `--${end}-cert`,
+    one,
+    `--${end}-key`,
+    its,
+  ]
+  const errorOf = async (from: string, ...given: string[]) => (await runCopy(from, quorate.url, ...given)).err
+  expect(await errorOf(url, '--from-ca', ca)).toMatch(
+    /: the server asks for a client certificate.*--from-cert and --from-key/s,
+  )
+  expect(await errorOf(url, ...flags('from', stranger))).toContain('does not accept the client certificate')
+  expect(await errorOf(url, ...flags('from', [client[0], key]))).toContain('cannot use --from-cert')
+  expect(await errorOf(`rediss://127.0.0.1:${port}`, ...flags('from', client))).toContain(
+    'as its certificate does',
+  )
+  expect(await runCopy(url, quorate.url, ...flags('from', client))).toMatchObject({ code: 0, copied: 1 })
+  await quorate.redis.set('key', 'changed')
+  expect(await runCopy(quorate.url, url, '--mirror', ...flags('to', client))).toMatchObject({
+    code: 0,
+    copied: 1,
+  })
+})
+
+test('a user with only +@read copies database 0, and learns what it lacks for others', async () => {
+  const [{ port, redis }, { url: to }] = [await startRedis(), await startQuorate()]
+  await send(redis, 'SET a 1\nHSET b f 1\nXADD c * f 1\nACL SETUSER reader on >secret ~* +@read')
+  const from = `redis://reader:secret@127.0.0.1:${port}`
+  for (const url of [from, `${from}/1`])
+    expect(await runCopy(url, to)).toMatchObject({ code: 1, err: expect.stringMatching(/NOPERM.*\+select/s) })
+  expect(await runCopy(`${from}/0`, to)).toMatchObject({ code: 0, copied: 3, identical: 3 })
+})
+
 async function startCluster(): Promise<{ one: Server; other: Server; cluster: Cluster }> {
   const busPorts = [String(await freePort()), String(await freePort())] as const
   const flags = ['--cluster-enabled', 'yes', '--cluster-port']
@@ -316,4 +376,12 @@ test('--check --mirror counts only new keys against the free memory, and warns i
   await redis.setrange('new', 200_000, 'x')
   expect(await check('0:1')).toMatchObject({ code: 1, exceededLimits: [expect.stringContaining('free')] })
   expect(await check('0:16')).toMatchObject({ warnings: [expect.stringMatching(/too full.*FLUSHDB/)] })
+})
+
+test('a queue gets a warning only in a database that may evict it', async () => {
+  const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(10_000_000)]
+  await redis.rpush('jobs', 'job')
+  const warningsOf = async (number: number) =>
+    (await runCopy(`${url}/0`, `${quorate.url}/${number}`)).warnings
+  expect([await warningsOf(1), await warningsOf(16)]).toEqual([[expect.stringContaining('may evict')], []])
 })

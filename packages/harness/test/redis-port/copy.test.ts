@@ -4,9 +4,10 @@ import type { Cache } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { Database } from '../../../cli/src/copy/database.ts'
+import { differenceOf } from '../../../cli/src/copy/paged-key.ts'
 import { parseRedisUrl } from '../../../cli/src/copy/redis-url.ts'
 import { listOf } from '../../../cli/src/copy/resp.ts'
-import { describeKey, differenceOf, type SourceKey } from '../../../cli/src/copy/source-key.ts'
+import { describeKeys, type SourceKey } from '../../../cli/src/copy/source-key.ts'
 import { temporaryKeyFor } from '../../../cli/src/copy/temporary-key.ts'
 import { writeKey } from '../../../cli/src/copy/write-key.ts'
 import { startMemoryServer, type TestRedisServer } from '../support/redis-test-server.ts'
@@ -97,33 +98,23 @@ test('a key that is too long only for the database of the target is skipped with
 
 async function open(number: number): Promise<Database> {
   const call = { timeout: 60_000, signal: new AbortController().signal }
-  const database = await Database.open(parseRedisUrl(urlOf(number), 'TO'), number, call)
+  const database = await Database.open(parseRedisUrl(urlOf(number), 'to'), number, call)
   onTestFinished(() => database.close())
   return database
 }
 
-test('transactions that share a MULTI get their own replies, and run once even if the server refuses another', async () => {
-  const database = await open(2)
-  const refusal: unknown = expect.stringContaining('unknown command')
-  const keys = Array.from({ length: 600 }, (_, at) => `g:${at}`)
-  const results = await Promise.allSettled(
-    keys.map((key, at) =>
-      database.transact(key, [['INCRBY', key, String(at)], at === 7 ? ['NOSUCH'] : ['GET', key]]),
-    ),
-  )
-  expect(
-    results.map((result) => (result.status === 'fulfilled' ? result.value : String(result.reason))),
-  ).toEqual(keys.map((_, at) => (at === 7 ? refusal : [String(at), String(at)])))
-  expect(await target.exists('g:7')).toBe(0)
-})
+async function describeKey(database: Database, key: string): Promise<SourceKey> {
+  const [described] = await describeKeys(database, [key], (_, error) => assert.fail(error))
+  return described ?? assert.fail('the key is missing')
+}
 
 test('a stream that reports more entries than it has is copied, and compares as equal', async () => {
   await source.xadd('h:stream', '1-1', 'job', 'x')
   const [from, to] = [await open(1), await open(2)]
-  const described = (await describeKey(from, 'h:stream')) ?? assert.fail('the stream is missing')
+  const described = await describeKey(from, 'h:stream')
   const miscounted = { ...described, length: 3 }
   const send = described.source.send.bind(described.source)
-  described.source.send = async (...commands) => (commands[0]?.[0] === 'XLEN' ? '3' : send(...commands))
+  described.source.send = async (command) => (command[0] === 'XLEN' ? '3' : send(command))
   expect(await writeKey(miscounted, to, false)).toBe(4)
   expect(await differenceOf(miscounted, to)).toBeNull()
   expect(await target.xrange('h:stream', '-', '+')).toEqual([['1-1', ['job', 'x']]])
@@ -132,16 +123,13 @@ test('a stream that reports more entries than it has is copied, and compares as 
 /** Writes a list to the target, and calls `disturb` before its page with the given number, which counts from 0. */
 async function writeDisturbed(key: string, page: number, disturb: () => Promise<unknown>): Promise<unknown> {
   await source.rpush(key, ...elements)
-  const described = (await describeKey(await open(1), key)) ?? assert.fail('the list is missing')
-  const pages: SourceKey['pages'] = async function* (paged) {
-    let at = 0
-    for await (const one of described.pages({ ...paged, count: 1 })) {
-      if (at === page) await disturb()
-      at += 1
-      yield one
-    }
+  const described = await describeKey(await open(1), key)
+  const send = described.source.send.bind(described.source)
+  described.source.send = async (command) => {
+    if (command[0] === 'LRANGE' && command[2] === String(page)) await disturb()
+    return send(command)
   }
-  return writeKey({ ...described, pages }, await open(2), false)
+  return writeKey({ ...described, count: 1 }, await open(2), false)
 }
 
 test('a list does not appear if the target loses its temporary key halfway', async () => {
@@ -177,18 +165,18 @@ test('a stream is written to Redis 6 without the counters of Redis 7, and compar
   const [from, to] = [await open(1), await open(2)]
   Object.defineProperty(to, 'isBeforeRedis7', { value: true })
   const node = to.nodeOf('k:stream')
-  const [send, transact] = [node.send.bind(node), to.transact.bind(to)]
+  const [send, pipeline] = [node.send.bind(node), node.pipeline.bind(node)]
   const written: string[] = []
-  to.transact = (key, commands) => {
+  node.pipeline = (commands) => {
     written.push(...commands.flat())
-    return transact(key, commands)
+    return pipeline(commands)
   }
-  node.send = async (...commands) => {
-    const reply = await send(...commands)
-    const isHeader = commands[0]?.[1] === 'STREAM'
+  node.send = async (command) => {
+    const reply = await send(command)
+    const isHeader = command[1] === 'STREAM'
     return isHeader ? listOf(reply).map((word) => (word === 'entries-added' ? 'absent' : word)) : reply
   }
-  const described = (await describeKey(from, 'k:stream')) ?? assert.fail('the stream is missing')
+  const described = await describeKey(from, 'k:stream')
   await writeKey(described, to, false)
   expect(written.filter((word) => /^(?:XSETID|ENTRIES)/.test(word))).toEqual(['XSETID'])
   expect(await differenceOf(described, to)).toBeNull()

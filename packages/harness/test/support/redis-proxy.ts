@@ -2,14 +2,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { onTestFinished } from 'vitest'
-import {
-  type Command,
-  encodeCommand,
-  KeyError,
-  type Reply,
-  ReplyParser,
-  textsOf,
-} from '../../../cli/src/copy/resp.ts'
+import { ReplyParser } from '../../../cli/src/copy/reply-parser.ts'
+import { type Command, encodeCommand, KeyError, type Reply, textsOf } from '../../../cli/src/copy/resp.ts'
 
 /** By the name of a command. `forward` resolves with the reply of the real server. */
 export type Overrides = Readonly<

@@ -1,0 +1,53 @@
+// Adds the password and the certificates of the flags to the URL of one end of a copy.
+import { readFileSync } from 'node:fs'
+import process from 'node:process'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { decodeText, messageOf } from '@quorate/runtime'
+import { UsageError } from '../exit-code.ts'
+import { type End, parseRedisUrl, type RedisUrl } from './redis-url.ts'
+
+export type EndFlags = Partial<Record<`${End}${'PasswordFile' | 'Ca' | 'Cert' | 'Key'}`, string>>
+
+/** A password in a file goes first, then one in the URL, then one in the environment. */
+export function resolveEnd(end: End, text: string, flags: EndFlags): RedisUrl {
+  const url = parseRedisUrl(text, end)
+  const passwordFile = flags[`${end}PasswordFile`]
+  const password = passwordFile === undefined ? url.password : readText(passwordFile).trim()
+  const secureContext = secureContextOf(url, flags)
+  return {
+    ...url,
+    password: password ?? process.env[`QUORATE_${end.toUpperCase()}_PASSWORD`] ?? null,
+    ...(secureContext !== null && { secureContext }),
+  }
+}
+
+function secureContextOf({ end, isTls }: RedisUrl, flags: EndFlags): SecureContext | null {
+  const files = { ca: flags[`${end}Ca`], cert: flags[`${end}Cert`], key: flags[`${end}Key`] }
+  const [given] = Object.entries(files).find(([, file]) => file !== undefined) ?? []
+  if (given === undefined) return null
+  if (!isTls) throw new UsageError(`--${end}-${given} needs a rediss:// URL as ${end.toUpperCase()}`)
+  if (files.key !== undefined && files.cert === undefined)
+    throw new UsageError(`--${end}-key needs --${end}-cert`)
+  // One file may hold both the certificate and its key.
+  const [ca, cert, key] = [files.ca, files.cert, files.key ?? files.cert].map((file) =>
+    file === undefined ? undefined : readText(file),
+  )
+  if (ca !== undefined && !ca.includes('CERTIFICATE-----'))
+    throw new UsageError(`--${end}-ca holds no certificate in PEM`)
+  try {
+    return createSecureContext({ ca, cert, key })
+  } catch (error) {
+    throw new UsageError(
+      `cannot use --${end}-cert and --${end}-key: ${messageOf(error)}`,
+      'pass a certificate and its private key, both in PEM, and the key without a passphrase',
+    )
+  }
+}
+
+function readText(file: string): string {
+  try {
+    return decodeText(readFileSync(file))
+  } catch (error) {
+    throw new UsageError(`cannot read ${file}: ${messageOf(error)}`)
+  }
+}

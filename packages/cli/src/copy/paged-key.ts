@@ -1,0 +1,87 @@
+// Reads one key page by page, and compares it with the target's key.
+import type { Database } from './database.ts'
+import { checkMemberExpiry } from './member-expiry.ts'
+import { changedWhileRead, type Page, PageReader } from './page.ts'
+import { ReplyTooLarge } from './resp.ts'
+import { headerCommands, headerOf, isSameDeadline, type SourceKey } from './source-key.ts'
+import { streamPages } from './stream-pages.ts'
+import { bytesOfPage, FIRST_POSITION, type PageFormat, type ValuePage, writesOfPage } from './value-pages.ts'
+
+/** Yields all pages. Throws after the last one if the collection has grown or shrunk, because the pages may then miss members. */
+export async function* pagesOf(described: SourceKey): AsyncGenerator<Page> {
+  const { source, key, type, length, lengthCommand, format } = described
+  let [pages, members] = [0, 0]
+  for await (const page of format === null ? streamPages(described) : valuePages(described, format)) {
+    if (page.members > 0) pages += 1
+    members += page.members
+    yield page
+  }
+  if (type === 'string') return
+  if (hasReliableLength(type) && (members < length || members === 0)) throw changedWhileRead()
+  const isWhole = pages <= 1 && members === length
+  if (!isWhole && Number(await source.send([lengthCommand, key])) !== length) throw changedWhileRead()
+}
+
+async function* valuePages(described: SourceKey, format: PageFormat): AsyncGenerator<Page> {
+  const reader = new PageReader(described)
+  let previous: ValuePage | null = null
+  do {
+    const position: string = previous?.next ?? FIRST_POSITION
+    const reply = await reader.read((count) => format.read(described.key, position, count))
+    const page: ValuePage = format.parse(reply, described, position, previous)
+    await checkMemberExpiry(described, page.members)
+    if (page.members.length > 0)
+      yield {
+        members: page.members.length,
+        bytes: bytesOfPage(page),
+        writes: (name) => writesOfPage(format, page, name),
+        difference: async (target) =>
+          page.matches(await target.send(page.check, 2 * described.replyBytesMax)) ? null : format.part,
+      }
+    previous = page
+  } while (previous.next !== null)
+}
+
+/** Resolves with a description of the first difference, or with null if the target has the same type, deadline and contents. */
+export async function differenceOf(described: SourceKey, target: Database): Promise<string | null> {
+  let isFirst = true
+  for await (const page of pagesOf(described)) {
+    // Quorate answers commands on one key with a single read if they arrive together.
+    const [header, contents] = await Promise.allSettled([
+      isFirst ? headerDifference(described, target) : null,
+      page.difference(target.nodeOf(described.key)),
+    ])
+    isFirst = false
+    // The header goes first, because the commands of a page fail on a key of another type.
+    const difference = valueOf(header)
+    if (difference !== null) return difference
+    // The target's reply may be twice as long as the source's, because servers print scores differently.
+    const isLarger = contents.status === 'rejected' && contents.reason instanceof ReplyTooLarge
+    const part = isLarger ? 'size' : valueOf(contents)
+    if (part !== null) return `it differs in its ${part}`
+  }
+  return null
+}
+
+/** Compares the type, the deadline and the length. */
+async function headerDifference(described: SourceKey, target: Database): Promise<string | null> {
+  const { key, length, lengthCommand } = described
+  const replies = await target.nodeOf(key).pipeline([...headerCommands(target, key), [lengthCommand, key]])
+  const [[type, deadline], targetLength] = [headerOf(target, replies), replies.at(-1)]
+  if (type === 'none') return 'it is missing in the target'
+  if (type !== described.type) return `it is a ${described.type} in the source, and a ${type} in the target`
+  if (!isSameDeadline(described.deadline, deadline)) return 'it differs in its deadline'
+  if (!hasReliableLength(type)) return null
+  if (typeof targetLength !== 'string') return 'the target did not tell its length'
+  return Number(targetLength) === length
+    ? null
+    : `its length is ${length} in the source, and ${targetLength} in the target`
+}
+
+/** A stream from an old RDB file can report more entries than it has. Its pages cover all ids, so they need no length to be compared. */
+const hasReliableLength = (type: string): boolean => type !== 'stream'
+
+function valueOf<Value>(result: PromiseSettledResult<Value>): Value {
+  if (result.status === 'rejected') throw result.reason
+  return result.value
+}

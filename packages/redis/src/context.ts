@@ -168,6 +168,8 @@ export interface Command extends CommandSpec {
    * lose nothing if the commands of several connections share a program.
    */
   readonly onlyAdds?: true
+  /** The command stays in order with the programs on its slot, even when it is native (rule 33). */
+  readonly takesSlot?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']
   /** For a command that may be split by slot, how to merge the replies: a total, one value per key, or OK. */

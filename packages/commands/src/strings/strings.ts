@@ -113,7 +113,8 @@ function mset(args: readonly Buffer[], context: CommandContext): Reply {
 
 function msetnx(args: readonly Buffer[], context: CommandContext): Reply {
   if (args.length % 2 !== 0) throw new CommandError(wrongArgumentCount('msetnx'))
-  if (args.some((name, at) => at % 2 === 0 && context.draft.get(keyOf(context, name)) !== null)) return 0
+  if (args.some((name, at) => at % 2 === 0 && context.draft.get(keyOf(context, name), 'write') !== null))
+    return 0
   mset(args, context)
   return 1
 }

@@ -150,6 +150,7 @@ function keyJobOf(request: Request, database: number): Job | null {
   // Other commands take their slot: a script may use any of its keys, and the order of writing programs is promised (rule 33).
   const takesOnlyKey =
     keys.length === 1 &&
+    definition.takesSlot !== true &&
     !isPinnedDatabase(database) &&
     (definition.native !== undefined || (definition.isReadOnly === true && definition.script === undefined))
   const key = takesOnlyKey

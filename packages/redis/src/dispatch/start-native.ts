@@ -111,7 +111,7 @@ interface Series {
   bytes: number
 }
 
-/** Returns null if other commands wait behind the SETs of a pinned database, because one program serves them all in one round. */
+/** Returns null if other commands wait behind writes that take their slot, because one program serves them all in one round. */
 function seriesOf(first: Job, write: RawWrite, context: Context): Series | null {
   const series: Series = { jobs: [first], writes: [write], bytes: first.request.bytes }
   const { jobs, writes } = series

@@ -83,8 +83,8 @@ describe('with tokens', async () => {
     const { admin } = (await open({ token: 'first-admin-token' })).cache
     const token = await cluster.wait(admin.createToken('writer', { rights: ['write'] }))
     const { cache } = await open({ token })
-    const lines = ['SET lock me NX PX 9000', 'SETNX lock you', 'SET lock you NX GET']
-    expect(await together(open, cache, 0, [lines])).toEqual(['+OK :0 -NOPERM'])
+    const lines = ['SET lock me NX PX 9000', 'SETNX lock you', 'SET lock you NX GET', 'MSETNX lock you']
+    expect(await together(open, cache, 0, [lines])).toEqual(['+OK :0 -NOPERM :0'])
   })
 
   it('a connection that changes its token has the rights of the new one', async () => {
@@ -239,11 +239,17 @@ it('a native SET in a pinned database evicts nothing from a full shard', async (
   expect(await ask('EXISTS k0 k1 k2 k3 k4 k5 k6 k7')).toEqual([':8'])
 })
 
-it('an MSETNX of one key needs a program only if the key exists, and the next write is applied once', async () => {
+it('an MSETNX of one key needs a program only if the key exists, and later writes are applied once', async () => {
   const { open } = await startNodes(['n1'])
   const { cache, ask } = await open()
   const runProgram = vi.spyOn(cache, 'runProgram')
   expect(await ask('MSETNX k 5')).toEqual([':1'])
   expect(runProgram).not.toHaveBeenCalled()
   expect(await ask('MSETNX k 9', 'INCR k', 'MSETNX k 9', 'GET k')).toEqual([':0', ':6', ':0', '6'])
+  expect(await ask('MSETNX k 9', 'MSETNX {k}a 1', 'MSETNX {k}a 2', 'GET {k}a')).toEqual([
+    ':0',
+    ':1',
+    ':0',
+    '1',
+  ])
 })

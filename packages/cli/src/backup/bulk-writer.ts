@@ -63,7 +63,6 @@ export async function writeEntries<Entry extends SavedEntry>(
   const inFlight = { writes: 0, bytes: 0 }
   // Once this is set, no new writes are started.
   let failure: Error | undefined
-  let isCutShort = false
   let grace: NodeJS.Timeout | undefined
   let wake: (() => void) | undefined
   const nextCompletion = (): Promise<void> =>
@@ -92,10 +91,8 @@ export async function writeEntries<Entry extends SavedEntry>(
   try {
     for await (const entry of entries) {
       while (inFlight.writes >= WRITES_MAX || inFlight.bytes >= WRITE_BYTES_MAX) await nextCompletion()
-      if (signal.aborted || failure !== undefined) {
-        isCutShort = true
-        break
-      }
+      if (signal.aborted) throw interrupted()
+      if (failure !== undefined) break
       const bytes = deps.sizeOf(entry)
       const waitMs = rateLimiter.consumeOne(bytes)
       void track(entry, bytes)
@@ -105,13 +102,13 @@ export async function writeEntries<Entry extends SavedEntry>(
       // Ctrl-C cuts the sleep short, and the next iteration reports the interruption.
       await sleep(rateLimiter.consume([]), undefined, { signal }).catch(() => undefined)
     }
-  } finally {
-    while (inFlight.writes > 0) await nextCompletion()
-    signal.removeEventListener('abort', interrupt)
-    clearTimeout(grace)
+  } catch (error) {
+    failure = error as Error
   }
+  while (inFlight.writes > 0) await nextCompletion()
+  signal.removeEventListener('abort', interrupt)
+  clearTimeout(grace)
   if (graceOver.signal.aborted) throw new QuorateError('ABORTED', 'unknown', 'interrupted')
-  if (isCutShort && signal.aborted) throw interrupted()
   if (failure !== undefined) throw failure
 }
 

@@ -185,7 +185,7 @@ export class DatabaseCopy {
       const added = this.#passes.addedBytes - addedBefore
       const lack = hasQuota(pair.target) ? lackOfQuota(pair.target, this.#passes.neededBytes - before) : null
       if (!hasQuota(pair.target)) sharing.push({ target: pair.target, needed: added })
-      else if (lack === null) this.#warnOfQuota(pair.target, added)
+      else if (lack === null) await this.#warnOfQuota(pair.target, added)
       else lacks.push(lack)
       if (pair.target.isQuorate && mayCrossSlots(used ?? [], pair.source, pair.target))
         this.warnings.push(
@@ -255,9 +255,9 @@ export class DatabaseCopy {
   }
 
   /** INFO gives only the size of the largest database, which may be another one. So this lack is a warning, and no finding. */
-  #warnOfQuota(target: Database, added: number): void {
+  async #warnOfQuota(target: Database, added: number): Promise<void> {
     const lack = lackOfMemory(target, added)
-    if (lack !== null)
+    if (lack !== null && (await target.size()) > 0)
       this.warnings.push(
         `database ${target.number} of the target may be too full: ${lack}; --mirror deletes only after it has copied, so run FLUSHDB there first`,
       )

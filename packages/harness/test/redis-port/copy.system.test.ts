@@ -379,7 +379,7 @@ test('--check --mirror counts only new keys against the free memory, and warns i
 })
 
 test('a queue gets a warning only in a database that may evict it', async () => {
-  const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(10_000_000)]
+  const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(20_000_000)]
   await redis.rpush('jobs', 'job')
   const warningsOf = async (number: number) =>
     (await runCopy(`${url}/0`, `${quorate.url}/${number}`)).warnings

@@ -137,7 +137,7 @@ export class Passes {
     await this.#write(pair, unequal, !(isTargetEmpty && pair.target.isSharedWithClient))
   }
 
-  /** Of a key that a mirror has just found equal, it only asks whether a later write has evicted it. */
+  /** A mirror does not read a key again that it has just found equal, and only asks whether a later write has evicted it. */
   compare(pair: DatabasePair): Promise<void> {
     const { number } = pair.source
     const wasEqual = (key: string): boolean =>

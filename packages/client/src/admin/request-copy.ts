@@ -1,11 +1,17 @@
 // Sends the requests of backups and restores to the leaders of shards (docs/internals/storage.md, "Copies for backups").
 import type { CopyAttempt, CopyReply, ErrorCode } from '@quorate/protocol'
-import type { QuorateCacheOptions } from '../cache-options.ts'
 import { clientClosed } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
+import type { CallDispatcher } from '../dispatch/call-dispatcher.ts'
+import type { Topology } from '../route/topology.ts'
+import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 
-type CopyDeps = Pick<QuorateCacheOptions, 'runtime' | 'calls' | 'topology'>
+interface CopyDeps {
+  readonly runtime: ClientRuntime
+  readonly calls: CallDispatcher
+  readonly topology: Topology
+}
 
 /** Starting a copy requires a checkpoint, which can take several seconds on a busy disk. */
 const TIMEOUT_MS = 20_000

@@ -11,6 +11,7 @@ const page = read('../docs/operations/limits.md')
 /** The beginning of a row, the source file below `src` of its package, and the constants there that the row has to state. */
 const rows = [
   ['key |', 'protocol/limits', 'keyBytes'],
+  ['name of a lock', 'protocol/limits', 'shortKeyBytes'],
   ['encoded value', 'protocol/limits', 'largeValueBytes valueBytes'],
   ['nesting of a value', 'client/values/plain-data', 'DEPTH_MAX'],
   ['changes of a `transact`', 'protocol/limits', 'sectionCommands'],

@@ -40,9 +40,9 @@ function parseToken(input: unknown): AccessToken {
   )
   if (all.length === 0) badRequest('a token needs at least one right')
   const validPrefixes = requireArray(prefixes, 'prefixes of a token').map((prefix) =>
-    typeof prefix === 'string' && prefix !== '' && Buffer.byteLength(prefix) <= limits.keyBytes
+    typeof prefix === 'string' && prefix !== '' && Buffer.byteLength(prefix) <= limits.shortKeyBytes
       ? prefix
-      : badRequest(`a key prefix must be a string of 1 to ${limits.keyBytes} bytes`),
+      : badRequest(`a key prefix must be a string of 1 to ${limits.shortKeyBytes} bytes`),
   )
   if (validPrefixes.length > PREFIXES_MAX) badRequest(`a token can have at most ${PREFIXES_MAX} prefixes`)
   return { name, hash, rights: [...new Set(all)], prefixes: [...new Set(validPrefixes)] }

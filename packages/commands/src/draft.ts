@@ -14,6 +14,7 @@ import {
   slotOf,
   type Value,
   valueLength,
+  exceedsKeyLimit,
 } from '@quorate/protocol'
 import { HeadValue } from './collections/head.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
@@ -351,7 +352,8 @@ export class Draft {
   }
 
   #lookUp(key: Buffer): Row {
-    if (key.length === 0 || key.length > limits.keyBytes) throw new CommandError(wrongKeyLength)
+    if (key.length === 0 || (key.length > limits.keyBytes && exceedsKeyLimit(key)))
+      throw new CommandError(wrongKeyLength)
     const name = key.toString('latin1')
     let row = this.#rows.get(name)
     if (row === undefined) {

@@ -124,7 +124,7 @@ export function answerBytesMax(answer: Answer): number {
     case 'program':
       return fixed + result.reply.length
     case 'page':
-      return fixed + pageBytesMax(result.entries)
+      return fixed + pageBytesMax(result)
     case 'keys':
       return fixed + keyPageBytesMax(result)
     case 'counts':

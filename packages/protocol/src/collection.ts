@@ -166,6 +166,6 @@ export function encodeOwnerRecord({ key, isDead, keepUntil }: OwnerRecord): Uint
 
 /** Returns null if the bytes are malformed. The key is a view. */
 export function decodeOwnerRecord(bytes: Uint8Array): OwnerRecord | null {
-  if (bytes.length <= 9 || bytes.length > 9 + limits.keyBytes) return null
+  if (bytes.length <= 9 || bytes.length > 9 + limits.storedKeyBytes) return null
   return { isDead: bytes[0] !== 0, keepUntil: viewOf(bytes).readDoubleLE(1), key: bytes.subarray(9) }
 }

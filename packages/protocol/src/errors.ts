@@ -82,7 +82,7 @@ export const errorCodes = [
    */
   'OVERFLOW',
   /**
-   * The key is empty, over 1 KiB or malformed, or a scan with a string prefix found a binary key.
+   * The key is empty, over 16 KiB or malformed, or a scan with a string prefix found a binary key.
    * @outcome not-done
    * @do Shorten or hash the key; scan with a byte prefix.
    */

@@ -21,7 +21,7 @@ export {
 export { BadFrameError } from './bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
-export { assertKey, borrowKey, encodeKey, quotedKey } from './key.ts'
+export { assertKey, borrowKey, encodeKey, exceedsKeyLimit, isLongKey, quotedKey } from './key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export * from './companion-keys.ts'
 export * from './tags.ts'
@@ -42,7 +42,6 @@ export {
   commandKeys,
   decodeSection,
   decodeSections,
-  hasTransaction,
   validateSection,
   validateSections,
 } from './section/decode-section.ts'
@@ -96,7 +95,7 @@ export {
   type SequencedDraft,
   REQUEST_HEAD_BYTES_MAX,
   RequestsWriter,
-  SCAN_REQUEST_BYTES_MAX,
+  scanRequestBytes,
 } from './client/requests-writer.ts'
 export {
   clientReplyBytesMax,
@@ -201,6 +200,7 @@ export {
   PROTOCOL_VERSION_MIN,
   FEATURE_LARGE_PROGRAMS,
   FEATURE_HEADER_READS,
+  FEATURE_LONG_KEYS,
 } from './version.ts'
 export {
   encodeLockValue,
@@ -219,6 +219,7 @@ export {
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
+  LONG_KEYS_LEVEL,
   levelFromFeatures,
   peerFeatures,
 } from './levels.ts'

@@ -122,3 +122,7 @@ export function databaseOfKey(key: Uint8Array): number {
   }
   return 0
 }
+
+/** Returns the length of the prefix that the key's Redis database adds, which is 0 for database 0. */
+export const databasePrefixBytes = (key: Uint8Array): number =>
+  DATABASE_PREFIXES[databaseOfKey(key) - 1]?.length ?? 0

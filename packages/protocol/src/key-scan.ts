@@ -2,7 +2,7 @@
 import type { ByteReader } from './bytes/byte-reader.ts'
 import type { ByteWriter } from './bytes/byte-writer.ts'
 import { limits } from './limits.ts'
-import { CURSOR_BYTES_MAX, readCursor, writeCursor } from './scan-codec.ts'
+import { cursorBytesMax, readCursor, writeCursor } from './scan-codec.ts'
 import type { ScanCursor } from './scan.ts'
 
 /** Only append to this list, because the indexes are sent. */
@@ -55,8 +55,8 @@ const KEY_BYTES = 4
 /** `database u8 | keys f64 | expiring f64 | isExact bool`. */
 const DATABASE_BYTES = 18
 
-export const keyPageBytesMax = ({ keys }: KeyPage): number =>
-  keys.reduce((sum, { key }) => sum + KEY_BYTES + key.length, 6 + CURSOR_BYTES_MAX)
+export const keyPageBytesMax = ({ keys, next }: KeyPage): number =>
+  keys.reduce((sum, { key }) => sum + KEY_BYTES + key.length, 6 + cursorBytesMax(next))
 
 export function writeKeyPage(writer: ByteWriter, { keys, examined, next }: KeyPage): void {
   writer.u16(keys.length, 'keys')
@@ -77,7 +77,7 @@ export function readKeyPage(reader: ByteReader): KeyPage {
   if (count > limits.scanEntries) reader.fail('number of keys out of range')
   for (let left = count; left > 0; left -= 1) {
     const length = reader.u16()
-    if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
+    if (length === 0 || length > limits.storedKeyBytes) reader.fail('key length out of range')
     keys.push({
       key: reader.pooledCopy(length),
       kind: keyKinds[reader.u8()] ?? reader.fail('unknown kind of key'),
@@ -87,8 +87,8 @@ export function readKeyPage(reader: ByteReader): KeyPage {
   return { keys, examined: reader.u32(), next: readCursor(reader) }
 }
 
-export const countPageBytesMax = ({ databases }: CountPage): number =>
-  2 + (databases?.length ?? 0) * DATABASE_BYTES + CURSOR_BYTES_MAX
+export const countPageBytesMax = ({ databases, next }: CountPage): number =>
+  2 + (databases?.length ?? 0) * DATABASE_BYTES + cursorBytesMax(next)
 
 export function writeCountPage(writer: ByteWriter, { databases, next }: CountPage): void {
   writer.flag(databases !== null)

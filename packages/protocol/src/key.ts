@@ -1,11 +1,12 @@
-// A key is 1 byte to 1 KiB long. Keys are strings in the public API and bytes everywhere else.
+// A key is 1 byte to 16 KiB long. Keys are strings in the public API and bytes everywhere else.
+import { databasePrefixBytes } from './key-kind.ts'
 import { isWellFormed, utf8 } from './bytes/text.ts'
 import { QuorateError } from './errors.ts'
 import { limits } from './limits.ts'
 
 /**
  * Encodes a string key as UTF-8.
- * @throws QuorateError `KEY_INVALID`, `not-done`, if the key is empty, exceeds 1,024 bytes or contains a lone surrogate.
+ * @throws QuorateError `KEY_INVALID`, `not-done`, if the key is empty, is too long or contains a lone surrogate.
  */
 export function encodeKey(text: string): Uint8Array {
   return borrowKey(text).slice()
@@ -18,7 +19,7 @@ export function encodeKey(text: string): Uint8Array {
 export function borrowKey(text: string): Uint8Array {
   if (typeof text !== 'string') throw invalidKey('a key must be a string')
   // Each character takes at least one byte, so a huge string can be rejected before it is copied.
-  if (text.length > limits.keyBytes) throw invalidKey(`a key must be at most ${limits.keyBytes} bytes`)
+  if (text.length > limits.storedKeyBytes) throw invalidKey(`a key must be at most ${limits.keyBytes} bytes`)
   const key = asciiBytes(text) ?? utf8(text)
   if (key.length !== text.length && !isWellFormed(text)) throw invalidKey('a key must be well-formed Unicode')
   assertKey(key)
@@ -26,14 +27,21 @@ export function borrowKey(text: string): Uint8Array {
 }
 
 /**
- * Checks that a key is 1 to 1,024 bytes long.
+ * Checks that a key is neither empty nor too long.
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
 export function assertKey(key: Uint8Array): void {
   if (key.length === 0) throw invalidKey('a key must not be empty')
-  if (key.length > limits.keyBytes)
+  if (key.length > limits.keyBytes && exceedsKeyLimit(key))
     throw invalidKey(`a key must be at most ${limits.keyBytes} bytes, got ${key.length}`)
 }
+
+/** The prefix of a Redis database does not count, so that every database takes the same keys, and clients can read and restore them. */
+export const exceedsKeyLimit = (key: Uint8Array): boolean =>
+  key.length > limits.keyBytes && key.length - databasePrefixBytes(key) > limits.keyBytes
+
+/** Returns true for a key that needs `LONG_KEYS_LEVEL` in a log, and `FEATURE_LONG_KEYS` on a connection. */
+export const isLongKey = (key: Uint8Array): boolean => key.length > limits.shortKeyBytes
 
 /** Error messages quote at most this many bytes of a key, so that the escaped key still fits in a frame's message field. */
 const QUOTED_BYTES_MAX = 128
@@ -44,7 +52,7 @@ export function quotedKey(key: Uint8Array): string {
   return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
 }
 
-const scratch = new Uint8Array(limits.keyBytes)
+const scratch = new Uint8Array(limits.storedKeyBytes)
 /** Cached views of the start of `scratch`, indexed by length. */
 const scratchViews: Uint8Array[] = []
 

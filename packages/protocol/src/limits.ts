@@ -1,6 +1,11 @@
 /** Limits and timings that two processes must agree on, or that several packages use (docs/internals/architecture.md, "Numbers"). */
 export const limits = {
-  keyBytes: 1024,
+  /** 16 KiB: a key, without the prefix of its Redis database. */
+  keyBytes: 16_384,
+  /** A key with the longest such prefix, which has 10 bytes. Codecs accept this length. */
+  storedKeyBytes: 16_394,
+  /** 1 KiB: the longest key that releases up to 0.5.0 decode. It also limits the name of a lock, and the prefix of a token. */
+  shortKeyBytes: 1_024,
   /** 1 MiB: the value of one entry. */
   valueBytes: 1_048_576,
   /** 16 MiB: a value or Redis string that is stored as a head with pages. */

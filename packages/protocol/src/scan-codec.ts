@@ -10,10 +10,6 @@ import { readValue, valueLength, writeValue } from './value.ts'
 const SLOTS_BYTES = limits.slots / 8
 /** `group u32 | slots | afterLength u16 | prefixLength u16 | limit u16`. */
 const SECTION_BYTES = 4 + SLOTS_BYTES + 6
-/** `hasNext bool | slot u16 | length u16`, plus a key of maximum length. */
-export const CURSOR_BYTES_MAX: number = 5 + limits.keyBytes
-/** `count u16`, and the cursor. */
-const PAGE_BYTES_MAX = 2 + CURSOR_BYTES_MAX
 /** `keyLength u16 | version f64 | expiresAt f64 | valueLength u32`. */
 const ENTRY_BYTES = 22
 /** The bit of an entry's `keyLength` that marks the entry as pinned. Real key lengths never use this bit. */
@@ -24,9 +20,12 @@ export function scanSectionBytes({ after, prefix }: ScanSection): number {
 }
 
 /** Returns an upper bound of a page's length on the wire. */
-export function pageBytesMax(entries: readonly ScannedEntry[]): number {
-  return entries.reduce((sum, entry) => sum + scannedEntryBytes(entry), PAGE_BYTES_MAX)
+export function pageBytesMax({ entries, next }: Page): number {
+  return entries.reduce((sum, entry) => sum + scannedEntryBytes(entry), 2 + cursorBytesMax(next))
 }
+
+/** `hasNext bool | slot u16 | length u16 | after`. */
+export const cursorBytesMax = (next: ScanCursor | null): number => 5 + (next?.after.length ?? 0)
 
 /** Returns the number of bytes that one entry adds to a page. */
 export function scannedEntryBytes({ key, value }: Pick<ScannedEntry, 'key' | 'value'>): number {
@@ -58,7 +57,7 @@ export function readScanSection(reader: ByteReader): ScanSection {
 function validateScan({ slots, after, prefix, limit }: ScanSection): string | null {
   if (slots.length !== SLOTS_BYTES || nextSlotIn(slots, 0) === limits.slots)
     return 'slot bitmap of a scan is empty or has the wrong length'
-  if (prefix.length > limits.keyBytes || after.length > limits.keyBytes)
+  if (prefix.length > limits.storedKeyBytes || after.length > limits.storedKeyBytes)
     return 'scan prefix or cursor too long'
   if (after.length > 0 && !startsWith(after, prefix)) return 'scan cursor does not start with the prefix'
   return limit >= 1 && limit <= limits.scanEntries ? null : 'number of entries out of range'
@@ -120,6 +119,6 @@ function writeKey(writer: ByteWriter, key: Uint8Array): void {
 }
 
 function readKey(reader: ByteReader, length: number): Uint8Array {
-  if (length > limits.keyBytes) reader.fail('key length out of range')
+  if (length > limits.storedKeyBytes) reader.fail('key length out of range')
   return reader.copy(length)
 }

@@ -14,7 +14,7 @@ export interface ScanSection {
    * The scan resumes after this key in the first of `slots`. The key starts with `prefix`, or is empty to scan the slot from the beginning.
    */
   readonly after: Uint8Array
-  /** 0 to 1,024 bytes. */
+  /** Empty, or at most as long as a key. */
   readonly prefix: Uint8Array
   /** The maximum number of entries to return, from 1 to `limits.scanEntries`. A short or even empty page is not necessarily the last. */
   readonly limit: number

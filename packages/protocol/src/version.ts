@@ -111,6 +111,11 @@ export const FEATURE_LARGE_PROGRAMS = 67_108_864
  * @sender node
  */
 export const FEATURE_HEADER_READS = 134_217_728
+/**
+ * The sender decodes keys of over 1,024 bytes. Without the bit, a client's scans and watches omit them, and its copies fail.
+ * @sender both
+ */
+export const FEATURE_LONG_KEYS = 268_435_456
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -130,7 +135,8 @@ export const NODE_FEATURES: number =
   FEATURE_PINNED_IN_PAGES |
   FEATURE_PROGRAMS |
   FEATURE_LARGE_PROGRAMS |
-  FEATURE_HEADER_READS
+  FEATURE_HEADER_READS |
+  FEATURE_LONG_KEYS
 
 /**
  * Returns the newest version that both sides support, given the other side's range. Returns null if there is none, and the caller then

@@ -42,21 +42,32 @@ test.each([
   ['a lone high surrogate', 'a\ud800'],
   ['a lone low surrogate', '\udc00b'],
   ['a surrogate pair in the wrong order', '\udc00\ud800'],
-  ['1,025 bytes', 'x'.repeat(1025)],
-  ['1,026 bytes in 513 characters', 'é'.repeat(513)],
+  ['16,385 bytes', 'x'.repeat(16_385)],
+  ['16,386 bytes in 8,193 characters', 'é'.repeat(8_193)],
 ])('a key that is %s is refused', (_, text) => {
   expect(thrownBy(() => encodeKey(text))).toBeInstanceOf(QuorateError)
   expect(thrownBy(() => encodeKey(text))).toEqual(invalid)
 })
 
-test('keys of 1 and of 1,024 bytes are valid', () => {
+test('keys of 1 and of 16,384 bytes are valid', () => {
   expect(encodeKey('x')).toHaveLength(1)
-  expect(encodeKey('é'.repeat(512))).toHaveLength(1024)
+  expect(encodeKey('é'.repeat(8_192))).toHaveLength(16_384)
   expect(encodeKey('\u{fffd}')).toHaveLength(3)
 })
 
-test('a binary key must have 1 to 1,024 bytes', () => {
+test('a binary key must have 1 to 16,384 bytes', () => {
   expect(thrownBy(() => assertKey(new Uint8Array(0)))).toEqual(invalid)
-  expect(thrownBy(() => assertKey(new Uint8Array(1025)))).toEqual(invalid)
-  expect(thrownBy(() => assertKey(new Uint8Array(1024)))).toBeUndefined()
+  expect(thrownBy(() => assertKey(new Uint8Array(16_385)))).toEqual(invalid)
+  expect(thrownBy(() => assertKey(new Uint8Array(16_384)))).toBeUndefined()
+})
+
+test.each([
+  ['\0db1\0', 5],
+  ['\0db15\0', 6],
+  ['\0db31\0{31}', 10],
+  ['\0db31\0', 0],
+  ['\0db32\0', 0],
+])('the prefix %j adds %i bytes to the limit of a key', (prefix, bytes) => {
+  expect(encodeKey(prefix.padEnd(16_384 + bytes, 'k'))).toHaveLength(16_384 + bytes)
+  expect(thrownBy(() => encodeKey(prefix.padEnd(16_385 + bytes, 'k')))).toEqual(invalid)
 })

@@ -76,7 +76,7 @@ test('a frame may carry a section of 3 MiB, but not a larger section', () => {
   expect(() => decodeClientFrame(write(limits.sectionBytes + 1))).toThrow(/section too large/)
 })
 
-test('a read must have 1 to 1,000 keys of 1 to 1,024 bytes each', () => {
+test('a read must have 1 to 1,000 keys of 1 to 16,394 bytes each', () => {
   const read = (count: number, keyLength: number) => {
     const body = new Uint8Array(6 + count * (2 + keyLength))
     const view = new DataView(body.buffer, body.byteOffset)
@@ -86,10 +86,11 @@ test('a read must have 1 to 1,000 keys of 1 to 1,024 bytes each', () => {
   }
   expect(decodeClientFrame(read(1, 1)).type).toBe('requests')
   expect(decodeClientFrame(read(1000, 1024)).type).toBe('requests')
+  expect(decodeClientFrame(read(1, 16_394)).type).toBe('requests')
   expect(() => decodeClientFrame(read(0, 1))).toThrow(/number of keys/)
   expect(() => decodeClientFrame(read(1001, 1))).toThrow(/number of keys/)
   expect(() => decodeClientFrame(read(1, 0))).toThrow(/key length/)
-  expect(() => decodeClientFrame(read(1, 1025))).toThrow(/key length/)
+  expect(() => decodeClientFrame(read(1, 16_395))).toThrow(/key length/)
 })
 
 test('a hello with an empty or invalid range of versions is refused', () => {

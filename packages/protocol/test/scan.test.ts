@@ -7,7 +7,7 @@ import {
   limits,
   RequestsWriter,
   type ScanSection,
-  SCAN_REQUEST_BYTES_MAX,
+  scanRequestBytes,
 } from '../src/index.ts'
 import { natural } from './support/arbitraries.ts'
 import { scanSection } from './support/client-arbitraries.ts'
@@ -27,7 +27,7 @@ const encode = (section: ScanSection): Uint8Array =>
 /** The offset of the only section's fields in the frame. */
 const SLOTS_AT = 13 + 9 + 4
 
-test('RequestsWriter encodes a scan as the codec does, within SCAN_REQUEST_BYTES_MAX', () => {
+test('RequestsWriter encodes a scan as the codec does, within scanRequestBytes', () => {
   fc.assert(
     fc.property(natural, natural, scanSection, (mapEpoch, requestId, section) => {
       const writer = new RequestsWriter(mapEpoch, 1, 0)
@@ -37,8 +37,9 @@ test('RequestsWriter encodes a scan as the codec does, within SCAN_REQUEST_BYTES
       expect(frame).toEqual(encodeClientFrame({ type: 'requests', mapEpoch, requests }))
     }),
   )
-  const long = new Uint8Array(limits.keyBytes)
-  expect(encode({ ...good, prefix: long, after: long })).toHaveLength(13 + SCAN_REQUEST_BYTES_MAX)
+  const long = new Uint8Array(limits.storedKeyBytes)
+  const longest = { ...good, prefix: long, after: long }
+  expect(encode(longest)).toHaveLength(13 + scanRequestBytes(longest))
 })
 
 test('a scan is a bad frame if it has no slots, an invalid limit or a cursor outside its prefix', () => {
@@ -60,7 +61,7 @@ test('encoding a scan that the decoder would refuse throws', () => {
   const wrong: readonly Partial<ScanSection>[] = [
     { slots: new Uint8Array(2048) },
     { slots: new Uint8Array(2047).fill(1) },
-    { prefix: new Uint8Array(limits.keyBytes + 1), after: new Uint8Array(0) },
+    { prefix: new Uint8Array(limits.storedKeyBytes + 1), after: new Uint8Array(0) },
     { after: new TextEncoder().encode('use') },
     { limit: 0 },
     { limit: limits.scanEntries + 1 },

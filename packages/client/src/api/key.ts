@@ -1,5 +1,13 @@
 // Converts the user's keys and prefixes to bytes and back.
-import { QuorateError, assertKey, borrowKey, encodeKey, limits } from '@quorate/protocol'
+import {
+  QuorateError,
+  assertKey,
+  borrowKey,
+  encodeKey,
+  limits,
+  exceedsKeyLimit,
+  isLongKey,
+} from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Key } from './options.ts'
 
@@ -19,6 +27,14 @@ export function borrowKeyBytes(key: Key): Uint8Array {
   return key
 }
 
+/** Like `keyBytes`, for the name of a lock. Leaders reserve space for each lock by this limit. */
+export function lockNameBytes(name: Key): Uint8Array {
+  const key = keyBytes(name)
+  if (!isLongKey(key)) return key
+  const message = `the name of a lock must be at most ${limits.shortKeyBytes} bytes, got ${key.length}`
+  throw new QuorateError('KEY_INVALID', 'not-done', message, { hint: 'use a hash of the name' })
+}
+
 /** Returns the key as a string with one character per byte, for use in a `Map` or `Set`. */
 export function keyName(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
@@ -31,7 +47,7 @@ export function keyName(key: Uint8Array): string {
 export function prefixBytes(prefix: Key): Uint8Array {
   if (isBytes(prefix) ? prefix.byteLength === 0 : prefix === '') return new Uint8Array(0)
   if (!isBytes(prefix)) return encodeKey(prefix)
-  if (prefix.byteLength <= limits.keyBytes) return new Uint8Array(prefix)
+  if (!exceedsKeyLimit(prefix)) return new Uint8Array(prefix)
   throw new QuorateError('KEY_INVALID', 'not-done', `a prefix must be at most ${limits.keyBytes} bytes`)
 }
 

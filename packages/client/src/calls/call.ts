@@ -100,6 +100,8 @@ export abstract class Call implements DraftOwner {
    * Whether the call is sent in its own request, because a node might refuse it, or be unable to answer it, when batched with other calls.
    */
   isUnbatched = false
+  /** Invariant: such a call is unbatched, because an older node or level refuses the whole request. */
+  hasLongKey = false
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
@@ -141,6 +143,11 @@ export abstract class Call implements DraftOwner {
    */
   awaits(request: Request): boolean {
     return this.request === request || (this.older !== null && this.older.includes(request))
+  }
+
+  noteLongKey(): void {
+    this.hasLongKey = true
+    this.isUnbatched = true
   }
 
   /** True if the caller no longer wants the call, which must then make no further attempt. */

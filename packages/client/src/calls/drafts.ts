@@ -7,6 +7,8 @@ import {
   commandDraftBytes,
   keyDraftBytes,
   type RawWrite,
+  isLongKey,
+  limits,
 } from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { OperationBody } from './operation-body.ts'
@@ -29,6 +31,8 @@ export interface DraftOwner {
    * many answers belong to the call, even if the answers arrive after the call has ended.
    */
   extraOffsets: readonly number[]
+  /** Called if the draft has a key that older nodes cannot decode. */
+  noteLongKey(): void
 }
 
 /**
@@ -49,6 +53,8 @@ export class Drafts {
     if (before !== null) for (const command of before) chunk.command(key, command)
     if (body.op === 'get') chunk.key(key)
     else chunk.command(key, body)
+    if (key.length > limits.shortKeyBytes || (body.op === 'transact' && body.changes.some(hasLongKey)))
+      owner.noteLongKey()
     chunk.live += 1
     owner.chunk = chunk
     owner.offset = offset
@@ -65,6 +71,7 @@ export class Drafts {
       keys.map((key) => (length += keyDraftBytes(key))),
     )
     for (const key of keys) chunk.key(key)
+    if (keys.some(isLongKey)) owner.noteLongKey()
   }
 
   /** Like `write`, for commands on several keys. */
@@ -76,6 +83,7 @@ export class Drafts {
       writes.map(({ key, command }) => (length += commandDraftBytes(key, command))),
     )
     for (const { key, command } of writes) chunk.command(key, command)
+    if (writes.some(hasLongKey)) owner.noteLongKey()
   }
 
   /** `ends` has the end offset of each key or command, which the caller must append to the returned chunk. */
@@ -122,6 +130,8 @@ export class Drafts {
     return chunk
   }
 }
+
+const hasLongKey = ({ key }: { readonly key: Uint8Array }): boolean => isLongKey(key)
 
 /** Returns the end offset of each command when the commands are encoded back to back. */
 function endsOf(key: Uint8Array, commands: readonly CommandBody[]): number[] {

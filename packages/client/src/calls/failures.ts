@@ -63,8 +63,10 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
 /** Maps a refusal's code to the code that the user sees. `NOT_LEADER` describes a single node, so it is reported as `NO_LEADER`. */
 export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
-/** For `NOT_ALLOWED`, returns a message suffix that names the missing permission. */
-export function missingRight(call: Call, code: ErrorCode): string {
+/** Returns a message suffix that names the missing permission, or the feature that an older node lacks. */
+export function refusalCause(call: Call, code: ErrorCode): string {
+  if (code === 'MIXED_VERSIONS' && call.hasLongKey)
+    return ': keys of over 1,024 bytes need all nodes to be upgraded'
   if (code !== 'NOT_ALLOWED') return ''
   return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target()}`
 }

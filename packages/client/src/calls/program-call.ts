@@ -38,6 +38,7 @@ export class ProgramCall extends Call {
     this.#replyKeptUntil = now + limits.sessionIdleMs
     this.#ended = ended
     this.isUnbatched = true
+    this.hasLongKey = program.key.length > limits.shortKeyBytes
   }
 
   get needsFragments(): boolean {

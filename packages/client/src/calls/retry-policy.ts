@@ -71,9 +71,13 @@ export function isFinal(code: ErrorCode): boolean {
   return retryActionFor(code) === 'end' || code === 'DISK_FULL'
 }
 
-/** Whether the refusal of a shared call may be due to the slot, the rights or the size of only one of its parts. */
+/** Whether the refusal of a shared call may be due to the slot, the rights, the size or the long key of only one of its parts. */
 export const mayConcernOnePart = (code: ErrorCode): boolean =>
-  code === 'MOVED' || code === 'OVERLOADED' || code === 'NOT_ALLOWED' || code === 'DISK_FULL'
+  code === 'MOVED' ||
+  code === 'OVERLOADED' ||
+  code === 'NOT_ALLOWED' ||
+  code === 'DISK_FULL' ||
+  code === 'MIXED_VERSIONS'
 
 /** Whether the refusal ends a call that has no open attempt. */
 export const endsCall = ({ isShared }: Call, code: ErrorCode): boolean =>

@@ -8,7 +8,7 @@ import {
   clientClosed,
   explain,
   isLeaderless,
-  missingRight,
+  refusalCause,
   overloadCause,
   timedOut,
 } from '../calls/failures.ts'
@@ -291,7 +291,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const isShared = mayConcernAnotherCall(code, call, request)
     if (isShared) call.isUnbatched = true
     const reaction = time !== null || isShared ? 'again' : retryActionFor(code)
-    const message = `${request.destination.address} answered ${code}${missingRight(call, code)}${overloadCause(reason)}`
+    const message = `${request.destination.address} answered ${code}${refusalCause(call, code)}${overloadCause(reason)}`
     this.#handleFailure(call, request, { code, reason, message }, leader, reaction)
   }
 

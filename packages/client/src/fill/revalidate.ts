@@ -1,6 +1,6 @@
 // Reloads a value in the background while the old value is still served. The fill lease is stored under a separate key, so readers do not
 // see it.
-import { FILL_LEASE_PREFIX, limits, QuorateError } from '@quorate/protocol'
+import { FILL_LEASE_PREFIX, limits, QuorateError, isLongKey } from '@quorate/protocol'
 import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
 import { isUncacheable } from '../calls/failures.ts'
@@ -21,7 +21,9 @@ import type { Waiters } from './waiters.ts'
  * expires.
  */
 export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
-  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > limits.keyBytes) return null
+  // The lease of a short key stays short, or it would raise the cluster's level.
+  const bytesMax = isLongKey(key) ? limits.keyBytes : limits.shortKeyBytes
+  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > bytesMax) return null
   const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
   leaseKey.set(FILL_LEASE_PREFIX)
   leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)

@@ -6,7 +6,7 @@ import {
   REQUEST_HEAD_BYTES_MAX,
   type ReadCorrection,
   RequestsWriter,
-  SCAN_REQUEST_BYTES_MAX,
+  scanRequestBytes,
   encodeClientFrame,
   encodeSection,
   limits,
@@ -52,8 +52,8 @@ export function frameOf(
   return frame.finish(nearReads)
 }
 
-function bytesMaxOf({ calls, draftBytes, near }: Request): number {
-  if (calls[0]?.op === 'scan') return SCAN_REQUEST_BYTES_MAX
+function bytesMaxOf({ calls, draftBytes, near, group }: Request): number {
+  if (calls[0] instanceof PageCall) return scanRequestBytes(calls[0].sectionFor(group))
   if (calls[0] instanceof ProgramCall) return REQUEST_HEAD_BYTES_MAX + calls[0].bytes
   return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }

@@ -9,6 +9,8 @@ import {
   type WatchNotice,
   type WatchProgress,
   type WatchRequest,
+  FEATURE_LONG_KEYS,
+  isLongKey,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
@@ -46,8 +48,8 @@ export class WatchLink {
   readonly #owner: WatchLinkOwner
   readonly #streams = new Map<number, OpenStream>()
   #lastStream = 0
-  /** Null while the connection is not ready. */
-  #supportsWatches: boolean | null = null
+  /** The node's feature bits; null while the connection is not ready. */
+  #features: number | null = null
   #timer: Timer | null = null
   #missed = 0
 
@@ -64,16 +66,16 @@ export class WatchLink {
     this.#lastStream += 1
     const stream = this.#lastStream
     this.#streams.set(stream, { spec, listener, hasBegun: false })
-    if (this.#supportsWatches !== null) this.#sendWatch(stream, spec)
+    if (this.#features !== null) this.#sendWatch(stream, spec)
     this.#arm()
     return () => {
-      if (this.#take(stream) !== undefined && this.#supportsWatches === true)
+      if (this.#take(stream) !== undefined && this.#supports(spec))
         this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
     }
   }
 
   welcomed(features: number): void {
-    this.#supportsWatches = (features & FEATURE_WATCHES) !== 0
+    this.#features = features
     for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
@@ -90,13 +92,17 @@ export class WatchLink {
 
   /** Ends all streams because the connection has closed. */
   closed(code: ErrorCode): void {
-    this.#supportsWatches = null
+    this.#features = null
     for (const stream of Array.from(this.#streams.keys()))
       this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
+  #supports({ filter }: StreamSpec): boolean {
+    return ((this.#features ?? 0) & (isLongKey(filter.key) ? FEATURE_LONG_KEYS : FEATURE_WATCHES)) !== 0
+  }
+
   #sendWatch(stream: number, spec: StreamSpec): void {
-    if (this.#supportsWatches === false) {
+    if (!this.#supports(spec)) {
       // Defer the callback, because the listener must not be called before `open` has returned.
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
@@ -127,7 +133,7 @@ export class WatchLink {
       this.#timer = null
       this.#missed += 1
       // If the handshake is still pending, end the streams so that they try another node. The connection itself may still open.
-      if (this.#supportsWatches === null) this.closed('CANNOT_CONNECT')
+      if (this.#features === null) this.closed('CANNOT_CONNECT')
       else if (this.#missed >= MISSED_MAX) this.#owner.silent()
       else this.#arm()
     })

@@ -2,7 +2,7 @@
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Duration } from '../api/duration.ts'
-import { keyBytes } from '../api/key.ts'
+import { lockNameBytes } from '../api/key.ts'
 import {
   type LeadOptions,
   type Lock,
@@ -79,7 +79,7 @@ export class Locks implements LockAcquisitionDeps {
     const [options = {}, work] = typeof second === 'function' ? [{}, second] : [second, third]
     const settings = lockSettings(options, this.#holder)
     if (work !== undefined) checkWork(work)
-    const acquisition = this.#acquisition(keyBytes(name), settings)
+    const acquisition = this.#acquisition(lockNameBytes(name), settings)
     const heldLock = await acquisition.granted
     if (work !== undefined) return run(acquisition, heldLock, settings, work)
     const release = (): Promise<void> => acquisition.release()
@@ -94,7 +94,7 @@ export class Locks implements LockAcquisitionDeps {
   async lead(name: Key, work: LockedWork<unknown>, options: LeadOptions<Duration> = {}): Promise<void> {
     const settings = { ...lockSettings(options, this.#holder), timeout: Infinity }
     checkWork(work)
-    const key = keyBytes(name)
+    const key = lockNameBytes(name)
     const isOver = (): boolean => this.#closing.signal.aborted || settings.signal?.aborted === true
     if (this.#closing.signal.aborted) throw closed()
     while (!isOver()) {

@@ -8,6 +8,7 @@ import {
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   encodeClientFrame,
+  FEATURE_LONG_KEYS,
 } from '@quorate/protocol'
 
 /** Encodes the first frame on every connection to a node. `clusterId` is null while the client knows no cluster. */
@@ -22,6 +23,7 @@ export function encodeHello(clusterId: ClusterId | null): Uint8Array {
       FEATURE_SLOT_MOVES |
       FEATURE_PINNED_IN_PAGES |
       FEATURE_OVERLOAD_REASONS |
-      FEATURE_PLACEHOLDER_ANSWERS,
+      FEATURE_PLACEHOLDER_ANSWERS |
+      FEATURE_LONG_KEYS,
   })
 }

@@ -65,9 +65,9 @@ test('the batch operations of a keyspace return results under the keys that the 
 test('delMany returns a result for each key, including an error for an invalid key', async () => {
   const { cache, run } = await open()
   await run(cache.set('a', 1))
-  const results = await run(cache.delMany(['a', '', 'b'.repeat(1_025), '\ud800']))
+  const results = await run(cache.delMany(['a', '', 'b'.repeat(16_385), '\ud800']))
   expect(results.get('a')).toBe(true)
-  for (const key of ['', 'b'.repeat(1_025), '\ud800'])
+  for (const key of ['', 'b'.repeat(16_385), '\ud800'])
     expect(results.get(key)).toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })
   await expect(run(cache.delMany(['a'], { timeout: Number.NaN }))).rejects.toMatchObject({
     code: 'ARGUMENT_INVALID',
@@ -102,7 +102,7 @@ test('creating a keyspace with an invalid prefix, ttl or codec throws', async ()
       return error instanceof QuorateError ? error.code : 'another error'
     }
   }
-  for (const prefix of ['', 'p'.repeat(1_025), '\udc00', 7 as unknown as string])
+  for (const prefix of ['', 'p'.repeat(16_385), '\udc00', 7 as unknown as string])
     expect(codeOf(() => cache.keyspace(prefix))).toBe('KEY_INVALID')
   for (const ttl of [0, -1, Number.NaN, Number.POSITIVE_INFINITY, 1e300])
     expect(codeOf(() => cache.keyspace('p:', { ttl }))).toBe('ARGUMENT_INVALID')
@@ -115,10 +115,10 @@ test('a keyspace refuses a key with KEY_INVALID if it is empty, ill-formed, or t
   const space = cache.keyspace('p:')
   const wrong = [
     '',
-    'k'.repeat(1_023),
+    'k'.repeat(16_383),
     '\udc00',
     new Uint8Array(0),
-    new Uint8Array(1_023),
+    new Uint8Array(16_383),
     undefined as unknown as string,
   ]
   for (const key of wrong) {

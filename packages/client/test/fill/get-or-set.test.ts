@@ -408,7 +408,7 @@ test('getOrSet refuses an invalid key, ttl, lease or staleWhileRevalidate withou
   const { cache, run } = await open()
   let calls = 0
   const load = () => (calls += 1)
-  for (const key of ['', 'k'.repeat(1_025), '\ud800'])
+  for (const key of ['', 'k'.repeat(16_385), '\ud800'])
     expect(await ending(run(cache.getOrSet(key, load)))).toMatchObject({ code: 'KEY_INVALID' })
   const wrong = [0, 0.5, -1, Number.NaN, Number.POSITIVE_INFINITY, 1e300]
   const options = [

@@ -204,7 +204,7 @@ describe('scan', () => {
     for (const prefix of ['x'.repeat(limits.keyBytes + 1), '\ud800', 5 as unknown as string])
       expect(() => cache.scan(prefix)).toThrow(expect.objectContaining({ code: 'KEY_INVALID' }))
     expect(() => cache.scan(new Uint8Array(limits.keyBytes + 1))).toThrow(
-      'a prefix must be at most 1024 bytes',
+      'a prefix must be at most 16384 bytes',
     )
     for (const limit of [0, -1, 1.5, Number.NaN])
       expect(() => cache.scan('', { limit })).toThrow(expect.objectContaining({ code: 'ARGUMENT_INVALID' }))

@@ -129,7 +129,7 @@ describe('refused values', () => {
     const { cache, cluster } = scripted
     expect(await ending(cache.set('key', undefined))).toEqual({ code: 'VALUE_INVALID', outcome: 'not-done' })
     expect(await ending(cache.set('', 1))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
-    expect(await ending(cache.get('x'.repeat(1025)))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
+    expect(await ending(cache.get('x'.repeat(16_385)))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
     expect(await ending(cache.get(new Uint8Array(0)))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
     expect(await ending(cache.get('\ud800'))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
     expect(await ending(cache.getMany(['a', '']))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })

@@ -88,7 +88,7 @@ function find(
   const glob = new Glob(pattern)
   const prefix = keyOf(context, bufferOf(glob.literalPrefix))
   const names: Buffer[] = []
-  if (prefix.length > limits.keyBytes) return { next: 0, names }
+  if (prefix.length > limits.storedKeyBytes) return { next: 0, names }
   const listing = listingOf(context, large, prefix, cursor)
   const nameAt = prefixOf(database).length
   // The part of the pattern after its first star can be tried at each byte of a name.

@@ -8,7 +8,14 @@ import {
   type QuorateNode,
   type SlotOwner,
 } from '@quorate/node'
-import type { PubSubClient, PubSubListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
+import {
+  type PubSubClient,
+  type PubSubListener,
+  type Operation,
+  type OperationAnswer,
+  type SlotMove,
+  LEVEL_MIN,
+} from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
@@ -238,8 +245,8 @@ export class SimulatedMachine {
       maxBytes: this.#options.maxBytes,
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
-      // The cluster begins like an upgraded one, so that the nodes raise its level themselves.
-      settings: { ...settings, shardBytesMin: SHARD_BYTES_MIN },
+      // The cluster begins like an upgraded one, so that the first long key raises its level.
+      settings: { initialLevel: LEVEL_MIN, ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
         timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),

@@ -8,6 +8,7 @@ import { large } from './large.ts'
 import { largeCalls } from './large-calls.ts'
 import { limits } from './limits.ts'
 import { locks } from './locks.ts'
+import { longKeys } from './long-keys.ts'
 import { overload } from './overload.ts'
 import { evictingDatabase } from './evicting-database.ts'
 import { queues } from './queues.ts'
@@ -82,4 +83,5 @@ export const workloads: readonly Workload[] = [
     mixedShape,
   ),
   combined,
+  longKeys,
 ]

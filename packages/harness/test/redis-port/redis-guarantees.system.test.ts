@@ -137,7 +137,7 @@ it('a command or transaction that is refused for an oversized key or value chang
   await expect(redis.multi().incr('count').set('other', TOO_LARGE).exec()).rejects.toThrow('EXECABORT')
   expect(await redis.exists('count')).toBe(0)
   await redis.set('kept', 1)
-  await expect(redis.del('kept', 'x'.repeat(1_025))).rejects.toThrow('a key must be 1 to 1024 bytes')
+  await expect(redis.del('kept', 'x'.repeat(16_385))).rejects.toThrow('a key must be 1 to 16384 bytes')
   expect(await redis.exists('kept')).toBe(1)
 })
 

@@ -18,7 +18,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     { seed: 11, workload: 'register,cas,counter,deadlines,mixed', seconds: 4, shards: 2 },
     { seed: 12, workload: 'combined,readers,scan,large', seconds: 4, shards: 2 },
     { seed: 13, workload: 'windows,limits,fills,locks', seconds: 6, shards: 2 },
-    { seed: 14, workload: 'set,transfers,watch', seconds: 4, shards: 2 },
+    { seed: 14, workload: 'set,transfers,watch,long-keys', seconds: 4, shards: 2 },
     {
       seed: 1,
       workload: 'tags',

@@ -366,6 +366,7 @@ export class NodeDeps implements NodeContext {
       flight: this.flight,
       eligibility: this.eligibility,
       hasLevel: this.plan.hasLevel,
+      requireLevel: (level) => this.levelRaiser.requireLevel(level),
       redisSettings: () => this.plan.record.plan.redis,
       now: this.now,
       draw: () => this.random.next(),

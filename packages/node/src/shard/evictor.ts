@@ -43,7 +43,7 @@ const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
 /** Bytes that `admit` charges for a lock in addition to its key and value. A lock section has 33 bytes of overhead. */
 const LOCK_GROWTH = 33 + commandGrowth(0)
 /** Maximum size of a lock. Its value has 66 bytes in addition to the holder's name. */
-const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
+const LOCK_BYTES_MAX = limits.shortKeyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
 /**
  * Fraction of the limit reserved for locks, on top of `PINNED_FRACTION`, so that other pinned entries cannot block a lock-based election.
  * The state does not track the size of locks, so each is charged the maximum size.

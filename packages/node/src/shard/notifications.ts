@@ -6,6 +6,7 @@ import {
   keyspaceEvents,
   pinnedDatabaseOf,
   pinnedDatabases,
+  TOPIC_BYTES_MAX,
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 
@@ -67,7 +68,9 @@ export function notificationsOf(
     for (const number of numbers) {
       if ((wanted & keyspaceEvents.keyspace) !== 0) {
         const channel = Buffer.concat([Buffer.from(`__keyspace@${number}__:`), name])
-        messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
+        // Nobody can subscribe to a longer channel by name, and the bus does not carry it.
+        if (channel.length <= TOPIC_BYTES_MAX)
+          messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
       }
       if ((wanted & keyspaceEvents.keyevent) !== 0) {
         const channel = Buffer.from(`__keyevent@${number}__:${event}`)

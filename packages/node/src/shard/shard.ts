@@ -186,7 +186,8 @@ export class Shard implements ReplicaBehaviour {
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (barrier === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveMoved(keysOf(bytes, header))) return requester.refused('MOVED')
-    if (!this.#host.hasLevel(header.level)) return requester.refused('not_ready')
+    const lacksLevel = this.#host.requireLevel(header.level)
+    if (lacksLevel !== null) return requester.refused(lacksLevel)
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
     if (!deletesOnly && this.#host.eligibility.quorumIsFull(replica)) return requester.refused('DISK_FULL')

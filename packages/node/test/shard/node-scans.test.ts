@@ -1,5 +1,12 @@
 // Scans of a shard in a cluster of real nodes: what a page must and must not show.
-import { type Answer, type ClientReply, FEATURE_PINNED_IN_PAGES, type Page } from '@quorate/protocol'
+import {
+  type Answer,
+  type ClientReply,
+  FEATURE_PINNED_IN_PAGES,
+  type Page,
+  FEATURE_LONG_KEYS,
+  slotOf,
+} from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import type { Machine } from '../support/machine.ts'
@@ -111,4 +118,40 @@ it('a scan page ends before a slot that the shard does not own, and a scan start
   expect(firstAnswers.get('refused')).toMatchObject({ code: 'MOVED' })
   const page = firstAnswers.get('applied')
   expect(page).toMatchObject({ result: { type: 'page', entries: [], next: { after: new Uint8Array(0) } } })
+})
+
+it('the scans of an older client omit long keys and end, and its copy fails', async () => {
+  const { cluster, leader, client } = await started()
+  const stem = '{a}'.padEnd(1_024, 'k')
+  const short = [stem.slice(0, -1), stem, `${stem.slice(0, -1)}l`, '{a}z']
+  const long = ['a', 'b', 'c', 'd', 'e'].flatMap((end) => [stem + end, '{a}m'.padEnd(16_383, 'm') + end])
+  for (const key of [...short, ...long]) expect(written(await cluster.wait(client.set(key, 'v')))).toBe(true)
+  const scanAll = async (reader: TestClient, limit: number, bytesMax: number): Promise<string[]> => {
+    const keys: string[] = []
+    let after = new Uint8Array(0)
+    for (let pages = 0; pages < 20; pages += 1) {
+      const slots = new Uint8Array(2048)
+      slots[slotOf(Buffer.from('a')) >> 3] = 1 << (slotOf(Buffer.from('a')) & 7)
+      const reply = await cluster.wait(reader.scan('{a}', { slots, after, limit }))
+      keys.push(...keysIn(reply))
+      const { next } = answerOf(reply).result
+      if (next === null) return keys
+      expect(next.after.length).toBeLessThanOrEqual(bytesMax)
+      after = new Uint8Array(next.after)
+    }
+    return expect.unreachable('the scan does not end')
+  }
+  const newer = await cluster.client(leader.name, FEATURE_LONG_KEYS)
+  for (const limit of [1, 2, 3, 1_000]) {
+    expect(await scanAll(client, limit, 1_024)).toEqual(short)
+    expect(await scanAll(newer, limit, 16_384)).toEqual([...short, ...long].toSorted())
+  }
+  const firstPage = async (reader: TestClient) => {
+    const begun = await cluster.wait(
+      reader.copy({ type: 'begin', group: 1, slots: new Uint8Array(2048).fill(0xff) }),
+    )
+    return cluster.wait(reader.copy({ type: 'next', copy: begun.type === 'begun' ? begun.copy : 0 }))
+  }
+  expect(await firstPage(client)).toMatchObject({ type: 'refused', code: 'MIXED_VERSIONS' })
+  expect(await firstPage(newer)).toMatchObject({ type: 'entries', entries: { length: 14 } })
 })

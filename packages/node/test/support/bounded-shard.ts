@@ -88,7 +88,7 @@ export class BoundedShard {
 
   /** Asks for a new lock of the largest size. */
   lock(name: number): void {
-    const key = Buffer.from(String(name).padEnd(limits.keyBytes, '-'))
+    const key = Buffer.from(String(name).padEnd(limits.shortKeyBytes, '-'))
     const claim = { id: '0'.repeat(32), ttl: 1_000, holder: 'h'.repeat(limits.lockHolderBytes) }
     const section = { kind: 'lock', group: 1, key, epoch: 4, version: 0, claim, hasExpired: false } as const
     this.#admit(encodeSection(section), 'log')

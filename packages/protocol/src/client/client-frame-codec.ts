@@ -195,7 +195,7 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   writer.u32(group, 'group')
   writer.u16(keys.length, 'keys')
   for (const key of keys) {
-    if (key.length === 0 || key.length > limits.keyBytes)
+    if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
     writer.u16(key.length, 'key length')
     writer.raw(key)
@@ -322,7 +322,7 @@ function readReadSection(reader: ByteReader): ReadSection {
   const keys: Uint8Array[] = []
   for (let left = count; left > 0; left -= 1) {
     const length = reader.u16()
-    if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
+    if (length === 0 || length > limits.storedKeyBytes) reader.fail('key length out of range')
     keys.push(reader.slice(length))
   }
   return { group, keys }

@@ -133,7 +133,7 @@ function readSlots(fields: FieldReader): Uint8Array {
 function encodeEntries(entries: readonly CopiedEntry[]): Uint8Array {
   const writer = new ByteWriter(entries.reduce((sum, entry) => sum + copiedEntryBytes(entry), 0))
   for (const { key, value, version, expiresAt, pinned } of entries) {
-    if (key.length === 0 || key.length > limits.keyBytes)
+    if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
     writer.positive(version, 'version')
     writer.natural(expiresAt, 'expiresAt')
@@ -156,7 +156,8 @@ function decodeEntries(bytes: Uint8Array): CopiedEntry[] {
     const pinned = reader.flag()
     const keyLength = reader.u16()
     const valueLength = reader.u32()
-    if (keyLength === 0 || keyLength > limits.keyBytes) throw new BadFrameError('key length out of range')
+    if (keyLength === 0 || keyLength > limits.storedKeyBytes)
+      throw new BadFrameError('key length out of range')
     const key = reader.view(keyLength)
     const valueAt = reader.offset
     skipValue(reader, valueLength)

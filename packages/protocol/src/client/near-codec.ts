@@ -61,7 +61,7 @@ export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
     return
   }
   const { key } = notice
-  if (key !== null && (key.length === 0 || key.length > limits.keyBytes))
+  if (key !== null && (key.length === 0 || key.length > limits.storedKeyBytes))
     assert.fail(`key length out of range: ${key.length} bytes`)
   writer.u8(INVALIDATION, 'reply type')
   writer.positive(notice.number, 'number')
@@ -76,6 +76,6 @@ export function readNotice(reader: ByteReader, type: typeof INVALIDATION | typeo
   const holder = reader.positive()
   if (type === RENEWED) return { type: 'renewed', renewal: number, holder, leaderTime: reader.natural() }
   const length = reader.u16()
-  if (length > limits.keyBytes) reader.fail('key length out of range')
+  if (length > limits.storedKeyBytes) reader.fail('key length out of range')
   return { type: 'invalidation', number, holder, key: length === 0 ? null : reader.copy(length) }
 }

@@ -10,7 +10,7 @@ import type { RelaxedRead } from '../client-frame.ts'
 import type { NearRead } from '../near.ts'
 import type { ProgramSection } from '../program.ts'
 import type { ScanSection } from '../scan.ts'
-import { writeScanSection } from '../scan-codec.ts'
+import { writeScanSection, scanSectionBytes } from '../scan-codec.ts'
 import { SETTLES } from '../section/command-flags.ts'
 import { type Draft, FLAGS_OFFSET, NOT_AFTER_OFFSET, SEQUENCE_OFFSET } from '../section/draft-chunk.ts'
 import {
@@ -40,8 +40,9 @@ import { writeProgramSection } from './program-codec.ts'
  * fits entirely in this size.
  */
 export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES
-/** The maximum size of an entire scan request. Scans do not use drafts. */
-export const SCAN_REQUEST_BYTES_MAX: number = TYPE_AND_ID_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
+/** Returns the size of an entire scan request. Scans do not use drafts. */
+export const scanRequestBytes = (section: ScanSection): number =>
+  TYPE_AND_ID_BYTES + scanSectionBytes(section)
 
 /** An encoded command, or several that must be sent together, with the sequence number for this attempt. */
 export interface SequencedDraft extends Draft {

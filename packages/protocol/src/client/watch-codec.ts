@@ -36,7 +36,7 @@ export const RECORD_HEAD_BYTES = 17
 export const WATCH_RECORDS_BYTES_MAX: number = limits.frameBytes - FIELDS_BYTES
 
 export function encodeWatchRequest(request: WatchRequest): Uint8Array {
-  const writer = new ByteWriter(FIELDS_BYTES + limits.keyBytes)
+  const writer = new ByteWriter(FIELDS_BYTES + (request.type === 'watch' ? request.filter.key.length : 0))
   writer.u8(clientFrameTypes[request.type], 'frame type')
   writer.natural(request.stream, 'stream')
   if (request.type === 'unwatch') return writer.finish()
@@ -220,6 +220,6 @@ export function writeKey(writer: ByteWriter, key: Uint8Array): void {
 
 function readKey(reader: ByteReader, lengthMin: number): Uint8Array {
   const length = reader.u16()
-  if (length < lengthMin || length > limits.keyBytes) reader.fail('key length out of range')
+  if (length < lengthMin || length > limits.storedKeyBytes) reader.fail('key length out of range')
   return reader.copy(length)
 }

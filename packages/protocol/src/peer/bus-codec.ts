@@ -56,7 +56,7 @@ function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
       const { kind, channel, key, payload } = busMessage.message
       writer.u8(topicKinds.indexOf(kind), 'kind')
       writeName(writer, channel, TOPIC_BYTES_MAX)
-      writeName(writer, key ?? new Uint8Array(0), limits.keyBytes)
+      writeName(writer, key ?? new Uint8Array(0), limits.storedKeyBytes)
       assert.ok(payload.length <= limits.publishedBytes, 'pub/sub payload too large')
       writer.u32(payload.length, 'payload')
       return writer.raw(payload)
@@ -87,7 +87,7 @@ function readBusMessage(reader: ByteReader): BusMessage {
       const kind = readKind(reader)
       if (kind === 'pattern') return reader.fail('cannot publish to a pattern')
       const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
-      const key = readBytes(reader, reader.u16(), limits.keyBytes)
+      const key = readBytes(reader, reader.u16(), limits.storedKeyBytes)
       const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
       return { type: 'message', message: { kind, channel, payload, key: key.length === 0 ? null : key } }
     }

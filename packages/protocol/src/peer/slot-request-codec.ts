@@ -235,7 +235,7 @@ function readEntry(array: unknown): StagedEntry {
 
 function readKey(fields: FieldReader, minLength: number): Uint8Array {
   const key = fields.copy()
-  if (key.length < minLength || key.length > limits.keyBytes) fields.fail('key length out of range')
+  if (key.length < minLength || key.length > limits.storedKeyBytes) fields.fail('key length out of range')
   return key
 }
 

@@ -161,7 +161,7 @@ export class CommandCursor {
     this.keyLength = view.getUint16(at + 2, true)
     this.valueLength = view.getUint32(at + 4, true)
     this.sequence = this.#firstSequence + view.getUint32(at + 8, true)
-    if (this.keyLength === 0 || this.keyLength > limits.keyBytes) this.#fail('key length out of range')
+    if (this.keyLength === 0 || this.keyLength > limits.storedKeyBytes) this.#fail('key length out of range')
     if (this.valueLength !== 0 && op !== 'set' && op !== 'transact')
       this.#fail('this op does not take a value')
     if (!Number.isSafeInteger(this.sequence)) this.#fail('sequence is not a safe integer')

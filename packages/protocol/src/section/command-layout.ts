@@ -82,7 +82,7 @@ export function writeCommand(
   notAfter: number,
   settles = false,
 ): void {
-  if (key.length === 0 || key.length > limits.keyBytes)
+  if (key.length === 0 || key.length > limits.storedKeyBytes)
     assert.fail(`key length out of range: ${key.length} bytes`)
   const { code, operands } = commandLayouts[command.op]
   const hasOptions = isKeyCommand(command)

@@ -4,7 +4,8 @@ import { ByteReader } from '../bytes/byte-reader.ts'
 import { hasConsumerGroups, isCollectionKey } from '../collection.ts'
 import type { Command, CommandSection, Section, Victim } from '../command.ts'
 import type { SessionId } from '../identity.ts'
-import { LEVEL_MIN } from '../levels.ts'
+import { exceedsKeyLimit, isLongKey } from '../key.ts'
+import { LEVEL_MIN, LONG_KEYS_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readEffects } from './effects-section.ts'
@@ -111,32 +112,6 @@ export function commandKeys(bytes: Uint8Array): readonly Uint8Array[] {
   return section.kind === 'commands' ? section.commands.map(({ key }) => key) : []
 }
 
-/**
- * Returns true if a log entry's payload contains a transaction. Nodes call this on every append while transactions are not yet enabled in
- * the cluster, so it avoids allocating per command.
- */
-export function hasTransaction(payload: Uint8Array): boolean {
-  cursor.attach(payload)
-  const { view } = cursor
-  try {
-    for (let at = 0; at + SECTION_HEADER_BYTES <= payload.length;) {
-      if (isCommandSection(payload, at)) {
-        cursor.begin(at)
-        while (cursor.next()) if (cursor.changes !== null) return true
-      }
-      // Advance by the section's length, but never by 0, so that the loop also terminates on corrupt bytes.
-      at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + 6, true))
-    }
-    return false
-  } catch (error) {
-    // Corrupt entries are handled when they are applied, identically on all replicas.
-    if (error instanceof BadFrameError) return false
-    throw error
-  } finally {
-    cursor.attach()
-  }
-}
-
 function headerAt(payload: Uint8Array, offset: number): SectionHeader {
   return isCommandSection(payload, offset)
     ? headerOfCommands(payload, offset)
@@ -184,6 +159,8 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
     cursor.settles ||
     (cursor.op === 'set' && hasConsumerGroups(payload, cursor.valueAt + 1, cursor.valueLength - 1))
   header.level = Math.max(header.level, cursor.layout.level, isNewer ? LEVEL_MIN : 0)
+  if (cursor.keyLength > limits.shortKeyBytes)
+    noteLongKey(header, payload.subarray(cursor.keyAt, cursor.keyAt + cursor.keyLength))
   if (cursor.op !== 'del') header.deletesOnly = false
   if (cursor.pins) header.pins = true
   if (cursor.settles) header.settles = true
@@ -191,10 +168,16 @@ function noteCommand(header: Writable<SectionHeader>, payload: Uint8Array): void
   header.changes += cursor.changes.length
   for (const change of cursor.changes) {
     if (isCollectionKey(change.key)) header.hasPages = true
+    if (isLongKey(change.key)) noteLongKey(header, change.key)
     if (change.op !== 'set') continue
     if (change.evict === false) header.pins = true
     if (change.keeps === true) header.keeps = true
   }
+}
+
+function noteLongKey(header: Writable<SectionHeader>, key: Uint8Array): void {
+  if (exceedsKeyLimit(key)) throw new BadFrameError('key length out of range')
+  header.level = Math.max(header.level, LONG_KEYS_LEVEL)
 }
 
 type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
@@ -335,7 +318,7 @@ function readVictims(reader: ByteReader): Victim[] {
   for (let left = count; left > 0; left -= 1) {
     const version = reader.positive()
     const length = reader.u16()
-    if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
+    if (length === 0 || length > limits.storedKeyBytes) reader.fail('key length out of range')
     victims.push({ key: reader.view(length), version })
   }
   return victims

@@ -144,7 +144,7 @@ function writeVictims(writer: ByteWriter, { victims }: EvictSection): void {
     assert.fail(`number of eviction victims out of range: ${victims.length}`)
   writer.u32(victims.length, 'victims')
   for (const { key, version } of victims) {
-    if (key.length === 0 || key.length > limits.keyBytes)
+    if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
     writer.positive(version, 'version')
     writer.u16(key.length, 'key length')

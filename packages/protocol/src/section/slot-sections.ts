@@ -193,12 +193,12 @@ function readKeys(reader: ByteReader, maxCount: number): Uint8Array[] {
 
 function readKeyLength(reader: ByteReader): number {
   const length = reader.u16()
-  if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
+  if (length === 0 || length > limits.storedKeyBytes) reader.fail('key length out of range')
   return length
 }
 
 function checkedKey(key: Uint8Array): Uint8Array {
-  if (key.length === 0 || key.length > limits.keyBytes)
+  if (key.length === 0 || key.length > limits.storedKeyBytes)
     assert.fail(`key length out of range: ${key.length} bytes`)
   return key
 }

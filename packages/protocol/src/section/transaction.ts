@@ -46,7 +46,7 @@ export function writeChanges(writer: ByteWriter, changes: readonly Change[]): vo
   writer.u16(changes.length, 'changes')
   for (const change of changes) {
     const { key } = change
-    if (key.length === 0 || key.length > limits.keyBytes)
+    if (key.length === 0 || key.length > limits.storedKeyBytes)
       assert.fail(`key length out of range: ${key.length} bytes`)
     writer.u8(ops[change.op], 'op')
     writer.u8(flagsOf(change) | (keeps(change) ? KEEPS : 0), 'flags')
@@ -86,7 +86,7 @@ function readChange(reader: ByteReader): Change {
   const op = reader.u8()
   const flags = readFlags(reader, op)
   const keyBytes = reader.u16()
-  if (keyBytes === 0 || keyBytes > limits.keyBytes) reader.fail('key length out of range')
+  if (keyBytes === 0 || keyBytes > limits.storedKeyBytes) reader.fail('key length out of range')
   const valueBytes = reader.u32()
   if (op !== OP_SET && valueBytes !== 0) reader.fail('this op does not take a value')
   const condition = conditionOf(flags, (flags & CONDITION_MASK) === IF_VERSION ? reader.natural() : 0)

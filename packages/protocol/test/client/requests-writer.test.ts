@@ -161,7 +161,7 @@ test('a draft reports its true length, and keyOfDraft returns a copy of its key'
     const last = keyOfDraft(read, 'read')
     expect(chunk.length).toBe(read.offset + read.length)
     chunk.clear()
-    chunk.key(new Uint8Array(limits.keyBytes))
+    chunk.key(new Uint8Array(limits.shortKeyBytes))
     expect(keys).toEqual(
       section.kind === 'commands' ? section.commands.map((command) => new Uint8Array(command.key)) : [],
     )

@@ -209,7 +209,7 @@ describe('validateSection', () => {
     ],
     ['an unknown flag', changed((view) => view.setUint8(COMMAND + 1, 0x25))],
     ['a key of no bytes', changed((view) => view.setUint16(COMMAND + 2, 0, true))],
-    ['a key of 1,025 bytes', changed((view) => view.setUint16(COMMAND + 2, 1025, true))],
+    ['a key of 16,395 bytes', changed((view) => view.setUint16(COMMAND + 2, 16_395, true))],
     ['a value of no bytes', changed((view) => view.setUint32(COMMAND + 4, 0, true))],
     ['a value longer than the section', changed((view) => view.setUint32(COMMAND + 4, 0xffff_ffff, true))],
     [

@@ -54,7 +54,7 @@ const keyStrings = ['__proto__', 'constructor', 'a', '{user1000}.following', '\u
 export const key: fc.Arbitrary<Uint8Array> = fc.oneof(
   fc.constantFrom(...keyStrings).map((text) => new TextEncoder().encode(text)),
   fc.uint8Array({ minLength: 1, maxLength: 40 }),
-  fc.constant(new Uint8Array(limits.keyBytes).fill(0x61)),
+  fc.constant(new Uint8Array(limits.shortKeyBytes).fill(0x61)),
 )
 
 export const value: fc.Arbitrary<Value> = fc.oneof(

@@ -10,7 +10,7 @@ import {
   type Reply,
   syntaxError,
 } from '@quorate/commands'
-import { databaseOfKey, limits, type ScanCursor, slotOf } from '@quorate/protocol'
+import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
@@ -28,8 +28,8 @@ const EXAMINED_EXCESS_MAX = 10_000
 const RANDOMKEY_SAMPLE_SIZE = 100
 const MATCHES_PER_CHECK = 16
 
-/** Reserves space for the database prefix within the maximum key length. */
-const PREFIX_BYTES_MAX = limits.keyBytes - prefixOf(DATABASES - 1).length
+/** With the database's prefix, a scan's prefix stays short enough for the nodes of every release. */
+const PREFIX_BYTES_MAX = limits.shortKeyBytes - prefixOf(DATABASES - 1).length
 
 /**
  * Returns the pattern's prefix before its first wildcard. Scans are restricted to this prefix, because the token may have no access to
@@ -58,7 +58,7 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
   return [page.cursor, await matching(context, page.names, matches)]
 }
 
-/** Filters the keys, yielding to the event loop regularly, because a long pattern can take a millisecond per long key. */
+/** Filters the keys, yielding to the event loop regularly, because a long pattern can take milliseconds for one key. */
 async function matching(
   { client }: Context,
   names: readonly Buffer[],
@@ -67,7 +67,7 @@ async function matching(
   const found: Buffer[] = []
   for (const [at, name] of names.entries()) {
     if (matches(name)) found.push(name)
-    if ((at + 1) % MATCHES_PER_CHECK === 0) await client.slice.yieldIfOver()
+    if ((at + 1) % MATCHES_PER_CHECK === 0 || isLongKey(name)) await client.slice.yieldIfOver()
   }
   return found
 }

@@ -13,6 +13,8 @@ const noWatchedKeys: Watched = new Map()
 const PLACEHOLDER_TTL_MS = 60_000
 /** The maximum number of watched keys per connection. They are all read concurrently, and each missing key costs two writes. */
 const WATCHED_MAX = 10_000
+/** 10 MiB of keys. */
+const WATCHED_BYTES_MAX = 10_485_760
 
 async function watch(names: readonly Buffer[], context: Context): Promise<Reply> {
   const { cache, client } = context
@@ -21,8 +23,11 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
   // A key that is already watched keeps the version from its first WATCH.
   const added = [...keys].filter(([name]) => !watched.has(name))
-  if (watched.size + added.length > WATCHED_MAX)
+  const all = [...watched.keys(), ...added.map(([name]) => name)]
+  if (all.length > WATCHED_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
+  if (all.reduce((bytes, name) => bytes + name.length, 0) > WATCHED_BYTES_MAX)
+    throw new CommandError(`ERR a connection can watch at most ${WATCHED_BYTES_MAX} bytes of keys`)
   const seen = await Promise.all(
     added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),
   )

@@ -49,7 +49,7 @@ function startRead(first: Job, context: Context, owner: JobOwner): boolean {
   for (; job?.request.definition?.native === 'read' && job.mayBeNative; job = job.nextOfKey) {
     if (jobs.length === jobsMax) break
     if (takesSlot || job === first) keys.push(keyOfJob(job))
-    if ((keys.at(-1)?.length ?? 0) > limits.keyBytes) return false
+    if ((keys.at(-1)?.length ?? 0) > limits.shortKeyBytes) return false
     jobs.push(job)
   }
   // In a pinned database, one program serves the GETs and the commands behind them in one round.
@@ -98,7 +98,7 @@ function writeOf(job: Job, { now, client: { settings } }: Context): RawWrite | n
   // In a pinned database, a shared call must not depend on the old values, and a full disk must not refuse a deletion with it.
   if (command === null || (isPinned && command.op !== 'set')) return null
   const key = keyOfJob(job)
-  if (isPinned) return key.length > limits.keyBytes ? null : { key, command }
+  if (isPinned) return key.length > limits.shortKeyBytes ? null : { key, command }
   // A native write would leave a key under a lock prefix evictable.
   const storesValue = command.op === 'set' || command.op === 'incr'
   if (settings.lockPrefixes !== null && storesValue && isUnderLockPrefix(key, settings)) return null

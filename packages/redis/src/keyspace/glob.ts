@@ -2,13 +2,21 @@
 import { CommandError } from '@quorate/commands'
 import { Glob } from '@quorate/protocol'
 
-/** The maximum pattern length. It allows a character class such as `[a-z]` for each byte of the longest key (1 KiB). */
 const PATTERN_BYTES_MAX = 16_384
+/** The part of a pattern after its first star can be tried at each byte of a key, and one match cannot yield. Short keys stay below this. */
+const STEPS_MAX = 16_777_216
 
 /** Compiles the pattern into a predicate on the bytes of a key. */
 export function matcherOf(pattern: Buffer): (key: Buffer) => boolean {
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
   const glob = new Glob(pattern)
-  return (key) => glob.matches(key)
+  const retried = pattern.includes('*') ? pattern.length - pattern.indexOf('*') : 0
+  return (key) => {
+    if (retried * key.length <= STEPS_MAX) return glob.matches(key)
+    const bytesMax = Math.floor(STEPS_MAX / key.length)
+    throw new CommandError(
+      `ERR against a key of ${key.length} bytes, a pattern may have at most ${bytesMax} bytes from its first star on`,
+    )
+  }
 }

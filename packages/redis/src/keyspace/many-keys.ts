@@ -20,6 +20,8 @@ import type { Store } from '../state/store.ts'
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
 const READ_BATCH_SIZE = 256
 const DELETE_BATCH_SIZE = 1_000
+/** 2 MiB. */
+const TRANSACTION_KEY_BYTES = 2_097_152
 /** After this many conflicts, DEL deletes unconditionally, because removing the keys matters more than an exact count. */
 const DELETE_CONFLICTS_MAX = 16
 
@@ -84,12 +86,22 @@ export async function deleteMany({ cache }: Context, args: readonly Buffer[]): P
   const results: unknown[][] = []
   await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
     // Split the keys to fit the transaction limit. Refusing instead would break programs that delete all keys of a hash tag with one DEL.
-    for (let at = 0; at < group.length; at += limits.sectionCommands) {
-      const some = group.slice(at, at + limits.sectionCommands)
+    for (const some of transactionsOf(group))
       results.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
-    }
   })
   return results.flat()
+}
+
+function* transactionsOf(keys: readonly Buffer[]): Generator<readonly Buffer[]> {
+  let [from, bytes] = [0, 0]
+  for (const [at, { length }] of keys.entries()) {
+    if (at - from === limits.sectionCommands || bytes + length > TRANSACTION_KEY_BYTES) {
+      yield keys.slice(from, at)
+      ;[from, bytes] = [at, 0]
+    }
+    bytes += length
+  }
+  yield keys.slice(from)
 }
 
 /** A placeholder is deleted too, but does not count. */

@@ -5,8 +5,9 @@ import { EMPTY_BUFFER } from '@quorate/commands'
 import { limits, type ScanCursor } from '@quorate/protocol'
 import type { Peers } from './peers.ts'
 
-/** Clients may abandon a scan at any time, so a node forgets all but the keys of its newest cursors. They take at most 10 MiB. */
+/** Clients may abandon a scan at any time, so a node forgets all but the keys of its newest cursors, up to 10 MiB. */
 const CURSORS_MAX = 10_000
+const KEY_BYTES_MAX = 10_485_760
 /** With 14 bits for the slot, a cursor stays below 2^53, so that JavaScript and Lua hold it as a number. */
 const HASHES = 2 ** 39 - 1
 
@@ -20,6 +21,7 @@ export class ScanCursors {
   readonly #peers: Peers
   /** The key of each cursor, the oldest first. */
   readonly #keys = new Map<number, Uint8Array>()
+  #keyBytes = 0
 
   constructor(peers: Peers) {
     this.#peers = peers
@@ -29,12 +31,20 @@ export class ScanCursors {
   cursorAt(position: ScanCursor): string {
     const cursor = cursorOf(position)
     if (cursor < limits.slots) return String(cursor)
-    this.#keys.delete(cursor)
+    this.#forget(cursor)
     // The key is copied, because a view would keep its whole page alive.
     this.#keys.set(cursor, new Uint8Array(position.after))
-    const [oldest] = this.#keys.keys()
-    if (oldest !== undefined && this.#keys.size > CURSORS_MAX) this.#keys.delete(oldest)
+    this.#keyBytes += position.after.length
+    for (const oldest of this.#keys.keys()) {
+      if (this.#keys.size <= CURSORS_MAX && this.#keyBytes <= KEY_BYTES_MAX) break
+      this.#forget(oldest)
+    }
     return String(cursor)
+  }
+
+  #forget(cursor: number): void {
+    this.#keyBytes -= this.#keys.get(cursor)?.length ?? 0
+    this.#keys.delete(cursor)
   }
 
   /**

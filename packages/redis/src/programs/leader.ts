@@ -44,12 +44,12 @@ export async function runAtLeader(
   if (!isLarge && program.commands.some(setsTooManyKeys))
     return { type: 'tooLarge', error: programLimitError('keys') }
   const request = requestOf(context, program, options, body)
-  // A bundle can neither wait at the leader nor end for only one of its programs, and an invalid key would fail all of them.
+  // A bundle can neither wait at the leader nor end for only one of its programs, and an older node's refusal of a long key would fail all of them.
   const travelsAlone =
     isLarge ||
     body.blocksIfEmpty === true ||
     program.isAborted !== undefined ||
-    request.key.length > limits.keyBytes
+    request.key.length > limits.shortKeyBytes
   const end = travelsAlone
     ? await context.cache.runProgram(request)
     : (await context.batcher.run([request]))[0]

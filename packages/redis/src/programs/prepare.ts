@@ -13,7 +13,7 @@ import {
   type Script,
   wrongKeyLength,
 } from '@quorate/commands'
-import { limits } from '@quorate/protocol'
+import { exceedsKeyLimit } from '@quorate/protocol'
 import type { Context, Request } from '../context.ts'
 import { errorReplyOf } from '../protocol/failure-of.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
@@ -49,17 +49,11 @@ export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)
 
 const [EVALSHA, EVALSHA_RO] = [Buffer.from('evalsha'), Buffer.from('evalsha_ro')]
 
-/** The prefix of the database counts towards the length of a key. */
-const keyTooLong = (database: number): ErrorReply =>
-  database === 0
-    ? wrongKeyLength
-    : new ErrorReply(`${wrongKeyLength.text}, of which this database takes ${prefixOf(database).length}`)
-
 /** The request must be valid. Returns the reply if the command fails without a program. */
 export function prepareCommand(request: Request, database: number): PreparedCommand | ErrorReply {
   const { argv, args, definition } = request
   const keys = storedKeysOf(request, database)
-  if (keys.some(({ length }) => length > limits.keyBytes)) return keyTooLong(database)
+  if (keys.some(exceedsKeyLimit)) return wrongKeyLength
   const isReadOnly = definition?.isReadOnly ?? definition?.pubsub === 'publish'
   if (definition?.script === undefined)
     return {

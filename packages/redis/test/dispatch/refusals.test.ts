@@ -181,10 +181,10 @@ it.each([
   },
 )
 
-it("a key that is too long with its prefix fails no other connection's command", async () => {
+it("a key that is too long fails no other connection's command", async () => {
   const { open } = await startNodes(['n1'])
   const { cache } = await open()
-  const long = 'k'.repeat(1_024)
+  const long = 'k'.repeat(16_385)
   const pipelines = [
     [`BLPOP ${long} 0`],
     ['HGET h f'],

@@ -20,7 +20,7 @@ import {
   nameOf,
   slotOfDeadline,
 } from './deadline-name.ts'
-import { DeadlineWindow } from './deadline-window.ts'
+import { DeadlineWindow, totalWeight, weightOf } from './deadline-window.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { RowChange, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -28,10 +28,12 @@ import type { SlotTable } from '../slots/slot-table.ts'
 import { SortedStrings } from './sorted-strings.ts'
 import { StringHeap } from './string-heap.ts'
 
-/** A window that has grown to twice this many members is cut back to this size. */
+/** A window that has grown to twice this weight (see `weightOf`) is cut back to this size. */
 export const DEADLINE_WINDOW = 4096
-/** The rows that one scan loads: enough for four sweeps, and few enough that the store returns them in one read. */
-const SCAN_ROWS = 1024
+/** The weight that one scan loads: enough short keys for four sweeps, and few enough that the store returns them in one read. */
+const SCAN_WEIGHT = 1024
+/** The first scan after a restart assumes long keys, because all shards scan at once. */
+const FIRST_ROW_WEIGHT = 16
 
 const DEADLINE_FORMAT = 1
 const noNames: ReadonlySet<string> = new Set()
@@ -64,10 +66,12 @@ export class DeadlineIndex {
    * reread from the store.
    */
   readonly #suspended: Map<number, Set<string> | null> = new Map()
-  #suspendedCount = 0
+  #suspendedWeight = 0
   #active: Changes = noChanges()
   #frozen: Changes | null = null
   #releases = 0
+  /** The expected weight of the rows that follow the window. The store limits a scan only by its number of rows. */
+  #rowWeight = FIRST_ROW_WEIGHT
 
   constructor(windowMax: number, slots: Pick<SlotTable, 'isServed' | 'unserved'>) {
     this.#windowMax = windowMax
@@ -130,7 +134,7 @@ export class DeadlineIndex {
       const suspended = this.#suspended.get(slot)
       if (suspended === null) isComplete = false
       else if (suspended !== undefined) members.push(...suspended)
-      this.#suspendedCount -= suspended?.size ?? 0
+      this.#suspendedWeight -= totalWeight(suspended ?? [])
       this.#suspended.delete(slot)
     }
     if (!isComplete) return this.#resetWindow()
@@ -153,22 +157,22 @@ export class DeadlineIndex {
     this.#window = new DeadlineWindow()
     this.#horizon = ''
     this.#suspended.clear()
-    this.#suspendedCount = 0
+    this.#suspendedWeight = 0
   }
 
   #suspend(text: string, slot: number): void {
     if (this.#isChanged(text) === true) this.#active.suspended.push(text)
     const suspended = this.#suspended.get(slot)
     if (suspended === null) return
-    if (this.#suspendedCount >= this.#windowMax) {
-      this.#suspendedCount -= suspended?.size ?? 0
+    if (this.#suspendedWeight >= this.#windowMax) {
+      this.#suspendedWeight -= totalWeight(suspended ?? [])
       this.#suspended.set(slot, null)
     } else if (suspended === undefined) {
       this.#suspended.set(slot, new Set([text]))
-      this.#suspendedCount += 1
+      this.#suspendedWeight += weightOf(text)
     } else if (!suspended.has(text)) {
       suspended.add(text)
-      this.#suspendedCount += 1
+      this.#suspendedWeight += weightOf(text)
     }
   }
 
@@ -200,7 +204,7 @@ export class DeadlineIndex {
     const horizon = this.#horizon
     if (horizon === null) return null
     const releases = this.#releases
-    const limit = Math.min(this.#windowMax, SCAN_ROWS)
+    const limit = Math.min(this.#windowMax, Math.ceil(SCAN_WEIGHT / this.#rowWeight))
     return {
       kind: rowKind.deadline,
       slot: 0,
@@ -225,8 +229,9 @@ export class DeadlineIndex {
 
   /** Shortens the window if it has grown too long. Called between log entries. */
   trim(): void {
-    if (this.#window.length <= 2 * this.#windowMax) return
+    if (this.#window.weight <= 2 * this.#windowMax) return
     const dropped = this.#window.truncate(this.#windowMax)
+    this.#expectRowsLike(dropped)
     this.#horizon = dropped[0] ?? this.#horizon
     for (const text of dropped) if (this.#isChanged(text) === true) this.#active.later.push(text)
   }
@@ -266,7 +271,8 @@ export class DeadlineIndex {
   #remove(text: string, isServed: boolean): void {
     this.#mark(text, false)
     if (!isServed) {
-      if (this.#suspended.get(slotOfDeadline(text))?.delete(text) === true) this.#suspendedCount -= 1
+      if (this.#suspended.get(slotOfDeadline(text))?.delete(text) === true)
+        this.#suspendedWeight -= weightOf(text)
       return
     }
     if (!this.#isInWindow(text)) return
@@ -300,9 +306,10 @@ export class DeadlineIndex {
   }
 
   /**
-   * Extends the window with the scanned rows, merged with the pending changes, and advances the horizon. Adds at most `#windowMax` members.
+   * Extends the window with the scanned rows, merged with the pending changes, and advances the horizon. Adds a weight of about `#windowMax` at most.
    */
   #advance(rows: readonly string[], limit: number): void {
+    this.#expectRowsLike(rows)
     const last = rows.at(-1)
     const scannedTo = rows.length < limit || last === undefined ? null : above(last)
     let at = 0
@@ -324,11 +331,15 @@ export class DeadlineIndex {
       const slot = this.#slots.unserved.count === 0 ? null : slotOfDeadline(text)
       if (slot === null || this.#slots.isServed(slot)) {
         this.#window.insert(text)
-        taken += 1
+        taken += weightOf(text)
       } else {
         this.#suspend(text, slot)
       }
     }
+  }
+
+  #expectRowsLike(texts: readonly string[]): void {
+    if (texts.length > 0) this.#rowWeight = totalWeight(texts) / texts.length
   }
 
   #peekBeyondHorizon(): { readonly heap: StringHeap; readonly text: string } | undefined {

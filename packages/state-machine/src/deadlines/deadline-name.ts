@@ -37,7 +37,7 @@ export function nameOf(text: string): string {
 }
 
 /** A reusable buffer in which `slotOfDeadline` converts its argument to bytes. */
-const scratch = Buffer.allocUnsafeSlow(DEADLINE_BYTES + limits.keyBytes)
+const scratch = Buffer.allocUnsafeSlow(DEADLINE_BYTES + limits.storedKeyBytes)
 
 /** Returns the slot of the cache key contained in a sort key. */
 export function slotOfDeadline(text: string): number {
@@ -56,7 +56,7 @@ export function decodeDeadlineRowKey(key: Uint8Array): string {
   const text = keyName(key)
   const deadline = deadlineOf(text)
   const nameBytes = text.length - DEADLINE_BYTES
-  if (!Number.isSafeInteger(deadline) || deadline === 0 || nameBytes < 1 || nameBytes > limits.keyBytes)
+  if (!Number.isSafeInteger(deadline) || deadline === 0 || nameBytes < 1 || nameBytes > limits.storedKeyBytes)
     throw new BadStateError(`deadline row: invalid key (${key.length} bytes, deadline ${deadline})`)
   return text
 }

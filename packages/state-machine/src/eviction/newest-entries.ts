@@ -3,16 +3,22 @@ import { SmallQueue, type QueuedKey } from './small-queue.ts'
 
 /** Sorting twice as many takes a few milliseconds. */
 const KEPT_MAX = 8_192
+/** 4 MiB of keys. */
+const KEPT_BYTES_MAX = 4_194_304
 
 export class NewestEntries {
   #entries: QueuedKey[] = []
   /** Entries below this version are known not to be among the newest. */
   #versionMin = 0
+  #keyBytes = 0
 
   add(key: Uint8Array, hash: number, version: number, entryBytes: number): void {
     if (version < this.#versionMin) return
-    if (this.#entries.push({ key: Uint8Array.from(key), hash, version, entryBytes }) < 2 * KEPT_MAX) return
-    this.#entries = this.#sorted().slice(KEPT_MAX)
+    const count = this.#entries.push({ key: new Uint8Array(key), hash, version, entryBytes })
+    this.#keyBytes += key.length
+    if (count < 2 * KEPT_MAX && this.#keyBytes < 2 * KEPT_BYTES_MAX) return
+    this.#entries = this.#sorted().slice(count >> 1)
+    this.#keyBytes = this.#entries.reduce((sum, kept) => sum + kept.key.length, 0)
     this.#versionMin = this.#entries[0]?.version ?? 0
   }
 

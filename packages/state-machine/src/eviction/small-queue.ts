@@ -1,6 +1,5 @@
 // S3-FIFO's small queue: the keys of the newest entries, in the order of their versions. They are kept in blocks of typed arrays, because
 // the garbage collector would have to walk an object for each.
-import { limits } from '@quorate/protocol'
 
 export interface QueuedKey {
   readonly key: Uint8Array
@@ -11,8 +10,10 @@ export interface QueuedKey {
 }
 
 const BLOCK_KEYS = 256
-const BLOCK_KEY_BYTES: number = Math.max(6_144, limits.keyBytes)
-const BLOCK_BYTES = BLOCK_KEYS * 20 + BLOCK_KEY_BYTES
+const BLOCK_KEY_BYTES = 6_144
+/** A block has at least this many times the length of its first key, so that long keys waste little of it. */
+const FIRST_KEY_FACTOR = 2
+const BLOCK_FIELD_BYTES = BLOCK_KEYS * 20
 
 interface Block {
   readonly versions: Float64Array
@@ -26,6 +27,7 @@ interface Block {
 
 export class SmallQueue {
   #blocks: Block[] = []
+  #bytes = 0
   #entryBytes = 0
   #newestVersion = 0
 
@@ -36,7 +38,7 @@ export class SmallQueue {
 
   /** The memory that the queue uses. */
   get bytes(): number {
-    return this.#blocks.length * BLOCK_BYTES
+    return this.#bytes
   }
 
   get oldestVersion(): number {
@@ -70,6 +72,7 @@ export class SmallQueue {
   /** Puts a queue with lower versions in front of this one. */
   prepend(older: SmallQueue): void {
     this.#blocks = [...older.#blocks, ...this.#blocks]
+    this.#bytes += older.#bytes
     this.#entryBytes += older.#entryBytes
     this.#newestVersion = Math.max(this.#newestVersion, older.#newestVersion)
   }
@@ -94,7 +97,9 @@ export class SmallQueue {
     if (block === undefined) return
     this.#entryBytes -= block.fields[3 * block.first + 1] ?? 0
     block.first += 1
-    if (block.first === block.end) this.#blocks.shift()
+    if (block.first < block.end) return
+    this.#blocks.shift()
+    this.#bytes -= BLOCK_FIELD_BYTES + block.keys.length
   }
 
   has(version: number): boolean {
@@ -115,17 +120,18 @@ export class SmallQueue {
     if (
       last !== undefined &&
       last.end < BLOCK_KEYS &&
-      keyStart(last, last.end) + keyLength <= BLOCK_KEY_BYTES
+      keyStart(last, last.end) + keyLength <= last.keys.length
     )
       return last
     const block = {
       versions: new Float64Array(BLOCK_KEYS),
       fields: new Int32Array(3 * BLOCK_KEYS),
-      keys: new Uint8Array(BLOCK_KEY_BYTES),
+      keys: new Uint8Array(Math.max(BLOCK_KEY_BYTES, FIRST_KEY_FACTOR * keyLength)),
       first: 0,
       end: 0,
     }
     this.#blocks.push(block)
+    this.#bytes += BLOCK_FIELD_BYTES + block.keys.length
     return block
   }
 }

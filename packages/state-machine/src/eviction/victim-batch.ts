@@ -10,18 +10,23 @@ export interface VictimRequest {
   readonly isUrgent: boolean
 }
 
+/** 2 MiB, so that the victims fit into one section. */
+const KEY_BYTES_MAX = 2_097_152
+
 export class VictimBatch {
   readonly victims: Victim[] = []
   readonly request: VictimRequest
   readonly #versions = new Set<number>()
   #bytes = 0
+  #keyBytes = 0
 
   constructor(request: VictimRequest) {
     this.request = request
   }
 
   get isFull(): boolean {
-    return this.#bytes >= this.request.bytes || this.victims.length >= this.request.count
+    const { bytes, count } = this.request
+    return this.#bytes >= bytes || this.victims.length >= count || this.#keyBytes >= KEY_BYTES_MAX
   }
 
   /** Ignores an entry that has been added before. `key` must be a copy. */
@@ -30,6 +35,7 @@ export class VictimBatch {
     this.#versions.add(version)
     this.victims.push({ key, version })
     this.#bytes += freedBytes
+    this.#keyBytes += key.length
   }
 }
 

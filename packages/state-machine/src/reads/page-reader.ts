@@ -109,6 +109,7 @@ export class PageReader {
     clock: number,
   ): KeyPage | null {
     const keys: ScannedKey[] = []
+    let bytes = 0
     const pageUpTo = (next: ScanCursor | null): KeyPage => {
       const slots = this.#slots.nonEmptyIn(section.slots, next?.slot ?? end, PAGE_SLOTS).length
       return { keys, examined: slots + Math.max(walked.rows.length, keys.length), next }
@@ -117,7 +118,8 @@ export class PageReader {
       if (isCollectionKey(key) || isExpired(entry.deadline, clock)) continue
       if (isExpired(entry.deadline, t)) return null
       keys.push({ key, kind: keyKindOf(key, decodeValue(entry.value)), isExpiring: entry.deadline !== 0 })
-      if (keys.length === section.limit) return pageUpTo({ slot, after: key })
+      bytes += key.length
+      if (keys.length === section.limit || bytes >= PAGE_BYTES) return pageUpTo({ slot, after: key })
     }
     return pageUpTo(cursorAfterPage(section, end, walked))
   }

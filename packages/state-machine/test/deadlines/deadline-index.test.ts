@@ -88,3 +88,14 @@ test('the stored rows and the front of the index match the deadlines, even if re
     { numRuns: runsOf(500) },
   )
 })
+
+test('the window and a scan hold a bounded size of long keys', () => {
+  const index = new DeadlineIndex(1_024, new SlotTable())
+  for (let deadline = 1; deadline <= 200; deadline++) {
+    index.replace(`${deadline}`.padEnd(16_384, '.'), 0, deadline)
+    index.trim()
+  }
+  expect(index.expired(200, 32)).toHaveLength(32)
+  expect(index.expired(200, 65)).toBeNull()
+  expect(index.scan()?.limit).toBe(32)
+})

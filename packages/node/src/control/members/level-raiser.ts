@@ -1,4 +1,4 @@
-// Raises a cluster below `LEVEL_MIN` to that level, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
+// Raises the cluster to `LEVEL_MIN` or to the level that a write needs, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
 import {
   type DirId,
   LEVEL,
@@ -10,6 +10,7 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
+import type { Rejection } from '../../base/overloads.ts'
 import type { PeerAcceptor } from '../../replication/links/peer-acceptor.ts'
 import type { NodeViews } from './node-views.ts'
 import type { PlanHolder } from './plan-holder.ts'
@@ -31,6 +32,8 @@ export class LevelRaiser {
   #ticks = 0
   /** The tick of the next attempt, or Infinity while an attempt is in flight. */
   #dueAt = 0
+  /** The level for the next attempt. A refused write is retried, so a request lasts for only one attempt. */
+  #wanted = LEVEL_MIN
 
   constructor(deps: LevelRaiserDeps) {
     this.#deps = deps
@@ -39,7 +42,20 @@ export class LevelRaiser {
   /** Every node asks, because the meta group's leader may run 0.5.0, which raises the level only on request. */
   tick(): void {
     this.#ticks += 1
-    if (this.#ticks >= this.#dueAt && this.#isDue()) void this.#raise()
+    if (this.#ticks < this.#dueAt) return
+    const level = this.#wanted
+    this.#wanted = LEVEL_MIN
+    if (this.#isDue(level)) void this.#raise(level)
+  }
+
+  /** Returns null if a write that needs `level` may enter a log. Otherwise returns its refusal, and raises the level if all members have it. */
+  readonly requireLevel = (level: number): Rejection | null => {
+    const { plan, map } = this.#deps
+    if (plan.hasLevel(level)) return null
+    if (level > LEVEL_MIN && map.map !== null && this.membersBelow(level, map.map).length > 0)
+      return 'MIXED_VERSIONS'
+    this.#wanted = Math.max(this.#wanted, level)
+    return 'not_ready'
   }
 
   /** Returns the names of the members that are known to lack the level. They are connected, or this node has refused them. */
@@ -68,19 +84,19 @@ export class LevelRaiser {
   }
 
   /** Checks the members here too, because a leader of 0.5.0 may not reach an older node that this node has refused. */
-  #isDue(): boolean {
+  #isDue(level: number): boolean {
     const { plan, map } = this.#deps
-    if (plan.hasLevel(LEVEL_MIN) || !plan.record.isReadable || map.map === null) return false
-    return this.blocker(LEVEL_MIN, map.map) === null
+    if (plan.hasLevel(level) || !plan.record.isReadable || map.map === null) return false
+    return this.blocker(level, map.map) === null
   }
 
-  async #raise(): Promise<void> {
+  async #raise(level: number): Promise<void> {
     const { router, event } = this.#deps
     this.#dueAt = Infinity
     // A node that has just started or joined may only lack the newest plan. The leader sends that plan before its first answer.
-    if ((await router.operate({ do: 'view' })).ok && this.#isDue()) {
-      const { ok } = await router.operate({ do: 'change', change: { level: LEVEL_MIN } })
-      if (ok) event({ code: 'level_raised', to: LEVEL_MIN })
+    if ((await router.operate({ do: 'view' })).ok && this.#isDue(level)) {
+      const { ok } = await router.operate({ do: 'change', change: { level } })
+      if (ok) event({ code: 'level_raised', to: level })
     }
     this.#dueAt = this.#ticks + RETRY_TICKS
   }

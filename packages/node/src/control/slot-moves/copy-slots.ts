@@ -11,9 +11,11 @@ import {
 
 /** The number of key and version pairs that the source returns per page. */
 const VERSIONS_PER_PAGE = 4_000
-/** The number of keys deleted per batch. They fit in one section even at the maximum key length. */
+/** The keys of one batch of deletions or of one fetch have at most 2 MiB, so that they fit in a section and in a frame. */
+const KEY_BYTES_MAX = 2_097_152
+/** The number of keys deleted per batch. */
 const DELETES_PER_BATCH = 2_000
-/** The maximum number of deleted keys that fit in one section alongside a page of rows. */
+/** The maximum number of deleted keys that fit in one section alongside a page of rows, even at the maximum key length. */
 const PIGGYBACKED_DELETES_MAX = 90
 /** The number of individual rows fetched per request. */
 const ROWS_PER_FETCH = 500
@@ -107,8 +109,15 @@ const compareEntries: Compare = async (deps, range) => {
 }
 
 async function remove({ stage }: Pick<CopyDeps, 'stage'>, absent: Uint8Array[]): Promise<boolean> {
-  while (absent.length > 0) if (!(await stage([], absent.splice(0, DELETES_PER_BATCH)))) return false
+  while (absent.length > 0)
+    if (!(await stage([], absent.splice(0, countThatFits(absent.slice(0, DELETES_PER_BATCH)))))) return false
   return true
+}
+
+function countThatFits(keys: readonly Uint8Array[]): number {
+  let bytes = 0
+  const tooMany = keys.findIndex(({ length }) => (bytes += length) > KEY_BYTES_MAX)
+  return tooMany === -1 ? keys.length : tooMany
 }
 
 /** Returns the range of the slots from `next` on; null if there is none. */
@@ -184,7 +193,8 @@ async function repair(
   const wanted = cursorsOf(new Set(rows), remote, range)
   if (!(await remove({ stage }, absent))) return false
   while (wanted.length > 0) {
-    const found = await picked(wanted.slice(0, ROWS_PER_FETCH))
+    const count = countThatFits(wanted.slice(0, ROWS_PER_FETCH).map(({ after }) => after))
+    const found = await picked(wanted.slice(0, count))
     if (found === null || found.cursors === 0) return false
     // A row deleted in the meantime is detected by the next comparison, or by the digest check after the freeze.
     if (found.entries.length > 0 && !(await stage(found.entries, []))) return false

@@ -6,6 +6,7 @@ import type { StateStore } from '@quorate/storage'
 import type { Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../../event.ts'
 import type { NodeSettings } from '../../base/settings.ts'
+import type { Rejection } from '../../base/overloads.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
@@ -122,6 +123,8 @@ export interface ReplicaHost {
   }
   /** Returns true if the cluster has this feature level. Until then, nothing that requires the level may enter a log. */
   hasLevel(level: number): boolean
+  /** Returns null if the cluster has the level. Otherwise asks for a raise, and returns the refusal for the write that needs it. */
+  requireLevel(level: number): Rejection | null
   /** Returns the plan's settings of the Redis port. The object is the same until the plan changes. */
   redisSettings(): RedisSettings
   /** Monotonic time in ms. */

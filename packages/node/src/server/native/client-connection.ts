@@ -13,7 +13,7 @@ import {
   FEATURE_OVERLOAD_REASONS,
   type LockRequest,
   FEATURE_PACKED_MAPS,
-  FEATURE_PINNED_IN_PAGES,
+  FEATURE_LONG_KEYS,
   FEATURE_SLOT_MOVES,
   NODE_FEATURES,
   isIncompatibleHello,
@@ -249,6 +249,7 @@ export class ClientConnection {
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
     this.#features = hello.features
     this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
+    this.#watches.readsLongKeys = (hello.features & FEATURE_LONG_KEYS) !== 0
     const features = NODE_FEATURES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
     this.#outbox.sendBytes(this.#deps.frames.welcome(welcome, this.#slotForm))
@@ -287,6 +288,7 @@ export class ClientConnection {
     this.#copies ??= new CopyRequests({
       service,
       overloads,
+      readsLongKeys: (this.#features & FEATURE_LONG_KEYS) !== 0,
       denied: (who, right) => this.#denied(who, right),
       audit: (who, { type, group }) =>
         audit.operation(JSON.stringify({ do: type === 'begin' ? 'copy' : type, group }), who.name, remote),
@@ -336,7 +338,7 @@ export class ClientConnection {
       reply: end.reply,
       refused,
       reserve,
-      readsPinned: (this.#features & FEATURE_PINNED_IN_PAGES) !== 0,
+      features: this.#features,
     })
   }
 

@@ -9,6 +9,7 @@ import {
   type OverloadReason,
   overloadReasons,
   type Right,
+  isLongKey,
 } from '@quorate/protocol'
 import { isError, messageOf } from '@quorate/runtime'
 import type { Caller } from '../access/caller.ts'
@@ -27,6 +28,8 @@ export interface CopyRequestsDeps {
   /** Sends the newest shard map, unless the client has it. */
   readonly sendMap: () => void
   readonly overloads: OverloadCounts
+  /** Whether the client announced `FEATURE_LONG_KEYS`. */
+  readonly readsLongKeys: boolean
   /** Returns the message that explains why a remote client without a token cannot change the cluster. */
   readonly localOnlyMessage: () => string
 }
@@ -52,7 +55,7 @@ export class CopyRequests {
       const copy = this.#copies.get(request.copy)
       if (copy === undefined)
         return refusal('ARGUMENT_INVALID', 'no such shard copy is open on this connection')
-      if (request.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
+      if (request.type === 'next' && mayCopy(caller)) return await this.#next(request.copy, copy)
       this.#end(request.copy, copy)
       // A `next` request reaches this point only if the token lost its rights while the copy was being read.
       return request.type === 'next' ? this.#deny(caller) : { type: 'ended' }
@@ -67,6 +70,18 @@ export class CopyRequests {
   close(): void {
     this.#isClosed = true
     for (const [id, copy] of this.#copies) this.#end(id, copy)
+  }
+
+  /** A copy never omits a key, because the backup would look complete. */
+  async #next(id: number, copy: ShardCopy): Promise<CopyAnswer> {
+    const page = await copy.next()
+    if (this.#deps.readsLongKeys || !page.entries.some(({ key }) => isLongKey(key)))
+      return { type: 'entries', ...page }
+    this.#end(id, copy)
+    return refusal(
+      'MIXED_VERSIONS',
+      'the cluster has keys of over 1,024 bytes, which this version of quorate cannot back up: upgrade it',
+    )
   }
 
   #end(id: number, copy: ShardCopy): void {

@@ -9,6 +9,7 @@ import {
   type LockRequest,
   quotedKey,
   slotOf,
+  isLongKey,
 } from '@quorate/protocol'
 import { type Caller, mayWrite } from '../access/caller.ts'
 import type { LockTable, Renewal } from '../../shard/locks/lock-table.ts'
@@ -97,7 +98,9 @@ export class LockRequests {
 
   #dispatch(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
     const table = this.#tableOf(request.group)
-    if (typeof table === 'string') reply.refuse(table)
+    if (isLongKey(request.key))
+      reply.fail('KEY_INVALID', `the name of a lock must be at most ${limits.shortKeyBytes} bytes`)
+    else if (typeof table === 'string') reply.refuse(table)
     else if (request.type === 'acquire' && !this.#deps.service.hasLevel(LEVEL_MIN)) reply.refuse('not_ready')
     else table.handle(request, reply)
   }

@@ -10,6 +10,7 @@ import {
 import type { NearCaller } from '../../shard/near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../base/overloads.ts'
+import { pageFor, scanFor } from './older-scans.ts'
 
 export type ClientRead = Extract<ClientRequest, { type: 'read' | 'scan' }>
 
@@ -39,8 +40,8 @@ export function beginRead(
     readonly refused: (code: Rejection) => void
     /** Reserves buffer space for the answers until they are sent. Returns null on success, otherwise the overload reason. */
     readonly reserve: (answers: readonly Answer[]) => OverloadReason | null
-    /** Whether the client announced `FEATURE_PINNED_IN_PAGES`. */
-    readonly readsPinned: boolean
+    /** The bits of the client's hello. */
+    readonly features: number
   },
 ): void {
   const { refused } = end
@@ -58,10 +59,16 @@ export function beginRead(
     else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
   }
   if (request.type === 'scan') {
-    const page: typeof answers = end.readsPinned
-      ? answers
-      : (whole, age, grant) => answers(whole.map(withoutPinned), age, grant)
-    return shard.read({ keys: [], scan: request.section, answers: page, refused }, nearCaller)
+    const page: typeof answers = (whole, age, grant) =>
+      answers(
+        whole.map((one) => pageFor(end.features, one)),
+        age,
+        grant,
+      )
+    return shard.read(
+      { keys: [], scan: scanFor(end.features, request.section), answers: page, refused },
+      nearCaller,
+    )
   }
   const { section, how } = request
   const { keys } = section
@@ -85,17 +92,6 @@ function omitUnchangedValue(answer: Answer, known: number | undefined): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
     return answer
   return { ...answer, result: { type: 'unchanged', version: known } }
-}
-
-/**
- * Removes the pinned flags from a scan page. An older client would misread the flag as an oversized key length, and close the connection.
- */
-function withoutPinned(answer: Answer): Answer {
-  if (answer.type !== 'applied' || answer.result.type !== 'page') return answer
-  const entries = answer.result.entries.map(({ key, version, value, expiresAt }) => {
-    return { key, version, value, expiresAt }
-  })
-  return { ...answer, result: { ...answer.result, entries } }
 }
 
 /** Returns the leader's current time, or the applied log clock if leadership was lost after the answer was produced. */

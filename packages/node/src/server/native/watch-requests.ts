@@ -37,6 +37,7 @@ class ServerWatchStream implements Watcher {
   readonly id: number
   readonly group: GroupId
   readonly filter: WatchFilter
+  readonly readsLongKeys: boolean
   readonly origin: WatchOrigin
   readonly shard: ServedShard
   readonly #owner: WatchRequests
@@ -51,6 +52,7 @@ class ServerWatchStream implements Watcher {
     this.id = stream
     this.group = group
     this.filter = filter
+    this.readsLongKeys = owner.readsLongKeys
     this.origin = origin
     this.shard = shard
     this.#owner = owner
@@ -71,6 +73,8 @@ class ServerWatchStream implements Watcher {
 }
 
 export class WatchRequests {
+  /** Whether the client announced `FEATURE_LONG_KEYS`. */
+  readsLongKeys = false
   readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
   readonly #connection: Connection
   readonly #deps: WatchRequestsDeps

@@ -6,6 +6,7 @@ import {
   isCollectionKey,
   type ProgramEntry,
   valueLength,
+  limits,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, keyName } from '@quorate/state-machine'
 import type { ProgramGrowth } from '../evictor.ts'
@@ -26,6 +27,7 @@ export interface KeyChange {
 export interface ProgramWrites extends ProgramGrowth {
   /** False if the program only deletes. */
   readonly storesValues: boolean
+  readonly hasLongKey: boolean
   /** The size of the new entries and of the stored reply. The disk needs this space before that of the old entries is free. */
   readonly writtenBytes: number
 }
@@ -55,7 +57,9 @@ export function writesOf(
   { reply, removesFirst }: Pick<ProgramOutcome, 'reply' | 'removesFirst'>,
 ): ProgramWrites {
   let [bytes, pinnedBytes, writtenBytes] = [0, 0, reply.length]
+  let hasLongKey = false
   for (const { effect, before, after } of changes) {
+    hasLongKey ||= effect.key.length > limits.shortKeyBytes
     const [removed, added] = [entryBytes(effect.key, before), entryBytes(effect.key, after)]
     bytes += added - removed
     writtenBytes += added
@@ -67,6 +71,7 @@ export function writesOf(
     pinnedBytes,
     removesFirst,
     storesValues: changes.some(({ effect }) => effect.op === 'put'),
+    hasLongKey,
     writtenBytes,
     shrinks: (counted) => (counted === 'all' ? bytes : pinnedBytes) + finalGrowthOf(changes, counted) <= 0,
   }

@@ -1,6 +1,6 @@
 // Queues a leader's writing programs, drives each batch, and proposes its effects (docs/internals/programs.md, "A batch").
 import assert from 'node:assert/strict'
-import { encodeSection, limits } from '@quorate/protocol'
+import { encodeSection, limits, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { ShardState } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
@@ -33,7 +33,10 @@ const YIELD_MS = 1
 const MOVE_GROWTH_MAX = 4_096
 
 export interface ProgramQueueDeps {
-  readonly host: Pick<ReplicaHost, 'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility'>
+  readonly host: Pick<
+    ReplicaHost,
+    'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility' | 'requireLevel'
+  >
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
@@ -157,6 +160,8 @@ export class ProgramQueue {
 
   readonly #admit = (writes: ProgramWrites): ProgramAdmission => {
     const { host, replica, evictor } = this.#deps
+    const lacksLevel = writes.hasLongKey ? host.requireLevel(LONG_KEYS_LEVEL) : null
+    if (lacksLevel !== null) return lacksLevel
     if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
       const refusal = this.#refusalOnFullDisk(writes)
       if (refusal !== null) return refusal

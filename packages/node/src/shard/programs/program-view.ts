@@ -135,6 +135,8 @@ export class ProgramView implements ProgramHost {
     assert(slotOf(key) === this.slot, 'a program used a key of another slot')
     if (this.#readBytes > this.#limits.readBytes) this.exceeded ??= 'read_bytes'
     if (this.exceeded !== null) return null
+    // The view keeps even a missing key, and the limits on the number of keys do not bound the memory of long ones.
+    if (key.length > limits.shortKeyBytes) this.#readBytes += key.length
     const pending = this.#pending?.get(name)
     const entry = pending === undefined ? this.#rows.read(key, name) : pending
     if (entry === undefined) this.guessed.push(key)

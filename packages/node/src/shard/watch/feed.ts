@@ -176,7 +176,7 @@ export class Feed {
    * Sends the watcher the changes it missed, and adds it to its watcher group if it has caught up. Returns the work done, in replay steps.
    */
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
-    const watcherGroup = new WatcherGroup(watcher.filter)
+    const watcherGroup = new WatcherGroup(watcher)
     const records: HistoryRecord[] = []
     let [scanned, bytes] = [0, 0]
     let last: HistoryRecord | undefined

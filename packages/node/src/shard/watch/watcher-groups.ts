@@ -1,5 +1,5 @@
 // The watchers of one shard, grouped and indexed by filter, so that a change is matched without scanning unrelated groups.
-import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
+import { slotOfFilter, type WatchFilter, limits } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'
 import type { HistoryRecord } from './history-window.ts'
@@ -11,8 +11,10 @@ export class WatcherGroup {
   readonly name: string
   readonly slot: number | null
   readonly #filter: WatchFilter
+  readonly #readsLongKeys: boolean
 
-  constructor(filter: WatchFilter) {
+  constructor({ filter, readsLongKeys }: Pick<Watcher, 'filter' | 'readsLongKeys'>) {
+    this.#readsLongKeys = readsLongKeys
     this.name = keyName(filter.key)
     this.slot = slotOfFilter(filter)
     this.#filter = filter
@@ -21,11 +23,17 @@ export class WatcherGroup {
   matches(kept: HistoryRecord): boolean {
     if (kept.type === 'move') return this.slot === null || kept.slots.has(this.slot)
     if (kept.isRenewal && !this.#filter.renewals) return false
-    return this.#filter.isPrefix ? kept.name().startsWith(this.name) : kept.name() === this.name
+    const name = kept.name()
+    if (name.length > limits.shortKeyBytes && !this.#readsLongKeys) return false
+    return this.#filter.isPrefix ? name.startsWith(this.name) : name === this.name
   }
 
-  has({ isPrefix, renewals }: WatchFilter): boolean {
-    return isPrefix === this.#filter.isPrefix && renewals === this.#filter.renewals
+  has({ filter: { isPrefix, renewals }, readsLongKeys }: Watcher): boolean {
+    return (
+      isPrefix === this.#filter.isPrefix &&
+      renewals === this.#filter.renewals &&
+      readsLongKeys === this.#readsLongKeys
+    )
   }
 }
 
@@ -38,11 +46,10 @@ export class WatcherGroups {
   }
 
   add(watcher: Watcher): void {
-    const { filter } = watcher
-    const name = keyName(filter.key)
+    const name = keyName(watcher.filter.key)
     const named = this.#byLength.get(name.length) ?? new Map<string, WatcherGroup[]>()
     const groups = named.get(name) ?? []
-    const group = groups.find((one) => one.has(filter)) ?? new WatcherGroup(filter)
+    const group = groups.find((one) => one.has(watcher)) ?? new WatcherGroup(watcher)
     if (group.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...groups, group]))
     group.watchers.add(watcher)
   }

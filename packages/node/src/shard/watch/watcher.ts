@@ -13,6 +13,8 @@ export type WatchEnd = Exclude<StreamEnd, 'OVERLOADED'> | OverloadReason
 
 export interface Watcher {
   readonly filter: WatchFilter
+  /** False for the client of an older release, whose stream omits the changes of long keys. */
+  readonly readsLongKeys: boolean
   readonly origin: WatchOrigin
   /** Remaining flow control credit, in bytes. */
   readonly credit: number

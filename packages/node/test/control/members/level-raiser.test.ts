@@ -1,5 +1,13 @@
 // A cluster below the lowest level is raised without being asked, but never beside an older node, and logs nothing newer until then.
-import { type Command, LEVEL_MIN, META_GROUP, type Operation, peerFeatures } from '@quorate/protocol'
+import {
+  type Command,
+  LEVEL_MIN,
+  META_GROUP,
+  type Operation,
+  peerFeatures,
+  LEVEL,
+  LONG_KEYS_LEVEL,
+} from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
 import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
@@ -222,7 +230,7 @@ it('a node that joins a cluster of the level asks for no raise', async () => {
   await cluster.formed()
   const joined = ['n4', 'n5', 'n6'].map((name) => cluster.join(name))
   await cluster.until('they have the plan', () =>
-    joined.every((one) => one.started && levelOf(one) === LEVEL_MIN),
+    joined.every((one) => one.started && levelOf(one) === LEVEL),
   )
   await cluster.run(1_000)
   expect(cluster.machines.flatMap((machine) => machine.saw('level_raised'))).toEqual([])
@@ -241,4 +249,42 @@ it('a member that answers this node but has not connected in return blocks the r
     return raiser.blocker(LEVEL_MIN, map)?.code
   }
   expect([blockerIf(true), blockerIf(false)]).toEqual(['NO_LEADER', undefined])
+})
+
+it('only the write of a long key raises the level, and it is refused while a member runs 0.5.0', async () => {
+  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
+  const cluster = new TestCluster({ settings: { initialLevel: LEVEL_MIN } })
+  const leader = await cluster.formed()
+  const [older = leader] = cluster.followers()
+  const restart = async (level: number): Promise<void> => {
+    spy.mockImplementation(function (this: PeerHandshake, to) {
+      const own = hello.call(this, to)
+      return own.name === older.name ? { ...own, features: peerFeatures(level) } : own
+    })
+    older.crash({ powerLoss: false })
+    older.start()
+    await cluster.run(4_000)
+  }
+  const spy = vi.spyOn(PeerHandshake.prototype, 'hello')
+  onTestFinished(() => spy.mockRestore())
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  const long = 'k'.repeat(1_025)
+  const lastIndex = (): number | undefined => leader.shard(1)?.lastIndex
+  const levels = (): unknown[] => cluster.machines.map((one) => `${levelOf(one)} ${formatOf(one)}`)
+
+  await restart(LEVEL_MIN)
+  expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('refused MIXED_VERSIONS')
+  // The refused write must not end the way back once the last node is upgraded.
+  await restart(LEVEL)
+  expect(codeOf(await cluster.wait(client.set(long.slice(1), 'v')))).toBe('answers')
+  expect(valueIn(await cluster.wait(client.get(long)))).toBeNull()
+  await cluster.run(1_000)
+  expect(levels()).toEqual(Array(3).fill('12 7'))
+
+  const before = lastIndex()
+  expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('refused OVERLOADED')
+  expect(lastIndex()).toBe(before)
+  await cluster.until('the formats have risen', () => levels().every((one) => one === `${LONG_KEYS_LEVEL} 8`))
+  expect(codeOf(await cluster.wait(client.set(long, 'v')))).toBe('answers')
 })

@@ -8,11 +8,12 @@ const keyOf = (name: string): Uint8Array => new TextEncoder().encode(`{a}${name}
 it.each([
   ['few bytes, which are copied anew', 1_000, 10],
   ['many bytes, which are compared first', 1_000_000, 1_000],
+  ['the longest keys', 1_000_000, 16_381],
 ])(
   'copySlots stages every new entry and deletes every old entry after an earlier copy of %s',
   async (_, bytes, keyBytes) => {
     const slot = slotOf(keyOf(''))
-    const here = Array.from({ length: 3_500 }, (__, at) => ({
+    const here = Array.from({ length: keyBytes > 1_000 ? 400 : 3_500 }, (__, at) => ({
       key: keyOf(`old${at}`.padEnd(keyBytes, '.')),
       version: 1,
     }))

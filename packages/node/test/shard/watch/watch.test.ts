@@ -276,3 +276,21 @@ test("a watch is refused for a retry, and logs nothing, until the cluster's leve
   expect(await leader.sendRequest()).toEqual(['OVERLOADED'])
   expect(leader.state.appliedIndex).toBe(appliedIndex)
 })
+
+test("an older client's stream omits long keys, live and in a replay, beside a stream that gets them", async () => {
+  const leader = await Leader.watched()
+  const start = leader.origin
+  const long = 'a:'.padEnd(1_025, 'k')
+  leader.set('a:0')
+  await leader.heard()
+  const before = leader.origin
+  expect(before).not.toEqual(start)
+  leader.requests.readsLongKeys = true
+  await leader.sendRequest(undefined, 2)
+  leader.set(long)
+  leader.set('a:1')
+  expect(await leader.heard()).toEqual([`set ${long}`, 'set a:1', 'set a:1'])
+  leader.requests.readsLongKeys = false
+  leader.origin = before
+  expect(await leader.sendRequest(undefined, 3)).toEqual(['begun', 'set a:1'])
+})

@@ -30,6 +30,7 @@ export class RemoteShard implements ProgramCaller {
   readonly #guessedChannels = new Map<string, ChannelMessage>()
   #bytes = 0
   #listedKeys = 0
+  #listedBytes = 0
   /** How many more bytes of pages may be read in advance. They do not count as read. */
   #readAheadBytes: number = programLimits.readBytes / 2
 
@@ -146,6 +147,8 @@ export class RemoteShard implements ProgramCaller {
       listed.push(...answer.keys)
       after = answer.after
       this.#listedKeys += answer.keys.length
+      for (const { name } of answer.keys) this.#listedBytes += name.length
+      if (this.#listedBytes > this.#job.limits.readBytes) this.exceeded = 'read_bytes'
       if (this.#listedKeys > LISTED_KEYS_FACTOR * this.#job.limits.keys) this.exceeded = 'keys'
     }
     // The leader lists at its log clock, which may be earlier than the run.

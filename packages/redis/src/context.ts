@@ -145,6 +145,8 @@ export interface Command extends CommandSpec {
    * For a command on one string, the native operation that serves it outside transactions and scripts. `read` replies with the key's value.
    */
   readonly native?: 'read' | NativeWrite
+  /** The reply when the command's native `set` succeeds; OK by default. */
+  readonly writtenReply?: number
   /** Set if an argument may name another database than the selected one. */
   readonly crossesDatabases?: true
   /** For a command without keys that need not be a barrier in its pipeline. See `Order`. */

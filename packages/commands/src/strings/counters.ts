@@ -1,17 +1,41 @@
-// Counter commands.
+// Counter commands. They count with 64 bits, as Redis does. An integer beyond 2^53 is stored as a string of digits, so that Quorate's
+// client never reads it as a rounded number (docs/guide/values.md, "Large counters").
 import type { Value } from '@quorate/protocol'
-import { EMPTY_BUFFER, integerOf } from '../arguments.ts'
+import { EMPTY_BUFFER, parseInt64 } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, overflow } from '../errors.ts'
 import type { Reply } from '../reply.ts'
-import { storedValueOf } from '../values.ts'
+import { parseInteger, storedValueOf } from '../values.ts'
 import { stringOf } from './access.ts'
 import { formatDecimal, parseDecimal } from './decimal.ts'
 import { isUnderLockPrefix } from './locks.ts'
 
 const ZERO: Value = { type: 'integer', integer: 0 }
 const DIGITS_PER_WORK = 16
+const INT64_MIN = -(2n ** 63n)
+
+/** A number is always a safe integer. Small counters never need a BigInt, which is slower. */
+type Integer = number | bigint
+
+const exactIntegerOf = (text: Buffer = EMPTY_BUFFER): Integer => parseInteger(text) ?? parseInt64(text)
+
+/**
+ * Returns the exact sum, as a number if it is a safe integer.
+ * @throws CommandError if the sum does not fit into 64 bits.
+ */
+export function addIntegers(one: number | bigint, other: number | bigint): number | bigint {
+  if (typeof one === 'number' && typeof other === 'number' && Number.isSafeInteger(one + other))
+    return one + other
+  const sum = BigInt(one) + BigInt(other)
+  if (BigInt.asIntN(64, sum) !== sum) throw new CommandError(overflow)
+  return Number.isSafeInteger(Number(sum)) ? Number(sum) : sum
+}
+
+function negated(step: Integer): Integer {
+  if (step === INT64_MIN) throw new CommandError('ERR decrement would overflow')
+  return -step
+}
 
 /**
  * Writes an incremented value. A key that one program creates with NX and then increments is a rate limiter's counter, so it is not
@@ -23,7 +47,7 @@ function writeCounter(context: CommandContext, key: Buffer, before: DraftEntry |
   context.draft.put(key, draftEntry(value, before?.expiresAt ?? 0, pinned))
 }
 
-const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => number): KeyCommand => ({
+const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => Integer): KeyCommand => ({
   keyAt: 0,
   arguments: [count, count],
   run: (args, context) => {
@@ -31,11 +55,11 @@ const counterCommand = (count: 1 | 2, stepOf: (args: readonly Buffer[]) => numbe
     const key = keyOf(context, args[0] ?? EMPTY_BUFFER)
     const entry = context.draft.get(key)
     const value = entry?.value ?? ZERO
-    // A native client may have written a string of digits.
-    const integer =
-      (value.type === 'integer' ? value.integer : integerOf(stringOf(context, key, value))) + step
-    if (!Number.isSafeInteger(integer)) throw new CommandError(overflow)
-    writeCounter(context, key, entry, { type: 'integer', integer })
+    const before = value.type === 'integer' ? value.integer : exactIntegerOf(stringOf(context, key, value))
+    const integer = addIntegers(before, step)
+    const after: Value =
+      typeof integer === 'number' ? { type: 'integer', integer } : storedValueOf(Buffer.from(String(integer)))
+    writeCounter(context, key, entry, after)
     return integer
   },
 })
@@ -57,7 +81,7 @@ function incrbyfloat(
 export const counterCommands: KeyCommands = {
   incr: counterCommand(1, () => 1),
   decr: counterCommand(1, () => -1),
-  incrby: counterCommand(2, ([, by]) => integerOf(by)),
-  decrby: counterCommand(2, ([, by]) => -integerOf(by)),
+  incrby: counterCommand(2, ([, by]) => exactIntegerOf(by)),
+  decrby: counterCommand(2, ([, by]) => negated(exactIntegerOf(by))),
   incrbyfloat: { keyAt: 0, arguments: [2, 2], run: incrbyfloat },
 }

@@ -64,6 +64,14 @@ const text = fc.constantFrom(
   'long text of some words',
 )
 const integer = fc.constantFrom('0', '1', '-1', '-3', '2', '5', '100', 'x', '1.5', '')
+const largeInteger = fc.constantFrom(
+  '2',
+  '-3',
+  '9007199254740990',
+  '-9007199254740991',
+  '9223372036854775806',
+  '-9223372036854775808',
+)
 const seconds = fc.constantFrom('100', '1000', '0', '-1', 'x')
 /** Two equal times would differ by the ms between their commands, and GT and LT would compare them. */
 const anySeconds = fc.oneof(
@@ -77,6 +85,9 @@ const command = fc.oneof(
   ),
   fc.tuple(fc.constantFrom('set', 'setnx', 'getset', 'append', 'incrbyfloat'), key, text),
   fc.tuple(fc.constantFrom('incrby', 'decrby'), key, integer),
+  // Large counters have a key of their own, because Redis rounds them in INCRBYFLOAT.
+  fc.tuple(fc.constantFrom('set', 'incrby', 'decrby'), fc.constant('{a}n'), largeInteger),
+  fc.tuple(fc.constantFrom('incr', 'decr', 'get'), fc.constant('{a}n')),
   fc.tuple(fc.constantFrom('getrange'), key, integer, integer),
   fc.tuple(fc.constant('getbit'), key, integer),
   fc.tuple(

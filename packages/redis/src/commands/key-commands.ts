@@ -24,7 +24,7 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
   set: { native: nativeSet },
   setex: { native: nativeSetWith('EX', 'setex') },
   psetex: { native: nativeSetWith('PX', 'psetex') },
-  msetnx: { native: nativeSetIfAbsent, takesSlot: true },
+  msetnx: { native: nativeSetIfAbsent, writtenReply: 1, takesSlot: true },
   incr: { native: nativeCount(1) },
   incrby: { native: nativeCount(1) },
   decr: { native: nativeCount(-1) },

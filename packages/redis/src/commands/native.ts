@@ -43,7 +43,7 @@ export const nativeSetWith =
   ([, ttl, text = EMPTY_BUFFER], now, isPinned) =>
     plainSet(text, futureTtlOf(unit, ttl, now(), name), isPinned)
 
-/** Without a second argument, the step is 1. */
+/** Without a second argument, the step is 1. A step beyond 2^53 takes a program. */
 export const nativeCount =
   (sign: 1 | -1): NativeWrite =>
   // `+ 0` turns -0 into 0: integers on the wire have no -0.

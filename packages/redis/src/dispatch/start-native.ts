@@ -7,7 +7,6 @@ import {
   isPinnedDatabase,
   isUnderLockPrefix,
   OK,
-  overflow,
   storedKey,
 } from '@quorate/commands'
 import { type CommandBody, limits, type RawWrite, type Result } from '@quorate/protocol'
@@ -16,6 +15,7 @@ import type { Context } from '../context.ts'
 import { hasRoomInDatabases } from '../keyspace/memory-use.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
+import { stepOf, type SummedSteps, summedReplyOf, sumSteps } from './counter-series.ts'
 import { failJobs, type JobOwner } from './finish-jobs.ts'
 import { CALL_BYTES_MAX, CALL_COMMANDS_MAX, type Job } from './job.ts'
 import { startPrograms } from './start-programs.ts'
@@ -28,9 +28,10 @@ export function startNative(first: Job, context: Context, owner: JobOwner): bool
   const series = seriesOf(first, write, context)
   if (series === null) return false
   const { jobs, writes, bytes } = series
+  const summed = writes.length > 1 ? sumSteps(writes) : null
   for (const job of jobs) job.isStarted = true
   context.batcher.write(writes, bytes).then(
-    (results) => written(jobs, results, context, owner),
+    (results) => written(jobs, results, summed, context, owner),
     (error: unknown) => failJobs(jobs, error, owner),
   )
   return true
@@ -116,11 +117,15 @@ function seriesOf(first: Job, write: RawWrite, context: Context): Series | null 
   const series: Series = { jobs: [first], writes: [write], bytes: first.request.bytes }
   const { jobs, writes } = series
   let last = write
+  let total = stepOf(write)
   for (let job = first.nextOfKey; job !== null && jobs.length < CALL_COMMANDS_MAX; job = job.nextOfKey) {
     if (series.bytes + job.request.bytes > CALL_BYTES_MAX) break
     const next = writeOf(job, context)
     if (next === null && typeof first.key === 'number') return null
     if (next === null || !mayFollow(last.command, next.command)) break
+    // `sumSteps` may have to send the total as one step.
+    total += stepOf(next)
+    if (!Number.isSafeInteger(total)) break
     jobs.push(job)
     writes.push((last = next))
     series.bytes += job.request.bytes
@@ -131,8 +136,8 @@ function seriesOf(first: Job, write: RawWrite, context: Context): Series | null 
 /**
  * Returns whether `next` may follow `last` in the same series.
  *
- * - Only an INCR may follow an INCR. An INCR that finds a string fails and is repeated as a program, since the string may be numeric. No
- *   later write may overtake that program, and further INCRs cannot, because they fail on the same string.
+ * - Only an INCR may follow an INCR. An INCR that finds a string or overflows 2^53 fails and is repeated as a program. No later write may
+ *   overtake that program, and further INCRs cannot: they fail on the same string, and `sumSteps` deals with an overflow.
  * - Nothing follows a conditional write, which is repeated as a program too if it fails.
  * - Deletes share a series only with deletes, because they are still accepted when the disk is full.
  */
@@ -146,6 +151,7 @@ const isConditional = (command: CommandBody): boolean =>
 function written(
   jobs: readonly Job[],
   results: readonly Result[] | null,
+  summed: SummedSteps | null,
   context: Context,
   owner: JobOwner,
 ): void {
@@ -153,9 +159,9 @@ function written(
   if (results === null) return continueAsPrograms(jobs, context, owner)
   for (const [at, job] of jobs.entries()) {
     const result = results[at]
-    if (result?.type === 'notANumber' || result?.type === 'lost')
+    if (result?.type === 'notANumber' || result?.type === 'overflow' || result?.type === 'lost')
       return continueAsPrograms(jobs.slice(at), context, owner)
-    owner.finish(job, job.request.name === 'msetnx' ? 1 : replyOf(result))
+    owner.finish(job, (summed && summedReplyOf(summed, at, result)) ?? replyOf(job, result))
   }
   owner.proceed()
 }
@@ -170,11 +176,10 @@ function continueAsPrograms(jobs: readonly Job[], context: Context, owner: JobOw
   owner.proceed()
 }
 
-function replyOf(result: Result | undefined): PortReply {
-  if (result?.type === 'written') return OK
+function replyOf({ request }: Job, result: Result | undefined): PortReply {
+  if (result?.type === 'written') return request.definition?.writtenReply ?? OK
   if (result?.type === 'counted') return result.integer
   if (result?.type === 'deleted') return Number(result.existed && !result.isPlaceholder)
-  if (result?.type === 'touched') return Number(result.version > 0 && !result.isPlaceholder)
-  assert.equal(result?.type, 'overflow', 'unexpected result type for a native write')
-  return overflow
+  assert(result?.type === 'touched', 'unexpected result type for a native write')
+  return Number(result.version > 0 && !result.isPlaceholder)
 }

@@ -7,6 +7,7 @@ import { decodeBundle, type Program } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
 import { requestOf } from '../../src/dispatch/execute-command.ts'
 import { ClientPool } from '../../src/state/client-pool.ts'
+import { delayCalls } from '../support/delayed-calls.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 type Open = Awaited<ReturnType<typeof startNodes>>['open']
@@ -252,4 +253,16 @@ it('an MSETNX of one key needs a program only if the key exists, and later write
     ':0',
     '1',
   ])
+})
+
+it('a native MSETNX keeps its order among the writes of its slot', async () => {
+  const { cluster, open } = await startNodes(['n1'])
+  const { cache, ask } = await open()
+  // The first call is slow, so a command that did not wait for it would overtake it.
+  const delays = [50]
+  delayCalls(cache, cluster.time.timers, () => delays.shift() ?? 0)
+  expect(await ask('MSETNX {k}a 1', 'MSETNX {k}b 2', 'SET {k}c 3')).toEqual([':1', ':1', '+OK'])
+  const entries = await cluster.wait(Promise.all(['{k}a', '{k}b', '{k}c'].map((key) => cache.getEntry(key))))
+  const versions = entries.map((entry) => entry?.version ?? assert.fail('a key is missing'))
+  expect(versions).toEqual(versions.toSorted((one, other) => one - other))
 })

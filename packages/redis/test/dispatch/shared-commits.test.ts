@@ -30,6 +30,7 @@ describe('watchers and subscribers', () => {
 
   it.each([
     [0, 'native writes', [['SET k 1', 'INCR k', 'SET k 3', 'DEL k']], 'set incrby set del', '1 2 3 gone'],
+    [0, 'equal and growing steps', [['INCR k', 'INCR k', 'INCRBY k 5']], 'incrby incrby incrby', '1 2 7'],
     [
       0,
       'native writes between programs',

@@ -1,7 +1,8 @@
 // The commands of hashes.
 import { notInteger, parseLong } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
-import { CommandError, overflow } from '../../errors.ts'
+import { CommandError } from '../../errors.ts'
+import { addIntegers } from '../../strings/counters.ts'
 import { formatDecimal, parseDecimal } from '../../strings/decimal.ts'
 import { MapReply, OK, PairsReply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
@@ -26,10 +27,12 @@ const incrementInteger: Handler = ([key, field = NO_BYTES, given = NO_BYTES], ho
   const increment = parseLong(given) ?? notInteger()
   const hash = openHash(host, key)
   const old = hash.get(field)
-  const sum = increment + (old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')))
-  if (BigInt.asIntN(64, sum) !== sum) throw new CommandError(overflow)
+  const sum = addIntegers(
+    increment,
+    old === null ? 0n : (parseLong(old) ?? refuse('ERR hash value is not an integer')),
+  )
   setFields([{ key: field, value: Buffer.from(String(sum)) }], hash)
-  return Number.isSafeInteger(Number(sum)) ? Number(sum) : sum
+  return sum
 }
 
 const isInfinite = (text: Buffer): boolean => Math.abs(parseScore(text) ?? 0) === Infinity

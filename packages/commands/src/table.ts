@@ -11,6 +11,7 @@ import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
 import type { Reply } from './reply.ts'
 import { keyListingCommands } from './scripts/keys-and-scan.ts'
+import { wait } from './scripts/wait.ts'
 import { bitCountCommands } from './strings/bit-counts.ts'
 import { bitFieldCommands } from './strings/bit-fields.ts'
 import { bitCommands } from './strings/bits.ts'
@@ -34,7 +35,7 @@ export const keyCommands: KeyCommands = {
 }
 
 export const commandsInScripts: ReadonlyMap<string, KeyCommand> = new Map(
-  Object.entries({ ...keyCommands, ...keylessCommands, ...keyListingCommands }),
+  Object.entries({ ...keyCommands, ...keylessCommands, ...keyListingCommands, wait }),
 )
 
 export const commandsInPrograms: ReadonlyMap<string, KeyCommand> = new Map(

@@ -201,3 +201,19 @@ it.each([
   host.send(...line.split(' '))
   expect(host.send('pttl', 'a')).toBe(limits.ttlMs)
 })
+
+it.each([
+  ['XREAD BLOCK 0 STREAMS {a} $', null],
+  ['XREAD BLOCK 0 STREAMS {a} 0', [['{a}', [['1-0', ['f', 'v']]]]]],
+  ['XREADGROUP GROUP late me BLOCK 0 STREAMS {a} >', null],
+  ['XREADGROUP GROUP early me BLOCK 0 STREAMS {a} >', [['{a}', [['1-0', ['f', 'v']]]]]],
+  ['WAIT 1 0', 0],
+  ['WAIT 0 -1', '-ERR timeout is negative'],
+  ['WAIT x 0', '-ERR value is not an integer or out of range'],
+  ['WAIT 0 x', '-ERR timeout is not an integer or out of range'],
+])('in a script, %s answers at once, as in Valkey', (line, reply) => {
+  const host = new MemoryHost()
+  for (const setup of ['XADD {a} 1 f v', 'XGROUP CREATE {a} early 0', 'XGROUP CREATE {a} late $'])
+    host.send(...setup.split(' '))
+  expect(host.send('EVAL', 'return redis.pcall(unpack(ARGV))', '1', '{a}', ...line.split(' '))).toEqual(reply)
+})

@@ -22,9 +22,10 @@ export class CollectionHost {
   readonly clockLeadMs: number
   readonly slot: number
   readonly pageBytes: number
+  /** Undefined in an ordinary program. */
+  readonly largeLimits: LargeProgramLimits | undefined
   readonly #context: CommandContext
   readonly #workBefore: number
-  readonly #largeLimits: LargeProgramLimits | undefined
   #pagesRead = 0
   #membersHeld = 0
 
@@ -34,7 +35,7 @@ export class CollectionHost {
     this.slot = context.host.slot
     this.pageBytes = context.host.pageBytes
     this.#context = context
-    this.#largeLimits = context.host.large?.limits
+    this.largeLimits = context.host.large?.limits
     this.#workBefore = context.budget.spent
   }
 
@@ -63,6 +64,11 @@ export class CollectionHost {
     return isNearLimit(this.#pagesRead, this.#context.budget.spent - this.#workBefore)
   }
 
+  /** True if the command has read half of the pages that a large program may use. The rest remains for the pages that it creates. */
+  get isNearLargeLimit(): boolean {
+    return this.#pagesRead > (this.largeLimits?.keys ?? Infinity) / 2
+  }
+
   keyOf(name: Buffer): Buffer {
     return keyOf(this.#context, name)
   }
@@ -78,14 +84,14 @@ export class CollectionHost {
   /** Charges work to the command, and throws if that exceeds its limit. Call this before doing the work. */
   charge(work: number): void {
     const { budget } = this.#context
-    checkWork(budget.spent - this.#workBefore + work, this.#largeLimits)
+    checkWork(budget.spent - this.#workBefore + work, this.largeLimits)
     budget.charge(work)
   }
 
   /** Call this before the command makes an object for each of this many members. */
   reserveMembers(count: number): void {
     this.#membersHeld += count
-    if (this.#largeLimits !== undefined) checkMembersHeld(this.#membersHeld, this.#largeLimits)
+    if (this.largeLimits !== undefined) checkMembersHeld(this.#membersHeld, this.largeLimits)
   }
 
   holdsCollection(key: Buffer): boolean {
@@ -114,7 +120,7 @@ export class CollectionHost {
   /** Reads a page. A missing page is charged as `expectedBytes`, so that one command cannot make the leader fetch gigabytes. */
   readPage(key: Uint8Array, expectedBytes: number): Buffer | null {
     this.#pagesRead += 1
-    checkPagesRead(this.#pagesRead, this.#largeLimits)
+    checkPagesRead(this.#pagesRead, this.largeLimits)
     const page = this.readInternal(key)
     this.charge((page?.length ?? expectedBytes) / READ_BYTES_PER_WORK)
     return page

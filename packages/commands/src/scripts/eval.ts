@@ -41,7 +41,7 @@ const notInScripts = new Set([
   ...'pubsub punsubscribe quit randomkey readonly readwrite reset role script sentinel ssubscribe subscribe'.split(
     ' ',
   ),
-  ...'sunsubscribe unsubscribe unwatch wait watch'.split(' '),
+  ...'sunsubscribe unsubscribe unwatch watch'.split(' '),
 ])
 
 export interface Script {

@@ -19,8 +19,10 @@ import {
 /** A section with one of these commands is only sent as it is written, because another MULTI would change its meaning. */
 const CONNECTION_STATE = /^(?:multi|watch|[ps]?subscribe)$/
 
-/** Redis 7.0 refuses these pops in scripts. Later versions and the port run them as in MULTI, so that answer is recorded instead. */
+/** Redis 7.0 refuses these pops in scripts, and reads with BLOCK. The port runs them as in MULTI, so that answer is recorded instead. */
 const NEWER_IN_SCRIPTS = /^(?:blpop|brpop|blmove|brpoplpush|bzpopmin|bzpopmax)$/
+const isNewerInScripts = (argv: readonly Buffer[]): boolean =>
+  NEWER_IN_SCRIPTS.test(commandNameOf(argv)) || /^xread.*,block,/i.test(argv.join(','))
 /** The number of databases that redis-server has by default. */
 const DATABASES = 16
 
@@ -116,7 +118,7 @@ async function send(client: RespClient, step: Step, way: Way, resp: 2 | 3, side:
   if (argv.length === 0) return client.next()
   if (way === 'alone') return client.request(argv, isApproximate)
   if (way === 'in MULTI') return sendInMulti(client, step)
-  if (side === 'redis' && NEWER_IN_SCRIPTS.test(commandNameOf(argv)))
+  if (side === 'redis' && isNewerInScripts(argv))
     return usualAnswer((await sendInMulti(client, step)).replace(NOT_QUEUED, ''), way)
   const keys = keysOf(step)?.slice(0, 1) ?? []
   const script = `redis.setresp(${resp}) return redis.pcall(unpack(ARGV))`

@@ -1,5 +1,4 @@
 // XREADGROUP. With BLOCK it tries once here, and the Redis port does the waiting.
-import { programLimits } from '@quorate/protocol'
 import type { KeyCommands } from '../../command.ts'
 import { NestedMapReply, NULL_ARRAY, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'
@@ -13,16 +12,16 @@ import { NO_BYTES } from '../tree/page.ts'
 import { openGroup } from './group-arguments.ts'
 import { refuse } from './parsing.ts'
 import { type GroupRead, parseGroupRead, parseId, textOf } from './stream-arguments.ts'
-import { PartialRead } from './stream-read.ts'
+import { type PartialRead, partialReadOf } from './stream-read.ts'
 
-/** Outside a script, one command delivers at most this many entries of a stream, so that their records fit into an ordinary program. */
+/** Without COUNT and outside a script, a command delivers this many entries of a stream at most, which fit into an ordinary program. */
 const DELIVERED_MAX = 2_000
 /** Redis treats the greatest id as `>`. */
 const NEW_ENTRIES = ID_MAX
 
 interface Reader extends GroupRead {
   readonly now: number
-  /** Null in a script, which may conclude from a short reply that it has seen all entries. */
+  /** Null if the command must deliver all entries or fail. */
   readonly partial: PartialRead | null
 }
 
@@ -84,7 +83,7 @@ function deliverPending(group: Group, key: Buffer, after: StreamId, reader: Read
 }
 
 export const readGroup: Handler = (args, host) => {
-  const read = parseGroupRead(args, host.isInScript)
+  const read = parseGroupRead(args)
   const open = (key: Buffer): Group => openGroup(host, key, read.group, ' in XREADGROUP with GROUP option')
   const positions = readAll([...read.keys.entries()], ([at, key]) => {
     open(key)
@@ -93,8 +92,8 @@ export const readGroup: Handler = (args, host) => {
   const reader: Reader = {
     ...read,
     now: host.now,
-    count: host.isInScript ? read.count : Math.min(read.count, DELIVERED_MAX),
-    partial: host.isInScript ? null : new PartialRead(host, programLimits.storedReplyBytes),
+    count: host.isInScript || read.count !== Infinity ? read.count : DELIVERED_MAX,
+    partial: partialReadOf(host, read.count, 'deliver'),
   }
   const streams = readAll(positions, ({ key, after }): [Buffer, Reply[] | null] => {
     // The group is opened again, because the command may name a key twice.

@@ -136,11 +136,11 @@ export interface GroupRead extends StreamRead {
 }
 
 /** Parses the arguments of XREAD. */
-export const parseStreamRead = (args: readonly Buffer[]): StreamRead => parseRead(args, 'xread', false)
+export const parseStreamRead = (args: readonly Buffer[]): StreamRead => parseRead(args, 'xread')
 
 /** Parses the arguments of XREADGROUP. */
-export function parseGroupRead(args: readonly Buffer[], isInScript = false): GroupRead {
-  const { names, ...read } = parseRead(args, 'xreadgroup', isInScript)
+export function parseGroupRead(args: readonly Buffer[]): GroupRead {
+  const { names, ...read } = parseRead(args, 'xreadgroup')
   const [group, consumer] = names
   return group && consumer ? { ...read, group, consumer } : refuse('ERR Missing GROUP option for XREADGROUP')
 }
@@ -148,7 +148,6 @@ export function parseGroupRead(args: readonly Buffer[], isInScript = false): Gro
 function parseRead(
   args: readonly Buffer[],
   command: 'xread' | 'xreadgroup',
-  refusesBlock: boolean,
 ): StreamRead & { readonly names: readonly Buffer[]; readonly needsAck: boolean } {
   let count = Infinity
   let timeoutMs: number | null = null
@@ -163,7 +162,6 @@ function parseRead(
     if (option === 'COUNT') count = Math.max(0, longOf(args[at + 1])) || Infinity
     else if (option === 'GROUP') names = args.slice(at + 1, next)
     else if (option === 'NOACK') needsAck = false
-    else if (refusesBlock) refuse(`ERR ${command} command is not allowed with BLOCK option from scripts`)
     else timeoutMs = longOf(args[at + 1], 'ERR timeout is not an integer or out of range')
     if (timeoutMs !== null && timeoutMs < 0) refuse('ERR timeout is negative')
     at = next

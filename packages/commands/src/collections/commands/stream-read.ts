@@ -14,6 +14,12 @@ const VALUE_BYTES = 5
 const ENVELOPE_BYTES = 15
 /** The most entries that are looked at in one pass over the tree, which is charged in advance. */
 const PASS_ENTRIES = 4_096
+/** A read with COUNT takes this fraction of a large program's reply. Even a reply of empty strings then stays within the limit of values. */
+const LARGE_REPLY_FRACTION = 1 / 5
+/** The most entries for a read with COUNT. The shard's writes wait meanwhile, and a delivery also writes records for each entry. */
+const LARGE_ENTRIES_MAX = { read: 100_000, deliver: 25_000 } as const
+/** The room in a log entry for each delivered entry. Its records take less than half of it. */
+const DELIVERY_BYTES = 256
 
 const replyBytesOf = ([id, fields]: StreamEntry): number =>
   fields.reduce((sum, { length }) => sum + VALUE_BYTES + length, 3 * VALUE_BYTES + id.length)
@@ -25,11 +31,14 @@ const replyBytesOf = ([id, fields]: StreamEntry): number =>
 export class PartialRead {
   readonly #host: CollectionHost
   #bytesLeft: number
+  /** Null if the read ends at the pages and work of an ordinary program instead. */
+  #entriesLeft: number | null
   #isFull = false
   #isEmpty = true
 
-  constructor(host: CollectionHost, replyBytes: number) {
+  constructor(host: CollectionHost, replyBytes: number, entries: number | null = null) {
     this.#host = host
+    this.#entriesLeft = entries
     this.#bytesLeft = replyBytes - ENVELOPE_BYTES
   }
 
@@ -58,15 +67,42 @@ export class PartialRead {
     // An entry that exceeds a reply by itself makes the program too large, and a large program then returns it.
     const fits = this.#bytesLeft >= 0 || this.#isEmpty
     this.#isEmpty = false
-    this.#isFull = this.#bytesLeft < 0 || this.#host.isNearLimit
+    if (this.#entriesLeft !== null) this.#entriesLeft -= 1
+    this.#isFull =
+      this.#bytesLeft < 0 ||
+      (this.#entriesLeft === null
+        ? this.#host.isNearLimit
+        : this.#entriesLeft <= 0 || this.#host.isNearLargeLimit)
     return fits
   }
 }
 
+/**
+ * Returns null if the command must return all entries or fail. A script, or a reader that gives a COUNT, may conclude from a short reply
+ * that it has seen the whole stream. A read with COUNT therefore fails as too large in an ordinary program, and is cut only in a large one.
+ */
+export function partialReadOf(
+  host: CollectionHost,
+  count: number,
+  use: 'read' | 'deliver',
+): PartialRead | null {
+  if (host.isInScript) return null
+  const replyBytes = use === 'read' ? programLimits.replyBytes : programLimits.storedReplyBytes
+  if (count === Infinity) return new PartialRead(host, replyBytes)
+  const large = host.largeLimits
+  if (large === undefined) return null
+  // A delivery stores its reply and its pending entries in one log entry, which is small on a node with little memory or disk.
+  const entryBytes = use === 'read' ? Infinity : large.entryBytes
+  const bytes = Math.max(replyBytes, Math.min(LARGE_REPLY_FRACTION * large.replyBytes, entryBytes / 3))
+  return new PartialRead(
+    host,
+    bytes,
+    Math.min(LARGE_ENTRIES_MAX[use], Math.floor(entryBytes / DELIVERY_BYTES)),
+  )
+}
+
 export const readStreams: Handler = (args, host) => {
-  const { keys, ids, count, timeoutMs } = parseStreamRead(args)
-  if (timeoutMs !== null && host.isInScript)
-    refuse('ERR xread command is not allowed with BLOCK option from scripts')
+  const { keys, ids, count } = parseStreamRead(args)
   // Find all positions first, so that a wrong argument is an error even if the earlier streams fill the reply.
   const ranges = readAll([...keys.entries()], ([index, key]) => {
     const stream = Stream.open(host, key)
@@ -78,8 +114,7 @@ export const readStreams: Handler = (args, host) => {
     const from = after === '$' ? stream.tree.length : stream.rankOf(parseId(after) + 1n)
     return { key, stream, from, to: Math.min(from + count, stream.tree.length) }
   })
-  // A script may conclude from a short reply that it has seen the whole stream, so it gets all entries or an error.
-  const partial = host.isInScript ? null : new PartialRead(host, programLimits.replyBytes)
+  const partial = partialReadOf(host, count, 'read')
   const streams = readAll(ranges, ({ key, stream, from, to }): [Buffer, StreamEntry[]] => [
     key,
     partial === null ? stream.slice(from, to) : partial.take(stream, key, from, to),

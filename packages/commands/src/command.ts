@@ -54,8 +54,8 @@ export interface CommandSpec {
 /** Finds keys whose positions depend on the arguments. Its fields tell `COMMAND INFO` how it finds them. */
 export interface KeySelector {
   (args: readonly Buffer[]): readonly Buffer[]
-  /** The index of `numkeys`, or the keyword after which half of the arguments are keys. */
-  readonly after: number | string
+  /** The index of `numkeys`, or the keyword after which half of the arguments are keys. Null if no such rule finds them. */
+  readonly after: number | string | null
   /** The position from which clients search for the keyword; 1 by default. */
   readonly searchFrom?: number
   /** True if the first argument is a key too. */

@@ -41,8 +41,8 @@ export const crossSlot: ErrorReply = new ErrorReply(
 export class CrossSlotError extends CommandError {
   readonly key: Buffer
 
-  constructor(key: Buffer) {
-    super(crossSlot)
+  constructor(key: Buffer, failure: ErrorReply = crossSlot) {
+    super(failure)
     this.key = key
   }
 }

@@ -13,6 +13,7 @@ export type { LargeProgramHost, ProgramHost, ProgramOutcome, RowWaits } from './
 export { hyperLogLogCommands } from './hyperloglog/commands.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
+export { sortDestinationOf } from './keys/sort.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
 export { leftOutCommands, noFunctions } from './left-out.ts'
 export {

@@ -20,11 +20,6 @@ const features: readonly Feature[] = [
     advice: 'store each field as a key with its own time to live instead',
   },
   {
-    name: 'SORT',
-    commands: 'sort sort_ro',
-    advice: 'use a sorted set instead, or sort in your program',
-  },
-  {
     name: 'geospatial indexes',
     commands:
       'geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore',

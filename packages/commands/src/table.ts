@@ -9,6 +9,7 @@ import { copyCommands } from './keys/copy.ts'
 import { databaseWideCommands } from './keys/database-wide.ts'
 import { inspectingCommands } from './keys/inspect.ts'
 import { genericCommands } from './keys/keys.ts'
+import { sortCommands } from './keys/sort.ts'
 import type { Reply } from './reply.ts'
 import { keyListingCommands } from './scripts/keys-and-scan.ts'
 import { wait } from './scripts/wait.ts'
@@ -25,6 +26,7 @@ export const keyCommands: KeyCommands = {
   ...genericCommands,
   ...copyCommands,
   ...inspectingCommands,
+  ...sortCommands,
   ...stringCommands,
   ...counterCommands,
   ...bitCommands,

@@ -159,6 +159,8 @@ export interface Command extends CommandSpec {
   readonly tokenIn?: (args: readonly Buffer[]) => string | undefined
   /** Returns true if `run` may wait for other clients. */
   readonly mayBlock?: (args: readonly Buffer[]) => boolean
+  /** For a command that can write, returns true if it does not with these arguments. It then needs no log entry. */
+  readonly onlyReads?: (args: readonly Buffer[]) => boolean
   /** Set for a *push*, which can wake a blocked client. It waits for its connection's earlier writes of a lower rank. Other writes have 0. */
   readonly pushRank?: 1 | 2
   /** Set if the command takes an element out of a collection, and only its reply tells a client which element that was. */
@@ -170,7 +172,7 @@ export interface Command extends CommandSpec {
    * lose nothing if the commands of several connections share a program.
    */
   readonly onlyAdds?: true
-  /** The command stays in order with the programs on its slot, even when it is native (rule 33). */
+  /** The command stays in order with the programs on its slot, even when it is native or declares only one key (rule 33). */
   readonly takesSlot?: true
   /** For EVAL and its variants, whether the first argument is the script's source or its SHA-1. */
   readonly script?: EvalSpec['script']

@@ -324,7 +324,7 @@ describe('limits', () => {
   })
 
   it('the error for an unsupported feature names the feature, even inside a script', () => {
-    expectRefusal(hostWith(), ['EVAL', "return redis.call('SORT', '{a}')", '0'], 'does not support SORT')
+    expectRefusal(hostWith(), ['EVAL', "return redis.call('GEOPOS', '{a}')", '0'], 'does not support geo')
   })
 })
 

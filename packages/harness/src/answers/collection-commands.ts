@@ -34,6 +34,10 @@ XREADGROUP GROUP group consumer COUNT,count? NOACK? STREAMS x >|>|id; XREADGROUP
 XREADGROUP GROUP group consumer COUNT count STREAMS x >; XPENDING x group; XPENDING x group IDLE,idle? edge edge count consumer?
 XCLAIM x group consumer idle id... FORCE? JUSTID? IDLE,0|IDLE,9000000|TIME,5? RETRYCOUNT,index? LASTID,id?
 XAUTOCLAIM x group consumer idle edge COUNT,count? JUSTID?
+SORT|SORT_RO l|z|s order? limit? get? get?; SORT|SORT_RO l|z|s BY weight order? limit? get?; SORT|SORT_RO l|z BY NOSORT order? limit? get?
+SORT l|z|s ALPHA|BY,NOSORT|BY,weight order? limit? get? STORE l; SORT l BY weight ALPHA order? get? STORE l; SORT MIXED|TEXT|h|x
+RPUSH IDS digit...; LTRIM IDS -30 -1; SORT|SORT_RO IDS ALPHA|BY,weight? order? limit? get? get? STORE,l?; SET weighted score|score|odd
+HSET hashed F|G score|score|odd; DEL weighted|hashed
 RENAME|RENAMENX h,h|s,s|l,l|z,z|x,x; COPY h,h|s,s|l,l|z,z|x,x REPLACE?`
   .trim()
   .split(/\n|; /)
@@ -54,6 +58,13 @@ const choices: Readonly<Record<string, string>> = {
   read: 'ENTRIESREAD,index',
   // An entry is either fresh or idle for hours, so the speed of the two servers does not matter.
   idle: '0|0|-1|5000000',
+  order: 'ASC|DESC',
+  digit: '0|1|2|3|4|8|12',
+  weighted: 'W0|W1|W2|W4|W8',
+  hashed: 'H0|H1|H4|H12|W3',
+  weight: 'W*|W*|H*->F|H*->G|W*->F|H*|H*->',
+  get: 'GET,#|GET,weight|GET,weight|GET,W0',
+  odd: '|\t7|7\t|1e999|nan|2\0X|+3|X',
   trim: 'MAXLEN,index|MAXLEN,=,40|MINID,id',
 }
 
@@ -71,7 +82,7 @@ const misfits = [
   'WITHSCORES',
 ]
 /** Templates whose arguments are never garbled, because the result could be random or unspecified, or would test a string command. */
-const NEVER_GARBLED = /RAND|SPOP|LEX|FLOAT|XINFO|key|TEXT/
+const NEVER_GARBLED = /RAND|SPOP|SORT.* [lM]|LEX|FLOAT|XINFO|key|TEXT/
 
 export class CommandGenerator {
   readonly #random: Random

@@ -27,6 +27,7 @@ const PINNED_FILES = [
   'type/stream-cgroups',
   'multi',
   'scripting',
+  'sort',
 ]
 /** Excludes slow tests, and tests that need Redis-specific debug or config switches, a replica, or Redis's data files. */
 const TAGS = '-needs:debug -needs:pfdebug -slow -needs:repl -needs:save -needs:config-maxmemory'

@@ -91,6 +91,27 @@ it('a token for a prefix lists its own keys, and gets no count of a whole databa
   client.disconnect()
 })
 
+it('a read-only token for a prefix can sort, and its patterns reach only its own keys', async () => {
+  const owner = redis({ password: await admin.admin.createToken('owner', { rights: ['read', 'write'] }) })
+  const reader = redis({
+    password: await admin.admin.createToken('reader', { rights: ['read'], prefixes: ['own:'] }),
+  })
+  await Promise.all([owner.select(16), reader.select(16)])
+  await owner.mset('own:1', 'mine', 'other:1', 'secret')
+  await owner.rpush('own:short', 1)
+  // Sorting this list takes a large program, which checks rights in its own way.
+  await owner.rpush('own:long', ...Array.from({ length: 60_000 }, () => 1))
+  for (const [command, list] of [
+    ['sort', 'own:short'],
+    ['sort_ro', 'own:long'],
+  ] as const) {
+    expect(await reader.call(command, list, 'LIMIT', 0, 1, 'GET', 'own:*')).toEqual(['mine'])
+    expect(await failureOf(reader.call(command, list, 'LIMIT', 0, 1, 'GET', 'other:*'))).toMatch(/^NOPERM/)
+  }
+  expect(await failureOf(reader.call('sort', 'own:short', 'STORE', 'own:to'))).toMatch(/^NOPERM/)
+  for (const client of [owner, reader]) client.disconnect()
+})
+
 it('a Redis client without a token gets NOAUTH, and with a wrong token gets WRONGPASS', async () => {
   const keeper = await admin.admin.createToken('keeper', { rights: ['read'] })
   for (const [password, refusal] of [

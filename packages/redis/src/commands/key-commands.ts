@@ -1,5 +1,5 @@
 // The commands of the package `commands`, with what the port adds to each. A command without an entry here is a plain program.
-import { evalCommands, keyCommands } from '@quorate/commands'
+import { evalCommands, keyCommands, sortDestinationOf } from '@quorate/commands'
 import { blockingPop, blockingStreamRead, xread, xreadgroup } from '../blocking/commands.ts'
 import type { Command, Commands } from '../context.ts'
 import { runAsProgram } from '../programs/run-program.ts'
@@ -40,6 +40,9 @@ const atThePort: Readonly<Record<string, Partial<Command>>> = {
   mget: { split: 'values', run: mget },
   mset: { split: 'ok', run: mset },
   copy: { crossesDatabases: true },
+  sort: { onlyReads: (args) => sortDestinationOf(args) === undefined },
+  // Its patterns may read any key of the slot.
+  sort_ro: { takesSlot: true },
   pfadd: { polls: true },
   hset: addition,
   hmset: addition,

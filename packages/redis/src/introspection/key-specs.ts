@@ -19,7 +19,7 @@ export function keyPositionsOf({ keyAt, keys }: KeyLayout): Positions {
 
 export function keySpecsOf(name: string, layout: KeyLayout): Reply[] {
   const flags = keyFlags.get(name) ?? [layout.isReadOnly ? 'RO access' : 'RW update']
-  return searchesOf(layout, flags.length > 1).map(
+  return searchesOf(layout, flags.length).map(
     ([begin, find], at) =>
       new MapReply([
         ['flags', statusSet((flags[at] ?? '').split(' '))],
@@ -34,13 +34,16 @@ export const statusSet = (words: readonly string[]): Reply =>
 
 type Search = readonly [begin: Reply, find: Reply]
 
-/** With `isFirstApart`, the first key gets a search of its own, because its flags differ. */
-function searchesOf(layout: KeyLayout, isFirstApart: boolean): Search[] {
+/** `kinds` counts the kinds of keys whose flags differ. With several kinds, the first key gets a search of its own. */
+function searchesOf(layout: KeyLayout, kinds: number): Search[] {
   const [first, last, step] = keyPositionsOf(layout)
   const { keys } = layout
-  if (typeof keys === 'function') return [...(keys.hasTarget ? [range(1, 1, 1)] : []), movable(keys)]
+  if (typeof keys === 'function') {
+    const fixed = keys.hasTarget ? [range(1, 1, 1)] : []
+    return [...fixed, ...Array.from({ length: Math.max(1, kinds - fixed.length) }, () => movable(keys))]
+  }
   if (first === 0) return []
-  return isFirstApart ? [range(first, first, 1), range(first + 1, last, step)] : [range(first, last, step)]
+  return kinds > 1 ? [range(first, first, 1), range(first + 1, last, step)] : [range(first, last, step)]
 }
 
 const range = (first: number, last: number, keystep: number): Search => [
@@ -49,12 +52,14 @@ const range = (first: number, last: number, keystep: number): Search => [
 ]
 
 const movable = ({ after, searchFrom = 1 }: Extract<KeyLayout['keys'], object>): Search =>
-  typeof after === 'number'
-    ? [typed('index', { index: after + 1 }), typed('keynum', { keynumidx: 0, firstkey: 1, keystep: 1 })]
-    : [
-        typed('keyword', { keyword: after, startfrom: searchFrom }),
-        typed('range', { lastkey: -1, keystep: 1, limit: 2 }),
-      ]
+  after === null
+    ? [typed('unknown', {}), typed('unknown', {})]
+    : typeof after === 'number'
+      ? [typed('index', { index: after + 1 }), typed('keynum', { keynumidx: 0, firstkey: 1, keystep: 1 })]
+      : [
+          typed('keyword', { keyword: after, startfrom: searchFrom }),
+          typed('range', { lastkey: -1, keystep: 1, limit: 2 }),
+        ]
 
 const typed = (type: string, spec: Readonly<Record<string, Reply>>): Reply =>
   new MapReply([

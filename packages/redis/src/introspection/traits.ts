@@ -21,7 +21,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     denyoom: `copy set setnx setex psetex getset mset msetnx append setrange incr decr incrby decrby incrbyfloat
     pfadd pfmerge setbit bitop bitfield hset hmset hsetnx hincrby hincrbyfloat sadd sinterstore sunionstore sdiffstore
     zadd zincrby zrangestore zunionstore zinterstore zdiffstore lpush rpush lpushx rpushx rpoplpush
-    brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer`,
+    brpoplpush lmove blmove lset linsert xadd xsetid xgroup|create xgroup|createconsumer sort`,
     fast: `ping echo hello auth select reset quit role time publish spublish multi discard watch unwatch
     readonly readwrite dbsize unlink exists touch type expire pexpire expireat pexpireat ttl pttl
     expiretime pexpiretime persist renamenx get setnx getset getdel delex delifeq getex mget append
@@ -54,6 +54,7 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     client|no-evict client|no-touch client|info client|kill client|unblock client|reply client|list`,
     '@transaction': 'multi exec discard watch unwatch',
     '@scripting': 'script|load script|exists script|kill script|flush function|flush function|list',
+    '@set @sortedset @list @dangerous': 'sort sort_ro',
     '@admin': 'role',
     '@dangerous': 'info role keys flushdb flushall',
   },
@@ -85,7 +86,7 @@ export const tips: ReadonlyMap<string, readonly string[]> = byCommand(
 )
 
 /**
- * What a command does with its keys. A comma separates the first key from the others. An unlisted command has `RO access` if it only reads,
+ * What a command does with its keys. Commas separate the kinds of keys, of which the first has only the first key. An unlisted command has `RO access` if it only reads,
  * and otherwise `RW update`.
  */
 export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
@@ -107,6 +108,8 @@ export const keyFlags: ReadonlyMap<string, readonly string[]> = byCommand(
     'RW access delete, OW insert': 'renamenx',
     'RW access delete, RW insert': 'smove rpoplpush brpoplpush lmove blmove',
     'RO access, OW update': 'copy',
+    'RO access, RO access': 'sort_ro',
+    'RO access, RO access, OW update': 'sort',
     'RW access': 'pfcount',
     'RW access insert, RO access': 'pfmerge',
     'RW update, RO access': 'sinterstore',

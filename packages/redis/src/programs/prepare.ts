@@ -61,7 +61,7 @@ export function prepareCommand(request: Request, database: number): PreparedComm
       argv,
       keys,
       script: null,
-      isReadOnly,
+      isReadOnly: isReadOnly || definition?.onlyReads?.(args) === true,
       isPop: definition?.isPop === true,
       polls: definition?.polls === true,
     }

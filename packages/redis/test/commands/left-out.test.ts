@@ -7,7 +7,6 @@ const { send } = modelClient(new ModelStore())
 
 describe.each([
   ['geoadd', 'geospatial indexes'],
-  ['sort', 'SORT'],
   ['fcall', 'functions'],
   ['hexpire', 'the expiry of single fields'],
 ])('%s', (name, feature) => {

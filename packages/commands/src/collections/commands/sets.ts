@@ -12,7 +12,7 @@ import { choiceOf, countOf, keyCountOf, limitOf, refuse } from './parsing.ts'
 import { drawRanks, sample, signedCountOf } from './sampling.ts'
 
 /** Redis keeps a set of up to this many integers in ascending order, and programs come to rely on that. */
-const SORTED_INTEGERS_MAX = 512
+export const SORTED_INTEGERS_MAX = 512
 const UNION_WORK = 0.5
 
 type Combine = (sets: readonly Dictionary[]) => readonly Buffer[]
@@ -26,16 +26,19 @@ const openSets = (host: CollectionHost, keys: readonly Buffer[]): Dictionary[] =
 const add = (set: Dictionary, names: readonly Buffer[]): number =>
   set.set(names.map((key) => ({ key, value: NO_BYTES })))
 
-function membersReply(names: readonly Buffer[]): SetReply {
-  if (names.length > SORTED_INTEGERS_MAX) return new SetReply(names)
+/** Returns the members in ascending order, or null unless Redis would keep them in that order. */
+export function sortedIntegersOf(names: readonly Buffer[]): string[] | null {
+  if (names.length > SORTED_INTEGERS_MAX) return null
   const integers: bigint[] = []
   for (const name of names) {
     const integer = parseLong(name)
-    if (integer === null) return new SetReply(names)
+    if (integer === null) return null
     integers.push(integer)
   }
-  return new SetReply(Array.from(BigInt64Array.from(integers).toSorted(), String))
+  return Array.from(BigInt64Array.from(integers).toSorted(), String)
 }
+
+const membersReply = (names: readonly Buffer[]): SetReply => new SetReply(sortedIntegersOf(names) ?? names)
 
 /** Keeps the names that are in all of the sets, or in none. */
 function filter(names: Buffer[], sets: readonly Dictionary[], wanted: 'all' | 'none'): Buffer[] {

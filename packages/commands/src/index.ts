@@ -9,6 +9,7 @@ export { acceptsCount, type CommandSpec, fullNameOf, keysIn } from './command.ts
 export * from './databases.ts'
 export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
+export { helpOf } from './help.ts'
 export type { LargeProgramHost, ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
 export { hyperLogLogCommands } from './hyperloglog/commands.ts'
 export { timeReply } from './keyless.ts'

@@ -2,6 +2,7 @@
 import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError, unsupported } from '../arguments.ts'
 import { describeCollection } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import { helpOf } from '../help.ts'
 import type { Reply } from '../reply.ts'
 import { isString, stringOf } from '../strings/access.ts'
 import { largeHeadOf } from '../strings/large-value.ts'
@@ -28,7 +29,7 @@ function describe(context: CommandContext, key: Buffer): Description | null {
   return { encoding, bytes: text.length }
 }
 
-/** Builds the handler for a command whose subcommands each take a key as their first argument. */
+/** Builds the handler for a command whose subcommands each take a key as their first argument, except HELP. */
 const keySubcommands =
   (
     command: string,
@@ -36,6 +37,11 @@ const keySubcommands =
   ): KeyCommand['run'] =>
   ([subcommand = EMPTY_BUFFER, key, ...rest], context) => {
     const name = keywordOf(subcommand)
+    if (name === 'HELP')
+      return helpOf(
+        command,
+        Object.keys(subcommands).map((one) => `${one} <key>`),
+      )
     const handler = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
     if (handler === undefined || key === undefined)
       return unsupported(`ERR unknown subcommand '${subcommand.toString('latin1')}'. Try ${command} HELP.`)
@@ -50,7 +56,7 @@ export const inspectingCommands: KeyCommands = {
     keyAt: 1,
     isReadOnly: true,
     arguments: [1, Infinity],
-    subcommands: { encoding: [2, 2], refcount: [2, 2], idletime: [2, 2] },
+    subcommands: { encoding: [2, 2], refcount: [2, 2], idletime: [2, 2], help: [1, 1] },
     run: keySubcommands('OBJECT', {
       ENCODING: ({ encoding }) => encoding,
       REFCOUNT: () => 1,
@@ -62,7 +68,7 @@ export const inspectingCommands: KeyCommands = {
     keyAt: 1,
     isReadOnly: true,
     arguments: [1, Infinity],
-    subcommands: { usage: [2, Infinity] },
+    subcommands: { usage: [2, Infinity], help: [1, 1] },
     run: keySubcommands('MEMORY', { USAGE: ({ bytes }, key) => key.length + bytes + ENTRY_BYTES }),
   },
 }

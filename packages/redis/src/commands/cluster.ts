@@ -4,6 +4,7 @@ import { limits, slotOf } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
 import { slotsIn, type Topology } from '../cluster/topology.ts'
 import type { Command, Commands, Context } from '../context.ts'
+import { help } from './help.ts'
 
 const slots = ({ endpoints }: Topology): Reply =>
   endpoints
@@ -89,6 +90,8 @@ function cluster(
       return info(topology(), server.isIsolated())
     case 'MYID':
       return topology().own?.id ?? null
+    case 'HELP':
+      return help('cluster', args)
     default:
       return unsupported(
         `ERR Unknown subcommand or wrong number of arguments for '${subcommand?.toString('latin1')}'. Try CLUSTER HELP.`,

@@ -13,6 +13,7 @@ import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { maxMemoryOf } from '../keyspace/memory-use.ts'
 import { SLOW_ENTRIES_MAX, SLOW_MS } from '../state/slow-log.ts'
+import { help } from './help.ts'
 import { evictionPolicyOf } from './info.ts'
 
 const EVENTS = 'notify-keyspace-events'
@@ -60,6 +61,7 @@ function resetStats(args: readonly Buffer[], { server }: Context): Reply {
 async function config([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
   const wanted = keywordOf(subcommand)
   if (wanted === 'GET') return configGet(args, context)
+  if (wanted === 'HELP') return help('config', args)
   if (wanted === 'RESETSTAT') return resetStats(args, context)
   const [name, value] = args
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || args.length > 2)

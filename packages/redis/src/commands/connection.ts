@@ -16,6 +16,7 @@ import {
 import { type Commands, type Context, newClient } from '../context.ts'
 import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { isolated } from '../cluster/failure-detector.ts'
+import { help } from './help.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
 
 /** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
@@ -75,6 +76,8 @@ function reply(given: Buffer | undefined, client: Context['client']): Reply {
 function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Context): Promise<Reply> | Reply {
   const { client } = context
   switch (keywordOf(subcommand)) {
+    case 'HELP':
+      return help('client', rest)
     case 'SETNAME':
       client.name = parseClientName(rest[0])
       return OK

@@ -5,11 +5,11 @@ import {
   keywordOf,
   MapReply,
   type Reply,
-  StatusReply,
   unsupported,
   wrongArgumentCount,
 } from '@quorate/commands'
 import type { Commands } from '../context.ts'
+import { help } from './help.ts'
 
 interface Subcommand {
   readonly arguments: readonly [min: number, max: number]
@@ -17,14 +17,6 @@ interface Subcommand {
 }
 
 const NO_MONITOR = "Quorate has no latency monitor. Use SLOWLOG GET, or the node's Prometheus metrics."
-
-const HELP = [
-  'LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
-  'DOCTOR, GRAPH <event>, HISTOGRAM [<command> ...], HISTORY <event>, LATEST, RESET [<event> ...]',
-  `    They find no samples. ${NO_MONITOR}`,
-  'HELP',
-  '    Prints this help.',
-]
 
 /** Errors repeat at most this much of an argument. */
 const SHOWN_BYTES = 128
@@ -38,7 +30,7 @@ function graph([event]: readonly Buffer[]): never {
 const subcommands = new Map<string, Subcommand>([
   ['DOCTOR', { arguments: [0, 0], run: () => `${NO_MONITOR}\n` }],
   ['GRAPH', { arguments: [1, 1], run: graph }],
-  ['HELP', { arguments: [0, 0], run: () => HELP.map((line) => new StatusReply(line)) }],
+  ['HELP', { arguments: [0, 0], run: (args) => help('latency', args) }],
   ['HISTOGRAM', { arguments: [0, Infinity], run: () => new MapReply([]) }],
   ['HISTORY', { arguments: [1, 1], run: () => [] }],
   ['LATEST', { arguments: [0, 0], run: () => [] }],

@@ -1,18 +1,11 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
-import {
-  bufferOf,
-  CommandError,
-  EMPTY_BUFFER,
-  keywordOf,
-  type Reply,
-  StatusReply,
-  unsupported,
-} from '@quorate/commands'
+import { bufferOf, CommandError, EMPTY_BUFFER, keywordOf, type Reply, unsupported } from '@quorate/commands'
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
 import type { Command, Commands, Context } from '../context.ts'
 import { failureOf } from '../protocol/failure-of.ts'
 import { Confirmations, encodeReply, PushReply } from '../protocol/reply.ts'
+import { help } from './help.ts'
 
 const NAMES_PER_STEP = 500
 
@@ -112,16 +105,6 @@ async function subscribers(kind: TopicKind, names: readonly Buffer[], context: C
   return names.flatMap((name, at) => [name, answersFor(kind, name, context) ? (counts[at] ?? 0) : 0])
 }
 
-const HELP = [
-  'PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
-  'CHANNELS [<pattern>], SHARDCHANNELS [<pattern>]',
-  '    Lists the channels that have subscribers.',
-  'NUMSUB [<channel> ...], SHARDNUMSUB [<channel> ...]',
-  '    Counts the subscribers of each channel, excluding pattern subscribers.',
-  'NUMPAT',
-  '    Counts the patterns that have subscribers.',
-]
-
 async function inspect([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
   const word = keywordOf(subcommand)
   const kind = word.startsWith('SHARD') ? 'sharded' : 'channel'
@@ -135,11 +118,10 @@ async function inspect([subcommand, ...args]: readonly Buffer[], context: Contex
     case 'NUMSUB':
     case 'SHARDNUMSUB':
       return subscribers(kind, args, context)
-    case 'NUMPAT':
     case 'HELP':
-      if (args.length > 0)
-        throw new CommandError(`ERR wrong number of arguments for 'pubsub|${word.toLowerCase()}' command`)
-      if (word === 'HELP') return HELP.map((line) => new StatusReply(line))
+      return help('pubsub', args)
+    case 'NUMPAT':
+      if (args.length > 0) throw new CommandError("ERR wrong number of arguments for 'pubsub|numpat' command")
       return (await context.subscriber.client.topics('pattern', null, scopeOf('pattern', context))).length
     default:
       return unsupported(`ERR unknown subcommand '${subcommand?.toString('latin1')}'. Try PUBSUB HELP.`)

@@ -9,6 +9,7 @@ import {
   unsupported,
 } from '@quorate/commands'
 import type { Commands, Context } from '../context.ts'
+import { help } from './help.ts'
 
 async function exists(shas: readonly Buffer[], { scripts, client }: Context): Promise<Reply> {
   const found: number[] = []
@@ -25,6 +26,7 @@ async function script(
 ): Promise<Reply> {
   const wanted = keywordOf(subcommand)
   if (wanted === 'LOAD' && args.length === 1) return context.scripts.load(args[0] ?? EMPTY_BUFFER)
+  if (wanted === 'HELP') return help('script', args)
   if (wanted === 'EXISTS') return exists(args, context)
   // A script ends by itself within a second, and never blocks the whole server.
   if (wanted === 'KILL') throw new CommandError('NOTBUSY No scripts in execution right now.')
@@ -40,11 +42,12 @@ export const scriptCommands: Commands = {
   script: { arguments: [1, Infinity], run: script },
   function: {
     arguments: [1, Infinity],
-    run: ([subcommand = EMPTY_BUFFER]) => {
+    run: ([subcommand = EMPTY_BUFFER, ...args]) => {
       const wanted = keywordOf(subcommand)
       // Functions cannot be loaded, so there is never anything to flush or list.
       if (wanted === 'FLUSH') return OK
       if (wanted === 'LIST') return []
+      if (wanted === 'HELP') return help('function', args)
       return unsupported(noFunctions)
     },
   },

@@ -3,7 +3,7 @@
 //
 // Only master names that the operator configured are recognized, because some libraries assume that any server that answers SENTINEL is a
 // sentinel.
-import { CommandError, MapReply, type Reply, unsupported } from '@quorate/commands'
+import { CommandError, helpOf, MapReply, type Reply, unsupported } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'
 import { isolated } from '../cluster/failure-detector.ts'
 import type { NodeEndpoint } from '../cluster/topology.ts'
@@ -23,10 +23,20 @@ const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, ot
     ['quorum', '1'],
   ])
 
+const FORMS = [
+  'GET-MASTER-ADDR-BY-NAME <name>',
+  'MASTER <name>',
+  'MASTERS',
+  'REPLICAS <name>',
+  'SENTINELS <name>',
+  'SLAVES <name>',
+]
+
 function sentinel([subcommand, given]: readonly Buffer[], { server, plainTopology }: Context): Reply {
   if (server.masters.length === 0)
     return unsupported("ERR unknown command 'sentinel', with args beginning with: ")
   const wanted = (subcommand ?? '').toString('latin1').toLowerCase()
+  if (wanted === 'help') return helpOf('SENTINEL', FORMS)
   const name = (given ?? '').toString()
   const { own, endpoints } = plainTopology()
   const others = endpoints.length - 1

@@ -5,27 +5,14 @@ import {
   OK,
   parseInteger,
   type Reply,
-  StatusReply,
   unsupported,
   wrongArgumentCount,
 } from '@quorate/commands'
 import type { Commands, Context } from '../context.ts'
 import type { SlowEntry } from '../state/slow-log.ts'
+import { help } from './help.ts'
 
 const DEFAULT_COUNT = 10
-
-const HELP = [
-  'SLOWLOG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
-  'GET [<count>]',
-  `    Lists this node's newest slow commands: ${DEFAULT_COUNT} by default, and all with -1. Each has an id, a Unix time,`,
-  '    a duration in microseconds, its arguments, and the address and name of its client.',
-  'LEN',
-  '    Counts the entries.',
-  'RESET',
-  '    Deletes the entries.',
-  'HELP',
-  '    Prints this help.',
-]
 
 const replyOf = ({ id, at, durationMs, argv, address, name }: SlowEntry): Reply => [
   id,
@@ -52,10 +39,10 @@ function slowlog([subcommand, ...args]: readonly Buffer[], { server: { slowLog }
       .slice(0, count === -1 ? Infinity : count)
       .map(replyOf)
   }
-  if (word !== 'LEN' && word !== 'RESET' && word !== 'HELP')
+  if (word === 'HELP') return help('slowlog', args)
+  if (word !== 'LEN' && word !== 'RESET')
     return unsupported(`ERR unknown subcommand '${shown}'. Try SLOWLOG HELP.`)
   if (args.length > 0) throw new CommandError(wrongArgumentCount(`slowlog|${word.toLowerCase()}`))
-  if (word === 'HELP') return HELP.map((line) => new StatusReply(line))
   if (word === 'LEN') return slowLog.entries().length
   slowLog.reset()
   return OK

@@ -11,6 +11,7 @@ import {
   unsupported,
   wrongArgumentCount,
 } from '@quorate/commands'
+import { help } from '../commands/help.ts'
 import type { Commands } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
 import { type Definition, definitionsOf, describeAll, type Description } from './descriptions.ts'
@@ -49,6 +50,8 @@ class CommandTable {
         return this.#keysOf(args)
       case 'DOCS':
         return new MapReply([])
+      case 'HELP':
+        return help('command', args)
       default:
         return unsupported(`ERR unknown subcommand '${subcommand?.toString('latin1')}'. Try COMMAND HELP.`)
     }

@@ -51,7 +51,10 @@ export function describeAll(definitions: ReadonlyMap<string, Definition>): Reado
     const [min, max] = definition.arguments
     const traits = traitsOf(name, definition)
     const children = Object.entries(subcommands[name] ?? {}).map(([child, arity]) => {
-      const description = describe(`${name}|${child}`, arity, traits, definition, [])
+      const description =
+        child === 'help'
+          ? describe(`${name}|help`, arity, ['loading', 'stale', ...traits.filter(isCategory)], {}, [])
+          : describe(`${name}|${child}`, arity, traits, definition, [])
       all.set(`${name}|${child}`, description)
       return description.reply
     })
@@ -66,6 +69,8 @@ export function describeAll(definitions: ReadonlyMap<string, Definition>): Reado
   }
   return all
 }
+
+const isCategory = (trait: string): boolean => trait.startsWith('@')
 
 function traitsOf(name: string, definition: Definition): string[] {
   const { isReadOnly, fitsProgram, databaseWide, script, pubsub, mayBlock, keys } = definition

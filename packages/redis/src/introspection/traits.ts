@@ -42,18 +42,17 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     command|count command|list command|getkeys command|docs command|info client|setname client|getname
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set config|resetstat pubsub|channels pubsub|shardchannels
-    pubsub|numsub pubsub|shardnumsub pubsub|numpat pubsub|help slowlog|get slowlog|len slowlog|reset slowlog|help
-    latency|help`,
+    pubsub|numsub pubsub|shardnumsub pubsub|numpat slowlog|get slowlog|len slowlog|reset`,
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
     stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
     'admin noscript loading stale': `${LATENCY_REPORTS} latency|reset`,
     skip_slowlog: 'exec',
     allow_busy: 'multi discard watch unwatch script|kill',
-    '@connection': `ping echo hello auth select reset quit wait readonly readwrite command command|count command|list
+    '@connection': `ping echo hello auth select reset quit wait readonly readwrite client|help command|help command command|count command|list
     command|getkeys command|docs command|info client|setname client|getname client|id client|setinfo
     client|no-evict client|no-touch client|info client|kill client|unblock client|reply client|list`,
     '@transaction': 'multi exec discard watch unwatch',
-    '@scripting': 'script|load script|exists script|kill script|flush function|flush function|list',
+    '@scripting': `script|load script|exists script|kill script|flush script|help function|flush function|list function|help`,
     '@set @sortedset @list @dangerous': 'sort sort_ro',
     '@admin': 'role',
     '@dangerous': 'info role keys flushdb flushall',

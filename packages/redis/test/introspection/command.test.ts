@@ -76,6 +76,7 @@ it('COMMAND LIST names all commands and subcommands, or those that pass its filt
   expect(await list('filterby', 'pattern', 'CONFIG*')).toEqual([
     'config',
     'config|get',
+    'config|help',
     'config|resetstat',
     'config|set',
   ])

@@ -1,5 +1,4 @@
 // The lookups and errors that the commands of consumer groups share.
-import { StatusReply } from '../../reply.ts'
 import { Group } from '../groups/group.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream } from '../stream.ts'
@@ -26,8 +25,3 @@ export const unknownSubcommand = (command: string, given: Buffer | undefined): n
 
 export const wrongOptions = (command: string, given: Buffer | undefined): never =>
   refuse(`ERR unknown subcommand or wrong number of arguments for ${quoted(given)}. Try ${command} HELP.`)
-
-export const helpOf = (command: string, forms: readonly string[]): StatusReply[] =>
-  [`${command} <subcommand> [<arg> ...]. Subcommands are:`, ...forms, 'HELP'].map(
-    (line) => new StatusReply(line),
-  )

@@ -1,13 +1,14 @@
 // XGROUP, which creates and deletes consumer groups and their consumers.
 import { keywordOf, parseInt64 } from '../../arguments.ts'
 import type { KeyCommand } from '../../command.ts'
+import { helpOf } from '../../help.ts'
 import { OK } from '../../reply.ts'
 import { type Handler, writing } from '../command.ts'
 import { Group } from '../groups/group.ts'
 import type { CollectionHost } from '../host.ts'
 import { Stream } from '../stream.ts'
 import { NO_BYTES } from '../tree/page.ts'
-import { groupOf, helpOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
+import { groupOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
 import { refuse } from './parsing.ts'
 import { parseBound, parseId, textOf } from './stream-arguments.ts'
 

@@ -1,6 +1,7 @@
 // XINFO, which describes a stream, its consumer groups and their consumers.
 import { keywordOf } from '../../arguments.ts'
 import type { KeyCommand } from '../../command.ts'
+import { helpOf } from '../../help.ts'
 import { wallTimeOf } from '../../host.ts'
 import { MapReply, type Reply } from '../../reply.ts'
 import { type Handler, reading } from '../command.ts'
@@ -11,7 +12,7 @@ import type { CollectionHost } from '../host.ts'
 import { formatId, Stream } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
 import { NO_BYTES } from '../tree/page.ts'
-import { groupOf, helpOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
+import { groupOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
 import { longOf, refuse } from './parsing.ts'
 
 const FULL_COUNT_DEFAULT = 10

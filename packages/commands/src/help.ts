@@ -1,0 +1,8 @@
+// The reply to the subcommand HELP.
+import { StatusReply } from './reply.ts'
+
+/** `forms` has a line for each other subcommand. Redis sends status replies, which `redis-cli` prints without quotes. */
+export const helpOf = (command: string, forms: readonly string[]): StatusReply[] =>
+  [`${command} <subcommand> [<arg> ...]. Subcommands are:`, ...forms, 'HELP'].map(
+    (line) => new StatusReply(line),
+  )

@@ -36,7 +36,7 @@ export const describeClient = async ({ client, server }: Context): Promise<Reply
 /** The old form takes an address and can close any client. The new form takes filters, and skips the calling client by default. */
 export async function killClients(args: readonly Buffer[], { client, server }: Context): Promise<Reply> {
   if (args.length === 1) {
-    const ended = await server.clients({ action: 'kill', address: String(args[0]) })
+    const ended = await server.clients({ action: 'kill', address: String(args[0]), caller: client.id })
     if (ended.length === 0) throw new CommandError('ERR No such client')
     return OK
   }
@@ -53,6 +53,7 @@ export async function killClients(args: readonly Buffer[], { client, server }: C
     localAddress,
     type: type?.toLowerCase(),
     except: skipMe?.toLowerCase() === 'no' ? undefined : client.id,
+    caller: client.id,
   })
   return ended.length
 }

@@ -123,7 +123,7 @@ export class ClientDirectory {
         const client = port.has(entry) && isOwn(entry.token) ? entry.listed : null
         if (client === null || !matches(client, query)) continue
         lines.push(lineOf(client, now))
-        if (action === 'kill') client.end()
+        if (action === 'kill') client.end(id === query.caller)
         else if (action === 'unblock') client.unblock?.(NULL_ARRAY)
         else if (action === 'unblockWithError') client.unblock?.(unblocked)
       }

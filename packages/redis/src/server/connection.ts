@@ -106,7 +106,8 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.#reader = new CommandReader(deps.largeMemory.commandBytesMax)
     this.#large = new LargeHolder(deps.largeMemory, deps.after, this)
     const address = `${socket.remoteAddress}:${socket.remotePort}`
-    this.client = newClient(id, address, deps.now(), () => void socket.destroy(), deps.settings())
+    const end = (afterReply = false): void => void (afterReply ? (this.#hasQuit = true) : socket.destroy())
+    this.client = newClient(id, address, deps.now(), end, deps.settings())
     this.#activeAt = this.client.since
     this.#replies = new ReplyWriter(socket, () => this.proceed())
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())

@@ -44,8 +44,8 @@ export interface KnownClient {
   readonly settings: CommandSettings
   /** Ends the wait of a blocking command with this reply. Null unless the client is blocked. */
   readonly unblock: ((reply: PortReply) => void) | null
-  /** Closes the client's connection. */
-  readonly end: () => void
+  /** Closes the client's connection, at once or after the reply to its current command, which must be a barrier. */
+  readonly end: (afterReply?: boolean) => void
 }
 
 /** A client as CLIENT LIST describes it. */
@@ -72,6 +72,8 @@ export interface ClientQuery {
   readonly type?: string | undefined
   /** The id of a client to leave out. */
   readonly except?: number | undefined
+  /** The id of the client that asks. If the query kills it, it still gets its reply. */
+  readonly caller?: number
 }
 
 /** What the clients of one port are doing, and what they have done since it opened or since CONFIG RESETSTAT. */

@@ -91,6 +91,17 @@ it('CLIENT KILL closes a client of another node, but not one of another token', 
   expect([await web.ask('PING'), await stranger.ask('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n'])
 })
 
+it.each([
+  ['CLIENT KILL @', '+OK'],
+  ['CLIENT KILL ADDR @ SKIPME no', ':1'],
+  ['CLIENT KILL TYPE normal SKIPME no', ':2'],
+  ['MULTI\r\nCLIENT KILL @\r\nECHO a\r\nEXEC', '+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n+OK\r\n$1\r\na'],
+])('a client that kills itself with %j gets that reply, and no later one', async (commands, replies) => {
+  const { socket } = (await startClients()).web
+  socket.write(`${commands.replace('@', `127.0.0.1:${socket.localPort}`)}\r\nPING\r\n`)
+  expect((await socket.toArray()).join('')).toBe(`${replies}\r\n`)
+})
+
 it('the cluster-mode port lists only its own clients, because a cluster client asks every node', async () => {
   const { mesh, web } = await startClients()
   const smart = await (await startPort(mesh, 3, true))('app', 'smart')

@@ -16,7 +16,7 @@ export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
 export { sortDestinationOf } from './keys/sort.ts'
 export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
-export { leftOutCommands, noFunctions } from './left-out.ts'
+export { leftOutMessageOf, noFunctions } from './left-out.ts'
 export {
   decodeLimitError,
   encodeLimitError,

@@ -11,7 +11,7 @@ import {
 } from '../command.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../errors.ts'
 import type { ProgramHost, RowWaits } from '../host.ts'
-import { leftOutCommands } from '../left-out.ts'
+import { leftOutMessageOf } from '../left-out.ts'
 import { limitError, memoryAdvice } from '../limit-errors.ts'
 import { callOrWait } from '../program/row-waits.ts'
 import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
@@ -130,7 +130,7 @@ function call(
     return {
       error: notInScripts.has(name)
         ? 'ERR This Redis command is not allowed from script'
-        : (leftOutCommands.get(name) ?? 'ERR Unknown Redis command called from script'),
+        : (leftOutMessageOf(name, argv[0]) ?? 'ERR Unknown Redis command called from script'),
     }
   const args = argv.slice(1)
   if (!acceptsCount(command, args))

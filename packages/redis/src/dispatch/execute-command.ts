@@ -5,7 +5,7 @@ import {
   ErrorReply,
   fullNameOf,
   keysIn,
-  leftOutCommands,
+  leftOutMessageOf,
   lowerCaseOf,
   StatusReply,
   STRING_BYTES_MAX,
@@ -175,5 +175,5 @@ function unknownCommandMessage({ argv: [word = Buffer.alloc(0)], name, args }: R
     shown += `'${one.toString('latin1', 0, SHOWN_BYTES - shown.length)}' `
   }
   const begin = `ERR unknown command '${word.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
-  return leftOutCommands.get(name) ?? begin
+  return leftOutMessageOf(name, word) ?? begin
 }

@@ -9,6 +9,11 @@ describe.each([
   ['geoadd', 'geospatial indexes'],
   ['fcall', 'functions'],
   ['hexpire', 'the expiry of single fields'],
+  ['module', 'modules'],
+  ['JSON.SET', 'modules'],
+  ['FT._LIST', 'modules'],
+  ['bf.add', 'modules'],
+  ['TS.ADD', 'modules'],
 ])('%s', (name, feature) => {
   // Libraries look for the beginning of this error.
   const refusal = new RegExp(
@@ -30,6 +35,10 @@ describe.each([
     expect(await send('command', 'list')).not.toContain(name)
     expect(await send('command', 'info', name)).toEqual([null])
   })
+})
+
+it('FUNCTION FLUSH and LIST succeed, because libraries send them when they connect', async () => {
+  expect([await send('function', 'flush'), await send('function', 'list')]).toEqual(['OK', []])
 })
 
 it('FUNCTION LOAD fails with an error that names EVAL', async () => {

@@ -112,6 +112,13 @@ function copyForPinnedDatabase(source: string, copy: string): string {
   for (const file of PINNED_FILES) rewrite(`unit/${file}`, (code) => IGNORE_ENCODING_SETTINGS + code)
   // Most tests of scripts run a second time as functions, which Quorate does not have.
   rewrite('unit/scripting', (code) => code.replace('is_eval {0 1}', 'is_eval {1}'))
+  // The data of the tests of SORT would take 66,000 commits in a row, so transactions load it.
+  rewrite('unit/sort', (code) =>
+    code
+      .replace('r del tosort', '$&; r multi')
+      .replace('set seenrand($rint) x', '$&; if {$i % 200 == 0} {r exec; r multi}')
+      .replace('set sorted [lsort', 'r exec; $&'),
+  )
   return copy
 }
 

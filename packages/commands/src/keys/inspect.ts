@@ -1,12 +1,11 @@
 // OBJECT and MEMORY, which report how data is stored. Most tools and libraries only check that these commands succeed.
-import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError, unsupported } from '../arguments.ts'
+import { EMPTY_BUFFER, integerOf, keywordOf, parseLong, syntaxError, unsupported } from '../arguments.ts'
 import { describeCollection } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { helpOf } from '../help.ts'
 import type { Reply } from '../reply.ts'
 import { isString, stringOf } from '../strings/access.ts'
 import { largeHeadOf } from '../strings/large-value.ts'
-import { parseInteger } from '../values.ts'
 
 /** The memory overhead of an entry, excluding its key and value. */
 const ENTRY_BYTES = 100
@@ -25,7 +24,7 @@ function describe(context: CommandContext, key: Buffer): Description | null {
   const head = largeHeadOf(entry.value)
   if (head !== null) return { encoding: 'raw', bytes: head.pageBytes }
   const text = stringOf(context, key, entry.value)
-  const encoding = parseInteger(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int'
+  const encoding = parseLong(text) === null ? (text.length > EMBEDDED_BYTES_MAX ? 'raw' : 'embstr') : 'int'
   return { encoding, bytes: text.length }
 }
 

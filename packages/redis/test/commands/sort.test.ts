@@ -18,6 +18,16 @@ it('SORT is a read unless it stores its result', async () => {
   expect(runProgram.mock.calls.map(([{ isReadOnly }]) => isReadOnly)).toEqual([true, false])
 })
 
+it('STORE wakes a client that is blocked on the destination', async () => {
+  const { cluster, open } = await startNodes(['n1'])
+  const [worker, sorter] = [await open(), await open()]
+  await sorter.ask('RPUSH {a} 8 7')
+  worker.send(['BLPOP {a}to 0'])
+  await cluster.run(100)
+  await sorter.ask('SORT {a} STORE {a}to')
+  expect((await worker.answers()).at(-1)).toBe('7')
+})
+
 it('STORE fails a transaction that watches the destination, also with an empty result', async () => {
   const { open } = await startNodes(['n1'])
   const [watcher, sorter] = [await open(), await open()]

@@ -6,44 +6,22 @@ import {
   type ChannelMessage,
   type Effect,
   isCollectionKey,
-  isPlaceholder,
   type LargeProgramLimits,
   limits,
   pinnedDatabaseOf,
   quotedKey,
   slotOf,
   type Value,
-  valueLength,
   exceedsKeyLimit,
 } from '@quorate/protocol'
 import { HeadValue } from './collections/head.ts'
+import { type DraftEntry, draftEntry, editedSizeOf, plainValueOf, sizeOf, visible } from './draft-entry.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'
 import type { KeyListing } from './key-listing.ts'
 import { limitError, programLimitError } from './limit-errors.ts'
 
-/** Immutable, including the bytes of the value. */
-export interface DraftEntry {
-  readonly value: Value
-  /** On the log clock; 0 if the entry never expires. */
-  readonly expiresAt: number
-  readonly pinned: boolean
-  /** True if this program pinned the entry because it looks like a lock. */
-  readonly isNewLock?: boolean
-}
-
-/** Gives all written entries one shape. V8 converted each entry of another shape when the draft first read it, which took a microsecond. */
-export const draftEntry = (
-  value: Value,
-  expiresAt: number,
-  pinned: boolean,
-  isNewLock = false,
-): DraftEntry => ({
-  value,
-  expiresAt,
-  pinned,
-  isNewLock,
-})
+export { type DraftEntry, draftEntry } from './draft-entry.ts'
 
 type Access = 'read' | 'write'
 
@@ -81,6 +59,7 @@ interface Attempt {
   readonly newRows: Row[]
   /** The rows whose `stored` was undefined before the attempt. */
   readonly readRows: Row[]
+  readonly checkedValues: Value[]
 }
 
 /**
@@ -98,8 +77,8 @@ const ENTRY_BYTES = 100
  * about five missing keys with each job.
  */
 const USED_KEYS_PER_ENTRY = 4
-/** `valueLength` counts one byte for the type of a value. */
-const TAG_LENGTH = 1
+/** `sizeOf` counts one byte for the type of a value. */
+const ROW_BYTES_MAX = 1 + limits.valueBytes
 const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
 const WRITTEN_BYTES_PER_WORK = 2_048
@@ -123,7 +102,10 @@ export class Draft {
   /** The last lookup. A command passes the same buffer several times in a row, and making its name is the costly part. */
   #last: { readonly key: Buffer; readonly row: Row } | null = null
   #attempt: Attempt | null = null
+  #validUtf8: WeakMap<Value, number> | null = null
   #writtenBytes = 0
+  /** The part of `#writtenBytes` in rows that were changed only in places. */
+  #editedBytes = 0
   /** The rows whose `written` is an entry. */
   #writtenEntries = 0
   /** The two parts of `touchedBytes`. */
@@ -143,9 +125,12 @@ export class Draft {
     return this.#removesFirst === true
   }
 
-  /** The size of the values and messages that the program has produced. */
+  /**
+   * The size of the values and messages that the program has produced. One row's worth of edited values does not count, so that pipelined
+   * changes of a long string share a program, and with it one copy of the row.
+   */
   get bytes(): number {
-    return this.#writtenBytes + this.#messageBytes
+    return this.#writtenBytes - Math.min(this.#editedBytes, ROW_BYTES_MAX) + this.#messageBytes
   }
 
   /** The size of the entries that the program has found, and the most that it has held in writes. Using an entry again adds nothing. */
@@ -228,6 +213,18 @@ export class Draft {
     this.#write(this.#row(key), entry)
   }
 
+  /** Returns the length of the prefix of a value's string that the program has found to be valid UTF-8. */
+  validUtf8Bytes(value: Value): number {
+    return this.#validUtf8?.get(value) ?? 0
+  }
+
+  /** Call this at most once for a value. */
+  noteValidUtf8(value: Value, bytes: number): void {
+    this.#validUtf8 ??= new WeakMap()
+    this.#validUtf8.set(value, bytes)
+    this.#attempt?.checkedValues.push(value)
+  }
+
   /** Call this before the writes of a command that removes members from a collection. */
   noteRemoval(): void {
     this.#removesFirst ??= true
@@ -297,6 +294,7 @@ export class Draft {
       newListings: [],
       newRows: [],
       readRows: [],
+      checkedValues: [],
     }
   }
 
@@ -312,6 +310,7 @@ export class Draft {
     for (const row of attempt.readRows) row.stored = undefined
     for (const { name } of attempt.newRows) this.#rows.delete(name)
     for (const prefix of attempt.newListings) this.#listings.delete(prefix)
+    for (const value of attempt.checkedValues) this.#validUtf8?.delete(value)
     this.accesses = attempt.accesses
     this.freeableBytes = attempt.freeableBytes
     this.#foundBytes = attempt.foundBytes
@@ -331,7 +330,7 @@ export class Draft {
       // Each written row has an effect, even if it ends with the bytes and the deadline that it had, because WATCH sees only a new version.
       // Values are compared by identity, so only a row whose value was never replaced gets the short effect.
       if (value !== stored?.value || pinned !== stored.pinned)
-        effects.push({ op: 'put', key, value: HeadValue.unwrap(value), expiresAt, pinned })
+        effects.push({ op: 'put', key, value: plainValueOf(value), expiresAt, pinned })
       else effects.push({ op: 'expire', key, expiresAt })
     }
     return effects
@@ -408,7 +407,7 @@ export class Draft {
     if (this.#host.isReadOnly) throw notAllowed('write this key')
     if (entry === null) this.#stored(row)
     const size = sizeOf(entry)
-    assert(size <= TAG_LENGTH + limits.valueBytes, 'a row is too large')
+    assert(size <= ROW_BYTES_MAX, 'a row is too large')
     if (this.#writtenBytes + size > WRITTEN_BYTES_MAX)
       throw new TransactionAbort(
         limitError(
@@ -416,7 +415,9 @@ export class Draft {
           `ERR a transaction can hold at most ${WRITTEN_BYTES_MAX} bytes of values`,
         ),
       )
-    this.#budget.charge(size / WRITTEN_BYTES_PER_WORK)
+    // An edited row is copied once, so its later changes pay only for its growth.
+    const paid = Math.min(editedSizeOf(entry), editedSizeOf(row.written))
+    this.#budget.charge((size - paid) / WRITTEN_BYTES_PER_WORK)
     this.#removesFirst ??= entry === null
     this.#remember(row, row.written)
     this.#assign(row, entry)
@@ -438,20 +439,11 @@ export class Draft {
 
   #assign(row: Row, written: Row['written']): void {
     this.#writtenBytes += sizeOf(written) - sizeOf(row.written)
+    this.#editedBytes += editedSizeOf(written) - editedSizeOf(row.written)
     this.#writtenEntries += Number(Boolean(written)) - Number(Boolean(row.written))
     if (row.written === undefined) this.#changed.push(row)
     row.written = written
   }
-}
-
-function sizeOf(entry: Row['written']): number {
-  if (entry === undefined || entry === null) return 0
-  return entry.value instanceof HeadValue ? TAG_LENGTH + entry.value.length : valueLength(entry.value)
-}
-
-function visible(entry: DraftEntry | null): DraftEntry | null {
-  if (entry === null || entry.value instanceof HeadValue) return entry
-  return entry.value.type === 'bytes' && isPlaceholder(entry.value.bytes) ? null : entry
 }
 
 const notAllowed = (action: string): TransactionAbort =>

@@ -9,6 +9,7 @@ import {
   type Value,
   writeCollectionHeader,
 } from '@quorate/protocol'
+import { EditedValue } from '../strings/edited-value.ts'
 import { bufferOf } from '../values.ts'
 import { EMPTY_LEAF, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
 
@@ -74,15 +75,10 @@ export class HeadValue {
 
   /** Returns any value but the head of a collection as it is. */
   static wrap(value: Value): Value {
-    if (value instanceof HeadValue) return value
+    if (value instanceof HeadValue || value instanceof EditedValue) return value
     if (value.type === 'integer' || !isCollectionHead(value.bytes) || isLargeValueHead(value.bytes))
       return value
     return new HeadValue(null, bufferOf(value.bytes), value.bytes.length)
-  }
-
-  /** Returns a plain value, so that no object leaves its draft. */
-  static unwrap(value: Value): Value {
-    return value instanceof HeadValue ? { type: 'bytes', bytes: value.bytes } : value
   }
 
   /** Returns null unless the value is the head of a collection. */

@@ -1,10 +1,9 @@
 // RENAME, RENAMENX and COPY. The target gets the source's value and deadline, and becomes a lock only under a lock prefix.
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
-import { HeadValue } from '../collections/head.ts'
 import { copyCollection, discardPages, transferPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { parseDatabase, storedKey } from '../databases.ts'
-import type { DraftEntry } from '../draft.ts'
+import { type DraftEntry, plainValueOf } from '../draft-entry.ts'
 import { CommandError } from '../errors.ts'
 import { OK, type Reply } from '../reply.ts'
 import type { CommandSettings } from '../settings.ts'
@@ -14,7 +13,7 @@ import { isUnderLockPrefix } from '../strings/locks.ts'
 
 /** The value is a new object, so that the draft sees a write also if the value returns to the key that it came from. */
 const copyOf = ({ value, expiresAt }: DraftEntry): DraftEntry => ({
-  value: { ...HeadValue.unwrap(value) },
+  value: { ...plainValueOf(value) },
   expiresAt,
   pinned: false,
 })

@@ -2,13 +2,14 @@
 // all other keys itself.
 import { keyKindOf } from '@quorate/protocol'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
+import { sampleOf } from '../draft-entry.ts'
 import { typeOf } from './keys.ts'
 
 function kindOf(context: CommandContext, name: Buffer): 'missing' | 'lock' | 'data' {
   const key = keyOf(context, name)
   const value = context.draft.get(key)?.value
   if (value === undefined) return 'missing'
-  return keyKindOf(key, value) === 'lock' ? 'lock' : 'data'
+  return keyKindOf(key, sampleOf(value)) === 'lock' ? 'lock' : 'data'
 }
 
 /** Both commands reply with the name and type of each key that a scan would list afterwards. */

@@ -3,6 +3,7 @@ import { redisTypeOf } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseOptions } from '../arguments.ts'
 import { discardPages } from '../collections/whole-key.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
+import { sampleOf } from '../draft-entry.ts'
 import { CommandError } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
 import { type Reply, StatusReply } from '../reply.ts'
@@ -30,7 +31,8 @@ const exists: KeyCommand = {
 export function typeOf(context: CommandContext, name: Buffer): string {
   const value = context.draft.get(keyOf(context, name))?.value
   if (value === undefined) return 'none'
-  return value.type === 'bytes' ? redisTypeOf(value.bytes) : 'string'
+  const sample = sampleOf(value)
+  return sample.type === 'bytes' ? redisTypeOf(sample.bytes) : 'string'
 }
 
 function parseExpireOptions(rest: readonly Buffer[]): ReadonlyMap<string, unknown> {

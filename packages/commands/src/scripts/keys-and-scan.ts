@@ -3,6 +3,7 @@ import { Glob, isDataKind, keyKindOf, limits } from '@quorate/protocol'
 import { EMPTY_BUFFER, integerOf, keywordOf, syntaxError } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { isPinnedDatabase, prefixOf } from '../databases.ts'
+import { sampleOf } from '../draft-entry.ts'
 import type { Draft } from '../draft.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import type { LargeProgramHost } from '../host.ts'
@@ -73,7 +74,7 @@ function listingOf(
 function kindOf(draft: Draft, { key, name, kind }: ListedKey): KeyKind | null {
   const written = draft.writtenEntry(name)
   if (written === undefined) return kind
-  return written === null ? null : keyKindOf(key, written.value)
+  return written === null ? null : keyKindOf(key, sampleOf(written.value))
 }
 
 function find(

@@ -1,15 +1,22 @@
 // Reads and writes the strings of a draft. Keys include the prefix of their database.
+import { isUtf8 } from 'node:buffer'
 import { isCollectionHead, isLargeValueHead, limits, type Value, valueLength } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, valueTooLarge, wrongType } from '../errors.ts'
-import { plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
-import { largeHeadOf, readLargeRange, wholeValueOf, writeValue } from './large-value.ts'
+import { bufferOf, headerBytesOf, isBinary, plainStringOf, redisStringOf, storedValueOf } from '../values.ts'
+import { ChunkedBytes } from './chunked-bytes.ts'
+import { EditedValue } from './edited-value.ts'
+import { chargeBytes, largeHeadOf, wholeValueOf, writeValue } from './large-value.ts'
+import { type ByteRange, ValuePages } from './value-pages.ts'
 
 const PLAIN_BYTES_PER_WORK = 8_192
 /** The cost of reading an object that a native client wrote, which must be decoded and then printed as JSON. */
 const DECODED_BYTES_PER_WORK = 32
+const JOINED_BYTES_PER_WORK = 2_048
+/** A row of up to this size is checked and copied whole, which takes no longer than a change of one chunk. */
+const SHORT_BYTES_MAX = 1_024
 
 /** A string whose length is known, and whose bytes are read on demand. */
 export interface StringRanges {
@@ -20,11 +27,15 @@ export interface StringRanges {
 
 /** Also true for the head of a large value. */
 export const isString = (value: Value): boolean =>
-  value.type === 'integer' || !isCollectionHead(value.bytes) || isLargeValueHead(value.bytes)
+  value.type === 'integer' ||
+  value instanceof EditedValue ||
+  !isCollectionHead(value.bytes) ||
+  isLargeValueHead(value.bytes)
 
 /** `stored` is the value of the key's entry. The result may be a view of it, so do not modify it. */
 export function stringOf(context: CommandContext, key: Buffer, stored: Value): Buffer {
   if (!isString(stored)) throw new CommandError(wrongType)
+  if (stored instanceof EditedValue) context.budget.charge(stored.length / JOINED_BYTES_PER_WORK)
   const value = wholeValueOf(context, key, stored)
   const plain = plainStringOf(value)
   context.budget.charge(valueLength(value) / (plain === null ? DECODED_BYTES_PER_WORK : PLAIN_BYTES_PER_WORK))
@@ -36,18 +47,56 @@ export function readString(context: CommandContext, key: Buffer): Buffer | null 
   return entry === null ? null : stringOf(context, key, entry.value)
 }
 
-/** For commands that need only the length or a part of a string, which may be large. A missing key is an empty string. */
-export function openString(context: CommandContext, key: Buffer): StringRanges {
+/** Returns the string of a long row that needs no decoding, and null for any other value. A program checks the UTF-8 of a row only once. */
+export function longTextOf({ draft, budget }: CommandContext, value: Value): ChunkedBytes | null {
+  if (value instanceof EditedValue) return value.content
+  if (value.type === 'integer' || value.bytes.length <= SHORT_BYTES_MAX) return null
+  const start = headerBytesOf(value.bytes)
+  if (start === 0) return null
+  const text = bufferOf(value.bytes).subarray(start)
+  if (!isBinary(value.bytes) && draft.validUtf8Bytes(value) < text.length) {
+    budget.charge(text.length / PLAIN_BYTES_PER_WORK)
+    if (!isUtf8(text)) return null
+    draft.noteValidUtf8(value, text.length)
+  }
+  return new ChunkedBytes(text)
+}
+
+/**
+ * For commands that need only the length or parts of a string, which may be large. Returns null for a missing key. A command that reads
+ * several parts names them in `ranges`, so that the leader fetches their pages together.
+ */
+export function findString(
+  context: CommandContext,
+  key: Buffer,
+  ranges?: readonly ByteRange[],
+): StringRanges | null {
   const entry = context.draft.get(key)
-  if (entry === null) return EMPTY_BUFFER
+  if (entry === null) return null
   const head = largeHeadOf(entry.value)
-  if (head === null || head.textAt === 0) return stringOf(context, key, entry.value)
+  if (head === null || head.textAt === 0)
+    return longTextOf(context, entry.value) ?? stringOf(context, key, entry.value)
   const offsetOf = (at: number): number => Math.min(head.textAt + at, head.length)
+  // STRLEN needs neither the pages nor their owner record.
+  let pages: ValuePages | undefined
+  const open = (): ValuePages => (pages ??= new ValuePages(context, key, head))
+  if (ranges !== undefined) open().load(ranges.map(([from, to]) => [offsetOf(from), offsetOf(to)]))
   return {
     length: head.length - head.textAt,
-    subarray: (from, to) => readLargeRange(context, key, head, offsetOf(from), offsetOf(Math.max(from, to))),
+    subarray: (from, to) => {
+      const [start, end] = [offsetOf(from), offsetOf(Math.max(from, to))]
+      chargeBytes(context, end - start)
+      return open().read(start, end)
+    },
   }
 }
+
+/** Works like `findString`, but a missing key is an empty string. */
+export const openString = (
+  context: CommandContext,
+  key: Buffer,
+  ranges?: readonly ByteRange[],
+): StringRanges => findString(context, key, ranges) ?? EMPTY_BUFFER
 
 function checkedValueOf(text: Buffer): Value {
   if (text.length > limits.largeValueBytes) throw new CommandError(valueTooLarge)

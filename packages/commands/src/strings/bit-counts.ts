@@ -4,12 +4,14 @@ import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import type { Reply } from '../reply.ts'
-import { readString, writeString } from './access.ts'
+import { findString, readString, type StringRanges, writeString } from './access.ts'
 import { bitAt } from './bits.ts'
 
 /** 256 MiB: the limit on the total size of a BITOP's sources, which may list the same key many times. */
 const SOURCE_BYTES_MAX = 268_435_456
 const SCANNED_BITS_PER_WORK = 4_096
+/** BITPOS looks at this many bits (16 KiB) before it reads the rest of its range, which may be large. */
+const FIRST_SEARCHED_BITS = 131_072
 const COMBINED_BYTES_PER_WORK = 2_048
 /** The number of set bits in each byte value. */
 const POPCOUNT = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
@@ -21,7 +23,7 @@ interface BitRange {
 }
 
 /** Parses `start end [BYTE | BIT]`. Negative indexes are relative to the end of the string. */
-function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): BitRange {
+function parseBitRange(text: StringRanges, [start, end, unit]: readonly Buffer[]): BitRange {
   const [first, last] = [start, end].map((given) => (given === undefined ? null : offsetOf(given)))
   const word = unit === undefined ? 'BYTE' : keywordOf(unit)
   if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
@@ -32,7 +34,20 @@ function parseBitRange(text: Buffer, [start, end, unit]: readonly Buffer[]): Bit
   return { first: resolveIndex(first ?? 0) * width, last: (to + 1) * width - 1 }
 }
 
-function countOf(text: Buffer, { first, last }: BitRange): number {
+/** Reads the bytes that hold a range, and returns them with the range's offsets in them. */
+function readBits(
+  context: CommandContext,
+  whole: StringRanges,
+  { first, last }: BitRange,
+): BitRange & { text: Buffer } {
+  if (last < first) return { text: EMPTY_BUFFER, first: 0, last: -1 }
+  context.budget.charge((last - first) / SCANNED_BITS_PER_WORK)
+  if (Buffer.isBuffer(whole)) return { text: whole, first, last }
+  return { text: whole.subarray(first >> 3, (last >> 3) + 1), first: first & 7, last: last - (first & ~7) }
+}
+
+function countOf(context: CommandContext, whole: StringRanges, range: BitRange): number {
+  const { text, first, last } = readBits(context, whole, range)
   let count = 0
   for (let at = first; at <= last;) {
     if ((at & 7) === 0 && at + 7 <= last) {
@@ -47,37 +62,41 @@ function countOf(text: Buffer, { first, last }: BitRange): number {
 }
 
 /** Returns the offset of the first bit in the range that equals `wanted`, or -1 if there is none. */
-function findBit(text: Buffer, wanted: number, { first, last }: BitRange): number {
+function findBit(context: CommandContext, whole: StringRanges, wanted: number, range: BitRange): number {
+  const { text, first, last } = readBits(context, whole, range)
   const other = wanted === 1 ? 0 : 0xff
   for (let at = first; at <= last;) {
     if ((at & 7) === 0 && at + 7 <= last && text[at >> 3] === other) at += 8
-    else if (bitAt(text, at) === wanted) return at
+    else if (bitAt(text, at) === wanted) return range.first + at - first
     else at += 1
   }
   return -1
 }
 
 function bitcount([key = EMPTY_BUFFER, ...range]: readonly Buffer[], context: CommandContext): Reply {
-  const text = readString(context, keyOf(context, key))
+  const text = findString(context, keyOf(context, key))
   if (text === null) return 0
   if (range.length === 1 || range.length > 3) return syntaxError()
   const bits = parseBitRange(text, range)
-  context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
   // Redis returns 0 if both indexes are negative and start > end, even if both would be clamped to the start of the string.
   const [start = 0, end = 0] = range.slice(0, 2).map(offsetOf)
-  return start < 0 && end < 0 && start > end ? 0 : countOf(text, bits)
+  return start < 0 && end < 0 && start > end ? 0 : countOf(context, text, bits)
 }
 
 function bitpos([key = EMPTY_BUFFER, bit, ...range]: readonly Buffer[], context: CommandContext): Reply {
   const wanted = integerOf(bit)
   if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
-  const text = readString(context, keyOf(context, key))
+  const text = findString(context, keyOf(context, key))
   // Strings are treated as padded with infinite zeros, so a missing key is all zeros.
   if (text === null) return wanted === 0 ? 0 : -1
   if (range.length > 3) return syntaxError()
   const bits = parseBitRange(text, range)
-  context.budget.charge(Math.max(0, bits.last - bits.first) / SCANNED_BITS_PER_WORK)
-  const found = findBit(text, wanted, bits)
+  const rest = { first: bits.first + FIRST_SEARCHED_BITS, last: bits.last }
+  const early = findBit(context, text, wanted, {
+    first: bits.first,
+    last: Math.min(bits.last, rest.first - 1),
+  })
+  const found = early === -1 ? findBit(context, text, wanted, rest) : early
   const isOpen = wanted === 0 && range.length < 2 && bits.first <= bits.last
   return found === -1 && isOpen ? 8 * text.length : found
 }

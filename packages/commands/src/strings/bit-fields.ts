@@ -3,9 +3,10 @@ import { EMPTY_BUFFER, keywordOf, parseInt64, syntaxError } from '../arguments.t
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
 import type { Reply } from '../reply.ts'
-import { parseInteger } from '../values.ts'
-import { readString, replaceString } from './access.ts'
-import { BITS_MAX } from './bits.ts'
+import { openString, type StringRanges } from './access.ts'
+import { checkWrittenBit, parseBitOffset } from './bits.ts'
+import { editString, type StringEditor } from './edit.ts'
+import type { ByteRange } from './value-pages.ts'
 
 /** Limits how long one BITFIELD can block the event loop. An operation on the widest field takes a few microseconds. */
 const OPERATIONS_MAX = 50_000
@@ -36,11 +37,7 @@ function parseField(type: Buffer | undefined, offset: Buffer | undefined): Field
     )
   const text = offset ?? EMPTY_BUFFER
   const isCounted = text[0] === 0x23
-  const index = parseInteger(isCounted ? text.subarray(1) : text)
-  const at = index === null ? -1 : index * (isCounted ? bits : 1)
-  if (at < 0 || at + bits > BITS_MAX)
-    throw new CommandError('ERR bit offset is not an integer or out of range')
-  return { isSigned, bits, at }
+  return { isSigned, bits, at: isCounted ? parseBitOffset(text.subarray(1), bits) : parseBitOffset(text) }
 }
 
 function parseOperations(args: readonly Buffer[]): Operation[] {
@@ -58,6 +55,7 @@ function parseOperations(args: readonly Buffer[]): Operation[] {
       overflow = word
     } else if (name === 'GET' || isWrite) {
       const field = parseField(args[at + 1], args[at + 2])
+      if (isWrite) checkWrittenBit(field.at + field.bits - 1)
       operations.push({ name, field, by: isWrite ? parseInt64(args[at + 3]) : 0n, overflow })
     } else return syntaxError()
     if (operations.length > OPERATIONS_MAX)
@@ -67,29 +65,37 @@ function parseOperations(args: readonly Buffer[]): Operation[] {
   return operations
 }
 
-/** Returns the bytes that contain the field as one bigint, and the number of trailing bits after the field. */
-function bytesAround(text: Buffer, { bits, at }: Field): { readonly bytes: bigint; readonly after: bigint } {
-  const end = (at + bits + 7) >> 3
+const rangeOf = ({ bits, at }: Field): ByteRange => [Math.floor(at / 8), Math.ceil((at + bits) / 8)]
+
+/** The bytes that contain a field as one bigint, and the number of trailing bits after the field. */
+interface FieldBytes {
+  readonly bytes: bigint
+  readonly after: bigint
+}
+
+function bytesAround(text: StringRanges, field: Field): FieldBytes {
+  const [from, to] = rangeOf(field)
+  // A view of a short string would take longer than the read itself.
+  const isWhole = Buffer.isBuffer(text)
+  const part = isWhole ? text : text.subarray(from, to)
+  const skipped = isWhole ? 0 : from
   let bytes = 0n
-  for (let index = at >> 3; index < end; index += 1) bytes = (bytes << 8n) | BigInt(text[index] ?? 0)
-  return { bytes, after: BigInt(8 * end - at - bits) }
+  for (let index = from; index < to; index += 1) bytes = (bytes << 8n) | BigInt(part[index - skipped] ?? 0)
+  return { bytes, after: BigInt(8 * to - field.at - field.bits) }
 }
 
-function read(text: Buffer, field: Field): bigint {
-  const { bytes, after } = bytesAround(text, field)
-  return field.isSigned
-    ? BigInt.asIntN(field.bits, bytes >> after)
-    : BigInt.asUintN(field.bits, bytes >> after)
-}
+const valueOf = ({ bytes, after }: FieldBytes, { isSigned, bits }: Field): bigint =>
+  isSigned ? BigInt.asIntN(bits, bytes >> after) : BigInt.asUintN(bits, bytes >> after)
 
-function write(text: Buffer, field: Field, value: bigint): void {
-  const { bits, at } = field
-  const { bytes, after } = bytesAround(text, field)
-  let changed = bytes ^ (BigInt.asUintN(bits, (bytes >> after) ^ value) << after)
-  for (let index = (at + bits - 1) >> 3; index >= at >> 3; index -= 1) {
-    text[index] = Number(changed & 0xffn)
+function write(text: StringEditor, field: Field, { bytes, after }: FieldBytes, value: bigint): void {
+  const [from, to] = rangeOf(field)
+  const part = Buffer.allocUnsafe(to - from)
+  let changed = bytes ^ (BigInt.asUintN(field.bits, (bytes >> after) ^ value) << after)
+  for (let index = part.length - 1; index >= 0; index -= 1) {
+    part[index] = Number(changed & 0xffn)
     changed >>= 8n
   }
+  text.write(from, part)
 }
 
 /** Wraps or saturates the value to fit the field. Returns null if it does not fit and the mode is FAIL. */
@@ -102,28 +108,35 @@ function applyOverflow(value: bigint, { isSigned, bits }: Field, overflow: Overf
   return isSigned ? BigInt.asIntN(bits, value) : BigInt.asUintN(bits, value)
 }
 
-/** Applies one operation to `text` in place, and returns its reply. */
-function applyOperation(text: Buffer, { name, field, by, overflow }: Operation): bigint | null {
-  const before = read(text, field)
+/** Applies one operation, and returns its reply. */
+function applyOperation(text: StringEditor, { name, field, by, overflow }: Operation): bigint | null {
+  const around = bytesAround(text, field)
+  const before = valueOf(around, field)
   if (name === 'GET') return before
   // When setting an unsigned field, Redis reinterprets a negative value as an unsigned 64-bit integer.
   const wanted = name === 'INCRBY' ? before + by : field.isSigned ? by : BigInt.asUintN(64, by)
   const next = applyOverflow(wanted, field, overflow)
   if (next === null) return null
-  write(text, field, next)
+  write(text, field, around, next)
   return name === 'SET' ? before : next
 }
 
 function bitfield([name = EMPTY_BUFFER, ...args]: readonly Buffer[], context: CommandContext): Reply {
   const operations = parseOperations(args)
-  const written = operations.filter((one) => one.name !== 'GET').map(({ field }) => field.at + field.bits)
-  const length = Math.ceil(written.reduce((last, end) => Math.max(last, end), 0) / 8)
+  const ranges = operations.map(({ field }) => rangeOf(field))
+  const end = operations.reduce(
+    (last, one) => (one.name === 'GET' ? last : Math.max(last, rangeOf(one.field)[1])),
+    0,
+  )
   const key = keyOf(context, name)
-  const before = readString(context, key) ?? EMPTY_BUFFER
-  const text = length === 0 ? before : Buffer.concat([before], Math.max(before.length, length))
   context.budget.charge(OPERATION_WORK * operations.length)
+  if (end === 0) {
+    const text = openString(context, key, ranges)
+    return operations.map(({ field }) => valueOf(bytesAround(text, field), field))
+  }
+  const text = editString(context, key, () => ({ ranges, end }))
   const replies = operations.map((operation) => applyOperation(text, operation))
-  if (length > 0) replaceString(context, key, text)
+  text.save()
   return replies
 }
 

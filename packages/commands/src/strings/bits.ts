@@ -3,28 +3,35 @@ import { limits } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import { type KeyCommands, keyOf } from '../command.ts'
 import { CommandError } from '../errors.ts'
+import { limitError } from '../limit-errors.ts'
 import { parseInteger } from '../values.ts'
-import { openString, readString, replaceString } from './access.ts'
+import { openString } from './access.ts'
+import { editString, planOfWrite } from './edit.ts'
 
 /** The maximum length of a value in bits, in Quorate and in Redis respectively. */
-export const BITS_MAX: number = 8 * limits.largeValueBytes
+const BITS_MAX = 8 * limits.largeValueBytes
 const REDIS_BITS_MAX = 2 ** 32
 
 /** Returns 0 for offsets past the end of the string. */
 export const bitAt = (text: Buffer, at: number): number => ((text[at >>> 3] ?? 0) >> (7 - (at & 7))) & 1
 
-/** Sets or clears one bit. The buffer must already be long enough. */
-function writeBit(text: Buffer, at: number, isSet: boolean): void {
-  const mask = 0x80 >> (at & 7)
-  const { [at >>> 3]: byte = 0 } = text
-  text[at >>> 3] = isSet ? byte | mask : byte & ~mask
+/** Parses an offset that Redis accepts, and counts it in units of `width` bits. */
+export function parseBitOffset(given: Buffer | undefined, width = 1): number {
+  const index = given === undefined ? null : parseInteger(given)
+  if (index === null || index < 0 || index * width >= REDIS_BITS_MAX)
+    throw new CommandError('ERR bit offset is not an integer or out of range')
+  return index * width
 }
 
-function parseBitOffset(given: Buffer | undefined, bitsMax = BITS_MAX): number {
-  const bit = given === undefined ? null : parseInteger(given)
-  if (bit === null || bit < 0 || bit >= bitsMax)
-    throw new CommandError('ERR bit offset is not an integer or out of range')
-  return bit
+/** Fails unless a value can hold the bit. */
+export function checkWrittenBit(at: number): void {
+  if (at >= BITS_MAX)
+    throw new CommandError(
+      limitError(
+        'value_bytes',
+        `ERR bit offset is out of range: a value has at most ${limits.largeValueBytes} bytes, so its last bit is ${BITS_MAX - 1}`,
+      ),
+    )
 }
 
 export const bitCommands: KeyCommands = {
@@ -33,7 +40,7 @@ export const bitCommands: KeyCommands = {
     keyAt: 0,
     arguments: [2, 2],
     run: ([key = EMPTY_BUFFER, offset], context) => {
-      const bitOffset = parseBitOffset(offset, REDIS_BITS_MAX)
+      const bitOffset = parseBitOffset(offset)
       const at = bitOffset >>> 3
       return bitAt(openString(context, keyOf(context, key)).subarray(at, at + 1), bitOffset & 7)
     },
@@ -43,16 +50,16 @@ export const bitCommands: KeyCommands = {
     arguments: [3, 3],
     run: ([name = EMPTY_BUFFER, offset, bit], context) => {
       const bitOffset = parseBitOffset(offset)
+      checkWrittenBit(bitOffset)
       const wanted = bit?.toString('latin1')
       if (wanted !== '0' && wanted !== '1')
         throw new CommandError('ERR bit is not an integer or out of range')
-      const key = keyOf(context, name)
-      const before = readString(context, key) ?? EMPTY_BUFFER
-      const text = Buffer.alloc(Math.max(before.length, (bitOffset >>> 3) + 1))
-      before.copy(text)
-      writeBit(text, bitOffset, wanted === '1')
-      replaceString(context, key, text)
-      return bitAt(before, bitOffset)
+      const [at, mask] = [bitOffset >>> 3, 0x80 >> (bitOffset & 7)]
+      const text = editString(context, keyOf(context, name), () => planOfWrite(at, 1))
+      const byte = text.subarray(at, at + 1)[0] ?? 0
+      text.write(at, Buffer.allocUnsafe(1).fill(wanted === '1' ? byte | mask : byte & ~mask))
+      text.save()
+      return Number((byte & mask) !== 0)
     },
   },
 }

@@ -4,7 +4,6 @@ import {
   encodeLargeValueHead,
   type LargeValueHead,
   limits,
-  OVERFLOW_ROW,
   ownerKey,
   pageKey,
   programLimits,
@@ -18,11 +17,10 @@ import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
+import { EditedValue } from './edited-value.ts'
 import { isUnderLockPrefix } from './locks.ts'
+import { damaged, isPlausible, PAGE_MARK, pageCountOf, PAGES_MAX, ValuePages } from './value-pages.ts'
 
-const PAGE_MARK = Buffer.of(OVERFLOW_ROW)
-/** Bounds the reads for a head that a client has made up. */
-const PAGES_MAX = 4_096
 /** An ordinary program reads or rewrites at most this much of a large value, because it runs on the node's main thread. */
 const ORDINARY_BYTES_MAX = programLimits.replyBytes
 const BYTES_PER_WORK = 1_024
@@ -32,21 +30,10 @@ const needsLargeProgram = (): TooLarge =>
     limitError('value_bytes', 'ERR the value is too large for an ordinary program; nothing was done'),
   )
 
-const damaged = (): CommandError =>
-  new CommandError(
-    'ERR the value is damaged: a page is missing or malformed, or belongs to another key. DEL removes it',
-  )
-
 export const largeHeadOf = (value: Value): LargeValueHead | null =>
-  value.type === 'bytes' ? decodeLargeValueHead(value.bytes) : null
+  value.type === 'integer' || value instanceof EditedValue ? null : decodeLargeValueHead(value.bytes)
 
-const pageCountOf = ({ length, pageLength }: Pick<LargeValueHead, 'length' | 'pageLength'>): number =>
-  Math.ceil(length / pageLength)
-
-const isPlausible = (head: LargeValueHead): boolean =>
-  head.length <= STORED_VALUE_BYTES_MAX && head.textAt <= head.length && pageCountOf(head) <= PAGES_MAX
-
-function chargeBytes({ host, budget }: CommandContext, bytes: number): void {
+export function chargeBytes({ host, budget }: CommandContext, bytes: number): void {
   if (!host.large && bytes > ORDINARY_BYTES_MAX) throw needsLargeProgram()
   budget.charge(bytes / BYTES_PER_WORK)
 }
@@ -61,19 +48,7 @@ export function readLargeRange(
 ): Buffer {
   if (!isPlausible(head)) throw damaged()
   chargeBytes(context, to - from)
-  const host = new CollectionHost(context)
-  const { id, length, pageLength } = head
-  const parts: Buffer[] = []
-  let isIntact = isOwner(host, key, id)
-  const endNumber = from < to ? Math.ceil(to / pageLength) : 0
-  for (let number = Math.floor(from / pageLength); number < endNumber; number += 1) {
-    const start = number * pageLength
-    const page = host.readInternal(pageKey(host.slot, id, number))?.subarray(PAGE_MARK.length)
-    if (page?.length !== Math.min(pageLength, length - start)) isIntact = false
-    else parts.push(page.subarray(Math.max(0, from - start), to - start))
-  }
-  if (!isIntact) throw damaged()
-  return Buffer.concat(parts)
+  return new ValuePages(context, key, head).read(from, to)
 }
 
 /** Given the value of the key's entry, returns the whole value if that is a large value's head, and otherwise its argument. */
@@ -84,10 +59,15 @@ export function wholeValueOf(context: CommandContext, key: Buffer, value: Value)
 
 /**
  * Works like `draft.put`, but takes up to `STORED_VALUE_BYTES_MAX`. It writes the head after the pages. A large value that replaces another
- * takes over its id and rewrites only the pages that differ, so that APPEND logs little and a loop leaves no garbage.
+ * takes over its id and rewrites only the pages that differ, so that a loop leaves no garbage.
  * @throws TooLarge, or CommandError if the value exceeds `value_bytes` or `collection_bytes`.
  */
-export function writeValue(context: CommandContext, key: Buffer, given: DraftEntry): void {
+export function writeValue(
+  context: CommandContext,
+  key: Buffer,
+  given: DraftEntry,
+  pageBytesMax: number = Infinity,
+): void {
   const { draft } = context
   const entry = isUnderLockPrefix(key, context.settings)
     ? draftEntry(given.value, given.expiresAt, true)
@@ -105,7 +85,10 @@ export function writeValue(context: CommandContext, key: Buffer, given: DraftEnt
   chargeBytes(context, length)
 
   const id = replaced?.id ?? unusedId(host)
-  const pageLength = Math.max(rowBytes - PAGE_MARK.length, Math.ceil(length / PAGES_MAX))
+  const pageLength = Math.max(
+    Math.min(rowBytes, pageBytesMax) - PAGE_MARK.length,
+    Math.ceil(length / PAGES_MAX),
+  )
   const count = pageCountOf({ length, pageLength })
   let pageBytes = 0
   putIfChanged(context, ownerKey(host.slot, id), bufferOf(ownerRecordOf(key)), pinned)
@@ -142,7 +125,7 @@ export function transferLargeValue(
 /** Returns the head of the key's large value if the key owns its pages. */
 function replacedHead(host: CollectionHost, key: Buffer): LargeValueHead | null {
   const value = host.replacedValue(key)
-  const head = value?.type === 'bytes' ? decodeLargeValueHead(value.bytes) : null
+  const head = value === null ? null : largeHeadOf(value)
   return head !== null && isPlausible(head) && isOwner(host, key, head.id) ? head : null
 }
 
@@ -156,7 +139,7 @@ function putIfChanged({ draft }: CommandContext, key: Uint8Array, bytes: Buffer,
     draft.setInternal(row, internalEntry(bytes, pinned))
 }
 
-function checkEvictableSize(bytes: number, bytesMax: number): void {
+export function checkEvictableSize(bytes: number, bytesMax: number): void {
   if (bytes > bytesMax)
     throw new CommandError(
       limitError(

@@ -16,6 +16,7 @@ import {
   type StringRanges,
   writeString,
 } from './access.ts'
+import { editString, planOfWrite } from './edit.ts'
 import { isLockSized, isScriptLock } from './locks.ts'
 
 const get = (context: CommandContext, name: Buffer): Buffer | null =>
@@ -119,29 +120,33 @@ function msetnx(args: readonly Buffer[], context: CommandContext): Reply {
   return 1
 }
 
-/** Builds a handler that edits the current string, keeps its ttl, and replies with the new length. */
-const editCommand =
-  (edit: (text: Buffer, args: readonly Buffer[]) => Buffer): KeyCommand['run'] =>
-  ([name = EMPTY_BUFFER, ...args], context) => {
-    const key = keyOf(context, name)
-    const before = readString(context, key) ?? EMPTY_BUFFER
-    const text = edit(before, args)
-    if (text !== before) replaceString(context, key, text)
-    return text.length
-  }
+function append(
+  [name = EMPTY_BUFFER, more = EMPTY_BUFFER]: readonly Buffer[],
+  context: CommandContext,
+): Reply {
+  const text = editString(context, keyOf(context, name), (length) => planOfWrite(length, more.length))
+  text.write(text.length - more.length, more)
+  text.save()
+  return text.length
+}
 
-function withRange(text: Buffer, [offset, part = EMPTY_BUFFER]: readonly Buffer[]): Buffer {
+function setrange(
+  [name = EMPTY_BUFFER, offset, part = EMPTY_BUFFER]: readonly Buffer[],
+  context: CommandContext,
+): Reply {
+  const key = keyOf(context, name)
   const from = offsetOf(offset)
   if (from < 0) throw new CommandError('ERR offset is out of range')
-  if (part.length === 0) return text
-  if (from + part.length > limits.largeValueBytes)
+  if (part.length === 0) return openString(context, key).length
+  const text = editString(context, key, () => {
+    if (from + part.length <= limits.largeValueBytes) return planOfWrite(from, part.length)
     throw new CommandError(
       limitError('value_bytes', `ERR string exceeds maximum allowed size (${limits.largeValueBytes} bytes)`),
     )
-  const next = Buffer.alloc(Math.max(text.length, from + part.length))
-  text.copy(next)
-  part.copy(next, from)
-  return next
+  })
+  text.write(from, part)
+  text.save()
+  return text.length
 }
 
 /** The range is inclusive, and negative indexes are relative to the end of the string. */
@@ -248,12 +253,8 @@ export const stringCommands: KeyCommands = {
   mget: { keys: 'all', arguments: [1, Infinity], isReadOnly: true, run: mget },
   mset: { keys: 'every second', arguments: [2, Infinity], run: mset },
   msetnx: { keys: 'every second', arguments: [2, Infinity], run: msetnx },
-  append: {
-    keyAt: 0,
-    arguments: [2, 2],
-    run: editCommand((text, [more = EMPTY_BUFFER]) => Buffer.concat([text, more])),
-  },
-  setrange: { keyAt: 0, arguments: [3, 3], run: editCommand(withRange) },
+  append: { keyAt: 0, arguments: [2, 2], run: append },
+  setrange: { keyAt: 0, arguments: [3, 3], run: setrange },
   getrange,
   // SUBSTR is the old name of GETRANGE.
   substr: getrange,

@@ -34,6 +34,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   queues: { weight: 30, flagSets: programs },
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
+  'long-strings': { weight: 4, flagSets: programs },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

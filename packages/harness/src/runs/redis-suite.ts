@@ -24,6 +24,8 @@ const PINNED_FILES = [
   'type/list-3',
   'type/stream',
   'hyperloglog',
+  'bitops',
+  'bitfield',
   'type/stream-cgroups',
   'multi',
   'scripting',

@@ -9,6 +9,7 @@ import { largeCalls } from './large-calls.ts'
 import { limits } from './limits.ts'
 import { locks } from './locks.ts'
 import { longKeys } from './long-keys.ts'
+import { longStrings } from './long-strings.ts'
 import { overload } from './overload.ts'
 import { evictingDatabase } from './evicting-database.ts'
 import { queues } from './queues.ts'
@@ -73,6 +74,7 @@ export const workloads: readonly Workload[] = [
   queues,
   consumerGroups,
   evictingDatabase,
+  longStrings,
   locks,
   watch,
   large,

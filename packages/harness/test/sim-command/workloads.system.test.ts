@@ -38,6 +38,15 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       counts: ['slotsMoved', 'evictions'],
     },
     { seed: 4, workload: 'consumer-groups', seconds: 2, ...moving, counts: ['stream entries acknowledged'] },
+    // This seed has tiny rows, so its string has pages.
+    {
+      seed: 2,
+      workload: 'long-strings',
+      seconds: 2,
+      ...moving,
+      large: true,
+      counts: ['long strings changed'],
+    },
   ],
 }
 

@@ -165,6 +165,7 @@ const names = workloads
         'queues',
         'evicting-database',
         'consumer-groups',
+        'long-strings',
         'limits',
         'large-calls',
       ].includes(name),

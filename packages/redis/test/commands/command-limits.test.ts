@@ -19,7 +19,7 @@ it('a script cannot exhaust memory with short commands that create long values',
 it('a script that keeps reading one long value is stopped by the work limit', async () => {
   const { send } = open()
   await send('set', 'a', '\xff'.repeat(1_000_000))
-  const script = `for i = 1, 40000 do redis.call('getbit', KEYS[1], 0) end`
+  const script = `for i = 1, 40000 do redis.call('memory', 'usage', KEYS[1]) end`
   expect(await send('eval', script, '1', 'a')).toContain('ms of work')
 })
 

@@ -54,7 +54,8 @@ it('the collector frees the rows of a large string and of a large member that we
       ?.node.status()
       .shards.find(({ group }) => group === 1)?.keys
   expect(await ask(`SETRANGE k ${LENGTH - 1} x`, push)).toEqual([`:${LENGTH}`, ':1'])
-  expect(rows()).toBe(8)
+  // Each has a head and an owner record. The string has 68 pages of 16 KiB, and the member takes two rows.
+  expect(rows()).toBe(74)
   await ask('SET k small', 'SET list small')
   await cluster.until('only the two strings are left', () => rows() === 2)
 })

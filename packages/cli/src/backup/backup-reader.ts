@@ -10,6 +10,7 @@ import {
   type BackupTotals,
   CHECKSUM_BYTES,
   COLLECTIONS_FORMAT_VERSION,
+  LONG_KEYS_FORMAT_VERSION,
   MAGIC_LINE,
   FORMAT_VERSION,
   EMPTY_TOTALS,
@@ -180,7 +181,7 @@ class BackupValidator {
 }
 
 function checkFormat({ format }: Record<string, unknown>): null {
-  if (format !== COLLECTIONS_FORMAT_VERSION) throw tooNew()
+  if (format !== COLLECTIONS_FORMAT_VERSION && format !== LONG_KEYS_FORMAT_VERSION) throw tooNew()
   return null
 }
 

@@ -9,6 +9,8 @@ import {
   type BackupTotals,
   CHECKSUM_BYTES,
   COLLECTIONS_FORMAT_VERSION,
+  FORMAT_VERSION,
+  LONG_KEYS_FORMAT_VERSION,
   MAGIC_LINE,
   EMPTY_TOTALS,
   PAYLOAD_BYTES_MAX,
@@ -16,7 +18,7 @@ import {
   recordTypes,
   addToTotals,
 } from './format.ts'
-import { needsPrograms } from './saved-collections.ts'
+import { hasLongKey, needsPrograms } from './saved-collections.ts'
 import { toIntervals } from './slot-bitmap.ts'
 
 export class BackupWriter {
@@ -24,7 +26,7 @@ export class BackupWriter {
   #checksum = crc32(MAGIC_LINE)
   #partTotals: BackupTotals = EMPTY_TOTALS
   #fileTotals: BackupTotals = EMPTY_TOTALS
-  #hasRaisedFormat = false
+  #format = FORMAT_VERSION
 
   get totals(): BackupTotals {
     return this.#fileTotals
@@ -41,11 +43,19 @@ export class BackupWriter {
 
   entries(entries: readonly CopiedEntry[]): Buffer {
     this.#partTotals = addToTotals(this.#partTotals, entries)
-    if (this.#hasRaisedFormat || !entries.some(needsPrograms))
-      return this.record(recordTypes.entries, encodeEntries(entries))
-    this.#hasRaisedFormat = true
-    const format = this.#json(recordTypes.format, { format: COLLECTIONS_FORMAT_VERSION })
-    return Buffer.concat([format, this.record(recordTypes.entries, encodeEntries(entries))])
+    const format = this.#formatFor(entries)
+    if (format === this.#format) return this.record(recordTypes.entries, encodeEntries(entries))
+    this.#format = format
+    const announcement = this.#json(recordTypes.format, { format })
+    return Buffer.concat([announcement, this.record(recordTypes.entries, encodeEntries(entries))])
+  }
+
+  /** Returns the format of the file once it has these entries. */
+  #formatFor(entries: readonly CopiedEntry[]): number {
+    if (this.#format === LONG_KEYS_FORMAT_VERSION || entries.some(hasLongKey)) return LONG_KEYS_FORMAT_VERSION
+    return this.#format === COLLECTIONS_FORMAT_VERSION || entries.some(needsPrograms)
+      ? COLLECTIONS_FORMAT_VERSION
+      : FORMAT_VERSION
   }
 
   endPart(): Buffer {

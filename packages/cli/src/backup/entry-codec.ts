@@ -1,5 +1,5 @@
 // The binary encoding of entries in a backup file. This layout must never change, even if the wire format does.
-import { type CopiedEntry, limits } from '@quorate/protocol'
+import { type CopiedEntry, exceedsKeyLimit, limits } from '@quorate/protocol'
 import { BackupFileError } from './format.ts'
 
 /** `keyLength u16 | valueLength u32 | version f64 | expiresAt f64 | flags u8`. */
@@ -41,7 +41,7 @@ export function decodeEntries(bytes: Buffer): CopiedEntry[] {
     const flags = bytes[at + 22]
     const key = bytes.subarray(keyAt, valueAt)
     const value = bytes.subarray(valueAt, end)
-    const isKey = key.length > 0 && key.length <= limits.keyBytes
+    const isKey = key.length > 0 && !exceedsKeyLimit(key)
     const areNumbers = Number.isSafeInteger(version) && version > 0 && Number.isSafeInteger(expiresAt)
     if (end > bytes.length || !isKey || !areNumbers || expiresAt < 0 || !isValue(value)) throw invalidEntry()
     if (flags !== 0 && flags !== PINNED) throw invalidEntry()

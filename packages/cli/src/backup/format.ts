@@ -12,6 +12,8 @@ export const FORMAT_VERSION = 1
  * before the content is known, so a `format` record announces this version before the first such entry.
  */
 export const COLLECTIONS_FORMAT_VERSION = 2
+/** The format of a file with keys of over 1 KiB, which a reader of format 2 would report as damaged. It is announced in the same way. */
+export const LONG_KEYS_FORMAT_VERSION = 3
 /** `type u8 | length u32`. */
 export const RECORD_HEAD_BYTES = 5
 export const CHECKSUM_BYTES = 4

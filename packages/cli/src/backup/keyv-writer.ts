@@ -1,6 +1,7 @@
 // Restores Keyv entries from a file (docs/guide/adapters.md, "Backups"). Each Keyv namespace has a generation key, and the namespace's
 // entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the generation key has
 // in the target cluster.
+import { isLongKey } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../set-if-missing.ts'
 import { type KeyvValue, parseKeyvValue, withGeneration } from './keyv-entry.ts'
@@ -50,6 +51,8 @@ export class KeyvWriter {
         return 'cleared'
       case 'orphan':
         for (const key of role.generations) {
+          // `#find` is a write, so a long key would raise the cluster's level although the file may have no such key.
+          if (isLongKey(Buffer.from(key)) && !isLongKey(entry.key)) continue
           const version = await this.#find(key, options)
           if (version > 0 && version === role.value.generation)
             return this.#writeEntry(entry, role.value, version, options)

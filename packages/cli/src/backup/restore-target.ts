@@ -1,12 +1,14 @@
-// Checks, before a restore writes anything, whether the cluster can take the backup's collections and pinned databases
+// Checks, before a restore writes anything, whether the cluster can take the backup's long keys, collections and pinned databases
 // (docs/operations/backup.md, "Collections and queues").
 import {
   COLLECTION_ID_BYTES,
   type CopiedEntry,
   encodeOwnerRecord,
   encodeValue,
+  isLongKey,
   LEVEL_MIN,
   limits,
+  LONG_KEYS_LEVEL,
   ownerKey,
   PINNED_DATABASE_FRACTION,
   type PinnedDatabase,
@@ -21,6 +23,7 @@ import { HintedError } from '../exit-code.ts'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { listDatabases } from '../pinned-databases.ts'
+import { NO_VERSION } from '../set-if-missing.ts'
 import { sizeOf } from './format.ts'
 import { needsPrograms, pageBytesOf } from './saved-collections.ts'
 import type { KeySelection } from './selection.ts'
@@ -43,14 +46,16 @@ function restoredSizeOf(entry: CopiedEntry): number {
   return sizeOf(entry) + pageBytes + sizeOf(owner)
 }
 
-/** Summarizes the selected collections and pinned databases of a backup, or of one of its parts. */
+/** Summarizes the selected long keys, collections and pinned databases of a backup, or of one of its parts. */
 export class RedisContent {
   needsPrograms = false
   hasPages = false
+  hasLongKeys = false
   readonly databaseBytes: Map<PinnedDatabase, number> = new Map()
 
   /** `entry` must not be a page or an owner record, because a head accounts for those. */
   add(entry: CopiedEntry): void {
+    this.hasLongKeys ||= isLongKey(entry.key)
     if (!needsPrograms(entry)) return
     this.needsPrograms = true
     this.hasPages ||= pageBytesOf(entry) > 0
@@ -63,6 +68,7 @@ export class RedisContent {
   addPart(part: RedisContent): void {
     this.needsPrograms ||= part.needsPrograms
     this.hasPages ||= part.hasPages
+    this.hasLongKeys ||= part.hasLongKeys
     for (const [database, bytes] of part.databaseBytes) this.databaseBytes.set(database, bytes)
   }
 }
@@ -86,6 +92,7 @@ export interface TargetDeps {
 /** @throws if the cluster's level is too low, or a database would not fit. */
 export async function inspectTarget(deps: TargetDeps, content: RedisContent): Promise<RestoreTarget> {
   const { cache, call, bytesMax } = deps
+  if (content.hasLongKeys) checkLongKeys(listNodes(await cache.status(call)))
   if (content.needsPrograms) checkLevel(listNodes(await cache.status(call)))
   const quota = bytesMax === 0 ? Infinity : bytesMax * PINNED_DATABASE_FRACTION
   const occupied = new Set<PinnedDatabase>()
@@ -113,6 +120,35 @@ function checkLevel(nodes: readonly ListedNode[]): void {
       `the backup has Redis collections or databases 16 to 31, which need level ${LEVEL_MIN}: nothing was restored`,
       { hint: 'upgrade all nodes and run "quorate finalize-upgrade", or leave these keys out with --except' },
     )
+}
+
+const LONG_KEYS = 'the backup has keys of over 1,024 bytes'
+
+function checkLongKeys(nodes: readonly ListedNode[]): void {
+  const older = nodes
+    .filter((node) => node.state !== 'unreachable' && (node.level?.supported ?? 0) < LONG_KEYS_LEVEL)
+    .map(({ id }) => id)
+  if (older.length === 0) return
+  const message = `${LONG_KEYS}, for which ${older.join(', ')} must be upgraded: nothing was restored`
+  throw new QuorateError('MIXED_VERSIONS', 'not-done', message, {
+    hint: 'upgrade all nodes, or leave these keys out with --except',
+  })
+}
+
+/**
+ * Makes the nodes raise the cluster's level, with a write of a long key whose condition never holds. The restore cannot leave that to its
+ * own writes: an owner record has its collection's key only in its value, where a leader does not look, and is written before the head.
+ */
+export async function enableLongKeys(cache: Pick<Cache, 'set'>, call: CallOptions): Promise<void> {
+  try {
+    await cache.set(Buffer.alloc(limits.shortKeyBytes + 1, 'k'), 0, { ...call, ifVersion: NO_VERSION })
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
+    const message = `${LONG_KEYS}, and the cluster refused such a key: nothing was restored (${error.message})`
+    throw new QuorateError(error.code, 'not-done', message, {
+      hint: 'check that all nodes run and are upgraded, or leave these keys out with --except',
+    })
+  }
 }
 
 /** Returns a size limit at which a database of this size is at most 80 % full. */

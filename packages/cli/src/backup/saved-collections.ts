@@ -7,11 +7,13 @@ import {
   decodeOwnerRecord,
   isCollectionHead,
   isCollectionKey,
+  isLongKey,
   isOwnerKey,
   limits,
   pinnedDatabaseOf,
   slotOf,
 } from '@quorate/protocol'
+import { mapKeyOf } from '../map-key.ts'
 import type { Selection } from './selection.ts'
 import type { Source } from './source.ts'
 
@@ -34,6 +36,13 @@ export const countWithoutPages = (entries: readonly CopiedEntry[]): number =>
 /** Returns true for an entry that releases up to 0.3.0 can neither restore nor serve. */
 export const needsPrograms = ({ key, value }: CopiedEntry): boolean =>
   isCollectionHead(value, 1) || isCollectionKey(key) || pinnedDatabaseOf(key) !== undefined
+
+/** Returns true for an entry that releases up to 0.5.0 cannot decode: it has a long key, or is an owner record that names one. */
+export function hasLongKey({ key, value }: CopiedEntry): boolean {
+  const owner =
+    value.length > limits.shortKeyBytes && isOwnerKey(key) ? decodeOwnerRecord(value.subarray(1)) : null
+  return isLongKey(owner?.key ?? key)
+}
 
 const hexOf = (id: Uint8Array): string => Buffer.from(id).toString('hex')
 const idOf = ({ key }: CopiedEntry): string => hexOf(collectionIdOf(key))
@@ -77,7 +86,7 @@ export async function* pagedCollections(
     const byKey = new Map<string, CopiedEntry>()
     // Copy each head, because a view would keep a whole chunk of the file in memory.
     for await (const head of heads.take(position, () => true))
-      byKey.set(hexOf(head.key), { ...head, key: Buffer.from(head.key), value: Buffer.from(head.value) })
+      byKey.set(mapKeyOf(head.key), { ...head, key: Buffer.from(head.key), value: Buffer.from(head.value) })
     yield* joinSlot(byKey, rows, position)
   }
 }
@@ -92,7 +101,7 @@ async function* joinSlot(
   const byId = new Map<string, CopiedEntry>()
   for await (const owner of rows.take(position, ({ key }) => isOwnerKey(key))) {
     const key = ownerOf(owner)
-    const head = key === null ? undefined : byKey.get(hexOf(key))
+    const head = key === null ? undefined : byKey.get(mapKeyOf(key))
     const header = head === undefined ? null : headerOf(head)
     if (head !== undefined && header !== null && hexOf(header.id) === idOf(owner)) byId.set(idOf(owner), head)
   }
@@ -102,7 +111,7 @@ async function* joinSlot(
     if (head === undefined) rows.skip()
     else {
       byId.delete(id)
-      byKey.delete(hexOf(head.key))
+      byKey.delete(mapKeyOf(head.key))
       yield { head, pages: rows.take(position, (page) => idOf(page) === id) }
     }
   }

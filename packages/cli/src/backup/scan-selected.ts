@@ -3,8 +3,9 @@
 import {
   DATABASE_PREFIXES,
   ENDED_SESSION_PREFIX,
+  exceedsKeyLimit,
+  isLongKey,
   keyvCompanionOf,
-  limits,
   QuorateError,
   startsWith,
 } from '@quorate/protocol'
@@ -55,7 +56,7 @@ async function probe(
     for await (const _ of cache.scan(prefix, { ...call, limit: 1 })) return 'found'
     return 'empty'
   } catch (error) {
-    ignoreRefusal(error)
+    ignoreRefusal(error, prefix)
     return 'refused'
   }
 }
@@ -100,8 +101,8 @@ async function generationsOf(
     for (const namespace of ['', ...splitsOf(rest).map(([head]) => head)]) {
       const name = generationKeyOf({ prefix, namespace })
       const key = Buffer.from(name)
-      if (found.has(name) || key.length > limits.keyBytes) continue
-      const entry = await cache.getEntry(name, call).catch(ignoreRefusal)
+      if (found.has(name) || exceedsKeyLimit(key)) continue
+      const entry = await cache.getEntry(name, call).catch((error: unknown) => ignoreRefusal(error, key))
       if (entry !== undefined) found.set(name, { ...entry, key, expiresAt: entry.expiresAt })
     }
   }
@@ -113,7 +114,7 @@ async function* scanCompanions(
   prefix: Uint8Array,
   call: CallOptions,
 ): AsyncGenerator<ScannedKey> {
-  if (prefix.length > limits.keyBytes) return
+  if (exceedsKeyLimit(prefix)) return
   let hasStarted = false
   try {
     for await (const entry of cache.scan(prefix, call)) {
@@ -122,7 +123,7 @@ async function* scanCompanions(
     }
   } catch (error) {
     if (hasStarted) throw error
-    ignoreRefusal(error)
+    ignoreRefusal(error, prefix)
   }
 }
 
@@ -130,9 +131,12 @@ async function* scanCompanions(
  * Ignores NOT_ALLOWED, which is expected in two cases:
  * - The token covers only part of a Keyv namespace, so it cannot read the generation key.
  * - The node is older and does not extend a token's rights to auxiliary keys outside its prefixes.
+ *
+ * Also ignores that a node is too old for a long key or prefix, because its cluster then has no such keys.
  */
-function ignoreRefusal(error: unknown): undefined {
-  if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+function ignoreRefusal(error: unknown, key: Uint8Array): undefined {
+  const code = error instanceof QuorateError ? error.code : null
+  if (code !== 'NOT_ALLOWED' && !(code === 'MIXED_VERSIONS' && isLongKey(key))) throw error
 }
 
 /** Drops prefixes that are covered by another prefix, so that no key is returned twice. */

@@ -19,7 +19,7 @@ import {
 } from '../backup/restore-entries.ts'
 import { fetchRedisSettings, redisSettingsWarnings } from '../backup/redis-settings.ts'
 import { restoreCollections } from '../backup/restore-collections.ts'
-import { inspectTarget } from '../backup/restore-target.ts'
+import { enableLongKeys, inspectTarget } from '../backup/restore-target.ts'
 import { restoredSelectionOf, type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
@@ -164,6 +164,7 @@ async function restore(
       const clockLeadMs = await fetchSmallestClockLead(cache, { signal, timeout })
       const clocks = { clock: await raiseVersions(cluster, checked, timeoutMs), clockLeadMs }
       const call = { signal, timeout: Math.max(WRITE_TIMEOUT_MS, timeout) }
+      if (checked.content.hasLongKeys) await enableLongKeys(cache, call)
       const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true

@@ -467,3 +467,17 @@ test.each([
   const restored = await typedAt(target, 'restore', file, '--rate', '0', '-o', 'json')
   expect(JSON.parse(restored.out)).toMatchObject({ written: 1 })
 })
+
+test('collections and values with keys of 16 KiB come back from a restore and a backup', async () => {
+  const names = ['{a}'.padEnd(16_384, 'k'), '{a}'.padEnd(16_383, 'k') + 'l', DB16 + 'k'.repeat(16_384)]
+  const plain = saved(Buffer.from('plain'.padEnd(16_384, 'k')), Buffer.from('value'), false)
+  const entries = [plain, ...names.flatMap((name, at) => collection(name, at, 2))]
+  expect(await restore(entries)).toMatchObject({ code: 0, written: 4 })
+  const after = await backUp()
+  expect(contentOf(after)).toEqual(contentOf(entries))
+  expect(after.filter(({ key }) => String(key) === String(plain.key))).toHaveLength(1)
+  // The longest prefix leaves no room for the prefixes of its companion keys.
+  const exported = path.join(directory, 'long.jsonl')
+  expect(await typed('export', exported, '--prefix', String(plain.key))).toMatchObject({ code: 0 })
+  expect(readFileSync(exported, 'utf8')).toContain(`"${String(plain.key)}"`)
+})

@@ -1,0 +1,76 @@
+// Keys of over 1 KiB in a backup: the file's format, and the level that its restore needs.
+import { type CopiedEntry, encodeOwnerRecord, ownerKey, QuorateError } from '@quorate/protocol'
+import { expect, test, vi } from 'vitest'
+import { BackupWriter } from '../../src/backup/backup-writer.ts'
+import { KeyvWriter } from '../../src/backup/keyv-writer.ts'
+import { checkBackup } from '../../src/backup/restore-entries.ts'
+import { enableLongKeys, inspectTarget } from '../../src/backup/restore-target.ts'
+import { scanSelected } from '../../src/backup/scan-selected.ts'
+import { selectionOf } from '../../src/backup/selection.ts'
+
+const entry = (key: Uint8Array, value: Uint8Array = Buffer.of(1)): CopiedEntry => ({
+  key,
+  value: Buffer.concat([Buffer.of(0), value]),
+  version: 1,
+  expiresAt: 0,
+  pinned: false,
+})
+const [short, long] = [Buffer.alloc(1_024, 'k'), Buffer.alloc(1_025, 'l')]
+const ownerOf = (key: Uint8Array): CopiedEntry =>
+  entry(ownerKey(0, Buffer.alloc(8)), encodeOwnerRecord({ key, isDead: false, keepUntil: 0 }))
+const tooOld = new QuorateError('MIXED_VERSIONS', 'not-done', 'too old')
+
+/** Returns the format that the writer announces before each entry, or 0. */
+function announced(...entries: CopiedEntry[]): number[] {
+  const writer = new BackupWriter()
+  return entries.map((one) =>
+    Number(/^[^]{5}\{"format":(\d)/.exec(writer.entries([one]).toString('latin1'))?.[1] ?? 0),
+  )
+}
+
+test('a backup announces format 3 once, before the first long key or the owner record that names one', () => {
+  expect(announced(entry(short), entry(long), entry(long), ownerOf(short))).toEqual([0, 3, 0, 0])
+  expect(announced(ownerOf(short), entry(short), ownerOf(long), entry(long))).toEqual([2, 0, 3, 0])
+})
+
+async function inspect(supported: number[], except: string[] = []) {
+  const items = () => [
+    { type: 'header', header: {} },
+    { type: 'part', part: { lastVersion: 0, clock: 0 } },
+    { type: 'entries', entries: [entry(short), entry(long)] },
+    { type: 'partEnd' },
+  ]
+  const select = selectionOf({ except })
+  const { content } = await checkBackup({ items }, select)
+  const status = async () =>
+    supported.map((one, at) => ({
+      status: { id: `n${at}`, shards: [], level: { cluster: 12, supported: one } },
+    }))
+  return inspectTarget({ cache: { status }, select, bytesMax: 0 }, content)
+}
+
+test('a restore of a long key writes nothing while a node is too old for it', async () => {
+  await expect(inspect([13, 12])).rejects.toThrow('n1 must be upgraded: nothing was restored')
+  await expect(inspect([13, 13])).resolves.toBeDefined()
+  await expect(inspect([13, 12], ['l'])).resolves.toBeDefined()
+  await expect(enableLongKeys({ set: () => Promise.reject(tooOld) }, {})).rejects.toThrow(
+    'nothing was restored',
+  )
+})
+
+test('a Keyv entry with a short key causes no write of a long generation key', async () => {
+  const set = vi.fn<() => Promise<object>>(async () => ({ version: 0 }))
+  const role = { type: 'orphan', generations: [String(long), 'keyv/generation/'], value: { generation: 1 } }
+  expect(await new KeyvWriter({ set }, false).write({ key: short }, role, {})).toBe('cleared')
+  expect(set).toHaveBeenCalledTimes(1)
+})
+
+test('an export of a short prefix works with nodes that refuse the long prefixes of its companion keys', async () => {
+  const scan = function* (prefix: Uint8Array) {
+    if (prefix.length > 1_024) throw tooOld
+    if (short.equals(prefix)) yield { key: short }
+  }
+  const found: unknown[] = []
+  for await (const one of scanSelected({ scan }, [String(short)], {})) found.push(one)
+  expect(found).toEqual([{ key: short }])
+})

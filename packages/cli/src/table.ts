@@ -15,10 +15,12 @@ const textOf = (cell: Cell): string => escapeLine(typeof cell === 'string' ? cel
 
 /** The gap between two columns. */
 const gap = '  '
+/** A wider cell, such as a long key, is printed whole, but the other rows are not padded to its width. */
+const PADDED_WIDTH_MAX = 256
 
 /** Formats rows with each column padded to its widest cell. Control characters and newlines in cells are escaped. */
 export function formatTable(rows: readonly Row[], color: boolean = false): string {
-  const widths = widthsOf(rows)
+  const widths = widthsOf(rows, PADDED_WIDTH_MAX)
   return rows
     .map((row, line) => {
       const last = row.findLastIndex((cell) => textOf(cell) !== '')
@@ -51,7 +53,10 @@ export function fitColumns(
 /** Truncates the last cell of each row to fit the terminal, keeping at least ten characters. Piped output is not truncated. */
 export function truncateLastColumn(rows: readonly Row[], screen: Screen): readonly Row[] {
   if (!screen.outIsTerminal) return rows
-  const before = widthsOf(rows.map((row) => row.slice(0, -1)))
+  const before = widthsOf(
+    rows.map((row) => row.slice(0, -1)),
+    PADDED_WIDTH_MAX,
+  )
   const availableWidth = Math.max(10, screen.columns - widthOf(before) - gap.length)
   return rows.map((row) => {
     // Slice before splitting into code points, because a value may have a million of them. Each takes at most two code units.
@@ -62,11 +67,14 @@ export function truncateLastColumn(rows: readonly Row[], screen: Screen): readon
   })
 }
 
-function widthsOf(rows: readonly Row[]): number[] {
+/** Ignores the cells that are wider than `widthMax`. */
+function widthsOf(rows: readonly Row[], widthMax: number = Infinity): number[] {
   const widths: number[] = []
   for (const row of rows)
-    for (const [column, cell] of row.entries())
-      widths[column] = Math.max(widths[column] ?? 0, textOf(cell).length)
+    for (const [column, cell] of row.entries()) {
+      const { length } = textOf(cell)
+      widths[column] = Math.max(widths[column] ?? 0, length > widthMax ? 0 : length)
+    }
   return widths
 }
 

@@ -77,7 +77,7 @@ async function printEntries(
     for await (const entry of found) {
       const row = rowOf(entry, options.output)
       rows.push(row)
-      characters += row.text.length
+      characters += row.key.length + row.text.length
       if (rows.length < ROWS_MAX && characters < CHARACTERS_MAX) continue
       if (!(await print(rows))) return printed.rows
       rows = []

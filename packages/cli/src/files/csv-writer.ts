@@ -7,7 +7,7 @@ import {
   type CellType,
   parseValueCell,
 } from './csv-cells.ts'
-import { type Format, InvalidEntryError, VALUE_CHARACTERS_MAX } from './entry.ts'
+import { type Format, InvalidEntryError, CSV_VALUE_BYTES_MAX } from './entry.ts'
 import { formatLossless, type ValueSerializer } from './stored-value.ts'
 
 /** Without a byte-order mark, Excel reads the file in the Windows code page. */
@@ -40,7 +40,7 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictC
         )
       const { cell, type } = value.written
       const written = type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell
-      if (Buffer.byteLength(written) > VALUE_CHARACTERS_MAX)
+      if (Buffer.byteLength(written) > CSV_VALUE_BYTES_MAX)
         throw new InvalidEntryError('the value has too many quotes for a row of CSV')
       return row(
         inQuotes(escapeTextCell(Buffer.from(key).toString())),

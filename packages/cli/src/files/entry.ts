@@ -53,8 +53,10 @@ export class InvalidEntryError extends Error {
 
 /** 32 MiB. No entry needs a longer line, because base64 expands the largest value to 22 MiB. */
 export const LINE_CHARACTERS_MAX = 33_554_432
-/** The longest value that an export writes. The rest of the line holds the key, with up to six characters a byte, and a few fields. */
-export const VALUE_CHARACTERS_MAX: number = LINE_CHARACTERS_MAX - 65_536
+/** The longest value in an exported row of CSV. The rest of the row holds the key, with up to two characters a byte, and a few fields. */
+export const CSV_VALUE_BYTES_MAX: number = LINE_CHARACTERS_MAX - 65_536
+/** The same for a line of JSON, whose key takes up to six characters a byte. */
+export const JSON_VALUE_CHARACTERS_MAX: number = LINE_CHARACTERS_MAX - 131_072
 
 /** Error messages are truncated, because they may include a path within a value, which can be as long as the line. */
 const REASON_MAX = 400

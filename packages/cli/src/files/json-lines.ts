@@ -11,7 +11,7 @@ import {
   quoted,
   readLine,
   InvalidEntryError,
-  VALUE_CHARACTERS_MAX,
+  JSON_VALUE_CHARACTERS_MAX,
 } from './entry.ts'
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
@@ -24,7 +24,8 @@ const notation: ValueSerializer<string> = {
   write: toJson,
   read: (json, codec) => {
     // An import would refuse such a line, so the export writes the stored bytes instead.
-    if (json.length > VALUE_CHARACTERS_MAX || hasMoreElementsThan(json, limits.valueBytes)) return undefined
+    if (json.length > JSON_VALUE_CHARACTERS_MAX || hasMoreElementsThan(json, limits.valueBytes))
+      return undefined
     const parsed: unknown = JSON.parse(json)
     return isLock(parsed) || isCollectionSummary(parsed) ? undefined : reviveValue(parsed, codec, json)
   },

@@ -1,5 +1,6 @@
 // Finds the last line for each key in a file without holding all keys in memory, so that an import writes each key only once (decision 43).
 import { HintedError } from '../exit-code.ts'
+import { mapKeyOf } from '../map-key.ts'
 
 /**
  * The maximum Bloom filter size, 128 MiB, used for files of 512 MiB or more. With 100 million keys, it gives about 300,000 false positives.
@@ -30,8 +31,8 @@ export class LastLineIndex {
    */
   add(key: Uint8Array, line: number): boolean {
     if (!this.#mark(key)) return true
-    const name = nameOf(key)
-    if (!this.#last.has(name)) this.#bytesLeft -= key.length + MAP_ENTRY_BYTES
+    const name = mapKeyOf(key)
+    if (!this.#last.has(name)) this.#bytesLeft -= name.length + MAP_ENTRY_BYTES
     if (this.#bytesLeft < 0)
       throw new HintedError(
         `over ${this.#last.size} keys appear in the file more than once, which is too many to deduplicate`,
@@ -43,7 +44,7 @@ export class LastLineIndex {
 
   /** Call this only after all lines have been added. */
   isLast(key: Uint8Array, line: number): boolean {
-    return (this.#last.get(nameOf(key)) ?? line) === line
+    return this.#last.size === 0 || (this.#last.get(mapKeyOf(key)) ?? line) === line
   }
 
   /** Sets the key's bits in the Bloom filter, and returns true if all were already set. */
@@ -64,6 +65,3 @@ export class LastLineIndex {
     return wasSet
   }
 }
-
-const nameOf = (key: Uint8Array): string =>
-  Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')

@@ -22,6 +22,8 @@ import { type Info, parseInfo, readInfo, wasRefused } from './server-info.ts'
 import { isTemporaryKey } from './temporary-key.ts'
 
 const SCAN_COUNT = '1000'
+/** 1 MiB. Several batches are in flight, and each of their commands repeats a key. */
+const BATCH_KEY_BYTES = 1_048_576
 /** Quorate runs at most 256 commands of a connection at a time, which would leave it waiting for its disks. */
 const QUORATE_CONNECTIONS = 8
 
@@ -145,11 +147,6 @@ export class Database {
   /** In Quorate's standalone mode, the numbers 0 and 16 name one database, and so do 1 and 17. */
   storedNumberOf(number: number): number {
     return this.isQuorate && !this.isSharded && !isPinnedDatabase(number) ? number + DATABASES / 2 : number
-  }
-
-  /** Quorate stores each key behind this prefix, which counts towards its limit for keys. */
-  get storedPrefix(): string {
-    return this.isQuorate ? prefixOf(this.storedNumberOf(this.number)).toString('latin1') : ''
   }
 
   /** True for a cluster, and for Quorate unless it is set to behave as a standalone Redis. */
@@ -291,7 +288,7 @@ export class Database {
           ])
           // The prefix is checked again, so that a server with other rules for patterns cannot widen what a mirror deletes.
           const selected = textsOf(keys).filter((key) => isSelected({ prefixes: [prefix], excepted }, key))
-          if (selected.length > 0) yield selected
+          yield* batchesOf(selected)
           cursor = textOf(next)
         } while (cursor !== '0')
       }
@@ -316,6 +313,19 @@ export class Database {
   close(): void {
     for (const connection of [...this.#primaries, ...this.#others]) connection.close()
   }
+}
+
+/** Splits the keys of one reply to SCAN, which bounds only their number. */
+export function batchesOf(keys: readonly string[]): string[][] {
+  const batches: string[][] = []
+  let [start, bytes] = [0, 0]
+  for (const [at, key] of keys.entries()) {
+    bytes += key.length
+    if (bytes < BATCH_KEY_BYTES && at < keys.length - 1) continue
+    batches.push(keys.slice(start, at + 1))
+    ;[start, bytes] = [at + 1, 0]
+  }
+  return batches
 }
 
 function openingHint(error: KeyError, { end }: RedisUrl, number: number): string | undefined {

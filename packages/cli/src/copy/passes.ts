@@ -1,5 +1,6 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
 import { limits } from '@quorate/protocol'
+import { mapKeyOf } from '../map-key.ts'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'
@@ -56,6 +57,8 @@ const SHOWN_BYTES = 60
 export const shortName = (key: string): string =>
   key.length > limits.keyBytes ? `${key.slice(0, SHOWN_BYTES)}...` : key
 
+const skippedName = (database: number, key: string): string => `${database}:${mapKeyOf(bytesOf(key))}`
+
 export class Passes {
   readonly counts: CopyCounts = {
     copied: 0,
@@ -83,7 +86,7 @@ export class Passes {
   readonly #report: (key: string, reason: string) => void
   /** The keys that a mirror has not found equal in its first pass. Null exactly if `listed` is. */
   readonly #unequal: KeyFilter | null
-  /** As `database:key`. */
+  /** By `skippedName`. */
   readonly #skipped = new Set<string>()
   #skippedBytes = 0
 
@@ -145,7 +148,7 @@ export class Passes {
     return this.#forEachBatch(pair, async (all) => {
       const [equal, others]: [string[], string[]] = [[], []]
       for (const key of all)
-        if (this.#skipped.size === 0 || !this.#skipped.has(`${number}:${key}`))
+        if (this.#skipped.size === 0 || !this.#skipped.has(skippedName(number, key)))
           (wasEqual(key) ? equal : others).push(key)
       for (const [at, exists] of (await pair.target.exist(equal)).entries()) {
         if (exists === true) this.counts.identical += 1
@@ -337,7 +340,8 @@ export class Passes {
     this.counts[failure] += 1
     this.#report(shortName(key), `${reason} (database ${source.number})`)
     if (failure !== 'skipped' || this.#skippedBytes > SKIPPED_BYTES_MAX) return
-    this.#skipped.add(`${source.number}:${key}`)
-    this.#skippedBytes += key.length + 1
+    const name = skippedName(source.number, key)
+    this.#skipped.add(name)
+    this.#skippedBytes += name.length
   }
 }

@@ -4,6 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { limits, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { batchesOf } from '../../src/copy/database.ts'
 import { Semaphore } from '../../src/copy/semaphore.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
@@ -87,11 +88,11 @@ test('the parser refuses the answer of an HTTP server', () => {
   )
 })
 
-test('a temporary key has the slot and the prefix of its key, and fits the limit for keys', () => {
+test('a temporary key has the slot and the prefix of its key, and is never a long key', () => {
   fc.assert(
     fc.property(
       binary,
-      fc.constantFrom(0, 920, 1_000),
+      fc.constantFrom(0, 920, 1_000, 16_000),
       binary,
       fc.constantFrom('', '\0db7\0'),
       (head, padding, tail, prefix) => {
@@ -99,7 +100,7 @@ test('a temporary key has the slot and the prefix of its key, and fits the limit
         const name = temporaryKeyFor(key, prefix)
         expect(slotOf(bytesOf(prefix + name))).toBe(slotOf(bytesOf(prefix + key)))
         expect(name.slice(0, Math.min(900, key.length))).toBe(key.slice(0, 900))
-        expect(name.length).toBeLessThan(limits.keyBytes - 32)
+        expect(name.length).toBeLessThan(limits.shortKeyBytes - 32)
         expect([isTemporaryKey(name), isTemporaryKey(key)]).toEqual([true, false])
       },
     ),
@@ -181,4 +182,10 @@ test('an idle connection sends PING, so that the server does not close it', asyn
   const connection = await RedisConnection.open(url, { timeout: 500, signal: new AbortController().signal })
   onTestFinished(() => connection.close())
   await vi.waitFor(() => expect(requests).toBeGreaterThan(1), { timeout: 4_000 })
+})
+
+test('a batch of scanned keys ends at 1 MiB of names', () => {
+  const sizesOf = (count: number, length: number): number[] =>
+    batchesOf(Array.from({ length: count }, () => 'k'.repeat(length))).map((batch) => batch.length)
+  expect([sizesOf(0, 1), sizesOf(1_000, 1_024), sizesOf(130, 16_384)]).toEqual([[], [1_000], [64, 64, 2]])
 })

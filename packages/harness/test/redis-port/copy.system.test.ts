@@ -116,7 +116,7 @@ test('streams keep their counters, groups, consumers and pending entries on the 
 test('--check writes nothing, and lists the keys, the memory and the commands that Quorate lacks', async () => {
   const [{ url, redis }, quorate] = [await startRedis(), await startQuorate(16_777_216)]
   await Promise.all([
-    redis.set('k'.repeat(1_025), 'long name'),
+    redis.set('k'.repeat(16_385), 'long name'),
     redis.set('', 'no name'),
     redis.setrange('value', 16_777_216, 'x'),
     redis.rpush('member', 'x'.repeat(9_000_000)),
@@ -303,7 +303,7 @@ test('a mirror back to Redis deletes keys whose names Quorate cannot have', asyn
   const [quorate, { url, redis }] = [await startQuorate(), await startRedis()]
   await Promise.all([
     quorate.redis.set('key', 'value'),
-    redis.mset('', 'no name', 'k'.repeat(1_025), 'long name'),
+    redis.mset('', 'no name', 'k'.repeat(16_385), 'long name'),
   ])
   expect(await runCopy(quorate.url, url, '--mirror')).toMatchObject({ code: 0, deleted: 2 })
 })

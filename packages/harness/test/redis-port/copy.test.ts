@@ -89,11 +89,14 @@ test('a key of another type or length in the target is reported with that reason
   expect(reasons).toContain('its length is 5 in the source, and 7 in the target')
 })
 
-test('a key that is too long only for the database of the target is skipped with that reason', async () => {
-  const key = `i:${'k'.repeat(1_016)}`
-  await source.sadd(key, 'member')
-  const { code, refusals } = await runCopy(urlOf(1), urlOf(16), '--prefix', 'i:', '--check')
-  expect([code, refusals]).toMatchObject([1, [{ reason: expect.stringContaining('1024 bytes') }]])
+test('keys of 16 KiB are copied whole into a database with a longer prefix', async () => {
+  const [set, text] = ['i:set'.padEnd(16_384, 'k'), 'i:text'.padEnd(16_384, 'k')]
+  await Promise.all([source.sadd(set, 'member'), source.set(text, 'value')])
+  const run = (...flags: string[]) => runCopy(urlOf(1), urlOf(16), '--prefix', 'i:', ...flags)
+  expect(await run('--check')).toMatchObject({ code: 0, copied: 2 })
+  expect(await run()).toMatchObject({ code: 0, copied: 2, identical: 2 })
+  await source.del(set)
+  expect(await run('--mirror')).toMatchObject({ code: 0, existing: 1, deleted: 1 })
 })
 
 async function open(number: number): Promise<Database> {

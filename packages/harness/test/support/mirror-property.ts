@@ -32,7 +32,7 @@ const PREFIXES = ['a', 'a*', 'a?', '[a]', 'a\\', 'b']
 const NAMES = PREFIXES.flatMap((prefix) => [prefix, `${prefix}x`, `${prefix}{\xff\0}`])
 /** The temporary keys of an interrupted run, with the keys that they were for. */
 const TEMPORARY = new Map(['a*x', 'bx'].map((key) => [temporaryKeyFor(key, ''), key]))
-const MISFIT = `a*${'k'.repeat(1_100)}`
+const MISFIT = `a*${'k'.repeat(16_400)}`
 
 const bytesOf = (key: string): Buffer => Buffer.from(key, 'latin1')
 

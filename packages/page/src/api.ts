@@ -6,6 +6,8 @@ import type { Query } from './route.ts'
 
 const TOKEN = 'quorate-token'
 const REQUEST_TIMEOUT_MS = 10_000
+/** The server takes 8 KiB for the URL and all headers, and so do common proxies. */
+const QUERY_LENGTH_MAX = 4_096
 
 export type Answer =
   | { readonly kind: 'picture'; readonly picture: ClusterOverview }
@@ -31,16 +33,20 @@ let lastSearch: Promise<unknown> = Promise.resolve()
 
 /** Waits for this tab's previous search, because the server runs only one at a time. Rejects with the server's error message. */
 export function fetchEntries(search: Query): Promise<EntryPage> {
-  const page = lastSearch.then(() =>
-    fetchJson<EntryPage>(`/page/entries?${new URLSearchParams(search).toString()}`),
-  )
+  const page = lastSearch.then(() => fetchWithKey<EntryPage>('/page/entries', search))
   lastSearch = page.catch(() => undefined)
   return page
 }
 
 /** Resolves with null if there is no such key. `from` is the cursor in a collection. */
 export const fetchEntry = (id: string, from: string): Promise<EntryDetails | null> =>
-  fetchJson(`/page/entry?${new URLSearchParams({ id, from }).toString()}`)
+  fetchWithKey('/page/entry', { id, from })
+
+/** Sends the parameters in the body if a long key makes them too long for a URL. */
+function fetchWithKey<T>(path: string, parameters: Query): Promise<T> {
+  const query = new URLSearchParams(parameters).toString()
+  return query.length <= QUERY_LENGTH_MAX ? fetchJson(`${path}?${query}`) : fetchJson(path, query)
+}
 
 export const fetchClients = (): Promise<readonly ClientsReport[]> => fetchJson('/page/clients')
 
@@ -52,8 +58,8 @@ export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
 export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
   fetchJson(`/page/hot?seconds=${seconds}`)
 
-async function fetchJson<T>(path: string): Promise<T> {
-  const response = await send('GET', path).catch((cause: unknown) => {
+async function fetchJson<T>(path: string, body: string | null = null): Promise<T> {
+  const response = await send(body === null ? 'GET' : 'POST', path, body).catch((cause: unknown) => {
     throw new Error(notResponding(), { cause })
   })
   if (!response.ok) throw new Error(await response.text())
@@ -70,11 +76,12 @@ export async function postAction(path: string): Promise<string | null> {
   }
 }
 
-function send(method: string, path: string): Promise<Response> {
+function send(method: string, path: string, body: string | null = null): Promise<Response> {
   const token = sessionStorage.getItem(TOKEN)
   const secret = document.querySelector<HTMLMetaElement>('meta[name=quorate-orders]')?.content
   return fetch(path, {
     method,
+    body,
     cache: 'no-store',
     signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     headers: {

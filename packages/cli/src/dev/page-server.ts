@@ -5,7 +5,7 @@ import { messageOf } from '@quorate/runtime'
 import { bearerOf, OriginGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { compressed, pageFile } from '../page/files.ts'
-import { jsonReply, handleKeyRequest, textReply } from '../page/key-routes.ts'
+import { jsonReply, handleKeyRequest, isKeyPost, textReply } from '../page/key-routes.ts'
 import { unreachableOverview } from '../page/overview.ts'
 import { PageClusterMonitor } from '../page/cluster-monitor.ts'
 import { HostGuard } from '../serve/host-guard.ts'
@@ -57,8 +57,8 @@ interface HandlerContext extends DevPageDeps {
 async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
   const { method, headers } = request
   const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
-  const isAction = method === 'POST'
-  if (!isAction && method !== 'GET' && method !== 'HEAD')
+  const isAction = method === 'POST' && !isKeyPost(request)
+  if (method !== 'POST' && method !== 'GET' && method !== 'HEAD')
     return textReply(405, 'only GET, HEAD and POST are allowed')
   if (!isAction && path === '/' && context.token === null) context.monitor.prefetch()
   const file = isAction ? null : await pageFile(path, context.secret)
@@ -70,7 +70,7 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
     if (path === '/page/events') return events(query, context)
     if (path === '/page/hot') return jsonReply(await context.queryNodes(`/hot?${query}`))
     if (path === '/page/clients') return jsonReply(await context.queryNodes('/clients'))
-    const keys = await handleKeyRequest(path, new URLSearchParams(query), context.monitor)
+    const keys = await handleKeyRequest(request, context.monitor)
     return keys ?? textReply(404, 'not found; the status page is at /')
   }
   if (!matchesSecret(headers['x-quorate-orders'], context.secret))

@@ -1,9 +1,12 @@
 // Lists and opens entries for the key browser. Both are scans, which leave the hit rate alone. Only reading members counts as a hit.
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { EntryDetails, EntryPage, EntryRow } from '@quorate/page'
 import {
   decodeCollectionHeader,
+  exceedsKeyLimit,
   Glob,
   isLargeValueHead,
+  isLongKey,
   limits,
   type PageScanner,
   type RawClient,
@@ -67,6 +70,8 @@ export async function listEntries(
     cursor = next ?? (onlySlot === null ? nextShard(owners, owners[slot] ?? 0) : null)
     for (const entry of entries) {
       scanned += 1
+      // A pattern can take many milliseconds for one long key, and a node serves this page beside its shards.
+      if (isLongKey(entry.key)) await nextTurn()
       if (entry.key.length > prefix.length && matches(entry.key)) rows.push({ entry, t })
       if (rows.length < ROWS) continue
       if (entry !== entries.at(-1)) cursor = { slot: slotOf(entry.key), after: entry.key }
@@ -88,6 +93,15 @@ export async function listEntries(
   }
 }
 
+/** Returns the reason if the search is too long. A pattern has the lower limit, because the time to match a key grows with it. */
+export function refusalOfSearch(search: Omit<EntrySearch, 'cursor'>): string | null {
+  if (search.pattern.includes('*') && Buffer.byteLength(search.pattern) > limits.shortKeyBytes)
+    return `a search may have at most ${limits.shortKeyBytes} bytes if it has a *`
+  return exceedsKeyLimit(filterOf(search).prefix)
+    ? `a search may have at most ${limits.keyBytes} bytes`
+    : null
+}
+
 /** Parses the `next` of an earlier page. Returns null unless the cursor can belong to this search. */
 export function parseCursor(text: string, search: Omit<EntrySearch, 'cursor'>): ScanCursor | null {
   const [, digits, hex = ''] = /^(\d{1,5})-((?:[\da-f]{2})*)$/.exec(text) ?? []
@@ -95,7 +109,7 @@ export function parseCursor(text: string, search: Omit<EntrySearch, 'cursor'>): 
   const { prefix } = filterOf(search)
   const isSlotValid = slot < limits.slots && slot === (slotOfPrefix(prefix) ?? slot)
   const isKeyValid =
-    after.length === 0 || (after.length <= limits.keyBytes && after.subarray(0, prefix.length).equals(prefix))
+    after.length === 0 || (!exceedsKeyLimit(after) && after.subarray(0, prefix.length).equals(prefix))
   return isSlotValid && isKeyValid ? { slot, after } : null
 }
 

@@ -1,10 +1,12 @@
 // Handles the status page's key lookup and search requests.
-import { limits } from '@quorate/protocol'
+import type { IncomingMessage } from 'node:http'
+import { text as readText } from 'node:stream/consumers'
+import { exceedsKeyLimit, limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import type { Reply } from '../serve/http-port.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import { databasePrefixes } from './databases.ts'
-import { type EntryClient, listEntries, openEntry, parseCursor } from './entries.ts'
+import { type EntryClient, listEntries, openEntry, parseCursor, refusalOfSearch } from './entries.ts'
 import { pageHeaders } from './files.ts'
 import { inspectKey, searchKeys } from './keys.ts'
 import type { PageClusterMonitor } from './cluster-monitor.ts'
@@ -14,12 +16,24 @@ const searched = new WeakSet<PageClusterMonitor>()
 
 export const keyPaths: readonly string[] = ['/page/key', '/page/keys', '/page/entry', '/page/entries']
 
-/** Returns null if `path` is not a key route. */
+/** 256 KiB. A search takes up to six characters for a byte of a key, and its cursor two more. */
+const BODY_BYTES_MAX = 262_144
+
+/** The page sends its parameters in the body of a POST if they hold a long key, because servers and proxies limit the length of a URL. */
+export const isKeyPost = ({ method, url = '' }: IncomingMessage): boolean =>
+  method === 'POST' && keyPaths.includes(url)
+
+/** Returns null if the path is not a key route. Call it only for a caller who may see keys, because it reads the body. */
 export async function handleKeyRequest(
-  path: string,
-  query: URLSearchParams,
+  request: IncomingMessage,
   monitor: PageClusterMonitor,
 ): Promise<Reply | null> {
+  const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
+  const isPost = isKeyPost(request)
+  // Node ends the body at the announced length. A body without a length fails this comparison.
+  if (isPost && !(Number(request.headers['content-length']) <= BODY_BYTES_MAX))
+    return textReply(413, `the body must have a length of at most ${BODY_BYTES_MAX} bytes`)
+  const query = new URLSearchParams(isPost ? await readText(request) : text)
   switch (path) {
     case '/page/key':
       return toReply(monitor.withClient((cache, call) => inspectKey(cache, call, query.get('key') ?? '')))
@@ -47,8 +61,8 @@ async function list(query: URLSearchParams, monitor: PageClusterMonitor): Promis
   const database = db === 'all' ? null : Number(db)
   if (database !== null && databasePrefixes[database] === undefined)
     return textReply(400, 'db must be a number from 0 to 31, or all')
-  if (Buffer.byteLength(pattern) > limits.keyBytes)
-    return textReply(400, `a search may have at most ${limits.keyBytes} bytes`)
+  const refusal = refusalOfSearch({ database, pattern })
+  if (refusal !== null) return textReply(400, refusal)
   const cursor = parseCursor(from, { database, pattern })
   if (cursor === null && from !== '') return textReply(400, 'the cursor does not belong to this search')
   return searchAlone(monitor, (cache, call) =>
@@ -58,14 +72,13 @@ async function list(query: URLSearchParams, monitor: PageClusterMonitor): Promis
 
 async function open(query: URLSearchParams, monitor: PageClusterMonitor): Promise<Reply> {
   const id = query.get('id') ?? ''
-  if (!/^(?:[\da-f]{2})+$/.test(id) || id.length > 2 * limits.keyBytes)
+  const key = Buffer.from(id, 'hex')
+  if (!/^(?:[\da-f]{2})+$/.test(id) || exceedsKeyLimit(key))
     return textReply(400, 'id must be a key in hexadecimal')
   const from = query.get('from') || '0'
   if (!/^\d{1,20}(?:-\d{1,20})?$/.test(from))
     return textReply(400, 'from must be the cursor of an earlier page')
-  return toReply(
-    monitor.withClient((cache, call) => openEntry(entryClient(cache), call, Buffer.from(id, 'hex'), from)),
-  )
+  return toReply(monitor.withClient((cache, call) => openEntry(entryClient(cache), call, key, from)))
 }
 
 /** Every client that `connect` returns has the low-level methods. Its public type hides them, because users must not depend on them. */

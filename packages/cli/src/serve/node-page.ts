@@ -36,7 +36,7 @@ export class NodePage {
   /** Returns null for paths that do not belong to the status page, and for non-browser requests to `/`. */
   async answer(request: IncomingMessage): Promise<Reply | null> {
     const { headers } = request
-    const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
+    const [path = '/'] = (request.url ?? '/').split('?', 1)
     if (path === '/' && !wantsPage(headers)) return null
     if (path === '/' && this.#node.admits(undefined)) this.#monitorFor(null)?.prefetch()
     const file = await pageFile(path)
@@ -52,7 +52,7 @@ export class NodePage {
         (overview) => compressed(jsonReply({ ...overview, showsKeys, servedBy: this.#name }), headers),
         (error: unknown) => textReply(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
-    return showsKeys ? handleKeyRequest(path, new URLSearchParams(query), monitor) : null
+    return showsKeys ? handleKeyRequest(request, monitor) : null
   }
 
   async close(): Promise<void> {

@@ -5,6 +5,7 @@ import type { NodeEvent, QuorateNode, ReadinessCheck } from '@quorate/node'
 import { bearerOf, type NetworkTls, OriginGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageHeaders } from '../page/files.ts'
+import { isKeyPost } from '../page/key-routes.ts'
 import { isLocalRequest } from './local-request.ts'
 import { HostGuard } from './host-guard.ts'
 import { HotReports } from './hot-reports.ts'
@@ -72,7 +73,7 @@ interface HandlerContext extends ReportDeps {
 
 async function handleRequest(request: IncomingMessage, context: HandlerContext): Promise<Reply> {
   const { node, metrics, page, halted } = context
-  if (request.method !== 'GET' && request.method !== 'HEAD')
+  if (request.method !== 'GET' && request.method !== 'HEAD' && !isKeyPost(request))
     return { status: 405, body: 'only GET and HEAD are allowed\n' }
   const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
   const query = new URLSearchParams(text)

@@ -177,8 +177,29 @@ test('the dashboard reads each type of collection page by page, even if its memb
 
 test('the dashboard refuses a malformed key search with the reason', async () => {
   await expect(search('', '32')).rejects.toThrow('400 db must be')
-  await expect(search('x'.repeat(1025))).rejects.toThrow('400 a search may have at most')
+  await expect(search('*'.padEnd(1025, 'x'))).rejects.toThrow('400 a search may have at most')
   for (const cursor of ['x', '16384-', '1-ff'])
     await expect(search('user', '0', cursor)).rejects.toThrow('400 the cursor')
   await expect(open('')).rejects.toThrow('400 id must be')
+})
+
+test('the dashboard lists, finds and opens keys of 16 KiB, at dev and at a node', async () => {
+  const keys = numbered('{long}', 52).map((key) => key.padEnd(16_384, 'k'))
+  await cache.setMany(keys.map((key) => [key, 1]))
+  const { httpAddress } = (await cache.status())[0]?.status ?? {}
+  for (const base of [url, `http://${String(httpAddress)}/`]) {
+    const post = (route: string, query: Record<string, string>) =>
+      fetch(`${base}page/${route}`, { method: 'POST', body: new URLSearchParams(query) })
+    const list = async (match: string, cursor = ''): Promise<string[]> => {
+      const { rows, next } = (await (await post('entries', { match, cursor })).json()) as EntryPage
+      return [...rows.map(({ name }) => name), ...(next === null ? [] : await list(match, next))].toSorted()
+    }
+    expect(await list('{long}')).toEqual(keys)
+    const [key = ''] = keys
+    expect(await list(key.replaceAll('k', '\\x6b'))).toEqual([key])
+    expect(await (await post('entry', { id: Buffer.from(key).toString('hex') })).json()).toMatchObject({
+      name: key,
+    })
+    expect((await post('entries', { match: `${key}k` })).status).toBe(400)
+  }
 })

@@ -150,6 +150,15 @@ describe('the dashboard of a node', () => {
       expect((await fetchPath(path)).status, path).toBe(401)
   })
 
+  test('a key request in the body of a POST needs the token, and has a limit', async () => {
+    const post = async (body: string, headers = {}) =>
+      (await fetchPath('/page/entry', { method: 'POST', body, headers })).status
+    const headers = { authorization: 'Bearer good' }
+    expect(await post('id=61')).toBe(401)
+    expect(await post('id=no', headers)).toBe(400)
+    expect(await post('id='.padEnd(262_145, '6'), headers)).toBe(413)
+  })
+
   test('/page/events returns the events of the node in an array, and needs a token', async () => {
     const headers = { authorization: 'Bearer good' }
     const report = await fetchPath('/page/events?level=info', { headers })

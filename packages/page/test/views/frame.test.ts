@@ -197,6 +197,12 @@ test('the key browser shows the facts and the value of the chosen key', async ()
   })
 })
 
+test('the key browser keeps a long key out of the URLs of its requests', async () => {
+  const { id } = row('k'.repeat(16_384))
+  const requests = await show(`#/keys?key=${id}&cursor=1-${id}`, scenes.healthy)
+  expect(requests).toEqual(expect.arrayContaining(['/page/entry', '/page/entries']))
+})
+
 test('the key browser marks entries that are invalidated, stale or unchecked, but not valid ones', async () => {
   const statuses = ['valid', 'invalidated', 'stale', 'unchecked'] as const
   const rows = statuses.map((tagStatus, at) => row(`user:${at}`, { tagStatus }))

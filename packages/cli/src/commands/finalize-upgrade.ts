@@ -1,5 +1,5 @@
 // `quorate finalize-upgrade`
-import { QuorateError } from '@quorate/protocol'
+import { LEVEL_MIN, LONG_KEYS_LEVEL, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import { listNodes } from '../cluster-status.ts'
 import type { AddCommand, CliContext } from '../context.ts'
@@ -15,7 +15,9 @@ interface FinalizeOptions extends ClientOptions, ConfirmOptions {
 
 export const addFinalizeUpgrade: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('finalize-upgrade')))
-    .description('turn on all features of the upgraded nodes; older versions can never run again')
+    .description(
+      "raise the cluster's level to that of the upgraded nodes; older versions can never run again",
+    )
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addHelpText(
       'after',
@@ -46,7 +48,7 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
       await print(`nothing to change: the cluster is at level ${current}`)
       return exitCodes.done
     }
-    const consequence = `The cluster's level will rise from ${current} to ${newest}. Then no node can go back to an older version.`
+    const consequence = consequenceOf(levels)
     if (options.dryRun) {
       await print(consequence)
       return exitCodes.changes
@@ -59,6 +61,13 @@ function finalize(context: CliContext, options: FinalizeOptions): Promise<ExitCo
     await print(`the cluster is at level ${newest}`)
     return exitCodes.done
   })
+}
+
+function consequenceOf({ current, newest }: FeatureLevels): string {
+  const rise = `The cluster's level will rise from ${current} to ${newest}. Then no node can go back to an older version.`
+  return current >= LEVEL_MIN && newest === LONG_KEYS_LEVEL
+    ? `${rise} No feature needs this: the level rises by itself with the first key of over 1,024 bytes.`
+    : rise
 }
 
 /**

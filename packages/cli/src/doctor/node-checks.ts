@@ -1,6 +1,6 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
 import type { ClusterView, ShardMap } from '@quorate/client'
-import { META_GROUP } from '@quorate/protocol'
+import { LEVEL_MIN, LONG_KEYS_LEVEL, META_GROUP } from '@quorate/protocol'
 import { featureLevelsOf } from '../operator/feature-level.ts'
 import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
@@ -144,7 +144,9 @@ export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
 export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
   const { current, newest, older, unreachable } = featureLevelsOf(nodes)
   const isForming = map.slots.includes(0)
-  if (isForming || current >= newest || older.length + unreachable.length > 0) return []
+  // The first long key raises the level by itself, so a cluster that lacks only that level lacks no feature.
+  const needed = newest === LONG_KEYS_LEVEL ? LEVEL_MIN : newest
+  if (isForming || current >= needed || older.length + unreachable.length > 0) return []
   return [
     {
       level: 'advice',

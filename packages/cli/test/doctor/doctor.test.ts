@@ -481,3 +481,11 @@ test('doctor reports a database with an eviction policy only when eviction does 
   expect(findings(94)).toEqual([])
   expect(findings(99)).toMatchObject([{ level: 'wrong', means: expect.stringContaining('volatile-lru') }])
 })
+
+test('doctor does not advise a level that only long keys need', () => {
+  const findingsAt = (cluster: number) =>
+    checks['upgrade is finalized'](
+      infoWith({ nodes: listNodes(reports).map((node) => ({ ...node, level: { cluster, supported: 13 } })) }),
+    )
+  expect([findingsAt(11).length, findingsAt(12).length]).toEqual([1, 0])
+})

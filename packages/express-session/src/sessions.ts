@@ -1,4 +1,5 @@
 // Keeps sessions as entries of the cache, and makes sure that a session that has ended does not come back.
+import { createHash } from 'node:crypto'
 import { type Cache, type Codec, type Entry, type Keyspace, QuorateError } from '@quorate/client'
 import session from 'express-session'
 import { type SessionCookie, maxAgeOf, asStored, expiresAtOf, isSameCookie, remainingMsOf } from './cookie.ts'
@@ -20,6 +21,8 @@ const TEN_YEARS_MS = 3_650 * DAY_MS
  * minutes.
  */
 const TOMBSTONE_TTL_MS = 3_600_000
+/** Nodes up to 0.5.0 take no longer key, and the first longer one raises the cluster's level. */
+const SHORT_KEY_BYTES = 1_024
 /** How many sessions `clear` ends per batch. */
 const CLEAR_BATCH_SIZE = 2_000
 /** A touch is skipped if this fraction of the ttl remains, because another request has just extended the session. */
@@ -48,6 +51,8 @@ export class Sessions {
    * prefix as a session.
    */
   readonly #tombstones: Keyspace<number>
+  /** The longest id whose tombstone has a short key. */
+  readonly #idBytesMax: number
   readonly #ttl: number
   readonly #seen = new WeakMap<object, LoadedSession>()
 
@@ -56,6 +61,7 @@ export class Sessions {
     this.#entries = cache.keyspace(prefix, { codec: sessionCodec, ttl })
     this.#bytes = cache.keyspace(prefix, { codec: 'raw' })
     this.#tombstones = cache.keyspace(`ended/${prefix}`, { ttl: TOMBSTONE_TTL_MS })
+    this.#idBytesMax = SHORT_KEY_BYTES - Buffer.byteLength(`ended/${prefix}`)
     this.#ttl = ttl
   }
 
@@ -139,7 +145,7 @@ export class Sessions {
 
   /** Writes the tombstones before deleting, because a writer that finds a session missing checks for its tombstone. */
   async #destroyAll(ids: readonly string[]): Promise<void> {
-    const marked = await this.#tombstones.setMany(ids.map((id) => [id, 1]))
+    const marked = await this.#tombstones.setMany(ids.map((id) => [this.#tombstoneOf(id), 1]))
     const deleted = await this.#entries.delMany(ids)
     for (const result of [...deleted.values(), ...marked.values()])
       if (result instanceof QuorateError) throw result
@@ -186,7 +192,12 @@ export class Sessions {
   }
 
   async #hasTombstone(id: string): Promise<boolean> {
-    return (await this.#tombstones.get(id)) !== undefined
+    return (await this.#tombstones.get(this.#tombstoneOf(id))) !== undefined
+  }
+
+  /** A tombstone's key is longer than its session's key, so it has the digest of a long id. Otherwise it could exceed a limit alone. */
+  #tombstoneOf(id: string): string {
+    return Buffer.byteLength(id) <= this.#idBytesMax ? id : createHash('sha256').update(id).digest('hex')
   }
 
   /** Extends the session entry that was just read. Resolves with false if another write came first. */

@@ -89,7 +89,7 @@ test('a session expires after its cookie’s maxAge, and every request extends i
 
 test('a session that cannot be read or stored gives express an error with its code', async () => {
   const store = new QuorateSessionStore(cluster.cache)
-  const failure = await new Promise((resolve) => store.get('i'.repeat(1_100), resolve))
+  const failure = await new Promise((resolve) => store.get('i'.repeat(16_400), resolve))
   expect(failure).toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })
   const data = { cookie: new session.Cookie(), visits: 1, much: 'x'.repeat(17_000_000) }
   expect(await new Promise((resolve) => store.set('big', data, resolve))).toMatchObject({
@@ -100,4 +100,18 @@ test('a session that cannot be read or stored gives express an error with its co
     expect(() => new QuorateSessionStore(cluster.cache, { ttl })).toThrow(
       expect.objectContaining({ code: 'ARGUMENT_INVALID' }),
     )
+})
+
+test.each([1_024, 16_384])('a session with a key of %i bytes ends with a short tombstone', async (bytes) => {
+  const prefix = `of${bytes}:`
+  const store = new QuorateSessionStore(cluster.cache, { prefix })
+  const [id, data] = ['i'.repeat(bytes - prefix.length), { cookie: new session.Cookie(), visits: 1 }]
+  const save = () => new Promise((resolve) => store.set(id, data, resolve))
+  expect(await save()).toBeNull()
+  expect(await new Promise((resolve) => store.destroy(id, resolve))).toBeNull()
+  await save()
+  expect(await cluster.cache.getEntry(prefix + id)).toBeUndefined()
+  const lengths: number[] = []
+  for await (const { key } of cluster.cache.scan(`ended/${prefix}`)) lengths.push(key.length)
+  expect(lengths).toEqual([`ended/${prefix}`.length + 64])
 })

@@ -374,7 +374,7 @@ test('the iterator returns all uncleared entries of its own namespace, across pa
 
 test('an invalid key fails with KEY_INVALID', async () => {
   await run(async () => {
-    for (const key of ['k'.repeat(1_100), '\ud800'])
+    for (const key of ['k'.repeat(16_400), '\ud800'])
       await expect(open().set(key, 1)).rejects.toMatchObject({ code: 'KEY_INVALID', outcome: 'not-done' })
   })
 })
@@ -400,7 +400,7 @@ test('setMany returns a result for each entry, and returns false for all entries
     ]
     expect(await keyv.setMany(entries)).toEqual([true, true])
     expect(await keyv.setMany([])).toEqual([])
-    expect(await keyv.setMany([...entries, { key: 'k'.repeat(1_100), value: 3 }])).toEqual([
+    expect(await keyv.setMany([...entries, { key: 'k'.repeat(16_400), value: 3 }])).toEqual([
       false,
       false,
       false,

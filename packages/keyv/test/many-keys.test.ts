@@ -31,7 +31,7 @@ test('deleteMany deletes the keys of later slices even if an earlier key has fai
   onTestFinished(() => virtual.close())
   const store = new QuorateKeyv(virtual.cache)
   await virtual.run(store.set('last', 'stale'))
-  const keys = ['too long'.repeat(200), ...Array.from({ length: BATCH_KEYS }, (_, at) => `${at}`), 'last']
+  const keys = ['too long'.repeat(2_100), ...Array.from({ length: BATCH_KEYS }, (_, at) => `${at}`), 'last']
   await expect(virtual.run(store.deleteMany(keys))).rejects.toMatchObject({ code: 'KEY_INVALID' })
   expect(await virtual.run(store.get('last'))).toBeUndefined()
 })

@@ -13,7 +13,7 @@ import { StaleDeadlines } from './stale-deadlines.ts'
 import { StaleReads } from './stale-reads.ts'
 import { ALL_TAG, clientTag, hashOf, oldestMoment, withoutMoments } from './tags.ts'
 
-/** A key may have 1,024 bytes, and a character takes up to three. */
+/** Keeps a key within 1,024 bytes, which nodes of every release take. A character has up to three bytes. */
 const ROUTE_LENGTH_MAX = 128
 
 export interface StoreOptions {

@@ -218,11 +218,11 @@ test(
 test(
   'an operation that the client refuses rejects with a typed error',
   inTime(async () => {
-    await expect(storage.setItem('k'.repeat(1_100), 1)).rejects.toMatchObject({ code: 'KEY_INVALID' })
+    await expect(storage.setItem('k'.repeat(16_400), 1)).rejects.toMatchObject({ code: 'KEY_INVALID' })
     await expect(storage.setItem('k', 1, { ttl: 'soon' })).rejects.toMatchObject({ code: 'ARGUMENT_INVALID' })
     const items = [
       { key: 'good', value: 1 },
-      { key: 'k'.repeat(1_100), value: 1 },
+      { key: 'k'.repeat(16_400), value: 1 },
     ]
     await expect(storage.setItems(items)).rejects.toMatchObject({ code: 'KEY_INVALID' })
     expect(await storage.getItem('good')).toBe(1)

@@ -1,10 +1,13 @@
 // Finds the heaviest items of an unbounded stream in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
+import { createHash } from 'node:crypto'
 
 /**
  * When the table holds more than twice this many items, it shrinks back to this size. Shrinking may underestimate an item's weight by up to
  * a thousandth of the total weight, but never overestimates it.
  */
 const CAPACITY = 1000
+/** V8 hashes a longer string only by its length, so that a lookup would compare it with every such name in the table. */
+const HASHED_LENGTH_MAX = 16_383
 
 export interface WeightedItem {
   readonly name: string
@@ -13,6 +16,8 @@ export interface WeightedItem {
 
 export class FrequentItems {
   readonly #weights = new Map<string, number>()
+  /** The longer names by their digests, which stand for them in `#weights`. */
+  readonly #longNames = new Map<string, string>()
   #total = 0
 
   get total(): number {
@@ -21,16 +26,24 @@ export class FrequentItems {
 
   add(name: string, weight: number = 1): void {
     this.#total += weight
-    this.#weights.set(name, (this.#weights.get(name) ?? 0) + weight)
+    const id = name.length > HASHED_LENGTH_MAX ? this.#digestOf(name) : name
+    this.#weights.set(id, (this.#weights.get(id) ?? 0) + weight)
     if (this.#weights.size > 2 * CAPACITY) this.#shrink()
   }
 
   /** Returns the `count` heaviest items, heaviest first. */
   top(count: number): WeightedItem[] {
     return [...this.#weights]
-      .map(([name, weight]) => ({ name, weight }))
+      .map(([id, weight]) => ({ name: this.#longNames.get(id) ?? id, weight }))
       .toSorted((one, other) => other.weight - one.weight)
       .slice(0, count)
+  }
+
+  /** A digest begins with a character that no Latin-1 name has. */
+  #digestOf(name: string): string {
+    const digest = `\u0100${createHash('sha256').update(name, 'latin1').digest('base64')}`
+    this.#longNames.set(digest, name)
+    return digest
   }
 
   /**
@@ -43,5 +56,6 @@ export class FrequentItems {
     for (const [name, weight] of this.#weights)
       if (weight > loss) this.#weights.set(name, weight - loss)
       else this.#weights.delete(name)
+    for (const id of this.#longNames.keys()) if (!this.#weights.has(id)) this.#longNames.delete(id)
   }
 }

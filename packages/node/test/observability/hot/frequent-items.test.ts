@@ -29,3 +29,11 @@ it('FrequentItems finds the heaviest names, never overcounts, and undercounts by
     { numRuns: 20 },
   )
 })
+
+it('names of 16 KiB are counted apart, and reported whole', () => {
+  const items = new FrequentItems()
+  const nameOf = (at: number): string => String(at).padStart(16_384, 'k')
+  items.add(nameOf(0), 5)
+  for (let at = 0; at < 2_100; at += 1) items.add(nameOf(at))
+  expect(items.top(1)).toEqual([{ name: nameOf(0), weight: 5 }])
+})

@@ -49,7 +49,6 @@ export { declaresNoWrites, evalCommands, type EvalSpec, parseKeyCount, type Scri
 export { ScriptLru, shaOf } from './scripts/script-lru.ts'
 export { type CommandSettings, defaultSettings } from './settings.ts'
 export { isString } from './strings/access.ts'
-export { addIntegers } from './strings/counters.ts'
 export { isLockSized, isUnderLockPrefix } from './strings/locks.ts'
 export { parseSetArguments } from './strings/strings.ts'
 export { commandNameOf, keyCommands } from './table.ts'

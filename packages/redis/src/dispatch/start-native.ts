@@ -8,6 +8,7 @@ import {
   isUnderLockPrefix,
   OK,
   storedKey,
+  ErrorReply,
 } from '@quorate/commands'
 import { type CommandBody, limits, type RawWrite, type Result } from '@quorate/protocol'
 import type { ReadValues } from '../batch/shared-reads.ts'
@@ -15,7 +16,6 @@ import type { Context } from '../context.ts'
 import { hasRoomInDatabases } from '../keyspace/memory-use.ts'
 import { exceedsRow, isLargeString, replyOfStored } from '../keyspace/values.ts'
 import type { PortReply } from '../protocol/reply.ts'
-import { stepOf, type SummedSteps, summedReplyOf, sumSteps } from './counter-series.ts'
 import { failJobs, type JobOwner } from './finish-jobs.ts'
 import { CALL_BYTES_MAX, CALL_COMMANDS_MAX, type Job } from './job.ts'
 import { startPrograms } from './start-programs.ts'
@@ -28,10 +28,9 @@ export function startNative(first: Job, context: Context, owner: JobOwner): bool
   const series = seriesOf(first, write, context)
   if (series === null) return false
   const { jobs, writes, bytes } = series
-  const summed = writes.length > 1 ? sumSteps(writes) : null
   for (const job of jobs) job.isStarted = true
   context.batcher.write(writes, bytes).then(
-    (results) => written(jobs, results, summed, context, owner),
+    (results) => written(jobs, results, context, owner),
     (error: unknown) => failJobs(jobs, error, owner),
   )
   return true
@@ -117,15 +116,11 @@ function seriesOf(first: Job, write: RawWrite, context: Context): Series | null 
   const series: Series = { jobs: [first], writes: [write], bytes: first.request.bytes }
   const { jobs, writes } = series
   let last = write
-  let total = stepOf(write)
   for (let job = first.nextOfKey; job !== null && jobs.length < CALL_COMMANDS_MAX; job = job.nextOfKey) {
     if (series.bytes + job.request.bytes > CALL_BYTES_MAX) break
     const next = writeOf(job, context)
     if (next === null && typeof first.key === 'number') return null
     if (next === null || !mayFollow(last.command, next.command)) break
-    // `sumSteps` may have to send the total as one step.
-    total += stepOf(next)
-    if (!Number.isSafeInteger(total)) break
     jobs.push(job)
     writes.push((last = next))
     series.bytes += job.request.bytes
@@ -137,7 +132,7 @@ function seriesOf(first: Job, write: RawWrite, context: Context): Series | null 
  * Returns whether `next` may follow `last` in the same series.
  *
  * - Only an INCR may follow an INCR. An INCR that finds a string or overflows 2^53 fails and is repeated as a program. No later write may
- *   overtake that program, and further INCRs cannot: they fail on the same string, and `sumSteps` deals with an overflow.
+ *   overtake that program, and further INCRs fail on the same string. After an overflow, see `overtaken`.
  * - Nothing follows a conditional write, which is repeated as a program too if it fails.
  * - Deletes share a series only with deletes, because they are still accepted when the disk is full.
  */
@@ -148,10 +143,14 @@ const mayFollow = (last: CommandBody, next: CommandBody): boolean =>
 const isConditional = (command: CommandBody): boolean =>
   command.op === 'set' && command.condition.type !== 'always'
 
+/** A shard goes on after an overflow. If a smaller or opposite step has then succeeded, repeating the first would break their order (rule 33). */
+const overtaken = new ErrorReply(
+  'ERR the counter would cross 2^53, and a later command of this pipeline has already changed it; send this command again; nothing was done',
+)
+
 function written(
   jobs: readonly Job[],
   results: readonly Result[] | null,
-  summed: SummedSteps | null,
   context: Context,
   owner: JobOwner,
 ): void {
@@ -159,9 +158,11 @@ function written(
   if (results === null) return continueAsPrograms(jobs, context, owner)
   for (const [at, job] of jobs.entries()) {
     const result = results[at]
-    if (result?.type === 'notANumber' || result?.type === 'overflow' || result?.type === 'lost')
+    if (result?.type === 'overflow' && results.some((later, index) => index > at && later.type === 'counted'))
+      owner.finish(job, overtaken)
+    else if (result?.type === 'notANumber' || result?.type === 'overflow' || result?.type === 'lost')
       return continueAsPrograms(jobs.slice(at), context, owner)
-    owner.finish(job, (summed && summedReplyOf(summed, at, result)) ?? replyOf(job, result))
+    else owner.finish(job, replyOf(job, result))
   }
   owner.proceed()
 }

@@ -5,7 +5,7 @@ import { startNodes } from '../support/node-ports.ts'
 it('SORT_RO waits for the earlier writes of the keys that its patterns name', async () => {
   const { ask } = await (await startNodes(['n1'])).open()
   await ask('RPUSH {a} 1')
-  const lines = await ask('HSET {a}1 f old', 'HSET {a}1 f new', 'SORT_RO {a} GET {a}*->f')
+  const lines = await ask('SET {a}1 old', 'GET {a}1', 'SET {a}1 new', 'SORT_RO {a} GET {a}*')
   expect(lines.at(-1)).toBe('new')
 })
 

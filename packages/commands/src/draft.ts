@@ -13,6 +13,7 @@ import {
   slotOf,
   type Value,
   exceedsKeyLimit,
+  UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import { HeadValue } from './collections/head.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, plainValueOf, sizeOf, visible } from './draft-entry.ts'
@@ -354,6 +355,8 @@ export class Draft {
     if (key.length === 0 || (key.length > limits.keyBytes && exceedsKeyLimit(key)))
       throw new CommandError(wrongKeyLength)
     const name = key.toString('latin1')
+    // A lookup here and at the host may compare such a name with each earlier one.
+    if (name.length >= UNHASHED_LENGTH) this.#budget.charge(this.#rows.size)
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)

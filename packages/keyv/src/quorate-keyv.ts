@@ -11,7 +11,7 @@ import { KeyLayout } from './key-layout.ts'
 
 /** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
-  /** Prefix of all keys in the cluster. Default `keyv`. Prefix, namespace and key have at most 1,000 bytes together. */
+  /** Prefix of all keys in the cluster. Default `keyv`. Prefix, namespace and key have at most 16,000 bytes together. */
   readonly prefix?: string
 }
 

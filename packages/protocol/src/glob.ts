@@ -36,6 +36,12 @@ export class Glob {
    * therefore at worst quadratic in the length of the text, never exponential.
    */
   matches(text: Uint8Array): boolean {
+    return this.matchesWithin(text, Infinity) === true
+  }
+
+  /** Like `matches`, but gives up and returns null once it has examined this many bytes again. */
+  matchesWithin(text: Uint8Array, stepsMax: number): boolean | null {
+    let stepsLeft = stepsMax
     if (text.length < this.#minLength) return false
     const tokens = this.#tokens
     let [at, next, star, taken] = [0, 0, -1, 0]
@@ -50,6 +56,7 @@ export class Glob {
         next += 1
       } else if (star === -1) return false
       else {
+        if ((stepsLeft -= at - taken) < 0) return null
         taken += 1
         at = taken
         next = star + 1

@@ -12,8 +12,8 @@ import {
   limits,
   pinnedDatabaseOf,
   slotOf,
+  mapKeyOf,
 } from '@quorate/protocol'
-import { mapKeyOf } from '../map-key.ts'
 import type { Selection } from './selection.ts'
 import type { Source } from './source.ts'
 

@@ -1,6 +1,5 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
-import { limits } from '@quorate/protocol'
-import { mapKeyOf } from '../map-key.ts'
+import { limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'

@@ -1,6 +1,6 @@
 // Finds the last line for each key in a file without holding all keys in memory, so that an import writes each key only once (decision 43).
+import { mapKeyOf } from '@quorate/protocol'
 import { HintedError } from '../exit-code.ts'
-import { mapKeyOf } from '../map-key.ts'
 
 /**
  * The maximum Bloom filter size, 128 MiB, used for files of 512 MiB or more. With 100 million keys, it gives about 300,000 false positives.

@@ -18,7 +18,7 @@ import type { CodecName } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import { type Duration, durationMs } from './duration.ts'
 
-/** A string or a byte array of 1 to 1,024 bytes. Strings are stored as UTF-8. */
+/** A string or a byte array of 1 to 16,384 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
 
 /** The consistency level of a read: see {@link ReadOptions.consistency}. */

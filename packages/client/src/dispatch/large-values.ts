@@ -80,7 +80,7 @@ export class LargeValues {
     const { length } = bytes
     const sent = new ProgramCall(program, this.#calls.now, call.timeoutMs, (result) => {
       call.attempts = sent.attempts
-      const ended = lacksLevel(result) ? needsLevel(length) : repliedIn(result)
+      const ended = lacksLevel(result) && !sent.hasLongKey ? needsLevel(length) : repliedIn(result)
       if ('failure' in ended) return call.failed(ended.failure, ended.outcome)
       const { position, group } = ended
       return call.finish({ type: 'applied', position, result: writeResultOf(ended) }, group, undefined)

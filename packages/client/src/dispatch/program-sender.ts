@@ -11,6 +11,7 @@ import {
   programLimits,
   type ProgramResult,
   QuorateError,
+  isLongKey,
 } from '@quorate/protocol'
 import { type Clock, messageOf, type Timer, type Timers } from '@quorate/runtime'
 import { borrowKeyBytes } from '../api/key.ts'
@@ -128,7 +129,7 @@ export class ProgramSender {
       return result
     }
     if (outcome === 'not-done' && isShared && mayConcernOnePart(failure.code)) return null
-    if (failure.code === 'MIXED_VERSIONS' && isReadOnly && !isLarge) return null
+    if (failure.code === 'MIXED_VERSIONS' && isReadOnly && !isLarge && !isLongKey(key)) return null
     throw errorOf(failure, outcome)
   }
 

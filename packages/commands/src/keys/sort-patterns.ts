@@ -4,6 +4,7 @@ import { Collection } from '../collections/collection.ts'
 import { Dictionary } from '../collections/dictionary.ts'
 import type { CollectionHost } from '../collections/host.ts'
 import type { CommandContext } from '../command.ts'
+import { sampleOf } from '../draft-entry.ts'
 import type { DraftEntry } from '../draft.ts'
 import { CommandError, CrossSlotError, valuesTooLarge, wrongKeyLength } from '../errors.ts'
 import { ErrorReply, REPLY_BYTES_MAX } from '../reply.ts'
@@ -70,7 +71,7 @@ export class PatternReader {
     const entry = this.#entryAt(key)
     if (entry === null) return null
     // The kind also rules out the records of locks and tags, which hold no data of a client.
-    if (keyKindOf(key, entry.value) !== (field === null ? 'string' : 'hash')) return null
+    if (keyKindOf(key, sampleOf(entry.value)) !== (field === null ? 'string' : 'hash')) return null
     if (field === null) return stringOf(this.#context, key, entry.value)
     return new Dictionary(Collection.open(host, name, 'hash')).get(field)
   }

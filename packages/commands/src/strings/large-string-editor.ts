@@ -110,8 +110,11 @@ export class LargeStringEditor {
   /** Returns true if the whole string is valid UTF-8. It stops at the first part that is not. */
   #scan(): boolean {
     while (this.#validBytes < this.length) {
-      const part = this.#charactersOf(this.#validBytes, this.#validBytes + SCANNED_BYTES)
-      chargeBytes(this.#context, part.length)
+      // The parts double, because a missing page makes the command start over.
+      const end = Math.min(this.length, this.#validBytes + Math.max(SCANNED_BYTES, this.#validBytes))
+      chargeBytes(this.#context, end - this.#validBytes)
+      this.#pages.load([[this.#textAt + this.#validBytes, this.#textAt + end]])
+      const part = this.#charactersOf(this.#validBytes, end)
       if (!isUtf8(part)) return false
       this.#validBytes += part.length
     }

@@ -23,10 +23,10 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
   // A key that is already watched keeps the version from its first WATCH.
   const added = [...keys].filter(([name]) => !watched.has(name))
-  const all = [...watched.keys(), ...added.map(([name]) => name)]
+  const all = [...Array.from(watched.values(), ({ key }) => key), ...added.map(([, key]) => key)]
   if (all.length > WATCHED_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
-  if (all.reduce((bytes, name) => bytes + name.length, 0) > WATCHED_BYTES_MAX)
+  if (all.reduce((bytes, key) => bytes + key.length, 0) > WATCHED_BYTES_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_BYTES_MAX} bytes of keys`)
   const seen = await Promise.all(
     added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),

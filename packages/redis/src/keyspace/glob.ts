@@ -11,12 +11,9 @@ export function matcherOf(pattern: Buffer): (key: Buffer) => boolean {
   if (pattern.length > PATTERN_BYTES_MAX)
     throw new CommandError(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
   const glob = new Glob(pattern)
-  const retried = pattern.includes('*') ? pattern.length - pattern.indexOf('*') : 0
   return (key) => {
-    if (retried * key.length <= STEPS_MAX) return glob.matches(key)
-    const bytesMax = Math.floor(STEPS_MAX / key.length)
-    throw new CommandError(
-      `ERR against a key of ${key.length} bytes, a pattern may have at most ${bytesMax} bytes from its first star on`,
-    )
+    const isMatch = glob.matchesWithin(key, STEPS_MAX)
+    if (isMatch !== null) return isMatch
+    throw new CommandError(`ERR matching the pattern against one key must not take over ${STEPS_MAX} steps`)
   }
 }

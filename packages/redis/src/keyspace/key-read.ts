@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Entry } from '@quorate/client'
 import { CommandError, REPLY_BYTES_MAX, valuesTooLarge } from '@quorate/commands'
-import type { Position, Value } from '@quorate/protocol'
+import { type Position, type Value, mapKeyOf } from '@quorate/protocol'
 import type { Store } from '../state/store.ts'
 
 export interface KeyRead {
@@ -20,7 +20,7 @@ export interface KeyRead {
   readonly seenAt: Position | null
 }
 
-/** Indexed by the key, as a string with one character per byte. */
+/** Indexed by `nameOf`. */
 export type KeyReads = ReadonlyMap<string, KeyRead>
 
 export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
@@ -96,7 +96,7 @@ export async function readSnapshot(
   return reads
 }
 
-export const nameOf = (key: Buffer): string => key.toString('latin1')
+export const nameOf: (key: Buffer) => string = mapKeyOf
 
 /**
  * Returns true if these reads, all in one slot, were valid at a single point in time.

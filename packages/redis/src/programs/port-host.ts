@@ -30,7 +30,8 @@ export class PortHost implements ProgramHost {
     this.#receivers = receivers
   }
 
-  read(bytes: Uint8Array, name: string = nameOf(bufferOf(bytes))): ProgramEntry | null {
+  read(bytes: Uint8Array): ProgramEntry | null {
+    const name = nameOf(bufferOf(bytes))
     const key = bufferOf(bytes)
     const read = this.#reads.get(name)
     if (read === undefined && !this.used.has(name)) this.guessedKeys.push(key)

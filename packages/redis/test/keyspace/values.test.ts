@@ -103,7 +103,7 @@ it('a pattern with many stars is matched quickly, and an oversized pattern is re
   expect(matches(Buffer.concat([key, Buffer.from('b')]))).toBe(true)
   expect(() => matcherOf(Buffer.alloc(20_000, 'a'))).toThrow('16384 bytes')
   expect(() => matcherOf(Buffer.from(`*${'a'.repeat(8_000)}b`))(Buffer.alloc(16_384, 'a'))).toThrow(
-    'at most 1024 bytes from its first star',
+    '16777216 steps',
   )
 })
 

@@ -13,8 +13,12 @@ export function keyName(key: Uint8Array): string {
   return scratch.toString('latin1', 0, key.length)
 }
 
+/** Up to this length, a loop copies a key faster than a view and `set` do. */
+export const LOOPED_BYTES_MAX = 128
+
 export function keyFromName(name: string): Uint8Array {
   const key = new Uint8Array(name.length)
-  for (let at = 0; at < name.length; at++) key[at] = name.charCodeAt(at)
+  if (name.length > LOOPED_BYTES_MAX) Buffer.from(key.buffer).write(name, 'latin1')
+  else for (let at = 0; at < name.length; at++) key[at] = name.charCodeAt(at)
   return key
 }

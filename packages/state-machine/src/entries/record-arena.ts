@@ -11,6 +11,7 @@
 import { assert } from '../assert.ts'
 import type { ChunkPool } from './chunk-pool.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
+import { LOOPED_BYTES_MAX } from './key-name.ts'
 import { CHUNK_UNITS, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
 
 /** The fields of a record that a write needs before it replaces the record. */
@@ -235,7 +236,8 @@ export class RecordArena {
     words[head + KEY_HASH] = hash
     const keyAt = this.keyAt(ref)
     const own = chunk.bytes
-    for (let byte = 0; byte < length; byte++) own[keyAt + byte] = bytes[at + byte] ?? 0
+    if (length > LOOPED_BYTES_MAX) own.set(bytes.subarray(at, at + length), keyAt)
+    else for (let byte = 0; byte < length; byte++) own[keyAt + byte] = bytes[at + byte] ?? 0
     return ref
   }
 

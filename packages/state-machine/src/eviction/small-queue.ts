@@ -1,5 +1,6 @@
 // S3-FIFO's small queue: the keys of the newest entries, in the order of their versions. They are kept in blocks of typed arrays, because
 // the garbage collector would have to walk an object for each.
+import { LOOPED_BYTES_MAX } from '../entries/key-name.ts'
 
 export interface QueuedKey {
   readonly key: Uint8Array
@@ -60,7 +61,8 @@ export class SmallQueue {
     const block = this.#blockFor(length)
     const { fields, keys, end } = block
     const keyAt = keyStart(block, end)
-    for (let byte = 0; byte < length; byte++) keys[keyAt + byte] = bytes[at + byte] ?? 0
+    if (length > LOOPED_BYTES_MAX) keys.set(bytes.subarray(at, at + length), keyAt)
+    else for (let byte = 0; byte < length; byte++) keys[keyAt + byte] = bytes[at + byte] ?? 0
     block.versions[end] = version
     fields[3 * end] = hash
     fields[3 * end + 1] = entryBytes

@@ -1,13 +1,11 @@
 // Finds the heaviest items of an unbounded stream in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
-import { createHash } from 'node:crypto'
+import { mapKeyOf, UNHASHED_LENGTH } from '@quorate/protocol'
 
 /**
  * When the table holds more than twice this many items, it shrinks back to this size. Shrinking may underestimate an item's weight by up to
  * a thousandth of the total weight, but never overestimates it.
  */
 const CAPACITY = 1000
-/** V8 hashes a longer string only by its length, so that a lookup would compare it with every such name in the table. */
-const HASHED_LENGTH_MAX = 16_383
 
 export interface WeightedItem {
   readonly name: string
@@ -26,7 +24,7 @@ export class FrequentItems {
 
   add(name: string, weight: number = 1): void {
     this.#total += weight
-    const id = name.length > HASHED_LENGTH_MAX ? this.#digestOf(name) : name
+    const id = name.length >= UNHASHED_LENGTH ? this.#digestOf(name) : name
     this.#weights.set(id, (this.#weights.get(id) ?? 0) + weight)
     if (this.#weights.size > 2 * CAPACITY) this.#shrink()
   }
@@ -39,9 +37,8 @@ export class FrequentItems {
       .slice(0, count)
   }
 
-  /** A digest begins with a character that no Latin-1 name has. */
   #digestOf(name: string): string {
-    const digest = `\u0100${createHash('sha256').update(name, 'latin1').digest('base64')}`
+    const digest = mapKeyOf(Buffer.from(name, 'latin1'))
     this.#longNames.set(digest, name)
     return digest
   }

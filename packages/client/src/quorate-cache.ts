@@ -342,6 +342,10 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
     return this.#options.watches.open(target, options, this.#reads)
   }
 
+  watchKeys(prefix: Uint8Array): ReturnType<RawClient['watchKeys']> {
+    return this.#options.watches.openKeys(prefix)
+  }
+
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},

@@ -43,6 +43,17 @@ export interface CopyAttempt {
 /** A node's answer, and its client address. */
 export type CopyReply = CopyAnswer & { readonly address?: string }
 
+/** A watch that reports only which keys have changed, including changes of a time to live. */
+export interface KeyWatch extends AsyncIterable<
+  { readonly key: Uint8Array; readonly version: number } | { readonly type: 'gap' | 'current' }
+> {
+  /** Resolves once the watch is sure to report every later write. */
+  readonly ready: Promise<void>
+  /** False while the watch lacks the leader of a shard. The changes of that time arrive later, or a `gap` does. */
+  readonly isConnected: boolean
+  return(): Promise<unknown>
+}
+
 export interface RawClient {
   /** Returns the shard that the client would ask for a key of this slot, or 0 if it knows none. */
   shardOf(slot: number): GroupId
@@ -64,6 +75,8 @@ export interface RawClient {
    * A large program has a timeout of 60 s. The status is never `replyInRows` or `replyDropped`.
    */
   runProgram(program: Program): Promise<ProgramResult | null>
+  /** Watches the keys with this prefix. It decodes no value and checks no tag, so no entry can hide a change or end the watch. */
+  watchKeys(prefix: Uint8Array): KeyWatch
   /** Sends the calls that have just begun, which would otherwise wait for the end of the turn. */
   flush(): void
   /** Lists the keys in pages of up to `limit`, with the guarantees of `scan`. The pages of different shards come in any order. `timeout` applies to each request. */

@@ -33,6 +33,8 @@ export class MergedStreams {
   readonly #retired = new Set<GroupId>()
   /** Whether streams were added or removed since `cursorLog` was last reset. */
   #haveStreamsChanged = true
+  /** The last move to or from a shard without a stream. A map from before that move does not have the shard. */
+  #epochNeeded = 0
 
   constructor(shards: readonly ShardCursor[], deps: StreamDeps, owner: StreamOwner) {
     this.#deps = deps
@@ -44,6 +46,11 @@ export class MergedStreams {
 
   get all(): ShardStream[] {
     return [...this.#streams.values()]
+  }
+
+  /** True if every shard that may have changes for the watch is sending them. */
+  get isConnected(): boolean {
+    return this.#deps.topology.epoch >= this.#epochNeeded && this.all.every(({ isConnected }) => isConnected)
   }
 
   /** True between two batches, and so never within a `transact`. */
@@ -158,7 +165,9 @@ export class MergedStreams {
 
   #moved(stream: ShardStream, { type, other, move }: WatchedMove): void {
     if (this.#slot === null) {
-      if (!this.#streams.has(other)) this.#deps.links.refresh.request()
+      if (this.#streams.has(other)) return
+      this.#epochNeeded = Math.max(this.#epochNeeded, move)
+      this.#deps.links.refresh.request()
     } else if (type === 'arrived') {
       for (const former of this.#streams.values()) if (former !== stream) this.#drop(former)
     } else {

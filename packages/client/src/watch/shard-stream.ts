@@ -67,6 +67,8 @@ export class ShardStream implements StreamListener {
   head: WatchProgress | null = null
   /** The highest slot move number that the shard had seen, as of the consumed part of the stream. */
   move = 0
+  /** True from the start of a subscription until it fails. */
+  isConnected = false
   readonly #deps: StreamDeps
   readonly #owner: StreamOwner
   /** `#taken` is the position that the watch has consumed, and `#received` is the position that has arrived from the node. */
@@ -159,6 +161,7 @@ export class ShardStream implements StreamListener {
   // Callbacks from the link (`StreamListener`).
 
   begun(head: WatchProgress, served: Uint8Array | null): void {
+    this.isConnected = true
     this.#immediateRetries = 0
     this.#deniedAt = null
     this.head ??= head
@@ -194,6 +197,7 @@ export class ShardStream implements StreamListener {
     const { topology, links } = this.#deps
     this.#cancel = null
     if (why === 'more') return this.#subscribe()
+    this.isConnected = false
     if (why === 'gap' || why === 'MOVED') return this.#owner.lost()
     if (why === 'full')
       return this.#owner.isNew ? this.#owner.failed(full(this.#address)) : this.#subscribeLater()
@@ -232,6 +236,7 @@ export class ShardStream implements StreamListener {
   }
 
   #subscribeLater(): void {
+    this.isConnected = false
     const { runtime, links } = this.#deps
     const pauseMs = backoffMs({ overloadCount: 0 }, links.failedRounds, runtime.random.next())
     this.#timer = runtime.timers.after(pauseMs, () => this.#subscribe())

@@ -1,9 +1,9 @@
 // The watches of one client.
-import { QuorateError } from '@quorate/protocol'
+import { type KeyWatch, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
 import type { Key } from '../api/options.ts'
-import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '../api/watch.ts'
+import { checkedTarget, type WatchOptions, type WatchTarget } from '../api/watch.ts'
 import { clientClosed } from '../calls/failures.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
 import type { Events } from '../observe/events.ts'
@@ -30,7 +30,7 @@ export class WatchRegistry {
   }
 
   /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
-  open(target: WatchTarget<Key>, options: WatchOptions, entries: WatchSpec['entries']): Watch<unknown, Key> {
+  open(target: WatchTarget<Key>, options: WatchOptions, entries: WatchSpec['entries']): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
     if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
@@ -64,6 +64,15 @@ export class WatchRegistry {
       run.poll()
     }
     return run
+  }
+
+  openKeys(prefix: Uint8Array): KeyWatch {
+    // The cast is safe, because a watch that is given bytes emits keys as bytes.
+    return this.open(
+      { prefix },
+      { renewals: true },
+      { valueOf: () => null, isVisible: () => true },
+    ) as KeyWatch
   }
 
   close(): void {

@@ -119,6 +119,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return this.#readiness !== null
   }
 
+  get isConnected(): boolean {
+    return this.#aligner === null && this.#streams?.isConnected === true
+  }
+
   get cursor(): string {
     return this.#lastCursor ?? (this.#held === null ? this.#snapshotCursor() : this.#cursorBeforeHeld)()
   }

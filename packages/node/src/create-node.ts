@@ -229,13 +229,11 @@ class Node implements QuorateNode {
   }
 
   admits(token: string | undefined, right?: Right): boolean {
-    // Fast path, because the Redis server calls this for every command. `callerOf` would give the same result, but parses an address first.
-    if (token === undefined) return !this.#access.requiresToken
-    const caller = this.#access.callerOf({ remote: '', token })
-    if ('code' in caller) return false
-    this.#tokenUses.record(caller.name)
-    if (right === undefined || caller.name === null) return true
-    return caller.rights.has(right) && caller.prefixes === null
+    return this.#access.admits(token, right, this.#tokenUses)
+  }
+
+  readablePrefixes(token: string | undefined): readonly Uint8Array[] {
+    return this.#access.readablePrefixes(token)
   }
 
   openMessages(token: string | undefined, listener: PubSubListener): PubSubClient {

@@ -167,6 +167,11 @@ export interface QuorateNode {
    */
   admits(token: string | undefined, right?: Right): boolean
   /**
+   * Returns the prefixes of the keys that a client with this token may read. The empty prefix stands for all keys.
+   * @internal
+   */
+  readablePrefixes(token: string | undefined): readonly Uint8Array[]
+  /**
    * Opens pub/sub for one Redis client connection. Throws if the node is not started.
    * @internal
    */

@@ -1,7 +1,7 @@
 // Authenticates clients. Depending on the options, admits either all clients or only clients with a token listed in the cluster's plan.
 import { createHmac } from 'node:crypto'
 import type { PlanRecord } from '@quorate/cluster'
-import { type ErrorCode, rights, tokenHash } from '@quorate/protocol'
+import { type ErrorCode, type Right, rights, tokenHash } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { Caller } from './caller.ts'
 import { isLocalConnection } from './local-connection.ts'
@@ -73,6 +73,27 @@ export class AccessControl {
           'this node has not heard of that token yet: the node has just started, or no token has been created',
       }
     return { code: 'NOT_ALLOWED', message: 'the token is unknown, or was revoked' }
+  }
+
+  /** See `QuorateNode.admits`. Records the use of a valid token. */
+  admits(
+    token: string | undefined,
+    right: Right | undefined,
+    uses: { record(name: string | null): void },
+  ): boolean {
+    // Fast path, because the Redis server calls this for every command. `callerOf` would give the same result, but parses an address first.
+    if (token === undefined) return !this.requiresToken
+    const caller = this.callerOf({ remote: '', token })
+    if ('code' in caller) return false
+    uses.record(caller.name)
+    if (right === undefined || caller.name === null) return true
+    return caller.rights.has(right) && caller.prefixes === null
+  }
+
+  readablePrefixes(token: string | undefined): readonly Uint8Array[] {
+    const caller = this.callerOf({ remote: '', ...(token !== undefined && { token }) })
+    if ('code' in caller || !caller.rights.has('read')) return []
+    return caller.prefixes ?? [new Uint8Array(0)]
   }
 
   #callerByToken(token: string): Caller | undefined {

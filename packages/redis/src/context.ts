@@ -21,6 +21,7 @@ import type { PortReply, RespVersion } from './protocol/reply.ts'
 import type { Subscriber } from './pubsub/subscriber.ts'
 import type { LargeMemory } from './state/large-memory.ts'
 import type { KnownClient, ServerInfo } from './state/server-info.ts'
+import type { ClientTracking } from './tracking/client-tracking.ts'
 
 /** The state of one client connection, which some commands modify. */
 export interface ClientState extends KnownClient {
@@ -97,6 +98,7 @@ export interface Context {
   readonly hasLeft: () => boolean
   readonly client: ClientState
   readonly subscriber: Subscriber
+  readonly tracking: ClientTracking
   /**
    * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
    * commands as they were at this command's position in the MULTI. Null means that the key did not exist then.
@@ -151,6 +153,8 @@ export interface Command extends CommandSpec {
   readonly crossesDatabases?: true
   /** For a command without keys that need not be a barrier in its pipeline. See `Order`. */
   readonly order?: 'atOnce' | 'inTurn'
+  /** The same for a command whose order depends on its subcommand. */
+  readonly orderOf?: (args: readonly Buffer[]) => 'atOnce' | undefined
   /** Set if the command is not queued between MULTI and EXEC. */
   readonly inMulti?: 'runs' | 'commits'
   /** Set if a RESP2 subscriber may send the command, although it changes no subscription. */

@@ -39,6 +39,7 @@ export interface RedisPortDeps {
     | 'openMessages'
     | 'openShare'
     | 'portLink'
+    | 'readablePrefixes'
     | 'watchRedisSettings'
   >
   readonly log: (event: NodeEvent) => void
@@ -114,6 +115,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
       }),
     watchSettings: (listener) => node.watchRedisSettings(listener),
     readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
+    readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),
     mayResetStats: (token) => node.admits(token ?? undefined, 'write'),
     allowsAnonymous: () => node.admits(undefined),
     connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),

@@ -1,4 +1,4 @@
-// CONFIG. Clients can change only `notify-keyspace-events`. All other settings are startup flags of the node.
+// CONFIG. Clients can change only `notify-keyspace-events` and `tracking-table-max-keys`. All other settings are flags of the node.
 import {
   CommandError,
   DATABASES,
@@ -17,6 +17,7 @@ import { help } from './help.ts'
 import { evictionPolicyOf } from './info.ts'
 
 const EVENTS = 'notify-keyspace-events'
+const TRACKED_KEYS = 'tracking-table-max-keys'
 
 const lowerOf = (word: Buffer | undefined): string => keywordOf(word).toLowerCase()
 
@@ -36,6 +37,7 @@ const settings: Readonly<Record<string, (context: Context) => string | null | Pr
   'latency-tracking': () => 'no',
   'slowlog-log-slower-than': () => String(SLOW_MS * 1_000),
   'slowlog-max-len': () => String(SLOW_ENTRIES_MAX),
+  [TRACKED_KEYS]: ({ tracking }) => String(tracking.node.table.keysMax),
   [EVENTS]: async ({ subscriber }) => formatKeyspaceEvents(await subscriber.client.events()),
 }
 
@@ -58,15 +60,30 @@ function resetStats(args: readonly Buffer[], { server }: Context): Reply {
   throw new CommandError('NOPERM CONFIG RESETSTAT needs a token that may write all keys')
 }
 
+/** The limit applies to this node until it restarts. */
+function limitTrackedKeys(value: Buffer, { server, tracking }: Context): Reply {
+  const text = value.toString('latin1')
+  if (!/^\d{1,15}$/.test(text))
+    throw new CommandError(
+      `ERR CONFIG SET failed (possibly related to argument '${TRACKED_KEYS}') - argument couldn't be parsed into an integer`,
+    )
+  if (!server.writesAllKeys())
+    throw new CommandError(`NOPERM CONFIG SET ${TRACKED_KEYS} needs a token that may write all keys`)
+  tracking.node.limitKeys(Number(text))
+  return OK
+}
+
 async function config([subcommand, ...args]: readonly Buffer[], context: Context): Promise<Reply> {
   const wanted = keywordOf(subcommand)
   if (wanted === 'GET') return configGet(args, context)
   if (wanted === 'HELP') return help('config', args)
   if (wanted === 'RESETSTAT') return resetStats(args, context)
   const [name, value] = args
+  if (wanted === 'SET' && lowerOf(name) === TRACKED_KEYS && value !== undefined && args.length === 2)
+    return limitTrackedKeys(value, context)
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || args.length > 2)
     throw new CommandError(
-      'ERR CONFIG can only set notify-keyspace-events; other settings are startup options of the node',
+      'ERR CONFIG can only set notify-keyspace-events and tracking-table-max-keys; other settings are startup options of the node',
     )
   if (value === undefined) throw new CommandError("ERR wrong number of arguments for 'config|set' command")
   const events = parseKeyspaceEvents(value.toString('latin1'))

@@ -18,6 +18,7 @@ import { describeClient, killClients, listClients, unblockClient } from './clien
 import { isolated } from '../cluster/failure-detector.ts'
 import { help } from './help.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
+import { orderOfClientCommand, trackingCommand } from './tracking.ts'
 
 /** Names must not contain spaces, because other programs parse them out of the space-separated CLIENT LIST output. */
 function parseClientName(given: Buffer | undefined): string {
@@ -105,9 +106,7 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
     case 'TRACKINGINFO':
     case 'CACHING':
     case 'GETREDIR':
-      return unsupported(
-        `ERR unknown subcommand '${subcommand?.toString('latin1')}'; Quorate does not support client-side caching (client tracking). Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
-      )
+      return trackingCommand(keywordOf(subcommand), rest, context)
     // ioredis sends this when it connects, and Redis 7 refuses it too. So it is not logged as a missing command.
     case 'MAINT_NOTIFICATIONS':
       throw new CommandError(unknownSubcommand(subcommand))
@@ -154,13 +153,14 @@ export const connectionCommands: Commands = {
     arguments: [0, 0],
     inMulti: 'runs',
     servesSubscribers: true,
-    run: (_, { client, subscriber }) => {
+    run: (_, { client, subscriber, tracking }) => {
       subscriber.unsubscribeAll()
+      tracking.stop()
       Object.assign(client, newClient(client.id, client.address, client.since, client.end, client.settings))
       return new StatusReply('RESET')
     },
   },
-  client: { arguments: [1, Infinity], run: clientCommand },
+  client: { arguments: [1, Infinity], orderOf: orderOfClientCommand, run: clientCommand },
   info: { arguments: [0, Infinity], run: info },
   role: {
     arguments: [0, 0],

@@ -52,14 +52,14 @@ const sections: Readonly<Record<string, Section>> = {
     uptime_in_seconds: Math.floor(process.uptime()),
     uptime_in_days: Math.floor(process.uptime() / DAY_SECONDS),
   }),
-  Clients: ({ server }) => {
+  Clients: ({ server, tracking }) => {
     const { connected, blocked, subscribers } = server.activity()
     const max = server.connectionsMax()
     return {
       connected_clients: connected,
       ...(max < Infinity && { maxclients: max }),
       blocked_clients: blocked,
-      tracking_clients: 0,
+      tracking_clients: tracking.node.stats.clients,
       pubsub_clients: subscribers,
     }
   },
@@ -87,7 +87,8 @@ const sections: Readonly<Record<string, Section>> = {
     aof_enabled: 1,
     aof_rewrite_in_progress: 0,
   }),
-  Stats: ({ server }) => {
+  Stats: ({ server, tracking }) => {
+    const { keys, items, prefixes } = tracking.node.stats
     const { hits, misses, evictions, expiries } = server.numbers()
     const { accepted, callsPerSecond, inputBytes, outputBytes } = server.activity()
     const { calls, errors } = server.commandStats
@@ -101,6 +102,9 @@ const sections: Readonly<Record<string, Section>> = {
       evicted_keys: evictions,
       keyspace_hits: hits,
       keyspace_misses: misses,
+      tracking_total_keys: keys,
+      tracking_total_items: items,
+      tracking_total_prefixes: prefixes,
       total_error_replies: [...errors.values()].reduce((sum, count) => sum + count, 0),
     }
   },

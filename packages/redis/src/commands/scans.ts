@@ -148,7 +148,11 @@ const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(keyw
 
 const flushCommand = (isAll: boolean): Command => ({
   arguments: [0, 1],
-  run: (given, context) => (given.every(isFlushMode) ? flushKeys(context, isAll) : syntaxError()),
+  run: async (given, context) => {
+    const reply = given.every(isFlushMode) ? await flushKeys(context, isAll) : syntaxError()
+    context.tracking.node.flushed(context.tracking.token)
+    return reply
+  },
   databaseWide: (stored, given, database) => [
     FLUSH_KEYS,
     ...stored.filter((key) => given.every(isFlushMode) && (isAll || databaseOfKey(key) === database)),

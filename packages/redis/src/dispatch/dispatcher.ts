@@ -21,6 +21,7 @@ import type { ClientPool } from '../state/client-pool.ts'
 import type { CommandStats } from '../state/command-stats.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
+import type { ClientTracking } from '../tracking/client-tracking.ts'
 import { withoutCrossSlot } from './cross-database.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
 import type { JobOwner } from './finish-jobs.ts'
@@ -50,6 +51,7 @@ export interface DispatcherDeps extends Pick<Context, 'cursors' | 'scripts' | 'l
 export interface DispatcherOwner extends Pick<JobOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
   readonly client: ClientState
   readonly subscriber: Subscriber
+  readonly tracking: ClientTracking
   readonly isEnding: boolean
   readonly hasLeft: boolean
   blocked(): void
@@ -136,8 +138,9 @@ export class Dispatcher implements JobOwner {
 
   /** Does the part of a job that later commands depend on, because they are parsed before it starts. */
   added(job: Job): void {
-    const { client } = this.#owner
+    const { client, tracking } = this.#owner
     const { replies } = client
+    if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     // A barrier may be CLIENT REPLY ON, so only its end shows whether replies are off.
     job.isSilent = replies === 'skip' || (replies === 'off' && job.order !== 'barrier')
     job.mayRedirect = replies === 'on' && client.queue === null && client.watched.size === 0
@@ -265,7 +268,10 @@ export class Dispatcher implements JobOwner {
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
       const cache = (await connecting) as PooledCache
-      if (token !== undefined) this.#owner.subscriber.changeToken(token)
+      if (token !== undefined) {
+        this.#owner.subscriber.changeToken(token)
+        this.#owner.tracking.authenticated()
+      }
       if (this.#context?.cache !== cache) this.#context = this.#newContext(cache)
       this.#isCurrent = this.#hasAcquired
       this.#dispatch(job, this.#context)
@@ -289,7 +295,7 @@ export class Dispatcher implements JobOwner {
 
   #newContext(cache: PooledCache): Context {
     const { cursors, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
-    const { client, subscriber } = this.#owner
+    const { client, subscriber, tracking } = this.#owner
     const server = serverInfoFor(this.#token)
     const topology = (): Topology => topologyOf(cache)
     if (server.isCluster) subscriber.ownRanges = (): readonly SlotRange[] => topology().own?.ranges ?? []
@@ -309,6 +315,7 @@ export class Dispatcher implements JobOwner {
       blocked: () => this.#owner.blocked(),
       client,
       subscriber,
+      tracking,
       cache,
       ...(server.isCluster && { clusterClient: new ClusterClient() }),
     }

@@ -139,7 +139,8 @@ export function jobOf(request: Request, { client, servesAllCommands, mayRunEarly
   }
   if (!servesAllCommands) return new Job(request, 'barrier', database)
   if (definition.fitsProgram) return keyJobOf(request, database) ?? new Job(request, 'barrier', database)
-  return new Job(request, (mayRunEarly ? definition.order : undefined) ?? 'barrier', database)
+  const order = definition.order ?? definition.orderOf?.(args)
+  return new Job(request, (mayRunEarly ? order : undefined) ?? 'barrier', database)
 }
 
 /** Returns null for a command that fails or blocks, and for one whose keys are too many or in several slots. */

@@ -156,13 +156,18 @@ function written(
 ): void {
   // The refusal may concern another connection's write, and only programs are admitted one by one.
   if (results === null) return continueAsPrograms(jobs, context, owner)
+  const { tracker } = context.tracking
   for (const [at, job] of jobs.entries()) {
     const result = results[at]
     if (result?.type === 'overflow' && results.some((later, index) => index > at && later.type === 'counted'))
       owner.finish(job, overtaken)
     else if (result?.type === 'notANumber' || result?.type === 'overflow' || result?.type === 'lost')
       return continueAsPrograms(jobs.slice(at), context, owner)
-    else owner.finish(job, replyOf(job, result))
+    else {
+      if (tracker !== null && (result?.type === 'written' || result?.type === 'counted'))
+        tracker.wrote(job.number, result.version)
+      owner.finish(job, replyOf(job, result))
+    }
   }
   owner.proceed()
 }

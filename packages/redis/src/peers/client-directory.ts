@@ -3,10 +3,7 @@ import { ErrorReply, NULL_ARRAY, shownDatabase } from '@quorate/commands'
 import { limits, tokenHash, topicKinds } from '@quorate/protocol'
 import { TimeSlice } from '../state/time-slice.ts'
 import type { ClientQuery, ListedClient } from '../state/server-info.ts'
-import type { Peers } from './peers.ts'
-
-/** An id is the node's number followed by ten digits that count its connections. It stays below 2^53. */
-const IDS_PER_NODE = 10_000_000_000
+import { IDS_PER_NODE, type Peers } from './peers.ts'
 
 const CLIENTS_PER_CHECK = 128
 
@@ -22,7 +19,7 @@ export interface DirectoryEntry {
 }
 
 /** Peers learn only the hash of the caller's token. */
-const ownerOf = (token: string | null): string => (token === null ? '' : tokenHash(token))
+export const ownerOf = (token: string | null): string => (token === null ? '' : tokenHash(token))
 
 export class ClientDirectory {
   readonly #peers: Peers
@@ -145,11 +142,11 @@ const typeOf = (client: ListedClient): string => (isSubscriber(client) ? 'pubsub
 function lineOf(client: ListedClient, now: number): string {
   const { id, address, localAddress, name, library, version, database, count, queued, command } = client
   const [age, idle] = [client.since, client.activeAt].map((at) => Math.max(0, Math.floor((now - at) / 1_000)))
-  const flags = `${isSubscriber(client) ? 'P' : ''}${queued < 0 ? '' : 'x'}${client.unblock === null ? '' : 'b'}`
+  const flags = `${isSubscriber(client) ? 'P' : ''}${queued < 0 ? '' : 'x'}${client.unblock === null ? '' : 'b'}${client.tracking?.flags ?? ''}`
   const fields = [
     `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
     `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
-    `cmd=${command} user=default redir=-1 resp=${version} lib-name=${library}`,
+    `cmd=${command} user=default redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library}`,
   ]
   return `${fields.join(' ')}\n`
 }

@@ -3,11 +3,21 @@ import { bufferOf, EMPTY_BUFFER } from '@quorate/commands'
 import type { PortLink } from '@quorate/protocol'
 
 /** The first byte of a request. A node gives an empty response to a number that it does not know, so releases may add numbers. */
-const requestTypes = { loadScript: 1, findScript: 2, flushScripts: 3, clients: 4, findCursor: 5 } as const
+const requestTypes = {
+  loadScript: 1,
+  findScript: 2,
+  flushScripts: 3,
+  clients: 4,
+  findCursor: 5,
+  invalidate: 6,
+} as const
 type RequestType = keyof typeof requestTypes
 
 /** Returns null if this node has nothing to report. */
 type Handler = (body: Buffer) => Promise<Uint8Array | null> | Uint8Array | null
+
+/** A client's id is its node's number followed by ten digits that count the node's connections. It stays below 2^53. */
+export const IDS_PER_NODE = 10_000_000_000
 
 export class Peers {
   readonly #link: PortLink | undefined
@@ -24,6 +34,10 @@ export class Peers {
 
   get nodeNumber(): number {
     return this.#link?.nodeNumber() ?? 0
+  }
+
+  hasIssued(clientId: number): boolean {
+    return Math.floor(clientId / IDS_PER_NODE) === this.nodeNumber
   }
 
   serve(type: RequestType, handler: Handler): void {

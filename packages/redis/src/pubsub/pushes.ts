@@ -61,6 +61,11 @@ export class PushWriter {
       bytes: unpooled(encodeReply(pushOf(message, pattern), version)),
       refCount: 0,
     })
+    return this.charge(push)
+  }
+
+  /** Charges the memory of one more reference until `release` is called. */
+  charge(push: Push): Push {
     this.#bytes += costOf(push)
     push.refCount += 1
     return push
@@ -164,8 +169,15 @@ export class PushQueue {
 
   /** Returns false if the queue is closed, possibly because this message exceeded a limit. */
   add(message: ChannelMessage, pattern: Uint8Array | null, version: RespVersion): boolean {
-    if (this.#hasEnded) return false
-    const push = this.#writer.hold(message, pattern, version)
+    return !this.#hasEnded && this.#enqueue(this.#writer.hold(message, pattern, version))
+  }
+
+  /** Like `add`, for an encoded message that no other connection gets. */
+  addEncoded(bytes: Buffer): boolean {
+    return !this.#hasEnded && this.#enqueue(this.#writer.charge({ bytes: unpooled(bytes), refCount: 0 }))
+  }
+
+  #enqueue(push: Push): boolean {
     this.#waiting.push({ push, after: this.#after })
     this.#bytes += push.bytes.length
     if (this.#bytes > UNREAD_BYTES_MAX) this.disconnect()

@@ -1,5 +1,6 @@
 // The pub/sub state of one connection: its handle on the node's pub/sub, and the queue of messages for its socket.
 import type { Socket } from 'node:net'
+import type { Reply } from '@quorate/commands'
 import {
   type ChannelMessage,
   type PubSubClient,
@@ -9,6 +10,7 @@ import {
   topicKinds,
 } from '@quorate/protocol'
 import { hasSlot, type SlotRange } from '../cluster/topology.ts'
+import { encodeReply, PushReply } from '../protocol/reply.ts'
 import type { KnownClient } from '../state/server-info.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 import { seesNotification } from './visible-notifications.ts'
@@ -86,6 +88,14 @@ export class Subscriber implements PubSubListener {
   announce(message: ChannelMessage): void {
     if (this.#client?.names('channel').some((name) => Buffer.compare(name, message.channel) === 0))
       this.deliver(message, null)
+  }
+
+  /** Sends a message to this connection alone. Returns false if the connection is closing. */
+  push(message: readonly Reply[]): boolean {
+    return (
+      this.#socket.writable &&
+      this.pushes.addEncoded(encodeReply(new PushReply([message]), this.#state.version))
+    )
   }
 
   expelled(): void {

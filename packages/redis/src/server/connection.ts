@@ -18,12 +18,15 @@ import {
 import { HTTP_RESPONSE } from '../protocol/http-request.ts'
 import { encodeInParts, encodeReply, NO_REPLY, type PortReply, TranscodedReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
+import { ClientTracking, type TrackingDeps } from '../tracking/client-tracking.ts'
+import { discardInput } from './discard-input.ts'
 import { LargeHolder, type LargeHolderOwner, TRANSFER_MS } from './large-holder.ts'
 import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
 import type { ListedClient } from '../state/server-info.ts'
 
-export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
+export interface ConnectionDeps
+  extends DispatcherDeps, SubscriberDeps, Pick<TrackingDeps, 'nodeTracking' | 'readablePrefixes'> {
   readonly openShare: OpenFlow
   readonly settings: () => CommandSettings
   /** Calls `run` after a delay of `ms`, without keeping the process alive. */
@@ -44,10 +47,6 @@ export interface ConnectionReport {
   readonly heldMs: number
 }
 
-/** How long a closing connection waits for the client to close its side. */
-const LINGER_MS = 5_000
-/** A closing connection is destroyed if its client reads none of the remaining replies for this long. */
-const IDLE_MS = 60_000
 /** How long in-flight commands may take to finish when the server shuts down. */
 const STOP_MS = 1_000
 
@@ -66,6 +65,7 @@ const LARGE_REPLY_BYTES = 4_194_304
 export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOwner {
   readonly client: ClientState
   readonly subscriber: Subscriber
+  readonly tracking: ClientTracking
   readonly #socket: Socket
   readonly #deps: ConnectionDeps
   readonly #reader: CommandReader
@@ -111,6 +111,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.#activeAt = this.client.since
     this.#replies = new ReplyWriter(socket, () => this.proceed())
     this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
+    this.tracking = new ClientTracking(deps, this)
     this.#dispatcher = new Dispatcher(deps, this)
     socket.setNoDelay(true)
     const firstCommandTimer = setTimeout(() => {
@@ -133,6 +134,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
         this.client.unblock?.(NO_REPLY)
         this.subscriber.unsubscribeAll()
         this.subscriber.pushes.end()
+        this.tracking.close()
         this.#flow?.close()
         this.#dispatcher.release()
         this.#releaseRoom()
@@ -157,6 +159,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
       localAddress: `${this.#socket.localAddress}:${this.#socket.localPort}`,
       activeAt: this.#activeAt,
       command: this.#lastCommand,
+      tracking: this.tracking.listed,
       queued: this.client.queue?.commands.length ?? -1,
     }
   }
@@ -287,7 +290,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
         if (error instanceof WebRequestError) this.#replies.add(Buffer.from(HTTP_RESPONSE))
         else this.send(new ErrorReply(`ERR ${error.message}`))
         this.#end()
-        this.#discard()
+        discardInput(this.#socket)
       })
       return null
     }
@@ -388,12 +391,13 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     pushes.write()
     if (Array.isArray(encoded)) for (const part of encoded) this.#replies.add(part)
     else this.#replies.add(encoded)
+    if (this.tracking.tracker !== null) this.tracking.answered(this.#pipeline.answered, reply)
     pushes.replied(this.#pipeline.answered)
     if (bytes > LARGE_REPLY_BYTES) void this.#large.holdReply(bytes, this.#replies.drained())
     if (this.#hasQuit) {
       this.#isClosing = true
       this.#end()
-      this.#discard()
+      discardInput(this.#socket)
     }
     return bytes
   }
@@ -433,20 +437,6 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
     this.#socket.end()
   }
 
-  /** Reads and discards any further input, because closing a socket with unread bytes also drops the replies that are still in transit. */
-  #discard(): void {
-    this.#socket
-      .removeAllListeners('data')
-      .on('data', () => undefined)
-      .resume()
-    const end = (): void => void this.#socket.destroy()
-    this.#socket.setTimeout(IDLE_MS, end)
-    this.#socket.once('finish', () => {
-      const ended = setTimeout(end, LINGER_MS).unref()
-      this.#socket.once('close', () => clearTimeout(ended))
-    })
-  }
-
   /** A client must not go on in other databases than it began in, so a change of standalone mode closes the connection. */
   settingsChanged(settings: CommandSettings): void {
     if (settings.isStandalone === this.client.settings.isStandalone) this.client.settings = settings
@@ -475,7 +465,7 @@ export class Connection implements PipelineOwner, DispatcherOwner, LargeHolderOw
   #close(): void {
     this.#closeAfterAnswers(() => {
       this.#end()
-      this.#discard()
+      discardInput(this.#socket)
     })
     this.client.unblock?.(NO_REPLY)
   }

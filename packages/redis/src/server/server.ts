@@ -39,7 +39,9 @@ export interface RedisServerOptions
   readonly allowsAnonymous?: () => boolean
   /** Returns true if the token may read every key, and so the slow commands of other tokens. By default, none may. */
   readonly readsAllKeys?: (token: string | null) => boolean
-  /** Returns true if the token may reset the statistics that all tokens share. By default, every token may. */
+  /** Returns the prefixes of the keys that the token may read, for client tracking. By default, every token may read all keys. */
+  readonly readablePrefixes?: ConnectionDeps['readablePrefixes']
+  /** Returns true if the token may change the statistics and the settings that all tokens share. By default, every token may. */
   readonly mayResetStats?: (token: string | null) => boolean
   /** By default, the settings keep their defaults. */
   readonly watchSettings?: WatchSettings
@@ -116,6 +118,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     pushWriter: new PushWriter(),
     openMessages,
     openShare: options.openShare,
+    readablePrefixes: options.readablePrefixes,
     tooSlow,
     missing,
     exceeded: options.exceeded ?? (() => undefined),
@@ -174,12 +177,13 @@ function statisticsFor(
   token: string | null,
   counters: PortCounters,
   { mayResetStats = () => true }: RedisServerOptions,
-): Pick<ServerInfo, 'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats'> {
+): Pick<ServerInfo, 'activity' | 'commandStats' | 'numbers' | 'peakOf' | 'resetStats' | 'writesAllKeys'> {
   return {
     activity: () => counters.activity,
     commandStats: counters.commands,
     numbers: () => counters.numbers,
     peakOf: (bytes, measure) => counters.peakOf(bytes, measure),
+    writesAllKeys: () => mayResetStats(token),
     resetStats: () => {
       const isAllowed = mayResetStats(token)
       if (isAllowed) counters.reset()

@@ -8,6 +8,7 @@ import { SharedScripts } from '../peers/shared-scripts.ts'
 import { scriptCache } from '../state/script-cache.ts'
 import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
+import { NodeTracking } from '../tracking/node-tracking.ts'
 
 export interface SharedState {
   readonly largeMemory: LargeMemory
@@ -15,6 +16,7 @@ export interface SharedState {
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
   readonly clientDirectory: ClientDirectory
+  readonly nodeTracking: NodeTracking
 }
 
 export interface SharedStateOptions {
@@ -39,5 +41,6 @@ export function createSharedState(
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
     clientDirectory: new ClientDirectory(peers, now),
+    nodeTracking: new NodeTracking(peers),
   }
 }

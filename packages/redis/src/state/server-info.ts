@@ -48,8 +48,17 @@ export interface KnownClient {
   readonly end: (afterReply?: boolean) => void
 }
 
+export interface ListedTracking {
+  /** The letters for CLIENT LIST. */
+  readonly flags: string
+  /** The id of the connection that gets the invalidations, or 0. */
+  readonly redirect: number
+}
+
 /** A client as CLIENT LIST describes it. */
 export interface ListedClient extends KnownClient {
+  /** Null while tracking is off. */
+  readonly tracking: ListedTracking | null
   /** Returns the number of its subscriptions of a kind. */
   readonly count: (kind: TopicKind) => number
   /** The `host:port` that the client connected to. */
@@ -105,6 +114,7 @@ export interface ServerInfo {
   readonly commandStats: Pick<CommandStats, 'calls' | 'errors' | 'used'>
   /** Resets the statistics of the port. Returns false if the caller's token may not. */
   readonly resetStats: () => boolean
+  readonly writesAllKeys: () => boolean
   /** Returns the number of connections that the port accepts, or Infinity. */
   readonly connectionsMax: () => number
   /** Returns the highest value of `bytes` that it has been given for this measure, on any connection of the port. */

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { executeCommand, requestOf } from '../../src/dispatch/execute-command.ts'
 import { type Context, newClient } from '../../src/context.ts'
 import { TopologyCache } from '../../src/cluster/topology.ts'
+import { createSharedState } from '../../src/server/shared-state.ts'
 import { PortCounters } from '../../src/server/port-counters.ts'
 import { emptyStats } from '../../src/state/server-info.ts'
 import { encodeReply } from '../../src/protocol/reply.ts'
@@ -37,6 +38,7 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     activity: () => ({ ...counters.activity, connected: 3 }),
     commandStats: counters.commands,
     resetStats: () => false,
+    writesAllKeys: () => false,
     connectionsMax: () => 900,
     peakOf: (bytes) => counters.peakOf(bytes),
     clients: async () => [],
@@ -48,7 +50,16 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
   const subscriber = { count: () => 0, client: messages }
   // The shards cannot count, so INFO has the node's estimate.
   const cache = { countKeys: () => Promise.reject(new QuorateError('MIXED_VERSIONS', 'not-done', 'too old')) }
-  return { cache, client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
+  const tracking = { node: createSharedState().nodeTracking }
+  return {
+    cache,
+    client,
+    subscriber,
+    tracking,
+    server: facts,
+    ...layouts,
+    now: () => 5_000,
+  } as unknown as Context
 }
 
 async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {
@@ -149,12 +160,6 @@ it('StackExchange.Redis is told of a cluster only on the cluster-mode port', asy
       isCluster ? /myself,master/ : /^-ERR .*disabled/,
     )
   }
-})
-
-it('CLIENT TRACKING fails with an error that names the alternatives', async () => {
-  expect(await sendRequest(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
-    /^-ERR .*does not support client-side caching.*clientSideCache.*near cache/,
-  )
 })
 
 describe('Sentinel', () => {

@@ -26,6 +26,7 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     batcher: new Batcher(store as unknown as BatchClient, createRealTimers()),
     ...createSharedState(),
     server: { isCluster: false },
+    tracking: { token: null, node: createSharedState().nodeTracking },
     now: () => 0,
     ...deps,
   } as unknown as Context

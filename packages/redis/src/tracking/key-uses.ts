@@ -1,0 +1,57 @@
+// Lists the keys that a command or a transaction reads and writes.
+import { CommandError, type CommandSettings, parseDatabase, storedKey } from '@quorate/commands'
+import { limits } from '@quorate/protocol'
+
+/** The parts of a request that tracking looks at. */
+export interface TrackedRequest {
+  readonly name: string
+  readonly args: readonly Buffer[]
+  readonly keys: readonly Buffer[]
+  readonly definition:
+    | { readonly isReadOnly?: boolean | undefined; readonly script?: string | undefined }
+    | undefined
+}
+
+export interface KeyUse {
+  /** The stored key. */
+  readonly key: Buffer
+  readonly database: number
+  readonly isWrite: boolean
+  /** The command's position in its transaction, or null outside MULTI. */
+  readonly commandIndex: number | null
+}
+
+export interface UseSetting {
+  readonly database: number
+  readonly settings: CommandSettings
+  readonly isTransaction: boolean
+  readonly tracksReads: boolean
+}
+
+/** Returns the uses in their order. As in Redis 7.0, a script counts as reading the keys that it declares. */
+export function keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetting): KeyUse[] {
+  const uses: KeyUse[] = []
+  let { database } = setting
+  for (const [at, { name, args, keys, definition }] of requests.entries()) {
+    if (name === 'select') database = selected(args[0], setting.settings) ?? database
+    const writes = definition?.isReadOnly !== true
+    const reads = setting.tracksReads && name !== 'watch' && (!writes || definition?.script !== undefined)
+    const commandIndex = setting.isTransaction ? at : null
+    for (const given of keys) {
+      if (given.length === 0 || given.length > limits.keyBytes) continue
+      const key = storedKey(database, given)
+      if (writes) uses.push({ key, database, isWrite: true, commandIndex })
+      if (reads) uses.push({ key, database, isWrite: false, commandIndex })
+    }
+  }
+  return uses
+}
+
+function selected(number: Buffer | undefined, settings: CommandSettings): number | null {
+  try {
+    return parseDatabase(number, settings)
+  } catch (error) {
+    if (error instanceof CommandError) return null
+    throw error
+  }
+}

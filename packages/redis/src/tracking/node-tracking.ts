@@ -1,0 +1,59 @@
+// The tracking state that all connections of a node share: the tables, a feed for each token, and the redirects.
+import type { Peers } from '../peers/peers.ts'
+import { ChangeFeed, type FeedDeps } from './change-feed.ts'
+import { Redirects } from './redirects.ts'
+import { PrefixTable, TrackingTable } from './table.ts'
+import { evicted, nameOfStored, type Tracker } from './tracker.ts'
+
+export interface TrackingStats {
+  readonly clients: number
+  readonly keys: number
+  readonly items: number
+  readonly prefixes: number
+}
+
+export class NodeTracking {
+  readonly table: TrackingTable<Tracker> = new TrackingTable()
+  readonly prefixes: PrefixTable<Tracker> = new PrefixTable()
+  readonly redirects: Redirects
+  readonly #feeds = new Map<string | null, ChangeFeed<Tracker>>()
+
+  constructor(peers: Peers) {
+    this.redirects = new Redirects(peers)
+  }
+
+  get stats(): TrackingStats {
+    let clients = 0
+    for (const { listeners } of this.#feeds.values()) clients += listeners.size
+    return { clients, keys: this.table.keys, items: this.table.items, prefixes: this.prefixes.size }
+  }
+
+  limitKeys(keysMax: number): void {
+    this.table.keysMax = keysMax
+    this.table.evict(evicted)
+  }
+
+  /** Starts the token's feed unless it runs. */
+  feedOf(token: string | null, deps: FeedDeps): ChangeFeed<Tracker> {
+    const feed: ChangeFeed<Tracker> =
+      this.#feeds.get(token) ??
+      new ChangeFeed(token, deps, {
+        changed: (key, version) => this.#changed(feed, key.toString('latin1'), version),
+        ended: () => void this.#feeds.delete(token),
+      })
+    this.#feeds.set(token, feed)
+    return feed
+  }
+
+  /** Invalidates all keys of the token's connections at this node, as Redis does after a flush. All others hear of each deleted key. */
+  flushed(token: string | null): void {
+    for (const tracker of this.#feeds.get(token)?.listeners ?? []) tracker.invalidateAll()
+  }
+
+  /** A connection hears only from the feed of its own token, whose watches the shards have allowed. */
+  #changed(feed: ChangeFeed<Tracker>, key: string, version: number): void {
+    for (const tracker of this.table.readersOf(key)) if (tracker.feed === feed) tracker.changed(key, version)
+    for (const tracker of this.prefixes.readersOf(nameOfStored(key)))
+      if (tracker.feed === feed) tracker.changed(key, version)
+  }
+}

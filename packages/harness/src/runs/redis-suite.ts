@@ -14,7 +14,17 @@ import type { NamedRun } from '../command/named-run.ts'
 import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 
-const FILES = ['type/string', 'type/incr', 'expire', 'keyspace', 'protocol', 'scan', 'quit', 'pubsub']
+const FILES = [
+  'type/string',
+  'type/incr',
+  'expire',
+  'keyspace',
+  'protocol',
+  'scan',
+  'quit',
+  'pubsub',
+  'tracking',
+]
 /** These files run in database 16, where all keys share a slot. `type/list-2` is left out, because `TAGS` excludes all its tests. */
 const PINNED_FILES = [
   'type/hash',

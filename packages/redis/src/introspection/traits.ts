@@ -43,6 +43,8 @@ export const listedTraits: ReadonlyMap<string, readonly string[]> = byCommand(
     client|id client|setinfo client|no-evict client|no-touch client|info client|kill client|unblock
     client|reply client|list config|get config|set config|resetstat pubsub|channels pubsub|shardchannels
     pubsub|numsub pubsub|shardnumsub pubsub|numpat slowlog|get slowlog|len slowlog|reset`,
+    'noscript loading stale @connection':
+      'client|tracking client|trackinginfo client|caching client|getredir',
     'noscript loading stale no_auth allow_busy': 'hello auth reset quit',
     stale: `script|load cluster|keyslot cluster|slots cluster|shards cluster|nodes cluster|info cluster|myid`,
     'admin noscript loading stale': `${LATENCY_REPORTS} latency|reset`,

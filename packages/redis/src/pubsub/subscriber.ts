@@ -62,6 +62,11 @@ export class Subscriber implements PubSubListener {
     return this.#socket.destroyed
   }
 
+  /** False once the connection has begun to close, as after QUIT. */
+  get isWritable(): boolean {
+    return this.#socket.writable
+  }
+
   count(kind: TopicKind): number {
     return this.#client?.count(kind) ?? 0
   }
@@ -93,8 +98,7 @@ export class Subscriber implements PubSubListener {
   /** Sends a message to this connection alone. Returns false if the connection is closing. */
   push(message: readonly Reply[]): boolean {
     return (
-      this.#socket.writable &&
-      this.pushes.addEncoded(encodeReply(new PushReply([message]), this.#state.version))
+      this.isWritable && this.pushes.addEncoded(encodeReply(new PushReply([message]), this.#state.version))
     )
   }
 

@@ -21,10 +21,12 @@ export interface TrackingOwner {
   readonly client: Pick<KnownClient, 'id' | 'version' | 'settings' | 'end'> & {
     readonly queue: { readonly commands: readonly TrackedRequest[] } | null
   }
-  readonly subscriber: Pick<Subscriber, 'push' | 'isInSubscriberMode' | 'isGone'>
+  readonly subscriber: Pick<Subscriber, 'push' | 'isInSubscriberMode' | 'isWritable'>
 }
 
 const CHANNEL = '__redis__:invalidate'
+/** Tracking more keys in one step would delay heartbeats (rule 20), so a larger command is followed by the invalidation of all keys. */
+const COMMAND_KEYS_MAX = 10_000
 
 export class ClientTracking implements Recipient, Sender {
   /** Null while tracking is off. The connection then calls neither `added` nor `answered`. */
@@ -42,6 +44,8 @@ export class ClientTracking implements Recipient, Sender {
   #isCaching = false
   /** True from CLIENT TRACKING ON until its reply. */
   #isStarting = false
+  /** The number of the last EXEC with a queued CLIENT command. Such an EXEC is a barrier. */
+  #execNumber = 0
 
   constructor(deps: TrackingDeps, owner: TrackingOwner) {
     this.node = deps.nodeTracking
@@ -78,16 +82,13 @@ export class ClientTracking implements Recipient, Sender {
       options.redirect === 0
         ? null
         : ((await this.node.redirects.find(options.redirect, token, this.after)) ?? noSuchClient())
-    if (this.#owner.subscriber.isGone) return OK
-    const wasBroken = this.#isBroken
+    if (!this.#owner.subscriber.isWritable) return OK
     if (this.tracker === null) this.#start(options)
     else this.tracker.options = options
     this.#target?.release()
     this.#target = openTarget?.(this) ?? null
-    this.#isBroken = false
+    this.#isBroken = this.#isCaching = false
     this.#isStarting = true
-    // The invalidations since the old target closed have reached nobody.
-    if (wasBroken) this.tracker?.invalidateAll()
     return OK
   }
 
@@ -125,7 +126,10 @@ export class ClientTracking implements Recipient, Sender {
     tracker.invalidateAll()
     tracker.stop()
     this.#start(tracker.options)
-    if (this.#target !== null) this.targetGone()
+    if (this.#target === null) return
+    // RESP2 has no message for a broken redirect.
+    if (this.#owner.client.version === 3) this.targetGone()
+    else this.targetUnreachable()
   }
 
   /** Runs CLIENT CACHING. */
@@ -171,9 +175,11 @@ export class ClientTracking implements Recipient, Sender {
     const requests = queue !== null && name === 'exec' ? queue.commands : [request]
     const { mode } = tracker.options
     // A queued CLIENT command runs after the keys are read, so it is safer to track them.
-    const tracksReads =
-      (mode === 'optin' ? this.#isCaching : !this.#isCaching) || requests.some((one) => one.name === 'client')
+    if (requests.some((one) => one.name === 'client')) this.#execNumber = number
+    const tracksReads = number === this.#execNumber || this.#isCaching === (mode === 'optin')
     this.#isCaching = false
+    if (requests.reduce((sum, { keys }) => sum + keys.length, 0) > COMMAND_KEYS_MAX)
+      return tracker.addedUntracked(number)
     const uses = keyUsesOf(requests, { database, settings, isTransaction: queue !== null, tracksReads })
     tracker.added(number, uses, requests.some(isFlush))
   }
@@ -184,6 +190,8 @@ export class ClientTracking implements Recipient, Sender {
     // A transaction that turns tracking on has read its keys before that.
     if (this.#isStarting && Array.isArray(reply)) this.tracker?.invalidateAll()
     this.#isStarting = false
+    // A queued CLIENT CACHING runs last, and must not apply to the command after the transaction.
+    if (number === this.#execNumber) this.#isCaching = false
   }
 
   /** As in Redis, a RESP2 connection gets invalidations only while it is a subscriber. */
@@ -191,7 +199,7 @@ export class ClientTracking implements Recipient, Sender {
     const { client, subscriber } = this.#owner
     const keys = names?.map(bytesOf) ?? null
     if (client.version === 3) return subscriber.push(['invalidate', keys])
-    return subscriber.isInSubscriberMode ? subscriber.push(['message', CHANNEL, keys]) : !subscriber.isGone
+    return subscriber.isInSubscriberMode ? subscriber.push(['message', CHANNEL, keys]) : subscriber.isWritable
   }
 
   #send(names: Invalidation): void {

@@ -35,7 +35,7 @@ export function keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetti
   for (const [at, { name, args, keys, definition }] of requests.entries()) {
     if (name === 'select') database = selected(args[0], setting.settings) ?? database
     const writes = definition?.isReadOnly !== true
-    const reads = setting.tracksReads && name !== 'watch' && (!writes || definition?.script !== undefined)
+    const reads = setting.tracksReads && (!writes || definition?.script !== undefined)
     const commandIndex = setting.isTransaction ? at : null
     for (const given of keys) {
       if (given.length === 0 || given.length > limits.keyBytes) continue

@@ -22,9 +22,9 @@ export interface Recipient {
 }
 
 export interface Sender {
-  /** The target has closed, or changed its token. */
+  /** The target has closed. */
   targetGone(): void
-  /** The target's node does not answer. */
+  /** The target may be open, but its node does not answer, or it has changed its token. */
   targetUnreachable(): void
 }
 
@@ -93,8 +93,9 @@ export class Redirects {
     if (!this.#peers.hasIssued(id)) return null
     const name = `${id} ${owner} ${node}`
     const lease = this.#leases.get(name) ?? this.#newLease(name, id, owner)
-    if (lease === null || lease.recipient.token !== lease.token || !this.recipients.has(lease.recipient))
-      return Uint8Array.of(GONE)
+    if (lease === null || !this.recipients.has(lease.recipient)) return Uint8Array.of(GONE)
+    // Both nodes then act as if they had lost contact.
+    if (lease.recipient.token !== lease.token) return null
     lease.silentHeartbeats = 0
     return Uint8Array.of(invalidations.every((names) => lease.recipient.invalidate(names)) ? DELIVERED : GONE)
   }
@@ -117,7 +118,9 @@ export class Redirects {
 
 const localTarget = (recipient: Recipient, token: string | null, sender: Sender): Target => ({
   send: (names) => {
-    if (recipient.token !== token || !recipient.invalidate(names)) sender.targetGone()
+    const hasToken = recipient.token === token
+    if (!recipient.invalidate(hasToken ? names : null)) sender.targetGone()
+    else if (!hasToken) sender.targetUnreachable()
   },
   release: () => undefined,
 })

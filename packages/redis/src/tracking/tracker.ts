@@ -50,7 +50,8 @@ interface TrackedUse extends Pick<KeyUse, 'isWrite' | 'commandIndex'> {
 }
 
 interface CommandInFlight {
-  readonly uses: readonly TrackedUse[]
+  /** Null if the command has too many keys to track. */
+  readonly uses: readonly TrackedUse[] | null
   /** The version that a native write has given its key. */
   version: number | null
 }
@@ -132,6 +133,11 @@ export class Tracker implements FeedListener {
     table.evict(evicted)
   }
 
+  /** Like `added`, for a command whose reply the client must not keep. */
+  addedUntracked(number: number): void {
+    this.#commands.set(number, { uses: null, version: null })
+  }
+
   wrote(number: number, version: number): void {
     const command = this.#commands.get(number)
     if (command !== undefined) command.version = version
@@ -146,6 +152,7 @@ export class Tracker implements FeedListener {
     }
     if (command === undefined) return
     this.#commands.delete(number)
+    if (command.uses === null) return this.invalidateAll()
     for (const { key, state, isAlias, isWrite, commandIndex } of command.uses) {
       const own: unknown = commandIndex !== null && Array.isArray(reply) ? reply[commandIndex] : reply
       if (isWrite)

@@ -106,6 +106,19 @@ describe('at one node', async () => {
     expect([await optIn.heard(), await optOut.heard()]).toEqual(['>{c}1 >{c}2', '>{c}3'])
   })
 
+  it('a CLIENT CACHING in a transaction does not apply to the command after it', async () => {
+    const [reader, writer] = [await track('OPTOUT'), await open()]
+    await reader.ask('MULTI', 'CLIENT CACHING NO', 'EXEC', 'GET later')
+    await writer.ask('SET later x')
+    expect(await reader.heard()).toBe('>later')
+  })
+
+  it('a command with very many keys is followed by the invalidation of all keys', async () => {
+    const words = ['EXISTS', ...Array.from({ length: 10_001 }, () => 'm')]
+    const command = [`*${words.length}`, ...words.flatMap((word) => [`$${word.length}`, word])].join('\r\n')
+    expect(await (await track()).ask(command)).toBe(':0 >_')
+  })
+
   it('BCAST reports the keys of its prefixes, in the databases that the client can select', async () => {
     const settings = () => ({ ...defaultSettings, isStandalone: true })
     const [all, standalone] = [await track('BCAST PREFIX p:'), await track('BCAST PREFIX p:', { settings })]

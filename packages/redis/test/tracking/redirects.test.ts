@@ -32,10 +32,17 @@ describe.each([1, 2] as const)('a target at node %i', (node) => {
 
   it('breaks the redirect when it closes', async () => {
     const { id, target, reader, writer } = await redirectTo(node)
-    target.socket.destroy()
+    await target.ask('QUIT')
     await writer.ask('SET a 1')
     expect(await reader.heard()).toBe(`>tracking-redir-broken :${id}`)
     expect(await reader.ask('CLIENT TRACKINGINFO')).toContain('on broken_redirect')
+  })
+
+  it('drops all keys after it has changed its token, and the tracking connection is closed', async () => {
+    const { target, reader, writer } = await redirectTo(node)
+    await target.ask('RESET', 'HELLO 3 AUTH any other')
+    await writer.ask('SET a 1')
+    expect([await target.heard(5_000), reader.socket.destroyed]).toEqual(['>_', true])
   })
 
   it('does not exist for another token', async () => {

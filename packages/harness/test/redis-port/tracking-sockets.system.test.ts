@@ -1,0 +1,38 @@
+// Client tracking on real sockets, with writes by another Redis client and by Quorate's client.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { Redis } from 'ioredis'
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { startWithClients } from '../support/redis-test-server.ts'
+
+const server = await startWithClients({ maxBytes: 13 * 1_048_576 })
+afterAll(() => server.close())
+
+it("ioredis gets the invalidation of a write by Quorate's client on the connection that REDIRECT names", async () => {
+  const { redis, cache, port } = server
+  const target = new Redis(port)
+  onTestFinished(() => target.disconnect())
+  const id = await target.client('ID')
+  await target.subscribe('__redis__:invalidate')
+  await redis.call('CLIENT', 'TRACKING', 'ON', 'REDIRECT', id)
+  expect(await redis.client('INFO')).toMatch(new RegExp(`flags=t .* redir=${id} `))
+  await redis.get('user:1')
+  const message = once(target, 'message')
+  await cache.set('user:1', { name: 'Ada' })
+  expect(await message).toEqual(['__redis__:invalidate', 'user:1'])
+})
+
+it('a RESP3 client gets the invalidation of an evicted key', async () => {
+  const { other, port } = server
+  const socket = connect(port, '127.0.0.1')
+  onTestFinished(() => void socket.destroy())
+  let received = ''
+  socket.on('data', (chunk) => (received += String(chunk)))
+  await other.set('old', 'value')
+  socket.write('HELLO 3\r\nCLIENT TRACKING ON\r\nGET old\r\n')
+  await vi.waitFor(() => expect(received).toMatch(/value\r\n$/), 5_000)
+  const isInvalidated = (): boolean => received.endsWith('>2\r\n$10\r\ninvalidate\r\n*1\r\n$3\r\nold\r\n')
+  for (let at = 0; at < 200 && !isInvalidated(); at += 1)
+    await other.set(`filler:${at}`, Buffer.alloc(500_000))
+  expect([isInvalidated(), await other.exists('old')]).toEqual([true, 0])
+})

@@ -156,7 +156,7 @@ function written(
 ): void {
   // The refusal may concern another connection's write, and only programs are admitted one by one.
   if (results === null) return continueAsPrograms(jobs, context, owner)
-  const { tracker } = context.tracking
+  const tracking = context.tracking.node.isInUse ? context.tracking : null
   for (const [at, job] of jobs.entries()) {
     const result = results[at]
     if (result?.type === 'overflow' && results.some((later, index) => index > at && later.type === 'counted'))
@@ -164,8 +164,8 @@ function written(
     else if (result?.type === 'notANumber' || result?.type === 'overflow' || result?.type === 'lost')
       return continueAsPrograms(jobs.slice(at), context, owner)
     else {
-      if (tracker !== null && (result?.type === 'written' || result?.type === 'counted'))
-        tracker.wrote(job.number, result.version)
+      if (tracking !== null && (result?.type === 'written' || result?.type === 'counted'))
+        tracking.wrote(job.number, keyOfJob(job), result.version)
       owner.finish(job, replyOf(job, result))
     }
   }

@@ -3,6 +3,7 @@ import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
 import type { ClientPool } from '../state/client-pool.ts'
+import { SeenChanges } from './seen-changes.ts'
 
 const TICK_MS = 250
 /** An election takes less than these two seconds, so it costs the clients nothing. */
@@ -37,6 +38,8 @@ const ALL_KEYS = [new Uint8Array(0)]
 
 export class ChangeFeed<Listener extends FeedListener> {
   readonly listeners: Set<Listener> = new Set()
+  /** The changes that the listeners have heard of, either from a watch or from the result of a write. */
+  readonly reported: SeenChanges = new SeenChanges()
   readonly #token: string | null
   readonly #deps: FeedDeps
   readonly #owner: FeedOwner
@@ -109,6 +112,7 @@ export class ChangeFeed<Listener extends FeedListener> {
   }
 
   #missedChanges(): void {
+    this.reported.clear()
     for (const listener of this.listeners) listener.missedChanges()
   }
 
@@ -153,7 +157,7 @@ const areEqual = (some: readonly Uint8Array[], others: readonly Uint8Array[]): b
 /** Leaves out each prefix that another covers, because its changes would arrive twice. */
 function withoutOverlap(prefixes: readonly Uint8Array[]): Uint8Array[] {
   const kept: Uint8Array[] = []
-  for (const prefix of prefixes.toSorted(Buffer.compare)) {
+  for (const prefix of prefixes.toSorted((one, other) => Buffer.compare(one, other))) {
     const last = kept.at(-1)
     if (last === undefined || !startsWith(prefix, last)) kept.push(prefix)
   }

@@ -184,6 +184,12 @@ export class ClientTracking implements Recipient, Sender {
     tracker.added(number, uses, requests.some(isFlush))
   }
 
+  /** Call this with the result of each native write while `node.isInUse`. */
+  wrote(number: number, key: Buffer, version: number): void {
+    this.tracker?.wrote(number, version)
+    this.node.wrote(this.token, key, version)
+  }
+
   /** Call this directly after each reply. */
   answered(number: number, reply: PortReply): void {
     this.tracker?.answered(number, reply)

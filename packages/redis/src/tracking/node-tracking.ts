@@ -22,6 +22,10 @@ export class NodeTracking {
     this.redirects = new Redirects(peers)
   }
 
+  get isInUse(): boolean {
+    return this.#feeds.size > 0
+  }
+
   get stats(): TrackingStats {
     let clients = 0
     for (const { listeners } of this.#feeds.values()) clients += listeners.size
@@ -50,10 +54,18 @@ export class NodeTracking {
     for (const tracker of this.#feeds.get(token)?.listeners ?? []) tracker.invalidateAll()
   }
 
-  /** A connection hears only from the feed of its own token, whose watches the shards have allowed. */
+  /** Called with the result of a native write through this node, before its reply is sent. */
+  wrote(token: string | null, key: Buffer, version: number): void {
+    const feed = this.#feeds.get(token)
+    if (feed?.covers(key) === true) this.#changed(feed, key.toString('latin1'), version)
+  }
+
   #changed(feed: ChangeFeed<Tracker>, key: string, version: number): void {
-    for (const tracker of this.table.readersOf(key)) if (tracker.feed === feed) tracker.changed(key, version)
-    for (const tracker of this.prefixes.readersOf(nameOfStored(key)))
-      if (tracker.feed === feed) tracker.changed(key, version)
+    if (feed.reported.take(key, version)) return
+    const readers = [...this.table.readersOf(key), ...this.prefixes.readersOf(nameOfStored(key))]
+    // A connection hears only from the feed of its own token, whose watches the shards have allowed.
+    const trackers = readers.filter((tracker) => tracker.feed === feed)
+    if (trackers.length > 0) feed.reported.add(key, version)
+    for (const tracker of trackers) tracker.changed(key, version)
   }
 }

@@ -52,7 +52,6 @@ export class TrackingTable<Reader> {
     return this.#byReader.has(reader)
   }
 
-  /** The caller may delete readers while it iterates. */
   readersOf(key: string): Iterable<Reader> {
     return this.#rows.get(key)?.readers ?? []
   }

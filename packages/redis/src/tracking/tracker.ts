@@ -6,7 +6,8 @@
 // - A key enters the table before its read starts, so the watch reports every change that the read has not seen.
 // - A change may arrive before the reply of a read that has not seen it. The invalidation then follows that reply, because the client would
 //   otherwise keep the old value.
-// - The connection's own write invalidates its keys directly after its reply, without waiting for the watch.
+// - The connection's own write invalidates its keys directly after its reply, without waiting for the watch. A native write
+//   does so for the node's other connections of its token too, because a program often writes on one connection and reads on another.
 // - A watch does not say who made a change. The version of a native write identifies it, but a program returns no version, and a leader
 //   may merge the changes of several programs. NOLOOP therefore spares only native writes.
 // - If the watch has a gap or an outage, all keys are invalidated. If the table is full, its oldest keys are.
@@ -17,6 +18,7 @@ import type { ChangeFeed, FeedListener } from './change-feed.ts'
 import type { KeyUse } from './key-uses.ts'
 import type { TrackingOptions } from './options.ts'
 import type { Invalidation } from './redirects.ts'
+import { SeenChanges } from './seen-changes.ts'
 import type { PrefixTable, TrackingTable } from './table.ts'
 
 export interface TrackerDeps {
@@ -56,10 +58,6 @@ interface CommandInFlight {
   version: number | null
 }
 
-/** The versions of the connection's own writes are remembered up to this number. A forgotten one only causes a needless invalidation. */
-const OWN_VERSIONS_MAX = 1_024
-const OWN_KEYS_BYTES_MAX = 65_536
-
 export class Tracker implements FeedListener {
   readonly feed: ChangeFeed<Tracker>
   readonly #deps: TrackerDeps
@@ -69,9 +67,8 @@ export class Tracker implements FeedListener {
   readonly #commands = new Map<number, CommandInFlight>()
   /** The versions of the changes that wait for the reply to an own write of their key, which may have caused them. */
   readonly #held = new Map<string, number[]>()
-  /** The own writes that the watch has yet to report, as a version and a key. */
-  readonly #ownChanges = new Set<string>()
-  #ownBytes = 0
+  /** The own writes that the watch has yet to report. */
+  readonly #ownChanges = new SeenChanges()
   /** The number of an unanswered command that flushes a database, or 0. Its reply is followed by one invalidation of all keys. */
   #flushNumber = 0
   #owesAll = false
@@ -176,7 +173,7 @@ export class Tracker implements FeedListener {
     const isKnown = typeof version === 'number'
     const heldAt = isKnown ? held.indexOf(version) : -1
     if (heldAt >= 0) held.splice(heldAt, 1)
-    else if (isKnown) this.#rememberOwn(`${version} ${key}`)
+    else if (isKnown) this.#ownChanges.add(key, version)
     // Another connection has no order with this reply, so it would only get the same invalidation twice.
     const awaitsWatch = !isKnown && mode === 'bcast' && redirect !== 0
     const isDue = isKnown ? !noLoop : version !== 'failed' && !awaitsWatch
@@ -186,24 +183,9 @@ export class Tracker implements FeedListener {
     if (state.lastRead < number) this.#deps.table.delete(key, this)
   }
 
-  #rememberOwn(change: string): void {
-    this.#ownChanges.add(change)
-    this.#ownBytes += change.length
-    for (const oldest of this.#ownChanges) {
-      if (this.#ownChanges.size <= OWN_VERSIONS_MAX && this.#ownBytes <= OWN_KEYS_BYTES_MAX) return
-      this.#forgetOwn(oldest)
-    }
-  }
-
-  #forgetOwn(change: string): boolean {
-    const wasKnown = this.#ownChanges.delete(change)
-    if (wasKnown) this.#ownBytes -= change.length
-    return wasKnown
-  }
-
   /** Called for a change of a key that is in the table for this connection, or that matches one of its prefixes. */
   changed(key: string, version: number): void {
-    if (this.#ownChanges.size > 0 && this.#forgetOwn(`${version} ${key}`)) return
+    if (this.#ownChanges.take(key, version)) return
     const state = this.#keys.get(key)
     if (state === undefined || state.writes === 0) return this.invalidate(key)
     const held = this.#held.get(key)
@@ -225,9 +207,7 @@ export class Tracker implements FeedListener {
   }
 
   missedChanges(): void {
-    // After a recovery, a version may be given out again.
     this.#ownChanges.clear()
-    this.#ownBytes = 0
     if (this.#options.mode === 'bcast' || this.#deps.table.hasReader(this)) this.invalidateAll()
   }
 

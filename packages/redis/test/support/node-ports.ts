@@ -32,8 +32,9 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
   const open = async ({ token, ...deps }: FakePortOptions & { readonly token?: string } = {}) => {
     ports += 1
-    tokens.set(`client-port${ports}`, token)
-    const network = hub.networkFor(`client-port${ports}`)
+    const host = `client-port${ports}`
+    tokens.set(host, token)
+    const network = hub.networkFor(host)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
     const port = await connectFake(
       { time, runtime, addresses: names.map(clientAddress) },
@@ -48,7 +49,7 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
       port.send(commands)
       return port.answers()
     }
-    return { ...port, ask }
+    return { ...port, host, ask }
   }
   return { cluster, open }
 }

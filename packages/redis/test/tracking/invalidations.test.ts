@@ -74,6 +74,19 @@ describe('at one node', async () => {
     expect(await port.ask('FLUSHDB')).toBe('+OK >_')
   })
 
+  it('a SET invalidates for the other connections of its node without the watch, and only once', async () => {
+    const shared = createSharedState()
+    const [reader, writer] = [await track('BCAST', shared), await open(shared)]
+    // The feed uses the reader's client.
+    const isReader = (host: string): boolean => host === reader.host
+    cluster.hub.partition((from, to) => isReader(from) || isReader(to))
+    await writer.ask('SET pooled x')
+    expect(await reader.heard(10)).toBe('>pooled')
+    cluster.heal()
+    await writer.ask('MSET {p}1 x {p}2 x')
+    expect(await reader.heard(1_500)).toBe('>{p}1 {p}2')
+  })
+
   it('a blocked write does not hold back the invalidation of its key', async () => {
     const [reader, writer] = [await track(), await open()]
     await reader.ask('LLEN {b}to')

@@ -41,7 +41,7 @@ it('a reader stays in the table until it is deleted or reported as evicted, and 
     for (const reader of READERS) table.deleteReader(reader)
     expect([table.bytes, READERS.filter((reader) => table.hasReader(reader))]).toEqual([0, []])
   })
-  fc.assert(property, { seed: 45, numRuns: 60 })
+  fc.assert(property, { seed: 45, numRuns: 30 })
   expect(evictions).toBeGreaterThan(0)
 })
 

@@ -4,7 +4,9 @@ import { subcommands } from '../protocol/subcommands.ts'
 
 /** The arguments of each subcommand, and what it does here. */
 const usages: Readonly<Record<string, readonly [operands: string, purpose: string]>> = {
+  'client|caching': ['YES|NO', 'Says whether the next command is tracked, with OPTIN or OPTOUT.'],
   'client|getname': ['', "Returns this connection's name."],
+  'client|getredir': ['', 'Returns the id of the connection that gets the invalidations.'],
   'client|id': ['', "Returns this connection's id."],
   'client|info': ['', 'Describes this connection.'],
   'client|kill': [
@@ -17,6 +19,11 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'client|reply': ['ON|OFF|SKIP', 'Turns replies on or off, or leaves out the next reply.'],
   'client|setinfo': ['LIB-NAME|LIB-VER <value>', "Names this connection's library. The version is not kept."],
   'client|setname': ['<name>', 'Names this connection.'],
+  'client|tracking': [
+    'ON|OFF [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN|OPTOUT] [NOLOOP]',
+    'Sends an invalidation when a key that this connection has read changes.',
+  ],
+  'client|trackinginfo': ['', "Describes this connection's tracking."],
   'client|unblock': ['<id> [TIMEOUT|ERROR]', 'Ends the wait of a blocked connection.'],
   'cluster|info': ['', 'Reports whether all slots are served.'],
   'cluster|keyslot': ['<key>', "Returns the key's slot."],

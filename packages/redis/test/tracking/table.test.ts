@@ -41,7 +41,7 @@ it('a reader stays in the table until it is deleted or reported as evicted, and 
     for (const reader of READERS) table.deleteReader(reader)
     expect([table.bytes, READERS.filter((reader) => table.hasReader(reader))]).toEqual([0, []])
   })
-  fc.assert(property, { seed: 45, numRuns: 30 })
+  fc.assert(property, { numRuns: 30 })
   expect(evictions).toBeGreaterThan(0)
 })
 
@@ -54,5 +54,5 @@ it('a name finds the readers of exactly its prefixes', () => {
     expect(new Set(table.readersOf(name))).toEqual(new Set(prefixes.filter((one) => name.startsWith(one))))
     expect(table.size).toBe(prefixes.length)
   })
-  fc.assert(property, { seed: 45, numRuns: 100 })
+  fc.assert(property, { numRuns: 100 })
 })

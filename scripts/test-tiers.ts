@@ -122,6 +122,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/programs/script-limits.test.ts',
   'redis/test/server/failover.test.ts',
   'redis/test/server/large-calls.test.ts',
+  'redis/test/tracking/invalidations.test.ts',
   'state-machine/test/databases/database-counts.test.ts',
   'state-machine/test/deadlines/deadlines.test.ts',
   'state-machine/test/entries/entry-table.test.ts',

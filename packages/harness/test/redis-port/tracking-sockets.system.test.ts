@@ -10,7 +10,7 @@ afterAll(() => server.close())
 
 it("ioredis gets the invalidation of a write by Quorate's client on the connection that REDIRECT names", async () => {
   const { redis, cache, port } = server
-  const target = new Redis(port)
+  const target = new Redis(port, { protocol: 2 })
   onTestFinished(() => target.disconnect())
   const id = await target.client('ID')
   await target.subscribe('__redis__:invalidate')
@@ -29,8 +29,9 @@ it('a RESP3 client gets the invalidation of an evicted key', async () => {
   let received = ''
   socket.on('data', (chunk) => (received += String(chunk)))
   await other.set('old', 'value')
-  socket.write('HELLO 3\r\nCLIENT TRACKING ON\r\nGET old\r\n')
-  await vi.waitFor(() => expect(received).toMatch(/value\r\n$/), 5_000)
+  // A read would protect the key from eviction.
+  socket.write('HELLO 3\r\nCLIENT TRACKING ON BCAST PREFIX old\r\n')
+  await vi.waitFor(() => expect(received).toMatch(/\+OK\r\n$/), 5_000)
   const isInvalidated = (): boolean => received.endsWith('>2\r\n$10\r\ninvalidate\r\n*1\r\n$3\r\nold\r\n')
   for (let at = 0; at < 200 && !isInvalidated(); at += 1)
     await other.set(`filler:${at}`, Buffer.alloc(500_000))

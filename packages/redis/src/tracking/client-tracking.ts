@@ -27,6 +27,8 @@ export interface TrackingOwner {
 const CHANNEL = '__redis__:invalidate'
 /** Tracking more keys in one step would delay heartbeats (rule 20), so a larger command is followed by the invalidation of all keys. */
 const COMMAND_KEYS_MAX = 10_000
+/** The same for a command with over 1 MiB of keys. */
+const COMMAND_KEY_BYTES_MAX = 1_048_576
 
 export class ClientTracking implements Recipient, Sender {
   /** Null while tracking is off. The connection then calls neither `added` nor `answered`. */
@@ -123,9 +125,11 @@ export class ClientTracking implements Recipient, Sender {
   authenticated(): void {
     const { tracker } = this
     if (tracker === null || this.token === this.#trackedToken) return
+    // `stop` clears the prefixes.
+    const { options } = tracker
     tracker.invalidateAll()
     tracker.stop()
-    this.#start(tracker.options)
+    this.#start(options)
     if (this.#target === null) return
     // RESP2 has no message for a broken redirect.
     if (this.#owner.client.version === 3) this.targetGone()
@@ -181,6 +185,8 @@ export class ClientTracking implements Recipient, Sender {
     if (requests.reduce((sum, { keys }) => sum + keys.length, 0) > COMMAND_KEYS_MAX)
       return tracker.addedUntracked(number)
     const uses = keyUsesOf(requests, { database, settings, isTransaction: queue !== null, tracksReads })
+    if (uses.reduce((sum, { key }) => sum + key.length, 0) > COMMAND_KEY_BYTES_MAX)
+      return tracker.addedUntracked(number)
     tracker.added(number, uses, requests.some(isFlush))
   }
 

@@ -12,7 +12,7 @@
 //   may merge the changes of several programs. NOLOOP therefore spares only native writes.
 // - If the watch has a gap or an outage, all keys are invalidated. If the table is full, its oldest keys are.
 import { type CommandSettings, ErrorReply, prefixOf, shownDatabase } from '@quorate/commands'
-import { databaseOfKey } from '@quorate/protocol'
+import { databaseOfKey, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'
 import type { ChangeFeed, FeedListener } from './change-feed.ts'
 import type { KeyUse } from './key-uses.ts'
@@ -123,6 +123,8 @@ export class Tracker implements FeedListener {
         state.lastRead = number
         // No change of this key would reach the client, so the client must not keep the reply.
         if (isAlias || !this.feed.covers(stored)) state.staleThrough = number
+        // Such keys would make each lookup in the table linear.
+        else if (key.length >= UNHASHED_LENGTH && !isBroadcast) state.staleThrough = number
         else if (!isBroadcast) table.add(key, this)
       }
     }

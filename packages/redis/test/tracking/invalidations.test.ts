@@ -39,6 +39,23 @@ describe('at one node', async () => {
     },
   )
 
+  it('a BCAST connection keeps its prefixes when it changes its token', async () => {
+    const [reader, writer] = [await open(), await open()]
+    await reader.ask('HELLO 3', 'CLIENT TRACKING ON BCAST PREFIX rotated', 'AUTH other', 'PING')
+    await reader.heard()
+    await writer.ask('SET rotated 1')
+    expect(await reader.heard()).toBe('>rotated')
+  })
+
+  it('a long key is tracked, and the longest is invalidated right after its reply', async () => {
+    const [reader, writer] = [await track(), await open()]
+    const [long, longest] = ['l'.repeat(16_383), 'l'.repeat(16_384)]
+    expect(await reader.ask(`GET ${long}`)).not.toContain('>')
+    await writer.ask(`SET ${long} 1`)
+    expect(await reader.heard()).toBe(`>${long}`)
+    expect((await reader.ask(`GET ${longest}`)) + (await reader.heard())).toContain(`>${longest}`)
+  })
+
   it('a transaction tracks its reads in the databases that it selects', async () => {
     const [reader, writer] = [await track(), await open()]
     await reader.ask('MULTI', 'GET t1', 'SELECT 2', 'GET t2', 'EXEC')

@@ -31,7 +31,11 @@ export const splitArgs = (command: string): Buffer[] =>
 
 const bulk = (word: Buffer): string => `$${word.length}\r\n${word.toString('latin1')}\r\n`
 
-interface ParsedReply {
+/** Returns the commands as Latin-1 text. */
+export const encodeCommands = (commands: readonly (readonly Buffer[])[]): string =>
+  commands.map((args) => `*${args.length}\r\n${args.map(bulk).join('')}`).join('')
+
+export interface ParsedReply {
   readonly text: string
   /** The offset at which the next reply begins. */
   readonly end: number
@@ -41,7 +45,7 @@ interface ParsedReply {
  * Renders the reply at `start`, or returns null if it is incomplete. With `isApproximate`, numbers are rounded to two significant digits
  * and lists are sorted.
  */
-function parseReply(bytes: Buffer, start: number, isApproximate: boolean): ParsedReply | null {
+export function parseReply(bytes: Buffer, start: number, isApproximate: boolean): ParsedReply | null {
   const lineEnd = bytes.indexOf('\r\n', start)
   if (lineEnd === -1) return null
   const [type, line] = [
@@ -95,10 +99,7 @@ export class RespClient {
 
   /** Sends commands in one write. `next` reads their replies. */
   send(...commands: readonly (readonly Buffer[])[]): void {
-    this.#socket.write(
-      commands.map((args) => `*${args.length}\r\n${args.map(bulk).join('')}`).join(''),
-      'latin1',
-    )
+    this.#socket.write(encodeCommands(commands), 'latin1')
   }
 
   /** Resolves with the next reply or pushed message. `what` describes it in the error if the connection closes. */

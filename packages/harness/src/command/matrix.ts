@@ -30,7 +30,7 @@ export const matrix: NamedRun = {
     'run each workload under two nemeses and each nemesis with two workloads; skips runs that passed before',
   flags,
   run: async ({ out, time, only, install }: Values<typeof flags>) => {
-    const cells = planCells(names(workloads), names(nemeses)).filter(
+    const cells = planCells(names(onRealProcesses), names(nemeses)).filter(
       ({ workload, nemesis }) => only === undefined || workload === only || nemesis === only,
     )
     if (cells.length === 0) throw new HarnessUsageError(`no workload or nemesis is named ${only}`)
@@ -38,6 +38,8 @@ export const matrix: NamedRun = {
     return (await runMatrix(cells, out, time)) ? 0 : 1
   },
 }
+
+const onRealProcesses = workloads.filter(({ needs = [] }) => !needs.includes('simulated-ports'))
 
 const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name)
 

@@ -35,6 +35,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
   'long-strings': { weight: 4, flagSets: programs },
+  tracking: { weight: 10, flagSets: dense },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

@@ -18,6 +18,7 @@ import type { InvariantMonitor } from './invariant-monitor.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
+import { SimulatedPorts } from './simulated-ports.ts'
 import type { DrawnWorkload } from './swarm.ts'
 import type { World } from './world.ts'
 
@@ -35,6 +36,7 @@ const BURST_GAP_MS = 40
 export class ClientFleet {
   /** The client history of each workload, by workload name. */
   readonly histories: Map<string, Operation[]> = new Map()
+  readonly redisPorts: SimulatedPorts
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #invariants: InvariantMonitor
@@ -57,6 +59,7 @@ export class ClientFleet {
     this.#world = world
     this.#cluster = cluster
     this.#invariants = invariants
+    this.redisPorts = new SimulatedPorts(world, cluster)
     this.#near = hasNearCaches ? new NearCacheHosts(BURST_GAP_MS) : undefined
   }
 
@@ -164,6 +167,7 @@ export class ClientFleet {
       random: new SeededRandom(world.seed, `workload/${workload.name}`),
       slowdown: SLOWDOWN,
       keepsTime: false,
+      redisPorts: this.redisPorts,
       evictions: this.#evictions,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {

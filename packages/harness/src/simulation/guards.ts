@@ -91,7 +91,8 @@ function trappedDate(onTrapped: (error: DeterminismError) => void): typeof Date 
   })
 }
 
-function replace(target: object, property: string, value: unknown): () => void {
+/** Sets the property, and returns a function that restores it. */
+export function replace(target: object, property: string, value: unknown): () => void {
   const original = Object.getOwnPropertyDescriptor(target, property)
   Object.defineProperty(target, property, { value, configurable: true, writable: true })
   return () => {

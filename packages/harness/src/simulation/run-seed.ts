@@ -102,6 +102,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   } catch (error) {
     world.failWith('the run was aborted', error)
   } finally {
+    run.close()
     process.off('unhandledRejection', onRejection)
     removeGuards()
   }
@@ -190,6 +191,10 @@ class SeedRun {
     this.#invariants.check(true)
     if (this.#options.schedule === undefined)
       this.#coverageViolations.push(...this.#checkFloor(), ...clients.lacks())
+  }
+
+  close(): void {
+    this.#clients.redisPorts.close()
   }
 
   result(): Omit<SeedResult, 'cpuMs'> {

@@ -288,30 +288,30 @@ export class SimulatedMachine {
 
   /** Returns null while the node is down, paused or still recovering. */
   status(): NodeStatus | null {
-    return this.#responsiveNode?.status() ?? null
+    return this.responsiveNode?.status() ?? null
   }
 
   metrics(): NodeMeasures | null {
-    return this.#responsiveNode?.measures() ?? null
+    return this.responsiveNode?.measures() ?? null
   }
 
   /** Returns the slot's ownership according to this machine's replica of the group, or null if that replica is unavailable. */
   slotOwner(group: number, slot: number): SlotOwner | null {
-    return this.#responsiveNode?.slotOwner(group, slot) ?? null
+    return this.responsiveNode?.slotOwner(group, slot) ?? null
   }
 
   /** Returns the open slot moves that this node knows about. */
   slotMoves(): readonly SlotMove[] {
-    return this.#responsiveNode?.slotMoves() ?? []
+    return this.responsiveNode?.slotMoves() ?? []
   }
 
   /** Opens a pub/sub client, as the Redis port does. Returns null if the node is unresponsive. */
   openMessages(listener: PubSubListener): PubSubClient | null {
-    return this.#responsiveNode?.openMessages(undefined, listener) ?? null
+    return this.responsiveNode?.openMessages(undefined, listener) ?? null
   }
 
   /** The node if it has started and is neither dead nor paused, and otherwise null. */
-  get #responsiveNode(): QuorateNode | null {
+  get responsiveNode(): QuorateNode | null {
     return this.#process.alive && !this.#process.paused ? this.#started : null
   }
 

@@ -14,6 +14,8 @@ export type Feature =
   | 'counters'
   /** The full Quorate client API (`QuorateWorkload`): deadlines, scans, fill leases and operator commands. */
   | 'quorate'
+  /** `context.redisPorts`, which only the simulator has. */
+  | 'simulated-ports'
 
 /** A machine's claim to lead a group in a term. */
 export interface GroupLeader {

@@ -2,6 +2,7 @@
 // processes and in the simulator, so it must take time and randomness from its context (docs/contributing/harness.md, "A workload for both
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
+import type { Pause } from '../check/tracking.ts'
 import type { Violation } from '../check/violation.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Feature, GroupLeader } from '../store/store.ts'
@@ -71,6 +72,27 @@ export interface WorkloadContext {
   connect(): Promise<WorkloadClient>
   /** Resolves with the leader of each group. Absent in the simulator and for stores that do not report leaders. */
   readonly leaders?: (() => Promise<readonly GroupLeader[]>) | undefined
+  /** Present only in the simulator. */
+  readonly redisPorts?: RedisPorts
+}
+
+export interface RedisPorts {
+  /** The pauses so far of nodes whose port is open. */
+  readonly pauses: readonly Pause[]
+  /** Returns the nodes that accept a connection now. */
+  nodes(): string[]
+  connect(node: string, handlers: PortHandlers): PortSocket
+}
+
+export interface PortHandlers {
+  data(chunk: Buffer): void
+  /** Called if the port closes the connection, or its node dies. */
+  closed(): void
+}
+
+export interface PortSocket {
+  write(chunk: Buffer): void
+  close(): void
 }
 
 /** A workload that has been started. */

@@ -18,6 +18,7 @@ import { scan } from './scan.ts'
 import { scripts } from './scripts.ts'
 import { set } from './set.ts'
 import { tags } from './tags.ts'
+import { tracking } from './tracking.ts'
 import { transfers } from './transfers.ts'
 import { watch } from './watch.ts'
 import { windows } from './windows.ts'
@@ -86,4 +87,5 @@ export const workloads: readonly Workload[] = [
   ),
   combined,
   longKeys,
+  tracking,
 ]

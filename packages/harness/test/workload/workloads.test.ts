@@ -168,6 +168,7 @@ const names = workloads
         'long-strings',
         'limits',
         'large-calls',
+        'tracking',
       ].includes(name),
   )
 

@@ -1,0 +1,260 @@
+// Redis clients cache what they read under `CLIENT TRACKING`, while others change it (docs/contributing/harness.md, "Client tracking").
+import {
+  CALM_BOUND_MS,
+  checkTracking,
+  FAULT_BOUND_MS,
+  type Observation,
+  outdatedValues,
+  type TrackingEvent,
+  type TrackingHistory,
+} from '../check/tracking.ts'
+import { type Violation, violationsOf } from '../check/violation.ts'
+import { isError, PortConnection } from './port-connection.ts'
+import { type Argv, callProgram, programsSimulated, untilAnswered } from './program-calls.ts'
+import {
+  FLUSHED_DATABASE,
+  isTrackedKey,
+  pickKey,
+  pickWrite,
+  PREFIXES,
+  readOf,
+  scriptOf,
+  type TrackedKey,
+  TTL_MS_MAX,
+  valueOf,
+} from './tracked-keys.ts'
+import { TrackingClient, type TrackingClientDeps, type TrackingMode } from './tracking-client.ts'
+import type { Worker } from './worker.ts'
+import {
+  type RedisPorts,
+  requireCoverage,
+  type Tally,
+  type Workload,
+  type WorkloadContext,
+} from './workload.ts'
+
+const modes: Readonly<Record<string, TrackingMode>> = {
+  default: { database: 0 },
+  flushed: { database: FLUSHED_DATABASE },
+  optin: { database: 0, option: 'OPTIN' },
+  optout: { database: 0, option: 'OPTOUT' },
+  noloop: { database: 0, option: 'NOLOOP' },
+  bcast: { database: 0, prefix: PREFIXES[0] },
+  redirect: { database: 0, redirect: 2 },
+  'bcast-redirect': { database: 0, prefix: PREFIXES[1], option: 'NOLOOP', redirect: 3 },
+}
+
+const READ_PAUSE_MS_MEAN = 25
+const WRITE_PAUSE_MS_MEAN = 150
+const RECONNECT_MS = 200
+const FLUSH_PROBABILITY = 0.01
+/** The time in which the ports find the leaders again after the last fault. */
+const SETTLE_MS = 3_000
+const CALM_WRITES = 40
+const CALM_WRITE_PAUSE_MS = 25
+const POLL_MS = 100
+const HITS_MIN = 50
+const INVALIDATIONS_MIN = 20
+
+export const tracking: Workload = {
+  name: 'tracking',
+  about: 'Redis clients with client-side caches, which must get every invalidation; only in the simulator',
+  needs: ['simulated-ports'],
+  simulated: { ...programsSimulated, extraShardBytes: 3_000, toleratesEviction: isTrackedKey },
+  start: async (context) => {
+    if (context.redisPorts === undefined) throw new Error('the workload tracking needs the simulator')
+    const load = new TrackingLoad(context, context.redisPorts)
+    const stopReading = load.startReading()
+    const pace = { workers: 2, thinkMs: WRITE_PAUSE_MS_MEAN / context.slowdown }
+    const clients = await context.repeat('tracking', (worker) => load.change(worker), pace)
+    return {
+      stop: async () => void (await Promise.all([stopReading(), clients.stop()])),
+      judge: () => clients.once((worker) => load.judge(worker)),
+      lacks: () => [
+        ...requireCoverage(load.hits >= HITS_MIN, 'tracking', `fewer than ${HITS_MIN} reads were cached`),
+        ...requireCoverage(
+          load.count('invalidated') >= INVALIDATIONS_MIN,
+          'tracking',
+          `fewer than ${INVALIDATIONS_MIN} single keys were invalidated`,
+        ),
+      ],
+      tally: () => load.tally(),
+    }
+  },
+}
+
+class TrackingLoad {
+  readonly #deps: TrackingClientDeps
+  /** All clients so far, by mode. Only the last of each mode may still be open. */
+  readonly #clients = new Map(Object.keys(modes).map((name) => [name, [] as TrackingClient[]]))
+  /** The connections without tracking, by node and database. */
+  readonly #plain = new Map<string, PortConnection>()
+  readonly #observations: Observation[] = []
+  readonly #keys = new Map<string, TrackedKey>()
+  #values = 0
+  #calmFromMs = Infinity
+
+  constructor({ clock, random }: WorkloadContext, ports: RedisPorts) {
+    this.#deps = {
+      ports,
+      clock,
+      random,
+      nextValue: () => `v${(this.#values += 1)}`,
+      observe: (key, seen) => {
+        this.#keys.set(key.name, key)
+        this.#observations.push({ ...seen, key: key.name, returnMs: clock.nowMs() })
+      },
+    }
+  }
+
+  get hits(): number {
+    return this.#history().connections.reduce((sum, { hits }) => sum + hits, 0)
+  }
+
+  count(wanted: TrackingEvent['type']): number {
+    return this.#history().connections.flatMap(({ events }) => events.filter(({ type }) => type === wanted))
+      .length
+  }
+
+  /** Returns a function that stops the reads. The connections and their caches stay. */
+  startReading(): () => Promise<unknown> {
+    let isStopped = false
+    const loops = Object.entries(modes).map(([name, mode]) => this.#read(name, mode, () => isStopped))
+    return () => {
+      isStopped = true
+      return Promise.all(loops)
+    }
+  }
+
+  /** Changes a key in one of several ways, and then reads a key, which shows the effects of expiry, eviction and unknown writes. */
+  async change(worker: Worker): Promise<void> {
+    const { random, clock } = worker
+    const { observe, nextValue } = this.#deps
+    if (clock.nowMs() < this.#calmFromMs && random.chance(FLUSH_PROBABILITY))
+      return void (await this.#send(FLUSHED_DATABASE, ['FLUSHDB']))
+    const key = pickKey(random, clock.nowMs(), random.chance(0.3) ? FLUSHED_DATABASE : 0)
+    const { name, database, kind } = key
+    const { argv, isCertain } = pickWrite(random, key, nextValue())
+    const callMs = clock.nowMs()
+    let hasChanged: boolean
+    if (database === 0 && kind === 'string' && random.chance(0.5)) {
+      const ttl = random.chance(0.3) ? { ttl: TTL_MS_MAX } : {}
+      const f = isCertain ? 'set' : 'del'
+      hasChanged = (await worker.run({ f, key: name, argument: nextValue(), ...ttl })).applied
+    } else if (database === 0 && random.chance(0.5)) {
+      // With a second key in the slot, the entry of a large program is applied in parts.
+      const commands = name.includes('{')
+        ? [['SET', `${name.replace(/-\d+$/, '')}-other`, nextValue()], argv]
+        : [argv]
+      const { operation } = await callProgram(worker, { f: 'set', key: name }, { commands })
+      hasChanged = isCertain && operation.type === 'ok'
+    } else {
+      const reply = await this.#send(database, random.chance(0.3) ? scriptOf(argv, 'EVAL') : argv)
+      hasChanged = isCertain && !isError(reply)
+    }
+    if (hasChanged) observe(key, { callMs })
+    await this.#observe(random.chance(0.5) ? key : pickKey(random, clock.nowMs() - TTL_MS_MAX, database))
+  }
+
+  /** Waits for the invalidations that the faults have delayed, and then repeats the load without faults, under the tighter bound. */
+  async judge(worker: Worker): Promise<Violation[]> {
+    const { clock } = worker
+    await this.#settle(worker, FAULT_BOUND_MS)
+    await clock.sleep(SETTLE_MS)
+    this.#calmFromMs = clock.nowMs()
+    const stopReading = this.startReading()
+    const writes: Promise<void>[] = []
+    while (writes.push(this.change(worker)) < CALM_WRITES) await clock.sleep(CALM_WRITE_PAUSE_MS)
+    await Promise.all([...writes, stopReading()])
+    await this.#settle(worker, CALM_BOUND_MS)
+    const violations = checkTracking(this.#history())
+    // A port that refused a mode, or kept closing its connections, would lose no invalidation either.
+    for (const [name, clients] of this.#clients)
+      if (
+        !clients.at(-1)?.isOpen ||
+        !clients.some(({ events }) => events.some(({ type }) => type === 'cached'))
+      )
+        violations.push(violationsOf('tracking')(`the client ${name} has no cache in a healed cluster`))
+    return violations
+  }
+
+  tally(): Tally {
+    const outdated = outdatedValues(this.#history())
+    const longestMs = (isCalm: boolean): number =>
+      outdated
+        .filter(({ sinceMs }) => sinceMs >= this.#calmFromMs === isCalm)
+        .reduce((longest, { keptMs }) => Math.max(longest, Math.ceil(keptMs)), 0)
+    return {
+      'tracked reads from a cache': this.hits,
+      'tracked keys invalidated': this.count('invalidated'),
+      'tracked own writes': this.count('replied'),
+      'tracking flushes': this.count('flushed'),
+      'tracking connections closed': this.count('closed'),
+      'longest ms of an outdated value, calm': longestMs(true),
+      'longest ms of an outdated value, under faults': longestMs(false),
+    }
+  }
+
+  async #read(name: string, mode: TrackingMode, isStopped: () => boolean): Promise<void> {
+    const { ports, clock, random } = this.#deps
+    const clients = this.#clients.get(name) ?? []
+    while (!isStopped()) {
+      const client = clients.at(-1)
+      const nodes = random.shuffle(ports.nodes())
+      if (client?.isOpen === true) await client.step()
+      else if (nodes.length > 0) {
+        const next = new TrackingClient(`${name}#${clients.length + 1}`, mode, nodes, this.#deps)
+        clients.push(next)
+        await next.start()
+      }
+      await clock.sleep(
+        clients.at(-1)?.isOpen === true ? random.exponential(READ_PAUSE_MS_MEAN) : RECONNECT_MS,
+      )
+    }
+  }
+
+  /** Reads all keys after the last has expired, and waits until no client keeps an outdated value, or for `boundMs`. */
+  async #settle(worker: Worker, boundMs: number): Promise<void> {
+    const { clock } = worker
+    await clock.sleep(TTL_MS_MAX)
+    await Promise.all([...this.#keys.values()].map((key) => untilAnswered(worker, () => this.#observe(key))))
+    const isOutdated = (): boolean => outdatedValues(this.#history()).some(({ isStillKept }) => isStillKept)
+    for (let ms = 0; ms <= boundMs && isOutdated(); ms += POLL_MS) await clock.sleep(POLL_MS)
+  }
+
+  /** Resolves with the key's value, or with undefined if the read fails. */
+  async #observe(key: TrackedKey): Promise<string | undefined> {
+    const callMs = this.#deps.clock.nowMs()
+    const reply = await this.#send(key.database, readOf(key))
+    if (isError(reply)) return undefined
+    this.#deps.observe(key, { value: valueOf(reply), callMs })
+    return reply
+  }
+
+  /** Sends the command to a random node, without tracking. */
+  async #send(database: number, argv: Argv): Promise<string> {
+    const { ports, random } = this.#deps
+    const [node] = random.shuffle(ports.nodes())
+    if (node === undefined) return '-DOWN'
+    const name = `${node}/${database}`
+    let connection = this.#plain.get(name)
+    if (connection?.isOpen !== true) {
+      connection = new PortConnection(ports, node)
+      const [selected = ''] = await connection.send([['SELECT', database]])
+      if (isError(selected)) connection.close()
+      else this.#plain.set(name, connection)
+    }
+    const [reply = ''] = await connection.send([argv])
+    return reply
+  }
+
+  #history(): Omit<TrackingHistory, 'connections'> & { readonly connections: readonly TrackingClient[] } {
+    return {
+      connections: [...this.#clients.values()].flat(),
+      observations: this.#observations,
+      pauses: this.#deps.ports.pauses,
+      calmFromMs: this.#calmFromMs,
+      endMs: this.#deps.clock.nowMs(),
+    }
+  }
+}

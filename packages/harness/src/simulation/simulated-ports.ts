@@ -19,7 +19,7 @@ const REDIS_PORT = 6379
 /** The delay in each direction. It is constant, so that chunks keep their order. No fault touches these connections. */
 const LATENCY_MS = 0.25
 /** How often a port's process is checked for a pause or its death. */
-const CHECK_MS = 20
+const CHECK_MS = 100
 
 interface Port {
   readonly process: SimulatedProcess

@@ -44,6 +44,7 @@ const modes: Readonly<Record<string, TrackingMode>> = {
   'bcast-redirect': { database: 0, prefix: PREFIXES[1], option: 'NOLOOP', redirect: 3 },
 }
 
+const OTHER_KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
 const READ_PAUSE_MS_MEAN = 25
 const WRITE_PAUSE_MS_MEAN = 150
 const RECONNECT_MS = 200
@@ -142,10 +143,9 @@ class TrackingLoad {
       const f = isCertain ? 'set' : 'del'
       hasChanged = (await worker.run({ f, key: name, argument: nextValue(), ...ttl })).applied
     } else if (database === 0 && random.chance(0.5)) {
-      // With a second key in the slot, the entry of a large program is applied in parts.
-      const commands = name.includes('{')
-        ? [['SET', `${name.replace(/-\d+$/, '')}-other`, nextValue()], argv]
-        : [argv]
+      // With further keys in the slot, the entry of a large program is applied in parts.
+      const others = name.includes('{') ? OTHER_KEYS.map((other) => name.replace(/\d+$/, other)) : []
+      const commands = [...others.map((other) => ['SET', other, nextValue()]), argv]
       const { operation } = await callProgram(worker, { f: 'set', key: name }, { commands })
       hasChanged = isCertain && operation.type === 'ok'
     } else {

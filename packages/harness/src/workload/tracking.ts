@@ -46,13 +46,13 @@ const modes: Readonly<Record<string, TrackingMode>> = {
 
 const OTHER_KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
 const READ_PAUSE_MS_MEAN = 25
-const WRITE_PAUSE_MS_MEAN = 150
+const PORT_PAUSE_MS_MEAN = 60
+const NATIVE_PAUSE_MS_MEAN = 250
 const RECONNECT_MS = 200
 const FLUSH_PROBABILITY = 0.01
 /** The time in which the ports find the leaders again after the last fault. */
 const SETTLE_MS = 3_000
-const CALM_WRITES = 40
-const CALM_WRITE_PAUSE_MS = 25
+const CALM_MS = 1_000
 const POLL_MS = 100
 const HITS_MIN = 50
 const INVALIDATIONS_MIN = 20
@@ -65,11 +65,11 @@ export const tracking: Workload = {
   start: async (context) => {
     if (context.redisPorts === undefined) throw new Error('the workload tracking needs the simulator')
     const load = new TrackingLoad(context, context.redisPorts)
-    const stopReading = load.startReading()
-    const pace = { workers: 2, thinkMs: WRITE_PAUSE_MS_MEAN / context.slowdown }
-    const clients = await context.repeat('tracking', (worker) => load.change(worker), pace)
+    const stopPorts = load.start()
+    const pace = { workers: 2, thinkMs: NATIVE_PAUSE_MS_MEAN / context.slowdown }
+    const clients = await context.repeat('tracking', (worker) => load.changeNatively(worker), pace)
     return {
-      stop: async () => void (await Promise.all([stopReading(), clients.stop()])),
+      stop: async () => void (await Promise.all([stopPorts(), clients.stop()])),
       judge: () => clients.once((worker) => load.judge(worker)),
       lacks: () => [
         ...requireCoverage(load.hits >= HITS_MIN, 'tracking', `fewer than ${HITS_MIN} reads were cached`),
@@ -88,8 +88,6 @@ class TrackingLoad {
   readonly #deps: TrackingClientDeps
   /** All clients so far, by mode. Only the last of each mode may still be open. */
   readonly #clients = new Map(Object.keys(modes).map((name) => [name, [] as TrackingClient[]]))
-  /** The connections without tracking, by node and database. */
-  readonly #plain = new Map<string, PortConnection>()
   readonly #observations: Observation[] = []
   readonly #keys = new Map<string, TrackedKey>()
   #values = 0
@@ -117,43 +115,37 @@ class TrackingLoad {
       .length
   }
 
-  /** Returns a function that stops the reads. The connections and their caches stay. */
-  startReading(): () => Promise<unknown> {
+  /** Starts the Redis clients, and returns a function that stops them. The connections and their caches stay. */
+  start(): () => Promise<unknown> {
     let isStopped = false
     const loops = Object.entries(modes).map(([name, mode]) => this.#read(name, mode, () => isStopped))
+    loops.push(this.#write(() => isStopped))
     return () => {
       isStopped = true
       return Promise.all(loops)
     }
   }
 
-  /** Changes a key in one of several ways, and then reads a key, which shows the effects of expiry, eviction and unknown writes. */
-  async change(worker: Worker): Promise<void> {
+  /** Changes a key through Quorate's client, natively or by a program. */
+  async changeNatively(worker: Worker): Promise<void> {
     const { random, clock } = worker
     const { observe, nextValue } = this.#deps
-    if (clock.nowMs() < this.#calmFromMs && random.chance(FLUSH_PROBABILITY))
-      return void (await this.#send(FLUSHED_DATABASE, ['FLUSHDB']))
-    const key = pickKey(random, clock.nowMs(), random.chance(0.3) ? FLUSHED_DATABASE : 0)
-    const { name, database, kind } = key
+    const key = pickKey(random, clock.nowMs(), 0)
+    const { name, kind } = key
     const { argv, isCertain } = pickWrite(random, key, nextValue())
     const callMs = clock.nowMs()
-    let hasChanged: boolean
-    if (database === 0 && kind === 'string' && random.chance(0.5)) {
+    if (kind === 'string') {
       const ttl = random.chance(0.3) ? { ttl: TTL_MS_MAX } : {}
       const f = isCertain ? 'set' : 'del'
-      hasChanged = (await worker.run({ f, key: name, argument: nextValue(), ...ttl })).applied
-    } else if (database === 0 && random.chance(0.5)) {
-      // With further keys in the slot, the entry of a large program is applied in parts.
-      const others = name.includes('{') ? OTHER_KEYS.map((other) => name.replace(/\d+$/, other)) : []
-      const commands = [...others.map((other) => ['SET', other, nextValue()]), argv]
-      const { operation } = await callProgram(worker, { f: 'set', key: name }, { commands })
-      hasChanged = isCertain && operation.type === 'ok'
-    } else {
-      const reply = await this.#send(database, random.chance(0.3) ? scriptOf(argv, 'EVAL') : argv)
-      hasChanged = isCertain && !isError(reply)
+      if ((await worker.run({ f, key: name, argument: nextValue(), ...ttl })).applied)
+        observe(key, { callMs })
+      return
     }
-    if (hasChanged) observe(key, { callMs })
-    await this.#observe(random.chance(0.5) ? key : pickKey(random, clock.nowMs() - TTL_MS_MAX, database))
+    // With further keys in the slot, the entry of a large program is applied in parts.
+    const others = name.includes('{') ? OTHER_KEYS.map((other) => name.replace(/\d+$/, other)) : []
+    const commands = [...others.map((other) => ['SET', other, nextValue()]), argv]
+    const { operation } = await callProgram(worker, { f: 'set', key: name }, { commands })
+    if (isCertain && operation.type === 'ok') observe(key, { callMs })
   }
 
   /** Waits for the invalidations that the faults have delayed, and then repeats the load without faults, under the tighter bound. */
@@ -162,10 +154,10 @@ class TrackingLoad {
     await this.#settle(worker, FAULT_BOUND_MS)
     await clock.sleep(SETTLE_MS)
     this.#calmFromMs = clock.nowMs()
-    const stopReading = this.startReading()
-    const writes: Promise<void>[] = []
-    while (writes.push(this.change(worker)) < CALM_WRITES) await clock.sleep(CALM_WRITE_PAUSE_MS)
-    await Promise.all([...writes, stopReading()])
+    const stop = this.start()
+    while (clock.nowMs() < this.#calmFromMs + CALM_MS)
+      await Promise.all([this.changeNatively(worker), clock.sleep(POLL_MS)])
+    await stop()
     await this.#settle(worker, CALM_BOUND_MS)
     const violations = checkTracking(this.#history())
     // A port that refused a mode, or kept closing its connections, would lose no invalidation either.
@@ -213,6 +205,30 @@ class TrackingLoad {
     }
   }
 
+  /** Waits for no reply, because a node that is cut off would otherwise stop the writes at the other nodes too. */
+  async #write(isStopped: () => boolean): Promise<void> {
+    const { clock, random } = this.#deps
+    const changes: Promise<void>[] = []
+    while (!isStopped()) {
+      changes.push(this.#changeAtPort())
+      await clock.sleep(random.exponential(PORT_PAUSE_MS_MEAN))
+    }
+    await Promise.all(changes)
+  }
+
+  /** Changes a key, and then reads a key, which shows the effects of expiry, eviction and writes with unknown outcomes. */
+  async #changeAtPort(): Promise<void> {
+    const { random, clock, observe, nextValue } = this.#deps
+    const callMs = clock.nowMs()
+    if (callMs < this.#calmFromMs && random.chance(FLUSH_PROBABILITY))
+      return void (await this.#send(FLUSHED_DATABASE, ['FLUSHDB']))
+    const key = pickKey(random, callMs, random.chance(0.3) ? FLUSHED_DATABASE : 0)
+    const { argv, isCertain } = pickWrite(random, key, nextValue())
+    const reply = await this.#send(key.database, random.chance(0.3) ? scriptOf(argv, 'EVAL') : argv)
+    if (isCertain && !isError(reply)) observe(key, { callMs })
+    await this.#observe(random.chance(0.5) ? key : pickKey(random, callMs - TTL_MS_MAX, key.database))
+  }
+
   /** Reads all keys after the last has expired, and waits until no client keeps an outdated value, or for `boundMs`. */
   async #settle(worker: Worker, boundMs: number): Promise<void> {
     const { clock } = worker
@@ -231,20 +247,16 @@ class TrackingLoad {
     return reply
   }
 
-  /** Sends the command to a random node, without tracking. */
+  /** Sends the command on a new connection without tracking, to a random node. */
   async #send(database: number, argv: Argv): Promise<string> {
     const { ports, random } = this.#deps
     const [node] = random.shuffle(ports.nodes())
     if (node === undefined) return '-DOWN'
-    const name = `${node}/${database}`
-    let connection = this.#plain.get(name)
-    if (connection?.isOpen !== true) {
-      connection = new PortConnection(ports, node)
-      const [selected = ''] = await connection.send([['SELECT', database]])
-      if (isError(selected)) connection.close()
-      else this.#plain.set(name, connection)
-    }
+    const connection = new PortConnection(ports, node)
+    // The command would otherwise run in database 0.
+    if ((await connection.send([['SELECT', database]])).some(isError)) connection.close()
     const [reply = ''] = await connection.send([argv])
+    connection.close()
     return reply
   }
 

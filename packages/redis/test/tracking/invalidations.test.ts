@@ -247,6 +247,22 @@ describe('under faults', () => {
     expect(await all.heard()).toMatch(/^>_( >_)+$/)
   })
 
+  it('a watch that begins late invalidates all keys that were read before', async () => {
+    const { cluster, open, track } = await startTrackingNodes(['n1'])
+    const { cache } = await open()
+    const raw = cache as unknown as RawClient
+    const watch = raw.watchKeys(Buffer.from('none'))
+    let begin: (() => void) | undefined
+    const ready = new Promise<void>((resolve) => void (begin = resolve))
+    vi.spyOn(watch, 'ready', 'get').mockReturnValue(ready)
+    vi.spyOn(raw, 'watchKeys').mockReturnValue(watch)
+    const reader = await track('', { cache })
+    expect(await reader.ask('GET a')).toBe('_')
+    begin?.()
+    await cluster.run(10)
+    expect(await reader.heard(10)).toBe('>_')
+  })
+
   it('a gap in the watch invalidates all keys', async () => {
     const { cluster, open, track } = await startTrackingNodes(['n1'])
     const { cache } = await open()

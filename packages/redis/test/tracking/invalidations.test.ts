@@ -127,6 +127,24 @@ describe('at one node', async () => {
     },
   )
 
+  it("NOLOOP reports a change that arrives before the reply of the connection's own SET", async () => {
+    const [port, writer] = [await track('NOLOOP'), await open()]
+    await port.ask('GET late')
+    const raw = port.cache as unknown as RawClient
+    const write = raw.writeInOrder.bind(raw)
+    let release: (() => void) | undefined
+    const delay = new Promise<void>((resolve) => void (release = resolve))
+    vi.spyOn(raw, 'writeInOrder').mockImplementationOnce(
+      async (...args) => (await Promise.all([write(...args), delay]))[0],
+    )
+    port.send(['SET late mine'])
+    await cluster.run(50)
+    await writer.ask('SET late theirs')
+    await cluster.run(50)
+    release?.()
+    expect(await port.heard()).toBe('+OK >late')
+  })
+
   it('CLIENT CACHING applies to the next command or transaction of a pipeline', async () => {
     const [optIn, optOut, writer] = [await track('OPTIN'), await track('OPTOUT'), await open()]
     const reads = ['MULTI', 'PTTL {c}1', 'GET {c}2', 'EXEC', 'GET {c}3']
@@ -213,6 +231,23 @@ it('a token hears only of the keys that it may read, and of none after it is rev
   await cluster.wait(admin.revokeToken('web'))
   await writer.ask('SET web:a 2')
   expect(await all.heard(1_000)).toBe('>_')
+})
+
+it("a token does not hear of the keys that another token's connections track at its node", async () => {
+  const { cluster, open } = await startTrackingNodes(['n1'], 1, { tokens: { admin: ADMIN } })
+  const { admin } = (await open({ token: ADMIN })).cache
+  const shared = createSharedState()
+  const trackWith = async (prefix: string) => {
+    const token = await cluster.wait(
+      admin.createToken(prefix, { rights: ['read', 'write'], prefixes: [prefix] }),
+    )
+    const port = await open({ ...shared, token, readablePrefixes: () => [Buffer.from(prefix)] })
+    await port.ask(`HELLO 3 AUTH default ${token}`, 'CLIENT TRACKING ON BCAST')
+    return port
+  }
+  const [web, shop] = [await trackWith('web'), await trackWith('shop')]
+  expect(await shop.ask('SET shop1 x')).toBe('+OK >shop1')
+  expect(await web.heard()).toBe('')
 })
 
 describe('under faults', () => {

@@ -47,7 +47,7 @@ const modes: Readonly<Record<string, TrackingMode>> = {
 const OTHER_KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
 const READ_PAUSE_MS_MEAN = 25
 const PORT_PAUSE_MS_MEAN = 60
-const NATIVE_PAUSE_MS_MEAN = 250
+const NATIVE_PAUSE_MS_MEAN = 150
 const RECONNECT_MS = 200
 const FLUSH_PROBABILITY = 0.01
 /** The time in which the ports find the leaders again after the last fault. */

@@ -46,6 +46,22 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       ...moving,
       large: true,
       counts: ['long strings changed'],
+    {
+      seed: 860_114,
+      workload: 'tracking',
+      seconds: 5,
+      ...moving,
+      // Random faults mostly kill nodes, and a connection that dies has no invalidation to lose.
+      schedule: [
+        '0.2 slots node=n2 for=200 operation={"do":"change","change":{"shards":{"do":"add"}}}',
+        '1 partition-one node=n1 for=3900',
+      ].join('\n'),
+      counts: [
+        'tracked reads from a cache',
+        'tracked keys invalidated',
+        'tracked own writes',
+        'tracking flushes',
+      ],
     },
   ],
 }

@@ -64,6 +64,8 @@ export interface RedisServerOptions
   readonly shared?: SharedState
   /** The wall clock, which must be that of `shared`. Default: `Date.now`. */
   readonly now?: () => number
+  /** The timers that end batches. Default: real timers. */
+  readonly timers?: ConnectionDeps['timers']
   /** Enables TLS on this port. */
   readonly tls?: ListenerTls
   /** Called with the server before it starts listening, so that the caller can limit its connections. */
@@ -111,7 +113,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
           : clientDirectory.queryCluster(query, token),
     }),
     commandStats: counters.commands,
-    timers: createRealTimers(),
+    timers: options.timers ?? createRealTimers(),
     ...shared,
     now: options.now ?? (() => Date.now()),
     after,

@@ -128,6 +128,7 @@ export class SimulatedPorts implements RedisPorts {
       host,
       port: REDIS_PORT,
       ownAddress,
+      timers: process.timers,
       endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
       shared: createSharedState(node.largeProgramBytes, { link: node.portLink() }),
       contact: node.portLink(),

@@ -47,7 +47,7 @@ const modes: Readonly<Record<string, TrackingMode>> = {
 const OTHER_KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
 const READ_PAUSE_MS_MEAN = 25
 const PORT_PAUSE_MS_MEAN = 60
-const NATIVE_PAUSE_MS_MEAN = 150
+const NATIVE_PAUSE_MS_MEAN = 200
 const RECONNECT_MS = 200
 const FLUSH_PROBABILITY = 0.01
 /** The time in which the ports find the leaders again after the last fault. */
@@ -66,7 +66,7 @@ export const tracking: Workload = {
     if (context.redisPorts === undefined) throw new Error('the workload tracking needs the simulator')
     const load = new TrackingLoad(context, context.redisPorts)
     const stopPorts = load.start()
-    const pace = { workers: 2, thinkMs: NATIVE_PAUSE_MS_MEAN / context.slowdown }
+    const pace = { workers: 4, thinkMs: NATIVE_PAUSE_MS_MEAN / context.slowdown }
     const clients = await context.repeat('tracking', (worker) => load.changeNatively(worker), pace)
     return {
       stop: async () => void (await Promise.all([stopPorts(), clients.stop()])),

@@ -46,6 +46,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       ...moving,
       large: true,
       counts: ['long strings changed'],
+    },
     {
       seed: 860_114,
       workload: 'tracking',

@@ -39,8 +39,8 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'config|get': ['<pattern> ...', 'Returns the matching settings.'],
   'config|resetstat': ['', "Resets this port's statistics."],
   'config|set': [
-    'notify-keyspace-events <classes>',
-    'Chooses the keyspace notifications. No other setting can be set.',
+    'notify-keyspace-events <classes> | tracking-table-max-keys <count>',
+    'Changes one of these two settings. No other can be set.',
   ],
   'function|flush': ['', 'Has no effect.'],
   'function|list': ['', 'Returns an empty list, because Quorate does not support functions. Use EVAL.'],

@@ -4,6 +4,7 @@ import { adapters } from './adapters.ts'
 import { entries } from './entries.ts'
 import { largeValues } from './large-values.ts'
 import { locks } from './locks.ts'
+import { longKeys } from './long-keys.ts'
 import { nextJs } from './next.ts'
 import { recipes } from './recipes.ts'
 import { redis } from './redis.ts'
@@ -18,4 +19,5 @@ export const rows: readonly Row[] = [
   ...recipes,
   ...redis,
   ...largeValues,
+  ...longKeys,
 ]

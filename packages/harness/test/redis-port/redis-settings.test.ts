@@ -37,10 +37,10 @@ describe('in standalone mode', () => {
     expect(await redis.eval("return redis.call('mget', 'b', 'c')", 0)).toEqual(['2', '1'])
   })
 
-  it('the error for a long key says how many of its bytes the database takes', async () => {
+  it('the prefix of the database does not count towards the limit of a key', async () => {
     const { redis } = await open({ standalone: true })
-    expect(await redis.sadd('k'.repeat(1_014), 'member')).toBe(1)
-    await expect(redis.sadd('k'.repeat(1_015), 'member')).rejects.toThrow('this database takes 10')
+    expect(await redis.sadd('k'.repeat(16_384), 'member')).toBe(1)
+    await expect(redis.sadd('k'.repeat(16_385), 'member')).rejects.toThrow('1 to 16384 bytes')
   })
 
   it('the databases 0 to 15 are the databases 16 to 31 in SELECT, RESET, MULTI, COPY and scripts', async () => {

@@ -56,7 +56,7 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     eligibility: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
     now: () => 0,
-    hasLevel: () => true,
+    requireLevel: () => null,
     turn: { at: (_phase: string, run: () => void) => run() },
   }
   const shard = new Shard(

@@ -1,4 +1,7 @@
 // Names the key in which a value is built before RENAME makes it visible.
+//
+// The name has the form `KEY:quorate-copy:...`. The next run deletes the temporary keys of an interrupted run, or they expire after ten
+// minutes.
 import { randomBytes } from 'node:crypto'
 import { crc16, limits, slotOf } from '@quorate/protocol'
 import { bytesOf } from './resp.ts'

@@ -1,4 +1,7 @@
 // PFADD, PFCOUNT and PFMERGE. A HyperLogLog is a string in Redis's format (docs/guide/from-redis.md, "HyperLogLog").
+//
+// A value takes up to 3,000 bytes until about 1,600 distinct elements, and then 12 KiB. A PFADD that changes no register writes nothing,
+// unless a script calls it or it shares a commit with other writes. A PFADD that changes a register waits for a read and a write.
 import { EMPTY_BUFFER } from '../arguments.ts'
 import { type CommandContext, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, TooLarge } from '../errors.ts'

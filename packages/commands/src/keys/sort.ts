@@ -1,4 +1,6 @@
 // SORT and SORT_RO (docs/guide/from-redis.md, "Differences").
+//
+// A SORT of more than about 10,000 members is a large call.
 import { EMPTY_BUFFER, keywordOf, syntaxError } from '../arguments.ts'
 import { Collection } from '../collections/collection.ts'
 import { longOf, type Ranks, refuse } from '../collections/commands/parsing.ts'

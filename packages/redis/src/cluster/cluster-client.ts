@@ -2,6 +2,9 @@
 //
 // Client libraries reload the slot map only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would
 // never learn that a node is back, and would omit its keys from KEYS and SCAN forever.
+//
+// A command inside MULTI is never redirected. A client that sent hardly any keys during an outage can miss the returned node's keys, and
+// must reload the slots or reconnect before it lists keys.
 import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
 import { hasSlot, type SlotRange, slotsIn, type Topology } from './topology.ts'

@@ -1,4 +1,6 @@
 // Counts the keys of databases, for DBSIZE and INFO (docs/internals/redis-port.md, "Whole databases").
+//
+// The counters can briefly include expired keys, as in Redis. DBSIZE omits those in a database of up to 10,000 keys.
 import { QuorateError } from '@quorate/client'
 import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'

@@ -1,4 +1,8 @@
 // Reads and deletes many keys, atomically within each slot. A key that is the only one in its slot needs no consistency check.
+//
+// DEL and UNLINK delete more than 1,000 keys of one slot in steps of 1,000, and key by key while the disks are full. If other clients
+// keep creating and deleting the keys, the deletion is still atomic, but its count can be out of date. If MGET or EXISTS finds more than
+// 1,000 keys of one slot missing, only the keys that exist show one moment. Each missing key was missing at some time during the command.
 import assert from 'node:assert/strict'
 import { type Change, QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'

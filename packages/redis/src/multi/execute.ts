@@ -1,4 +1,7 @@
 // Executes the plan for a MULTI and assembles the replies. Each slot commits at most once (docs/correctness.md, rule 32).
+//
+// WATCH of a missing key writes a hidden entry. Until the watch ends, DEL and EXPIRE of that key return 0, or 1 if the port had to repeat
+// them after a lost answer. They make EXEC return null, as does a flush, which deletes the entry.
 import {
   CommandError,
   crossSlot,

@@ -1,4 +1,13 @@
 // Groups the commands of a MULTI into one transaction per slot (decision 32). Planning does no reads or writes.
+//
+// If a command names keys of several slots and cannot be split, EXEC fails with CROSSSLOT and no command runs. The same holds for a
+// script that declares keys of several slots and uses more than one slot. Such a script may leave the other keys unused, but then all
+// such scripts of the MULTI must begin with keys of one slot, and come before any KEYS or FLUSHDB. It must use the slot of its first key
+// if other commands of the MULTI use one of its slots. A script that reaches another slot only through an undeclared key fails alone.
+//
+// KEYS, SCAN, DBSIZE, RANDOMKEY and flushes see the commands before them, and split no slot's commit. Commands about the connection or
+// the server, such as CLIENT SETNAME and TIME, run after the commit. Each slot is one commit, so two slots that both write and push have
+// no order.
 import {
   CommandError,
   type CommandSettings,

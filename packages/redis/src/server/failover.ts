@@ -1,4 +1,12 @@
 // Moves the clients of a port away from a failed node (docs/internals/redis-port.md, "Failure detection").
+//
+// An election does not isolate a node, nor does one dead shard among several. An isolated node answers PING (except from a subscriber)
+// and CLUSTER SLOTS, SHARDS and NODES with CLUSTERDOWN, so that a cluster client asks another node. INFO, ROLE and HELLO show a replica
+// whose master is down, CLUSTER INFO says `cluster_state:fail`, and SENTINEL names no master. The node still accepts connections, and
+// AUTH, HELLO, INFO and pub/sub go on.
+//
+// After seven seconds of a node's silence, each other node sends `+switch-master` to the subscribers of that channel. Some libraries,
+// such as ioredis, then reconnect even if their own node is healthy.
 import type { ClusterContact } from '@quorate/protocol'
 import { FailureDetector } from '../cluster/failure-detector.ts'
 import type { TopologyDeps } from '../cluster/topology.ts'

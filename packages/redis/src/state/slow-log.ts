@@ -1,4 +1,7 @@
 // The slowest recent commands of a node, for SLOWLOG (docs/guide/from-redis.md, "Slow commands").
+//
+// The time includes the commit and any election, but not the time for which a client is blocked. A transaction appears as its EXEC. A
+// plain GET, SET or other native operation on a small value is not timed.
 import { tokenHash } from '@quorate/protocol'
 
 /** Redis's default is 10 ms, but here every write waits for two disks. */

@@ -1,4 +1,8 @@
 // A store for Keyv that keeps its entries in Quorate.
+//
+// Namespaces stay separate even with `useKeyPrefix: false`. If several Keyvs share one adapter, `clear()` is refused and iterators show
+// the newest namespace; Keyv 6 refuses the second namespace at once. In Keyv 5, namespaces such as `a` and `a:b` share some keys, so a
+// `set` in one can cause a miss in the other, but never a wrong value. A `ttl` of `NaN` or `Infinity` means no expiry.
 import { EventEmitter } from 'node:events'
 import { type Cache, isWriteRefused } from '@quorate/client'
 import { withLocalExpiry } from './envelope.ts'

@@ -1,4 +1,11 @@
 // Reads the pages and route handlers that `next build` has rendered. The caller decides whether they are still valid.
+//
+// A page from the build is rendered again at its first request in these cases:
+// - One of its tags was invalidated since the build, or shortly before it. For a tag that no cached entry has yet, other invalidations
+//   can count too.
+// - The build is older than `ttl`, or the cluster is away.
+// - The `prefix` was in use before the build, but by no process of Quorate 0.5.0 or later.
+// If the cluster evicts a page that was regenerated because of its age, the build's page is served as stale until the next render ends.
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Build } from './build.ts'

@@ -1,4 +1,15 @@
 // Builds the cache handlers of Next.js on a client (docs/guide/next.md).
+//
+// The handlers behave as follows in rare cases:
+// - A stale page can outlast a profile's `expire`, until a render succeeds. This happens if the cluster evicts the deadline, or if the
+//   page's render began between two simultaneous invalidations. A tag's later profile can also extend the time, even after it has ended.
+//   After a failed render, Next.js pauses for 3 to 30 s.
+// - A render that overlaps `res.revalidate()` does not replace its page.
+// - After a `revalidatePath`, the first visit of a new path can reload the data that it shares with other pages.
+// - With `partialPrefetching`, a page that awaits `params` outside `Suspense` is prefetched only once it is cached.
+// - After one read has taken `timeout`, the process waits for no read or write until a read succeeds again. An invalidation waits for the
+//   client's own `timeout`, and so may the read of a large page.
+// The key of a page begins with the prefix, `page:` and the page's path.
 import { type Cache, type Duration, durationMs, QuorateError } from '@quorate/client'
 import { Application } from './application.ts'
 import { HandlerStore } from './handler-store.ts'

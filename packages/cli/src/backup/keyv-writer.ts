@@ -1,6 +1,11 @@
 // Restores Keyv entries from a file (docs/guide/adapters.md, "Backups"). Each Keyv namespace has a generation key, and the namespace's
 // entries embed that key's version. Versions cannot be restored, so the entries are rewritten with the version that the generation key has
 // in the target cluster.
+//
+// This works with the files and adapters of every release. If the file lacks the generation, its entries are written only where that
+// generation still lasts; older releases saved none with `--prefix keyv:`. Only the number is compared, so another cluster may have it by
+// chance. A generation never gets a deadline from `import --ttl`, and `--replace` does not write it again. The same holds for any other
+// key that contains `/generation/` and has the value 1.
 import { isLongKey } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../set-if-missing.ts'

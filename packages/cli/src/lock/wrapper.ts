@@ -1,5 +1,27 @@
 // The wrapper is the `quorate lock` process that the user starts. It runs the command while the supervisor process holds the lock, and
 // exits with the command's status.
+//
+// The command has the caller's streams, directory, environment and terminal: prompts, Ctrl-C and Ctrl-Z work, and a stopped job keeps its
+// lock. As with util-linux's `flock`, a background process keeps the lock after the wrapper has exited. These things differ from `flock`:
+// - `--wait 0` and `--wait 5s` replace `-n` and `-w 5`, and exit 75 instead of 1. `--close` has no short form `-o`.
+// - A command that is missing exits 127, and a command that cannot be run 126. `flock` exits 69.
+// - A daemon that closes its descriptors keeps the lock. Under `flock` it runs without the lock.
+// - SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1 or SIGUSR2 to the wrapper alone goes to the command's process group. `flock` dies, and its
+//   job goes on.
+// - If the command handles a signal such as Ctrl-C, the wrapper waits and ends as the command does. `flock` dies at once, which ends a
+//   script.
+// - After `kill -9` of the wrapper, the job gets SIGTERM and SIGKILL, and keeps the lock until it has ended. Under `flock` it goes on.
+// If the supervisor (`quorate --lock-keeper` in `ps`) is killed, the job is stopped as for a lost lock. That needs `sh` if the wrapper is
+// gone too. Without `sh`, a Ctrl-C also reaches the command twice.
+// Node sets these limits:
+// - It forgets which signals were ignored, so it cannot see `nohup` or `trap '' INT`. If no standard stream is a terminal, the wrapper
+//   assumes `nohup`: the job gets a session of its own, and a hang-up does not reach it. Neither does any other SIGHUP to the wrapper's
+//   process group, as from `timeout -s HUP` or an outer `quorate lock`. Such a job cannot open /dev/tty, and Ctrl-Z does not stop it.
+//   SIGHUP to the wrapper alone is passed on, unless bash or zsh started it with `nohup`.
+// - It cannot adopt orphans, so a process that sheds every trace of its job within a second escapes. Processes of another user, as after
+//   `sudo`, may be impossible to stop. On Windows only the command itself counts.
+// - It passes descriptors 3 to 16 on only under Linux, raises the soft limit of open files to the hard limit, and restores the terminal's
+//   settings when it exits.
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'

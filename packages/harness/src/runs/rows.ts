@@ -1,5 +1,9 @@
 // Caches the results of real database libraries: the examples of the guide (docs/guide/rows.md), with their own queries and with those of
 // packages/client/suite/recipes, and the results in packages/client/suite/rows.mjs.
+//
+// The run installs the libraries, generates Prisma's client, and compiles each example under `strict`. The other queries have a
+// projection, defaults, getters or their nearest equivalent, and an association. Each hit must equal its miss, and writing either back
+// must leave the same data in the database. Rebuilt models of Mongoose and Sequelize must fail these checks.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,4 +1,7 @@
 // Implements a keyspace's `clear` (docs/guide/client.md, "Clearing a keyspace").
+//
+// It also deletes and counts rate limits, invalidated entries and the entries of longer prefixes. Only a keyspace has `clear`, and its
+// prefix is never empty.
 import { isDataKind, limits, QuorateError, type RawClient, type ScannedKey } from '@quorate/protocol'
 import type { Cache } from './api/cache.ts'
 import type { Duration } from './api/duration.ts'

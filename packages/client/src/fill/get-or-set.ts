@@ -1,5 +1,12 @@
 // Ensures that only one loader runs per key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is
 // written only if that entry's version is unchanged (H9, H10). The reasons are in decision 20.
+//
+// While the cluster is away or refuses writes, or the values of a key cannot be stored, each process loads for itself:
+// - Callers of a key share a load, but never one that began before their call, because the application's data may have changed since.
+// - A caller that finds such a load waits a tenth of its `timeout` for it to end, and then starts another. So at most ten loaders of a
+//   key overlap in a process, and each has nearly nine tenths of the `timeout`.
+// - If the last loader took less than two fifths of the `timeout`, the caller waits up to 1.25 times as long as that loader took, so that
+//   quick loaders do not overlap.
 import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'

@@ -1,6 +1,9 @@
 // Detects that another cluster has replaced this client's cluster, for example after a lost cluster was rebuilt. The client never switches
 // over, because versions and fencing tokens may have restarted there, or the cluster may be unrelated (docs/guide/client.md, "When the
 // cluster is replaced").
+//
+// The cluster counts as replaced while none of its nodes answers, and another cluster has taken over a majority of the addresses that the
+// application gave, or of the nodes' addresses.
 import type { Failure } from '../calls/outcome.ts'
 import { REPLACED_MS_MIN } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'

@@ -2,6 +2,12 @@
 // - It serves `lease` reads while its lease is valid.
 // - It serves `stale` reads while it is recent enough.
 // - Other reads send its version, so that the node can omit an unchanged value.
+//
+// An entry counts as its key, its encoded value and 512 bytes. From its first read from memory on, the decoded value is kept too, and
+// counts with an estimate of its size: about the encoded size for a text, but 20 times as much for pairs of small numbers. A value that
+// would exceed the whole limit is decoded for each read instead. The copies that readers get are not counted. A full near cache takes 0.3
+// to 1.2 times `nearCacheBytes`. The client trusts its memory for 150 ms after each renewal that it requests, and the leader waits up to
+// 600 ms for a silent client.
 import { isUtf8 } from 'node:buffer'
 import {
   decodeTaggedValue,

@@ -1,5 +1,9 @@
 // Implements `retryInvalidations`: keeps a client's failed invalidations, and repeats them until the cluster confirms them
 // (docs/internals/tags.md, "Failed invalidations").
+//
+// Retries pause for up to 250 ms. The client keeps hard and soft invalidations and `invalidateAll`, also if the application aborted the
+// call. It does not keep a call that fails with `ARGUMENT_INVALID` or `NOT_ALLOWED`, or that begins after `close`. A `close` without a
+// `timeout` gives up at once.
 import { QuorateError } from '@quorate/protocol'
 import { messageOf, type Timer } from '@quorate/runtime'
 import type { Duration } from '../api/duration.ts'

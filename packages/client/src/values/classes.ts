@@ -1,4 +1,10 @@
 // The classes whose instances the default codec stores (docs/guide/values.md, "Classes").
+//
+// - The name of an entry is stored with each instance, so a minifier may rename the class. Values without instances keep their bytes.
+// - A typed array needs only its constructor. Its elements are stored in the machine's byte order.
+// - A subclass without an entry is refused, because it would come back as its parent. The exception is a subclass of `Uint8Array`: it
+//   cannot be registered, and comes back as plain bytes.
+// - The near cache decodes a value with instances for each reader, and `frozen` does not freeze instances.
 import { QuorateError } from '@quorate/protocol'
 import { isBytes } from './realm.ts'
 

@@ -1,4 +1,7 @@
 // The codec `stringify`: the text of `JSON.stringify`, extended by BigInts (docs/guide/values.md, "The codec stringify").
+//
+// Like `JSON.stringify`, the codec calls `toJSON`, takes the fields of any instance, keeps lone surrogates, drops `undefined` and refuses
+// a cycle. A `Buffer` becomes `{ type: 'Buffer', data: [1, 2] }`.
 import { types } from 'node:util'
 import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'

@@ -1,5 +1,9 @@
 // Runs one tier of the tests (docs/contributing/testing.md, "The tiers"), names its slowest files and what it left out, and ends with one line of counts.
 // With more arguments it passes them to Vitest, which then looks in all tiers: `npm test -- --project raft:unit -t election`.
+//
+// Some lint rules need the types of every file, which is slow. The quick tier therefore lints only the files that differ from the upstream
+// branch, or from the last commit without one. System tests on real clocks run one at a time, because several would starve each other's
+// nodes. The slow tier runs its unit tests and the simulator beside them, at a lower priority, and prints that output afterwards.
 import { spawnSync } from 'node:child_process'
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'

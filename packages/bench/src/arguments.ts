@@ -1,4 +1,8 @@
 // The flags of `npm run bench`.
+//
+// `--scale-shards`, `--scale-keys`, `--idle-shards`, `--restart-keys` and `--move-keys` size the parts of `--scale`, and a 0 or an empty
+// list skips a part. With `--sizing`, loads take 2 s after 2 s of warm-up, and `--settle` is the idle time after the last load.
+// `--directory` defaults to the first of the temporary directory, /var/tmp and `.` that is not in memory.
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { parseLine } from './lines.ts'

@@ -1,4 +1,12 @@
 // Parses and formats the names of lines. A line is a benchmark workload, such as `write-256` (docs/contributing/performance.md, "Lines").
+//
+// At a fixed rate, operations start at random times (a Poisson process), whether or not earlier ones have ended, and latency counts from
+// the actual start. The mix draws keys by Zipf's law with the exponent 0.99. etcd and the ceiling run several clients only with one
+// operation each or at a fixed rate, and the ceiling runs no mix of a single client.
+//
+// Redis lines go to the node that leads the most shards, because any other node would add a hop. `quorate-tls` does not run them.
+// `redis-mixed-50` is four `redis-benchmark` at once: 70 % GET on 30 connections, 15 % SET on 10, and 7.5 % each of HSET and a limiter's
+// script on 5 each. In `redis-multi-50`, a transaction counts as one operation.
 import { type LoadKind, loadKinds, type LoadSpec } from './measurement.ts'
 
 /** The lines of the run `fleet`. */

@@ -1,4 +1,7 @@
 // The light client reads ten times a second, like a health check or a low-traffic service. Every production cluster has such a client.
+//
+// A server may treat a client that is alone differently. Before a run alone that follows other clients, Quorate therefore gets 5.5 s of
+// unmeasured load: release 0.3.0 treats a client as alone only 5 s after the last request of another.
 import { eachOnce, keyName } from './keys.ts'
 import type { Target } from './target.ts'
 

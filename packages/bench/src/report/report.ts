@@ -1,4 +1,13 @@
 // The tables that a benchmark prints when it is done.
+//
+// Each row shows how many shards each server leads. Leaders gather on one server within about ten seconds, and stay there unless it is
+// short of time. A probe in each server reports garbage collection, resident memory and these columns, as the median for the busiest
+// server:
+// - `ops/sync`, `ops/entry` and `entries/append` show how well operations share log syncs and entries, and entries of all groups share
+//   writes.
+// - `log B/B` is the log's bytes per byte of keys and values. `disk B/B` is the same for all writes to the disk, including checkpoints,
+//   LevelDB and other processes. It is high in short runs, because segments are zeroed in advance.
+// - `loop` is the busy fraction of the event loop, and `CPU` the CPU time in cores. `client loop` and `client us/op` describe the client.
 import { formatTable, percentile } from '@quorate/harness'
 import { clientsOf, isFleet, usesRedisBenchmark } from '../lines.ts'
 import {

@@ -1,5 +1,7 @@
 // Measures the CPU time of commands on small and on large collections. The commands run as programs on entries in memory, so that the
 // constant costs of the network and the log do not hide how the cost grows.
+//
+// The run fails if 1,000,000 members cost over three times as much as 10,000.
 import {
   decodeProgramReply,
   encodeProgram,

@@ -1,4 +1,9 @@
 // Measures the load of a fleet of web servers: many clients, each with a request or two.
+//
+// Their batches are small, so the fixed cost of a frame, a read round and a log entry decides. Each system first runs the lines for 35 s,
+// while Node compiles. The systems then take turns for five rounds of 2 s, without the light client. All clients of a system share one
+// process, and each client of etcd or the ceiling uses one connection. The last table divides Quorate's figures by those of each other
+// system.
 import { checkRun, count, amount, type NamedRun, optional, printLine, text } from '@quorate/harness'
 import { parseBenchOptions } from '../arguments.ts'
 import { compare } from '../compare.ts'

@@ -1,4 +1,6 @@
 // Moves the slot of a full pinned database while clients write to it (docs/internals/shards.md, "Large slots").
+//
+// The slot has 100 MB. The run fails if the slot stays, or if a write fails or is lost.
 import { type Cache, connect } from '@quorate/client'
 import {
   amount,

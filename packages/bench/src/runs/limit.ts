@@ -1,4 +1,6 @@
 // Floods one rate limit from several processes: its speed beside `incr`, and its bound through a failover (docs/guide/rate-limits.md).
+//
+// Eight processes call one key on three nodes. The run fails if any window allowed more than `max`.
 import type { NodeStatus } from '@quorate/node'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {

@@ -1,5 +1,7 @@
 // Benchmarks locks on real processes: how fast a lock passes between waiters, and how many log entries waiting causes
 // (docs/guide/locks.md).
+//
+// The run fails if waiting writes to the log, or if a client's calls are served out of turn.
 import { type Cache, connect } from '@quorate/client'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,5 +1,8 @@
 // Measures the cost of the web page: its download size and load time, and the nodes' CPU per operation with 0, 1 and 20 viewers. It also
 // checks that metrics scrapes and health probes are still answered while 20 browsers have the page open.
+//
+// Load times are medians of ten windows with empty caches. CPU ratios are medians of ten interleaved runs at 2,000 operations a second,
+// with all viewers on one node; their scatter hides small costs.
 import { connect, type Cache } from '@quorate/client'
 import type { ClusterOverview } from '@quorate/page'
 import { setMaxListeners } from 'node:events'

@@ -1,4 +1,4 @@
-// Checks the history of a consumer group (docs/contributing/testing.md, "Programs").
+// Checks the history of a consumer group.
 import type { Violation } from './violation.ts'
 
 /** The answered calls of all consumers. Each entry has a job with a name of its own. */

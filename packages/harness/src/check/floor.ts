@@ -1,4 +1,5 @@
-// Fails a run that did too little to prove anything.
+// Fails a run that did too little to prove anything. A run under 10 s goes on, up to that length, until a fault has had an effect and
+// ended, and each workload has done its minimum.
 import type { RelaxedCounts } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 

@@ -1,4 +1,4 @@
-// Checks that `CLIENT TRACKING` loses no invalidation while a connection lives (docs/contributing/harness.md, "Client tracking").
+// Checks that `CLIENT TRACKING` loses no invalidation while a connection lives.
 import { type Violation, violationsOf } from './violation.ts'
 
 /** The longest time for which a client may keep an outdated value while no fault is active. */

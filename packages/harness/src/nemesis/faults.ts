@@ -1,4 +1,16 @@
 // The registry of all faults. A fault must be listed in it to be available to schedules, simulator seeds and `--nemesis`.
+//
+// No fault may lose an acknowledged write. In the simulator, these are the ranges of the main faults, and the expected reactions:
+// - Nodes crash at any write or sync, and a power loss drops any subset of the unsynced sectors.
+// - `pause` stops a node for 0.1 to 10 s, and half of the time the busiest leader. `clock` runs at 0.5 to 2 times the right rate.
+// - `disk-slow` lets syncs take up to 3 s. With `disk-full`, writes are refused or led elsewhere, and a node that needs space halts.
+// - After `disk-error`, the process must exit within a second.
+// - After `bit-rot`, the node must refuse to start, or quarantine the replica.
+// - After `wipe`, the node must return with a new identity, and never bootstrap a second cluster.
+// - After `old-copy`, the node must halt before others trust it.
+//
+// The last three hit at most one machine per run, and only if every group keeps a majority without it. `away`, `resets`, `bandwidth` and
+// `partition-clients` need real processes.
 import { virtualLabLacks } from '../lab/abilities.ts'
 import { away } from './away.ts'
 import { clientCrash } from './client-crash.ts'

@@ -1,4 +1,7 @@
 // Faults for clients that have a near cache. Each tries to make a client keep a cached value that the leader assumes it has dropped.
+//
+// A pause lasts 0.1 to 3 s. Wrong clocks run at 0.5 to 2 times their rate, and the wall clock jumps by up to an hour. A client with wrong
+// clocks never sleeps, because both clocks could miss the sleep. A client notices broken connections up to 1 s after the nodes.
 import type { ClientHost, Direction } from '../lab/client-host.ts'
 import type { FaultHandle } from '../lab/network.ts'
 import {

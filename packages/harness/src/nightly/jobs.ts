@@ -1,4 +1,7 @@
 // Defines the jobs of `npm run test:nightly` and their order (docs/contributing/testing.md, "The tiers"). This module does no I/O.
+//
+// Every second round of seeds adds features such as slot moves. `overload` and `large-calls` run on real processes, and all other
+// workloads in the simulator. A job that takes over an hour has failed. The tier ends with the range of seeds that each workload got.
 import type { NamedRun } from '../command/named-run.ts'
 import { workloads } from '../workload/workloads.ts'
 import { workloadWeights } from './workload-weights.ts'

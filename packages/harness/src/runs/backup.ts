@@ -1,4 +1,6 @@
 // Measures how a backup affects clients and how long it takes, and checks that restoring it into an empty cluster recovers the data.
+//
+// Each restored shard must be as it was at one moment.
 import { connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { statSync } from 'node:fs'

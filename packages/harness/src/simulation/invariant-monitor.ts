@@ -1,4 +1,20 @@
 // Checks the invariants that must hold at all times in every run, by observing nodes, messages, disks and client answers.
+//
+// It examines the nodes every 600 ms, and every message, log sync and answer. With the checkers in check/ that judge the history at the
+// end, a run demands:
+// - Raft. A term has one leader and one vote per replica, also across restarts. An index and term have one entry, a new leader has all
+//   committed entries, and replicas have equal state at equal indexes. Terms and checkpoints never go back, nor do indexes while a process
+//   lives. No assertion stops a replica.
+// - Durability. An acknowledged value is in the synced bytes of a majority; the checker reads the disks and asks no node. No acknowledged
+//   write is missing at the end.
+// - Answers. One order explains all answers, including lease reads, and a shard's answers never go back. No two writes share a version,
+//   and each increment counts once. A stale read is no older than it claims, or than was allowed.
+// - Expiry and eviction. A key disappears at its deadline and stays gone; in real time at most 500 ms early or a minute late. No wrong
+//   clock moves the log clock an hour ahead. Replicas agree on evictions, and a shard holds no more than its leader may admit.
+// - Fills. A key has at most one fill lease, and none while it has a value. A load is stored only under its own lease, and a failed loader
+//   releases the lease.
+// - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
+//   healed cluster are where the plan wants them.
 import { DurableQuorumChecker } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'

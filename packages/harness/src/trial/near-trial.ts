@@ -1,5 +1,8 @@
 // Implements `--near` for a trial. It injects client faults continuously, alongside the nemesis rounds, and counts the answers that waited
 // at an invalidation barrier.
+//
+// The clients share the harness's process, so the harness stops their timers and frames and falsifies their clocks instead of sending
+// signals.
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkNearFloor } from '../check/floor.ts'

@@ -1,5 +1,9 @@
 // A workload that mixes all single-key operations on the same few keys. Each run randomly chooses the read modes, whether some values are
 // long, and whether extra clients scan. The simulator runs it for every seed.
+//
+// Runs with programs omit it. Ordinary clients leave a deposed leader before it could show them old data. The workload therefore also pins
+// a client to each of three nodes, so a leader that is cut off still gets requests. Half of the other clients live beside a node, and
+// partitions cut them off with it.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Clients } from './clients.ts'
 import { type KeyedLoad, startKeyed } from './keyed.ts'

@@ -1,5 +1,14 @@
-// The part of the workloads `scripts` and `large-calls` that shows half a program. Each write increments all keys of a group, and clients read them in every
-// way that there is (docs/contributing/testing.md, "Large programs").
+// The part of the workloads `scripts` and `large-calls` that shows half a program. Each write increments all keys of a group, and clients
+// read them in every way that there is.
+//
+// For the ten keys of a group, this must hold:
+// - To programs, linearizable and lease reads, near caches and `getMany`, the keys behave like one linearizable counter.
+// - Within a program or a page of a scan, all keys are equal.
+// - The position of a read, stale or not, never lies between two changes of one program.
+// - In a watch, each program's changes come together, and no program is missing without a `gap`.
+//
+// Before the final reads of a simulated run, all nodes pause for ten minutes. Afterwards no row of a reply may remain, even if its client
+// has crashed. A run fails unless 20 turns came between two parts. With `--near`, five reads from memory are enough.
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, slotOf } from '@quorate/protocol'
 import { checkGenerations } from '../check/generations.ts'

@@ -1,4 +1,14 @@
-// Clients call `limit` on a few keys, more often than the limits allow (docs/contributing/testing.md, "Rate limits").
+// Clients call `limit` on a few keys, more often than the limits allow.
+//
+// check/rate-limits.ts judges the answers. The run fails if:
+// - a call that was allowed no longer counts before its window has ended, unless its key was evicted;
+// - a cost is allowed although it does not fit, or refused although it fits;
+// - a refused call or a retry is counted, or a call counts for longer than the precision permits. A call with an unknown outcome may count
+//   once;
+// - no call was allowed, or none was refused in a cluster that does not evict.
+//
+// The workload never changes the `max` or window of a key, and does not check `resetMs`. The properties in packages/state-machine cover
+// both.
 import type { OperationEvent } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { checkRateLimit, type LimitRule } from '../check/rate-limits.ts'

@@ -1,5 +1,19 @@
 // Clients contend for a few locks while they are paused, suspended, crashed, partitioned or given wrong clocks. The rules are in
 // check/locks.ts.
+//
+// The clients call `lock` and `lead` with timeouts and aborts. Holders write by `transact` with a check of their token, and to a resource
+// outside that compares tokens. The clients' faults come mostly while they hold a lock. They follow from the seed, and are not in the
+// schedule.
+//
+// When a holder begins, the harness checks the `signal` of every earlier holder, even of a paused one. The run fails if:
+// - a signal is not aborted once a later holder has begun, or a read has shown the lock to be gone;
+// - in the simulator, a holder that was not paused has had no `abort` event by then;
+// - a token repeats or goes back, or a write is accepted behind one with a newer token;
+// - a client still waits 30 s after healing, or a lock's entry is left 15 s after that;
+// - no lock changed hands, or no client had a pause or a wrong clock.
+//
+// The summary counts take-overs, in which a holder began before the earlier holder had released, and fenced writes, which were refused for
+// their token. `quorate-harness run slow-clock` is the control.
 import { checkLocks } from '../check/locks.ts'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'

@@ -1,4 +1,6 @@
-// A counter that a long string holds in four places, which SETBIT, BITFIELD, SETRANGE and APPEND change (docs/contributing/testing.md, "Programs").
+// A counter that a long string holds in four places, which SETBIT, BITFIELD, SETRANGE and APPEND change.
+//
+// The four places must agree, and the counter must be linearizable.
 import { checkLinearizable } from '../check/linearizable.ts'
 import { groupBy } from './history.ts'
 import {

@@ -1,4 +1,10 @@
 // Tracks the clients that have a near cache, across all workloads of a run.
+//
+// These clients make three in four of their reads by lease, and also read a few keys in bursts. They read a key again right after another
+// client has seen it change, and in the moment in which they continue after a pause.
+//
+// A read from memory must be linearizable like any lease read, and must see a transaction whole. It is exempt only from the order of a
+// shard's version counter, which users are not promised. An eviction counts from the first answer that shows it.
 import type { ConnectOptions } from '@quorate/client'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Bursts } from './bursts.ts'

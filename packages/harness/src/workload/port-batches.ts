@@ -1,4 +1,8 @@
-// Gives a workload's client the batches of the Redis port, and counts the requests that they send (docs/contributing/testing.md, "Programs").
+// Gives a workload's client the batches of the Redis port, and counts the requests that they send.
+//
+// Programs go through the `Batcher` of the port, without its sockets, and a run's summary counts their bundles. In the simulator, pages
+// have 96 to 256 bytes. Most seeds leave a node so little memory that it fetches rows, and `--slot-moves` mostly moves the three slots in
+// use, one at a time.
 import { decodeBundle, type Program, type RawClient, slotOf } from '@quorate/protocol'
 import { Batcher } from '@quorate/redis'
 import type { Timers } from '@quorate/runtime'

@@ -1,5 +1,11 @@
-// Job queues in a pinned database, beside collections that are deleted, overwritten, expired and evicted
-// (docs/contributing/testing.md, "Programs").
+// Job queues in a pinned database, beside collections that are deleted, overwritten, expired and evicted.
+//
+// The clients do three things:
+// - They push to a list, a sorted set and a stream in database 16, and pop with a receipt. Each confirmed element must be popped exactly
+//   once, and none may be overtaken.
+// - They grow lists, sets and hashes, which are also renamed. Each read must show a whole collection.
+// - They delete all collections at the end. The shards must then hold no more rows than a scan shows. Scans also hide tag state, so this
+//   workload reports a leak if it runs beside `tags`.
 import { DisposableCollections, isDisposableKey } from './disposable-collections.ts'
 import { checkLeaks } from './hidden-rows.ts'
 import { JobQueue, queueTypes } from './job-queue.ts'

@@ -1,4 +1,11 @@
-// Clients read and invalidate tagged entries, while tag state is lost and old entries are restored (docs/contributing/testing.md, "Tags").
+// Clients read and invalidate tagged entries, while tag state is lost and old entries are restored.
+//
+// check/tags.ts judges the reads. A read may show an older revision only if the invalidation was soft and the read accepts stale values.
+// Every second worker uses `retryInvalidations`, so its client's reads must also obey its failed invalidations.
+//
+// The clients use known and late tags, nested loaders, `set` with `since`, scans, all three consistencies and `invalidateAll`. They also
+// delete state keys, and write back the bytes of old entries, as a restore does. Seeds with a size limit evict state, and the state lies
+// in a slot that the faults often move. The summary counts these events. A run fails with fewer than 10 hits or 3 invalidations.
 import { isTagStateKey, QuorateError } from '@quorate/protocol'
 import { TagChecker } from '../check/tags.ts'
 import { PREFIX, type TagRun, TAGS, TagSteps } from './tag-steps.ts'

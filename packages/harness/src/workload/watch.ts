@@ -1,4 +1,10 @@
 // Clients write keys in several slots while others watch them. check/watch/ checks the events that the watchers received.
+//
+// The writers set, count, delete, renew and transact in eight slots. There are four watchers in the simulator, and 50 on real processes.
+// Some are slow, some start anew, and some resume from their cursor in a new client. Each stream must follow one list of changes in order,
+// with transactions whole, and end at the final reads. No read may be older than an event that any watcher has had.
+//
+// On real processes a run fails with any gap if there was no fault, and otherwise with as many gaps as watchers times changes of leader.
 import { violationsOf, type Violation } from '../check/violation.ts'
 import { BEHIND } from '../check/watch/completeness.ts'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../check/watch/gaps.ts'

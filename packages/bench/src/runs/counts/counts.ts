@@ -1,4 +1,15 @@
 // Counts the JavaScript calls, allocated bytes and system calls of single operations. Unlike times, these hardly depend on the machine.
+//
+// One node leads all eight shards, and one client sends one operation at a time. The client of the Redis commands is ioredis. The tables
+// show the client, the leader and the mean follower. A layer is a package, a library such as `ws`, or `Node.js` for Node's own modules.
+// - Background work is subtracted. The nodes' clocks run 20 times slower, so that ticks are rare and a pause starts no election. Each
+//   count of 128 operations is followed by a control of the same duration with 16, and the tables show the difference for one operation.
+// - Calls come from V8's precise coverage, which does not see built-in functions or native code. The nodes run from each package's `dist`,
+//   because the bundle does not tell a function's package.
+// - Bytes come from V8's heap sampler, and exclude the contents of large buffers. Coverage turns the optimising compiler off, so a warm
+//   node allocates less.
+// - System calls are listed by name, for all threads. They need `strace` and the right to attach it; `--without-strace` omits them. If the
+//   disk is busy, two writes sometimes share a sync.
 import path from 'node:path'
 import {
   checkRun,

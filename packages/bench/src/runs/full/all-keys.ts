@@ -1,4 +1,8 @@
 // Measures the work that concerns all keys of a large cache: counting, listing, flushing and expiry.
+//
+// The commands go to the Redis port of the first of three nodes, while another client does 200 operations a second. The time of the expiry
+// runs from the keys' common deadline until no node holds them. Memory and disk are read again a minute after the flush and the expiry.
+// The run fails if a count is wrong.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { amount, checkRun, count, type NamedRun, percentile, waitFor } from '@quorate/harness'
 import { Redis } from 'ioredis'

@@ -1,4 +1,8 @@
 // Runs a full cache with times to live for a long time, with a rolling restart in the middle, to show whether anything grows.
+//
+// The load is the mix of full-cache.ts at a fixed rate, without Valkey. A quarter of the writes live for up to two minutes and the others
+// for a day, so the cache both expires and evicts. `--container` tells each node that it has this memory limit, and fails if a sample of
+// its memory is higher. The kernel does not enforce the limit, so the node's files stay in the page cache.
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun, count, type NamedRun, optional } from '@quorate/harness'

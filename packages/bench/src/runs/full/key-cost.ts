@@ -1,4 +1,6 @@
 // Measures how the CPU time of an operation and the memory of a key depend on the number of keys in one node.
+//
+// The run fills the node with 128-byte values, reads evenly drawn keys, and then writes new keys, each of which evicts one.
 import { amount, checkRun, count, HarnessUsageError, type NamedRun, text } from '@quorate/harness'
 import { newKeys, randomKeys } from '../../load/keys.ts'
 import { type CacheServers, memoryBytes, MIB, settle, withClient } from './cache-servers.ts'

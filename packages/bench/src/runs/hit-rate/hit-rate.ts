@@ -1,4 +1,9 @@
 // Compares the hit rate of a real node on an access trace with that of other policies (docs/contributing/performance.md, "A large cache").
+//
+// The replay reads each key, and writes it after a miss. The first fifth of the trace is not counted. The node has one shard, and its
+// values are as large as `--entries` of them need to fill it. It runs with all entries in memory, and with an eighth. S3-FIFO appears
+// twice, because implementations promote a key after one hit or after two. libfaketime makes Valkey's clock 500 times as fast, so the
+// result of `allkeys-lfu` depends on the speed of the replay.
 import {
   checkRun,
   count,

@@ -1,4 +1,6 @@
 // Measures calls beyond the ordinary limits: their time beside Redis, the nodes' memory, and how long they hold up other shards.
+//
+// The run fails if a call fails without naming a limit.
 import { setTimeout as sleep } from 'node:timers/promises'
 import path from 'node:path'
 import {

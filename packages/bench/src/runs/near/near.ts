@@ -1,4 +1,7 @@
 // Benchmarks near caches on real processes, and prints each result next to its target (docs/guide/near-cache.md).
+//
+// Three nodes with one shard and all clients share one machine. The run fails if reads bypass memory, or if a stopped client delays writes
+// for too long.
 import {
   amount,
   checkRun,

@@ -1,4 +1,6 @@
 // Measures hits with 0, 1 and 5 tags, with and without a near cache. No two entries share a tag, so no reads share a lookup.
+//
+// 64 concurrent `lease` readers read 128-byte values from three nodes. The figures are medians of three rounds.
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'

@@ -1,4 +1,6 @@
 // Plays the same requests against Next.js's own cache in one process, and against `quorate/next` in two, and lists each difference.
+//
+// The run installs Next.js 15 and 16, and fails on a difference that docs/guide/next.md does not list.
 import { connect } from '@quorate/client'
 import { mkdtempSync } from 'node:fs'
 import path from 'node:path'

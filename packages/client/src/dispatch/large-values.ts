@@ -1,4 +1,8 @@
 // Completes the operations on large values, each with one large program (docs/internals/collections.md, "Large values").
+//
+// An ordinary read that finds a head goes on with a read-only large program, `GETVALUE`, which returns the key's state at that later
+// time, with its own version and deadline. Concurrent reads that found the same version share that program. For `has`, the program reads
+// the first page and returns only the value's tags.
 import assert from 'node:assert/strict'
 import {
   decodeLargeValueReply,

@@ -1,4 +1,8 @@
 // The watch streams on one connection (docs/internals/watch.md, "In the client").
+//
+// Every second, a node reports the progress of its shards to each connection. That keeps the position of a quiet prefix inside the
+// window, and shows that the node is alive: after three silent seconds the client gives the connection up. A leader that loses its quorum
+// steps down, and ends its streams.
 import {
   encodeClientFrame,
   type ErrorCode,

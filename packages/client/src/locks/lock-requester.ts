@@ -1,4 +1,7 @@
 // Sends a lock request to the leader of the key's shard, and retries across nodes until the leader responds.
+//
+// A connection with waiters sends a ping once a second. After half a second without an answer, one waiter of each shard tries the other
+// replicas. If it finds a new leader, the rest follow.
 import {
   type CodeWithReason,
   type GroupId,

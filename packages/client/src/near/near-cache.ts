@@ -8,6 +8,10 @@
 // would exceed the whole limit is decoded for each read instead. The copies that readers get are not counted. A full near cache takes 0.3
 // to 1.2 times `nearCacheBytes`. The client trusts its memory for 150 ms after each renewal that it requests, and the leader waits up to
 // 600 ms for a silent client.
+//
+// The log time of an answer from memory is that of the last renewal plus the time since, so a `ttl` runs down, and the client queries the
+// leader once it has expired. After 2 ms of reads from memory in one turn, reads resolve at the end of the turn, so that a loop of them
+// lets invalidations in.
 import { isUtf8 } from 'node:buffer'
 import {
   decodeTaggedValue,

@@ -1,4 +1,8 @@
 // Looks up since when a tag is valid, and refills or extends its state on the way (docs/internals/tags.md, "Refills").
+//
+// A refill writes a placeholder if the key is absent, reads the parent linearizably, and writes the parent's number if the placeholder
+// still has its version. A client that cannot write uses the parent's number. A client that finds that a key would expire before its
+// entry extends it to twice the entry's time to live, and at least ten minutes.
 import { limits } from '@quorate/protocol'
 import type { ReadBody } from '../calls/operation-body.ts'
 import { runMany } from '../dispatch/run-many.ts'

@@ -1,4 +1,7 @@
 // The tags of one scope: takes moments, decides whether an entry is fresh, and invalidates (docs/correctness.md, rule 34).
+//
+// A near cache parses the header once, and checks a hit synchronously if it holds the `tag/` keys. Otherwise reads share a lookup, but
+// only one that has not started. A watch holds back later events and its cursor during a check.
 import { createHash } from 'node:crypto'
 import { QuorateError, type TagHeader } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'

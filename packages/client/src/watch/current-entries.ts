@@ -1,5 +1,8 @@
 // Tracks the initial scan of a watch with `current`, and decides which changes that scan makes redundant (docs/internals/watch.md, "Current
 // entries").
+//
+// The client takes records only between pages. After the last page, the client asks each leader for its position again, and emits
+// `current` when all streams have reached those positions. From then on a cursor no longer depends on the scan.
 import {
   type GroupId,
   limits,

@@ -1,5 +1,8 @@
 // Deletes the pages of a small collection together with its head. The garbage collector needs two commits for each collection, so it
 // could not keep up with a queue whose every job has pages.
+//
+// In a program, `DEL` and the commands that replace a key by another (`RENAME`, `COPY`, `SUNIONSTORE` and the like) also delete the pages
+// of a collection that has used at most 16 page numbers, up to 2 MiB for each program.
 import { HeadValue, NO_PAGES } from './head.ts'
 import type { CollectionHost } from './host.ts'
 import { pageNumbersOf } from './small-collection.ts'

@@ -1,5 +1,12 @@
 // Opens a string for SETBIT, BITFIELD, SETRANGE or APPEND, in the way that suits its size
 // (docs/internals/collections.md, "Changes of long strings").
+//
+// A command copies the whole string if it has at most 1 KiB, needs decoding, or outgrows its row. In a longer row, a command copies only
+// the chunks that it touches, and a program copies the row once. A string with pages is changed in the same way in each page, and its
+// head is written too.
+//
+// The log holds one splice for each row, from its first changed byte to its last. A string begins with its length, so an `APPEND` to a
+// string of one row logs that row.
 import { limits } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'

@@ -1,5 +1,8 @@
 // Changes parts of a string that has pages, and keeps its MessagePack header true without reading the other pages
 // (docs/internals/collections.md, "Changes of long strings").
+//
+// A string becomes bytes if the characters around a change are invalid. Bytes become a string only if an addition at the end completes a
+// character, and a scan then finds the whole value valid. The scan stops at the first invalid part, and a program does not repeat it.
 import { isUtf8 } from 'node:buffer'
 import { encodeLargeValueHead, type LargeValueHead, limits, type Value } from '@quorate/protocol'
 import type { CommandContext } from '../command.ts'

@@ -1,4 +1,8 @@
 // Reads and writes values of any size. One that exceeds a row is a head with pages (docs/internals/collections.md, "Large values").
+//
+// Only a large program creates a large value. A command of an ordinary one reads or writes at most 3 MiB of an existing one, not counting
+// the rest of the pages that it touches. `STRLEN` reads only the head. `GETRANGE`, `GETBIT`, `BITFIELD_RO`, `BITCOUNT` and `BITPOS` read
+// only the pages of their range, unless a native client has stored something other than a string or bytes.
 import {
   decodeLargeValueHead,
   encodeLargeValueHead,

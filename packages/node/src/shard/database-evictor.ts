@@ -1,4 +1,13 @@
 // Keeps a pinned database within its quota by its eviction policy (docs/internals/eviction.md, "Databases with a policy").
+//
+// A round collects up to 1,000 victims from one page, and waits for their commit. A round after a refused write is urgent. A new leader
+// counts reads for 2 s before it evicts, unless that is urgent.
+//
+// With the flag `inDatabases`, apply also removes pinned entries under a database's prefix. Pages, owner records and stored replies have
+// other prefixes.
+//
+// The database's key counts usually show that no key can be evicted. If they include locks, or are still loading, it takes a revolution
+// without an evictable key. That result holds until such a key is written.
 import { encodeSection, limits, type Victim } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import {

@@ -1,5 +1,9 @@
 // The quotas of the pinned databases. The pinned bytes of such a database's slot count against the database, and not against its shard
 // (docs/internals/programs.md, "Pinned databases").
+//
+// A program that would fit once the collector has freed the slot's garbage is refused as `OVERLOADED`, so that the client repeats it. A
+// new leader assumes this until it has examined the slot's owner records. A program that makes at least twice as much garbage as it
+// writes, such as a large trim, is admitted beyond the quota and on a full disk.
 import {
   type Change,
   CommandCursor,

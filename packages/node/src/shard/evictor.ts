@@ -1,6 +1,11 @@
 /**
  * Keeps a shard within its size limit (docs/internals/eviction.md). The leader admits a write only if it fits together with all
  * writes in flight, and proposes evictions as soon as the shard exceeds the limit. Apply never checks the limit.
+ *
+ * When the shard exceeds the limit, the leader evicts up to 256 entries at a time, until the shard is 1/32 below the limit. After an
+ * operator lowers the limit, the leader evicts up to 256 entries or 4 MiB every 100 ms, so that clients notice little. It skips the pause
+ * while writes outrun it or are refused. Meanwhile it admits writes up to 1.25 times the smallest size that the shard has reached. A new
+ * lock is admitted if it fits into the reserve or into the tenth.
  */
 import {
   commandExpansionMax,

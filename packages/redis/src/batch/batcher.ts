@@ -1,5 +1,8 @@
 // Batches the calls of all connections that share a client (docs/internals/redis-port.md, "Batches"). It knows neither sockets nor real
 // time, so the simulator's workloads use it too.
+//
+// The `SET`s of each of the databases 16 to 31 share a request, and additions to one collection a program. If a shard refuses shared
+// reads or `SET`s, they are repeated as programs. If it refuses a bundle, each call tries alone.
 import { type GroupId, type RawClient, type Result, slotOf } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
 import { BatchQueue } from './batch-queue.ts'

@@ -1,4 +1,8 @@
 // Deletes the keys of one database or of all (docs/internals/redis-port.md, "Whole databases").
+//
+// A flush command in the log would need a level, and each replica would still have to read every entry, for the state hash, the
+// deadlines, watchers and locks. Ordinary deletes already happen exactly once, follow moving slots, check the token's rights, and work on
+// a full disk. A flush takes time for each key, and sends each key over the network twice.
 import { QuorateError } from '@quorate/client'
 import { bufferOf, OK, prefixOf, type Reply } from '@quorate/commands'
 import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol'

@@ -8,6 +8,10 @@
 // KEYS, SCAN, DBSIZE, RANDOMKEY and flushes see the commands before them, and split no slot's commit. Commands about the connection or
 // the server, such as CLIENT SETNAME and TIME, run after the commit. Each slot is one commit, so two slots that both write and push have
 // no order.
+//
+// A script may declare keys of several slots and use only one. Its transaction commits before all others, so that the leader can still
+// abort the whole `MULTI`. In a `MULTI` of several databases, a script without a declared key runs in the slot of the first command that
+// has one.
 import {
   CommandError,
   type CommandSettings,

@@ -1,6 +1,8 @@
 // Runs a program that writes nothing at the port, on linearizable reads of its keys (docs/internals/redis-port.md, "Runs at the port").
 //
 // A huge read of strings runs at the port, and is the only call that can meet conflicts and answer TRYAGAIN.
+//
+// A run guesses that unread keys are missing, reads them, and is repeated. A script without keys leaves for a leader at its first key.
 import assert from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type ProgramOutcome, type ProgramReply, ReplySize } from '@quorate/commands'

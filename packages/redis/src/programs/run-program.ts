@@ -1,4 +1,9 @@
 // Runs a program to completion, wherever it fits (docs/internals/redis-port.md, "Programs").
+//
+// If the leader replies to only the first commands, the rest are sent again. Scripts travel as their SHA-1, and as texts if the leader
+// lacks one. A script whose first key is in another slot is sent there. If a program is too large, out of memory or refused, its first
+// command is sent alone, and if that is too large, it becomes a large call. While a node asks its peers for a script, the connection
+// starts no later command.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
 import { CommandError, ErrorReply, limitOf, type PublishedMessage } from '@quorate/commands'

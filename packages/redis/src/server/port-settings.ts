@@ -1,4 +1,7 @@
 // Follows the cluster's settings for one port (docs/internals/redis-port.md, "Standalone mode").
+//
+// Each program carries the mode and the prefixes of locks. When the mode changes, the port finishes the commands that have started,
+// refuses the others, and closes the connection.
 import { type CommandSettings, defaultSettings } from '@quorate/commands'
 import {
   defaultRedisSettings,

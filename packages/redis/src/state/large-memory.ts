@@ -1,4 +1,8 @@
 // Bounds the memory of large commands and large replies (docs/internals/redis-port.md, "Large calls").
+//
+// The ports of a node share two budgets, whose unit is the largest body that the node accepts. Input has 4 units, and holds a command or
+// MULTI from its first 4 MiB until its reply. Output has 6 units, and holds 3 for each large program in flight, and each unread reply of
+// over 4 MiB. After five seconds without a leader, a large program fails, or gives up its budget if an attempt is open.
 import { largeProgramLimits } from '@quorate/protocol'
 import { MemoryBudget } from './memory-budget.ts'
 

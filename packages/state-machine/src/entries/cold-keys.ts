@@ -4,6 +4,15 @@
  *
  * Invariant: the index holds one hash for each cold key that `#indexed` has passed, and no other hash. Apply relies on it, so a missing hash
  * would make this replica diverge.
+ *
+ * Saving a look-up matters beyond the read itself: LevelDB rewrites a table after a few hundred look-ups have passed it in vain. A hash
+ * is added when a key's last record is dropped, and removed when the key gets a record again. A shard that fits into memory therefore has
+ * an empty index, and pays nothing for it. Overwriting or evicting a cold key still reads its row, because the state hash needs the old
+ * entry. If the index would take over half of the quota, the shard gives it up and asks the store for every key that is not in memory. It
+ * builds the index again when a quarter would do.
+ *
+ * An index of all keys would have to follow every insertion and removal, and a shard that outgrows its memory would first have to walk
+ * its store to build it. A Bloom filter cannot forget a key, and the commonest miss in a full cache is for a key that was evicted.
  */
 import { HashMultiset } from './hash-multiset.ts'
 import { WalkPosition } from './walk-position.ts'

@@ -4,6 +4,10 @@
  * Writes go to the overlay, never to this cache. After a checkpoint the overlay is *released*, and its records are merged into the cache's
  * one table in small steps. Until then they shadow that table's records. If the table exceeds its limit, a clock drops the records that were
  * not used since its hand last passed.
+ *
+ * Keeping each overlay as a table would save the copy, but a miss would search all tables, and nobody would know how much of each is
+ * outdated. With one table, live and dead bytes are exact, and a value of the same size is overwritten in place. Apply pays for merging
+ * and compaction in proportion to what it writes, and a timer does the rest. Nothing is merged or dropped between `prefetch` and `apply`.
  */
 import type { ChunkPool } from './chunk-pool.ts'
 import { COLD_KEY_BYTES, ColdKeys } from './cold-keys.ts'

@@ -1,6 +1,12 @@
 /**
  * Looks up keys in memory, newest source first: the active overlay, the frozen overlay, then the hot entries. A key that is in none of them
  * must be read from the store, unless the index of cold keys proves that it is absent.
+ *
+ * A read may wait for rows from disk. If a checkpoint finishes or the slot changes its owner meanwhile, the read repeats its lookup. All
+ * its keys are evaluated at one moment.
+ *
+ * A plain `set` is copied straight from the log entry into its record; this fast path must give the same state, answer and hash as the
+ * general one. The keys of a log entry are looked up together, so that their misses of the CPU's cache overlap.
  */
 import { ChunkPool } from './chunk-pool.ts'
 import { entryBytes, type EntryFields, type MaybeEntry } from './entry.ts'

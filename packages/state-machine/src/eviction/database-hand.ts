@@ -2,6 +2,13 @@
  * Chooses the victims of a pinned database that has an eviction policy (docs/internals/eviction.md, "Databases with a policy"). It is the
  * hand of a clock over the database's keys, in key order. The host reads the page that `nextPage` describes, and passes it to `examine`.
  * If few keys are evictable, the hand remembers them. The host then looks up `nextKeys` instead, and calls `examineKeys`.
+ *
+ * A page has up to 2,048 rows, and is merged with the slot's changes since the last checkpoint. The hand lowers each use counter, and
+ * ranks the key. Rank 0 is unused. Rank 1 is unused too, but written during this revolution, or among the last n/2 versions of the shard
+ * if the policy covers n keys. Ranks 2 to 4 are used 1 to 3 times, and rank 5 is held by a near cache. The hand evicts rank 0. After a
+ * revolution without such a key, it evicts the lowest rank that it has seen. Versions are stored, so the newest keys are also spared
+ * after a restart. With a list, the hand reads the whole database again only after the list has overflowed, or under a new leader or
+ * plan.
  */
 import {
   decodeCollectionHeader,

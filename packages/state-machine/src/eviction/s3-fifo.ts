@@ -2,6 +2,16 @@
  * What a replica knows for eviction by S3-FIFO (Yang et al., SOSP 2023): use counters, the small queue and the ghosts of evicted keys
  * (docs/internals/eviction.md). None of it is replicated. Followers keep it too, so that a new leader need not start from nothing. A shard
  * without a size limit keeps nothing.
+ *
+ * The counters take 2 to 8 bytes for each entry, and the ghosts 4. A queued key takes 44 bytes, or more if it has over 24. With less room
+ * the counters get less exact and the queue gets shorter: in 64 MiB it holds 71,000 short keys.
+ *
+ * A new leader trusts its counters once a tenth of the limit has been written.
+ *
+ * A collection without a deadline skips the small queue. A large value does not, although it is stored like a collection. The loader
+ * leaves such collections out of the small queue after a restart or a snapshot, and the entries of an arriving slot never enter it. These
+ * collections start without a use, like all other entries. Adding or removing a deadline is a write, which moves any entry to the main
+ * queue. A flood of unused collections turns the clock. Only keys that are used once in each revolution survive it.
  */
 import { isCollectionHead, isLargeValueHead } from '@quorate/protocol'
 import { entryBytes as sizeOf, type EntryFields } from '../entries/entry.ts'

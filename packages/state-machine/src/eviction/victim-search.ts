@@ -5,6 +5,9 @@
  *     let step = state.eviction.begin(request)
  *     while (step.type === 'fetch') step = step.complete(await store.walk(..., step.walk))
  *     step.victims
+ *
+ * If the shard fits into memory, the hand moves over its records. Otherwise it walks the store in (slot, key) order, across slots, and
+ * then the entries that have no row yet. A victim is only a key and a version, so a row that became outdated meanwhile does no harm.
  */
 import { isCollectionKey, slotOf, type Victim } from '@quorate/protocol'
 import type { DatabaseCounts } from '../databases/database-counts.ts'

@@ -4,6 +4,8 @@
  *
  *     const page = state.cache.beginLoad()
  *     page.complete(await store.walk(..., page.walk))
+ *
+ * A node loads one shard at a time. The loader walks again when the cold entries would all fit, for example after deletions.
  */
 import { limits } from '@quorate/protocol'
 import { entryBytes, type EntryFields, viewEntryRow } from '../entries/entry.ts'

@@ -1,4 +1,7 @@
 // One consumer group of a stream while a command reads and changes it (docs/internals/collections.md, "Consumer groups").
+//
+// A group's counts are differences of ranks, and destroying it removes one range and its name. A change of a group counts as a removal,
+// so consumers may exceed the size limit of a collection or database by a quarter. Otherwise they could not drain a full stream.
 import { checkNameSize } from '../limits.ts'
 import { ID_MAX, idBytesOf, type Stream, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'

@@ -1,4 +1,6 @@
 // Applies any number of edits to a tree in one pass, so that each page is rewritten once.
+//
+// A page that falls below a quarter merges with a neighbour, if both fit into one page.
 import { type PageStore, readAll, readChild } from './page-store.ts'
 import {
   appendItems,

@@ -1,4 +1,6 @@
 // The bytes of one page of a tree (docs/internals/collections.md, "Pages"). A page is never changed in place, so views of it stay valid.
+//
+// Commands search and patch these bytes without decoding the page.
 
 export interface Item {
   readonly key: Buffer

@@ -1,5 +1,10 @@
 // Maintains a stream of bus messages to and from each reachable peer (docs/internals/pubsub.md). The bus is inactive until pub/sub is first
 // used.
+//
+// A stream ends when a link breaks or the peer is silent for 5 s. `SUBSCRIBE` is answered when every stream has confirmed the new count
+// or has ended. From then on, each node within reach sends the channel's messages here. `PUBLISH` goes to the peers with a matching
+// topic, and is answered when they have confirmed it. When a peer sees a stream begin, it sends `current` after its own topics. Until
+// `current` arrives, the node sends the peer every message, because it may not know all of the peer's topics.
 import {
   type ChannelMessage,
   type DirId,

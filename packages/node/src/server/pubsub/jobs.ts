@@ -1,5 +1,8 @@
 // Runs pub/sub jobs in arrival order, for one time slice per event loop turn. A single message may involve thousands of patterns and
 // subscribers, which must not delay heartbeats (docs/correctness.md, rule 20).
+//
+// The port likewise writes to sockets for 4 ms at a time, and takes a long `SUBSCRIBE` in steps of 500 names. A pattern backtracks only
+// to its last star, so no match takes exponential time.
 import type { NodeContext } from '../../base/context.ts'
 
 const SLICE_MS = 4

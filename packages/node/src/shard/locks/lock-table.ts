@@ -1,4 +1,10 @@
 // The locks that a shard's leader manages during one term (docs/internals/locks.md).
+//
+// A leader restarts a lock's timer in each term, and whenever the lock's slot arrives or thaws. The epoch in the section stops a decision
+// that was made before the slot left: the holder may have renewed at another shard since.
+//
+// The section `lock` passes the invalidation barrier like any write, and so does every answer that shows a new holder. One `lease` read
+// for each shard confirms all renewals of a frame.
 import {
   encodeLockValue,
   encodeSection,

@@ -1,4 +1,7 @@
 // Lock support for a shard's replica. Every replica tracks which keys are locks, and the leader also keeps a lock table.
+//
+// Every replica notes the keys of locks as it applies them, including locks that a move or a restore writes. A replica that started from
+// a checkpoint or a snapshot has not seen every lock. When it first leads, it searches the slots that hold pinned entries.
 import { decodeLockValue, keyAfterDatabase, type StagedEntry, LEVEL_MIN } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'

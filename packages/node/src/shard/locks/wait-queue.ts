@@ -1,4 +1,12 @@
 // The waiters for one lock, ordered by position. Adding, removing and finding the first waiter take amortized constant time.
+//
+// The leader gives each waiter a *position*, made from its log time. Waiters send their position when they repeat a request, so the order
+// survives elections and moves.
+//
+// A waiter's request may be minutes old, so a hand-over is only an *offer*. The leader notifies the waiter, which repeats its request,
+// and the answer to that fresh request gives the application the lock. No application relies on an offer, so the leader may withdraw it
+// early: when the waiter leaves, or after a second of silence. In the second case the leader probes every connection in the queue, and
+// skips those that stay silent.
 import type { Waiter } from './waiter.ts'
 
 export class LockWaitQueue {

@@ -1,4 +1,8 @@
 // A holder represents one client connection's near cache at one shard's leader, during one term.
+//
+// Every grant renews the holder, and so does a renewal, which the client requests separately for each shard. The leader ends a holder
+// when it is idle, when the connection closes, and when the token's right to read changes. A closed connection confirms nothing. The
+// client therefore *releases* its holders before it closes a connection, and again as soon as it has a new one.
 import { type GroupId, limits } from '@quorate/protocol'
 import { Invalidation, type InvalidationTarget, type InvalidationTimer } from './invalidation.ts'
 

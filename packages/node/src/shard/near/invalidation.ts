@@ -1,4 +1,8 @@
 // Invalidations, with which a leader makes a near cache drop a key, and the timer that expires unconfirmed invalidations.
+//
+// The leader invalidates a key twice: once when the command arrives, so that the invalidation travels while the disks sync, and again
+// when it is applied. It invalidates an expired key before any answer about it. Renewals after an invalidation was sent do not extend the
+// wait for it.
 import type { Timer, Timers } from '@quorate/runtime'
 
 /** The client that an invalidation was sent to. */

@@ -1,5 +1,8 @@
 // Sets and clears a shard's tracking flag during one leader term. The replicated flag warns later leaders that near caches may hold keys
 // (docs/internals/near-cache.md, "A new leader").
+//
+// A leader clears the flag when its own wait is over, it has no holders, and no client has requested a grant for 10 s. `quorate recover`
+// itself waits 600 ms, because the last replica may lack the flag.
 import { encodeSection } from '@quorate/protocol'
 import type { Replica } from '../../replication/group/replica.ts'
 

@@ -1,5 +1,10 @@
 // The tracking table of a shard's leader. Records which holders cache which keys, and which invalidations an answer about a key must wait
 // for.
+//
+// A `lease` read gets no grant if its answer has to wait, or a write of the key is in flight; if the tracking flag is not set yet, or
+// leadership or a slot is being transferred; if the client has too much unread, or has let an invalidation time out without confirming
+// it; if the token's right to read has changed since the read arrived; or if the cluster's level is below 12. A full table invalidates
+// its oldest keys.
 import { type ScanSection, slotOf } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'

@@ -1,4 +1,11 @@
 // Chooses the next program of a bundle that may run, and collects the results (docs/internals/programs.md, "Bundles").
+//
+// The leader logs the effects of each program as those of a program without a session, and then one program with the bundle's name and
+// all replies.
+//
+// A program beyond the end of the batch, or beyond 256 KiB of replies, gets no result, and the port puts it into the next bundle. A
+// program is not run if its slot is not served, it is not admitted or it does not fit, and the port sends it alone. Nor is it run if it
+// follows a program of its connection that has not run completely; the port sends it after that program.
 import { bundleLimits, bundleReplyOverhead, encodeBundleReply, type ProgramResult } from '@quorate/protocol'
 import { isServed, type ShardState } from '@quorate/state-machine'
 import type { ProgramOfBundle } from '../../base/requests.ts'

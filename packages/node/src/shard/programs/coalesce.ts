@@ -1,5 +1,7 @@
 // Logs a head or a page once, however many programs of a batch rewrite it. Each logged change makes every replica copy and hash the whole
 // value (docs/internals/programs.md, "A batch").
+//
+// A head is not coalesced if a program changes its deadline or another key too.
 import {
   type Effect,
   EFFECTS_HEADER_BYTES,

@@ -1,4 +1,11 @@
 // Frees the pages of collections that were deleted, overwritten, expired or evicted (docs/internals/collections.md, "Garbage collection").
+//
+// The collector reads the owner record. If the key in it holds no live head with that id, and no restore protects the pages, it marks the
+// record as dead. It then finds the pages by their prefix, and deletes them in steps, the owner record with the last ones.
+//
+// Apply reports each paged head that disappears and each new owner record. The collector also examines all owner records after an
+// election, when slots arrive, and every ten minutes. A flag in the checkpoint says whether the shard has ever had a live collection with
+// pages. Other shards have no collector, unless they have received slots, which may bring a half-deleted collection.
 import {
   collectionIdOf,
   isCollectionKey,

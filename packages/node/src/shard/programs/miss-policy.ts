@@ -1,5 +1,14 @@
 // Decides what a batch does when a program reads a row that is not in memory (docs/internals/programs.md, "Rows on disk"). A guess needs
 // one fetch for any number of keys, but a wrong guess repeats the whole program. A wait repeats only one command, but needs its own fetch.
+//
+// New keys, the common case, are guessed right. A command that waits is undone, the script is suspended in `redis.call`, the leader
+// fetches the rows, and only that command runs again. After 3 restarts or 250 ms of work, a command waits for the pages of collections,
+// which are hardly ever absent. After 12 restarts, 1 s of work or 32 MiB of fetched rows, it waits for every row.
+//
+// An undone command counts towards no limit, so a result does not depend on what is in memory. The exception is a command in a place
+// where Lua cannot yield. It keeps guessing, and its program is given up after 64 restarts or 2 s of work. So is a program that has
+// waited 32,768 times, or fetched 128 MiB. The programs of a batch share these limits, so a program runs once more alone before it is
+// given up.
 import { programLimits } from '@quorate/protocol'
 
 export type MissPolicy = 'guess' | 'waitForPages' | 'wait'

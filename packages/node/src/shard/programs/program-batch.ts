@@ -1,5 +1,7 @@
 // Runs waiting programs in order against the applied state and each other's effects, and decides what the next log entry holds. It does
 // no I/O and never changes the state (docs/internals/programs.md, "A batch").
+//
+// No further program begins after 5 ms of work, 1 MiB of log or 4 MiB of rewritten values.
 import assert from 'node:assert/strict'
 import type { ProgramHost, ProgramOutcome, ProgramRunner } from '@quorate/commands'
 import {

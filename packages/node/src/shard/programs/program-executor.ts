@@ -1,4 +1,7 @@
 // Shares a node's thread among the programs of all its shards, so that they never delay heartbeats (docs/correctness.md, rule 20).
+//
+// Work is counted, not timed, so the simulator stays deterministic. A script yields about every 5 ms, and all shards of a node share 5 ms
+// of each turn of the event loop.
 import { ProgramRunner } from '@quorate/commands'
 import type { Turn } from '../../base/turn.ts'
 

@@ -1,5 +1,11 @@
 // Delivers a shard's changes from the leader to its watchers, for one term and one history window (docs/internals/watch.md, "At the
 // leader").
+//
+// A change finds its watcher groups with one lookup for each length of prefix in use. Each group's batch is encoded once. A watcher group
+// is all streams with the same key or prefix.
+//
+// The node queues nothing for a stream. It ends the stream when the request's *credit* of bytes is used up, or the connection has 8 MiB
+// unread. The client requests the stream again when its application has caught up.
 import {
   encodeWatchBatch,
   encodeWatchRecord,

@@ -1,4 +1,6 @@
 // Finds the flag of Node that sets the heap limit of every thread, whatever a worker's `resourceLimits` say.
+//
+// If such a flag is set, the error for a full heap names it, because more memory would not help.
 
 /** In the order of their precedence. V8 also accepts underscores, and a single dash. */
 const FLAGS = ['max-old-space-size-percentage', 'max-old-space-size', 'max-heap-size']

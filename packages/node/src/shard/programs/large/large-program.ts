@@ -1,5 +1,10 @@
 // Drives one large program at its leader: has the worker run it while the shard holds its proposals, and proposes the outcome
 // (docs/internals/large-programs.md).
+//
+// The body reaches the leader in fragments. The program waits for the node's one worker, and keeps it until the program is answered. The
+// shard holds its proposals until its log is applied, and fixes the stamp of the next entry. The worker runs the program, and returns the
+// encoded log entry. The leader admits the growth, and proposes the entry, followed by all that it held. Each replica applies the entry
+// in parts, and the leader answers.
 import assert from 'node:assert/strict'
 import { encodeLimitError, limitError } from '@quorate/commands'
 import {

@@ -1,8 +1,8 @@
 // How much work a large program may do (docs/internals/programs.md, "Limits"). Work is in estimated microseconds.
 //
-// An ordinary program counts its data too, and a script that exhausts its work ends it as `tooLarge` only if a large program would allow
-// more. Work does not bound memory in a large program, so a command may hold about three million members, and a program may name four
-// times its limit of keys, including missing and listed ones.
+// Each script of a large program gets work in proportion to its data. An ordinary program counts its data too, and a script that exhausts
+// its work ends it as `tooLarge` only if a large program would allow more. Work does not bound memory in a large program, so a command
+// may hold about three million members, and a program may name four times its limit of keys, including missing and listed ones.
 //
 // A missing key costs only work, because a queue deletes five missing keys with each job. A program must have the same reply and effects
 // at both sizes, so `XREAD` without `COUNT` returns as much in a large program as in an ordinary one.

@@ -1,6 +1,7 @@
 // Predicts, for the leader, what apply will decide about the attempts in the next log entry (docs/internals/programs.md, "Exactly once").
 //
-// A deposed leader thus never judges a session, and acknowledgements always reach the log.
+// An attempt that would fail is logged all the same, so a deposed leader never judges a session, and acknowledgements always reach the
+// log.
 //
 // Replies over 1 KiB may fill a session up to 2 MiB, and a shard up to 32 MiB. Beyond that the program is undone and answered with
 // `SESSION_WINDOW`, and the client sends it again. An idle client acknowledges such a reply after a second.

@@ -2,7 +2,7 @@
 // leader").
 //
 // A change finds its watcher groups with one lookup for each length of prefix in use. Each group's batch is encoded once. A watcher group
-// is all streams with the same key or prefix.
+// holds all streams with the same key or prefix.
 //
 // The node queues nothing for a stream. It ends the stream when the request's *credit* of bytes is used up, or the connection has 8 MiB
 // unread. The client requests the stream again when its application has caught up.

@@ -2,9 +2,9 @@
 // watchers.
 //
 // A leader marks the shard as watched before its first stream begins, and clears the mark after five minutes without a stream. A replica
-// also keeps a window for five minutes after slots were expected or arrived. Otherwise apply reports no changes. After a restart or a
-// snapshot, a window begins with the next log entry. The `fence` and `own` of a recovery empty it, because entries may have been lost
-// without a change.
+// also keeps a window for five minutes after slots were expected or arrived. Without a window, apply reports no changes. After a restart
+// or a snapshot, a window begins with the next log entry. The `fence` and `own` of a recovery empty it, because entries may have been
+// lost without a change.
 //
 // One window may take the memory that the others leave free, and is guaranteed an equal quota. Placeholders of `getOrSet` count as
 // absent, so a placeholder that replaces a value is `gone`.

@@ -1,5 +1,9 @@
 // `npm run api` writes the API reference to docs/reference. With `--check` it changes nothing, and fails if the pages are outdated.
 // Both fail if a public member has no comment.
+//
+// The pages are committed, so that users read them in the repository and in the package, and a review shows each change of the public
+// types. They are not built when packing, because TypeDoc needs an older compiler than the workspace has, and an installation from git
+// would have to download both.
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

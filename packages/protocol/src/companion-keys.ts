@@ -1,6 +1,8 @@
 // Companion keys are extra keys that Quorate's features store on behalf of another key, the main key. Token rights and backup filters treat
 // a companion key like its main key (docs/operations/security.md, "Keys that a prefix covers"). The key formats below must not change,
 // because released clients and adapters use them.
+//
+// The names are therefore reserved: an application's own key of such a form is open to the token of the main key.
 import { decodeUtf8, utf8 } from './bytes/text.ts'
 import { pinnedDatabases } from './pinned-database.ts'
 import { startsWith } from './scan-codec.ts'

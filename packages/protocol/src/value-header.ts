@@ -1,4 +1,8 @@
 // What a header read returns in the place of a value (packages/protocol/README.md, "Frames from client to node").
+//
+// `has` must obey tags, which stand in front of the value and are checked by the client. With the header, the client runs the code of
+// `get`, and an older node can answer with the whole value. A key scan or a program such as EXISTS would return no tags, and would lose
+// batching and stale reads. The node still loads a cold value from disk.
 import { isLargeValueHead } from './large-value.ts'
 import { isPlaceholder } from './placeholder.ts'
 import { decodeTaggedValue } from './tags.ts'

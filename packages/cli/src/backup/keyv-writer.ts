@@ -6,6 +6,9 @@
 // generation still lasts; older releases saved none with `--prefix keyv:`. Only the number is compared, so another cluster may have it by
 // chance. A generation never gets a deadline from `import --ttl`, and `--replace` does not write it again. The same holds for any other
 // key that contains `/generation/` and has the value 1.
+//
+// A key that maps the old generation to the new one would avoid the rewrite, but released adapters would not read it, and new ones would
+// pay for it on reads. Values of a custom codec cannot be renumbered.
 import { isLongKey } from '@quorate/protocol'
 import type { Cache } from '../context.ts'
 import { NO_VERSION, setIfMissing } from '../set-if-missing.ts'

@@ -1,5 +1,9 @@
 // Converts between values in a file and the bytes stored in the cluster. An export writes a decoded value only if importing it would
 // reproduce the same bytes (decision 43).
+//
+// A second member with the bytes beside a readable value would make an import ignore edits of the value. A `Date`, `Map` or `Set` is
+// written as bytes too. A notation such as `{"date":"..."}` would change the meaning of existing files, and an older import would store
+// it as an object. CSV gets the column `evict` only when an entry needs it, because applications rely on the five other columns.
 import { resolveCodec } from '@quorate/client'
 import { decodeLockValue, isCollectionHead, STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { type StoredValue, InvalidEntryError } from './entry.ts'

@@ -1,4 +1,7 @@
 // The supervisor process of `quorate lock`. It acquires the lock and holds it until the job's last process has exited.
+//
+// The lock has to outlive the command while the job has other processes, and Node cannot fork. Unlike `flock`, the command passes signals
+// on to the job, because released scripts rely on that.
 import { EventEmitter, once } from 'node:events'
 import { readSync } from 'node:fs'
 import { Socket } from 'node:net'

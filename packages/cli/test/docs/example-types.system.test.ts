@@ -1,4 +1,7 @@
 // Compiles the examples of the README and the guides under `strict`, as a reader who pastes them into a TypeScript module would.
+//
+// The `js` examples are not checked with `checkJs`: each parameter would need a JSDoc type, which that reader must rewrite anyway. So the
+// compiler does not check how an example uses a parameter without a type.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

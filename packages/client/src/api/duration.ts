@@ -1,4 +1,8 @@
 // Lengths of time, as a number of milliseconds or as text with the units of the command line (docs/guide/client.md, "Durations").
+//
+// Applications compute with options, as in `options.ttl * 2`, so each option type has a parameter that defaults to `number`. Code that
+// derives a type from a method's parameters gets `Duration`; preventing that would double every overload, and break applications that
+// implement `Cache` themselves. Keyv's `ttl` takes no text, because Keyv computes an expiry only from a number.
 import { argumentInvalid } from './argument-invalid.ts'
 
 /**

@@ -1,4 +1,12 @@
 // A fill lease that this client holds (decision 20).
+//
+// The lease ends at a log time, so no client clock matters. It lasts two fifths of the timeout, at most 2 s, and the client renews it
+// unless the caller set `lease`. While a stale value is served, the lease lies under `\0fill:` plus the key, and the write depends on the
+// value's version. A placeholder would hide that value or change its version, which may serve as an ETag.
+//
+// A value that cannot be stored leaves a special placeholder for 10 s. It tells all clients to load at once, instead of queueing for a
+// value that nobody can share. Older clients see an expired lease. If a placeholder is evicted, a second loader runs and the first result
+// is discarded. It is not pinned, because a shard full of pinned entries could then load nothing.
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'

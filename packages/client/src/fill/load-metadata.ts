@@ -1,4 +1,8 @@
 // Collects what a loader says about its value, its tags and time to live, and decides whether that value may be stored.
+//
+// A moment before every load would make applications without tags pay a round trip, depend on one more shard, and leave their token's
+// prefix. A load takes a moment if its call or the old entry has tags, or if the loader's source contains the word `tag`. That is only a
+// hint. If it misses, the value is not stored, and the client takes a moment before every later load.
 import { QuorateError } from '@quorate/protocol'
 import { type Duration, durationMs } from '../api/duration.ts'
 import type { FillTimes, LoadContext } from '../api/get-or-set-options.ts'

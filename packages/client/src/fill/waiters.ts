@@ -1,5 +1,9 @@
 // Tracks the `getOrSet` callers that are waiting for a key. Schedules their polling, and passes on load results that were not stored in the
 // cluster.
+//
+// A load without a lease serves only the calls that began before it. A later caller cannot know how long that load will take, so it
+// starts its own after a tenth of its timeout. Starting at once would run a loader for every call during an outage. Waiting for the end
+// would fail every late caller of a loader that needs over half of the timeout. Waiters in other clients poll every 20-60 ms.
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '../api/key.ts'

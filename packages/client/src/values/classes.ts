@@ -5,6 +5,11 @@
 // - A subclass without an entry is refused, because it would come back as its parent. The exception is a subclass of `Uint8Array`: it
 //   cannot be registered, and comes back as plain bytes.
 // - The near cache decodes a value with instances for each reader, and `frozen` does not freeze instances.
+//
+// An instance is stored as MessagePack extension 110, followed by its name and its data. Older clients do not know the extension, so they
+// fail instead of returning the data as the value. The codec does not call `toJSON`, because a hit would then differ from the miss, and
+// only in production, where the cache is warm. `getOrSet` fails if it lacks a class, instead of loading: its loader most likely returns
+// that class, so each call would remove the entry that other applications use.
 import { QuorateError } from '@quorate/protocol'
 import { isBytes } from './realm.ts'
 

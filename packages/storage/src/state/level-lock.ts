@@ -1,6 +1,16 @@
 // A kernel file lock on the data directory. It works even across PID namespaces, such as two containers on one volume. Node cannot lock
 // files, but LevelDB locks its LOCK file, so an empty database (the guard) is kept open just for that lock. See decision 24 for the
-// rationale and the limitations.
+// rationale.
+//
+// A process id in a file means nothing in another container. `fs-native-extensions` has no binary for musl or 32-bit ARM, and util-linux
+// `flock` is missing on macOS and in images without a shell. The lock of `state/` is deleted when a failed first start is cleaned up, and
+// a database that does not open is not locked.
+//
+// `guard/LOCK` is never deleted, so all processes lock the same inode. Opening a database twice releases the lock. A table of open
+// databases prevents that, unless two threads start in the same milliseconds: one is refused, and the other keeps only the two older
+// locks. LevelDB renames `LOG` before it locks. `guard/` makes that rename fail, so a refused process changes nothing. If a power loss
+// leaves half a database, everything in `guard/` but `LOCK` is recreated. Two simultaneous *first* starts, one by a release without a
+// guard, are not detected.
 import { lockHolder } from '@quorate/runtime'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,5 +1,12 @@
 // Detects messages that no correct peer could send, even with loss, delay or duplication. They are rejected before they reach the Raft core
 // (decision 10).
+//
+// A message is ignored if it is late, repeated, for another incarnation or group, from a replica that the map places elsewhere, or
+// acknowledges entries that exist but were not sent to that peer. It is impossible if it has a number out of range, a second leader in a
+// term, terms out of order, an acknowledgement beyond the log, or an inconsistent snapshot.
+//
+// A term must lie in the receiver's *era* of 2^32 terms (80 years of elections) or the next, and not above 2^52. Using up all terms,
+// after which nobody could be elected, thus takes a million frames instead of one. A replica that misses two eras must be replaced.
 import { type GroupMessage, limits, type SnapshotFrame } from '@quorate/protocol'
 import type { AppendRequest, Message, Raft } from '@quorate/raft'
 

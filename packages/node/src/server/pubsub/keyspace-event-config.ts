@@ -1,5 +1,8 @@
 // Tracks which keyspace events are enabled across the cluster. Every leader needs this setting, but a library sends `CONFIG SET` to only
 // one node.
+//
+// The setting is not in the plan, because libraries send `CONFIG SET` with an application's token at each start, and a change of the plan
+// needs `admin`.
 import type { BusMessage } from '@quorate/protocol'
 
 type EventsMessage = Extract<BusMessage, { type: 'events' }>

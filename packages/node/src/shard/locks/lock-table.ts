@@ -5,6 +5,9 @@
 //
 // The section `lock` passes the invalidation barrier like any write, and so does every answer that shows a new holder. One `lease` read
 // for each shard confirms all renewals of a frame.
+//
+// A renewal needs the leader's lease when it is evaluated, not when its answer leaves. The holder counts from the sending of its request,
+// so a late answer only shortens its time.
 import {
   encodeLockValue,
   encodeSection,

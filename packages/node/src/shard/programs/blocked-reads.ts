@@ -1,4 +1,6 @@
 // The read-only programs that wait for a change of their keys, on behalf of blocking commands (docs/internals/programs.md, "Blocking").
+//
+// A read-only program that blocks needs no new frame, and the node need not understand lengths or stream ids.
 import type { LoggedProgram } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '@quorate/state-machine'

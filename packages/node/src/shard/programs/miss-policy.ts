@@ -9,6 +9,8 @@
 // where Lua cannot yield. It keeps guessing, and its program is given up after 64 restarts or 2 s of work. So is a program that has
 // waited 32,768 times, or fetched 128 MiB. The programs of a batch share these limits, so a program runs once more alone before it is
 // given up.
+//
+// Repeating the script for as long as fetches make progress would be simpler, but takes quadratic time while the shard's writes are held.
 import { programLimits } from '@quorate/protocol'
 
 export type MissPolicy = 'guess' | 'waitForPages' | 'wait'

@@ -1,5 +1,8 @@
 // The worker's copy of what a large program has asked its leader: rows, lists of keys, rights and subscribers. The leader's state stands
 // still during the run, so nothing in it becomes outdated. What is not known yet is guessed, and `confirmGuesses` asks for it.
+//
+// The worker does not block on a missing row: a queue's script uses five missing keys for each job, and each would cost a turn of the
+// leader's event loop.
 import assert from 'node:assert/strict'
 import { rowsOfSmallCollection } from '@quorate/commands'
 import { type ChannelMessage, type ProgramEntry, programLimits, type ScannedKey } from '@quorate/protocol'

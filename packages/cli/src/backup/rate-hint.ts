@@ -1,4 +1,9 @@
 // Tells the user at the start if the default `--rate` will make a command slow (docs/operations/backup.md, "How fast").
+//
+// The hint appears on standard error if the default rate will take over a minute, and any `--rate` turns it off. A restore counts the
+// selected entries that have not expired. A backup reads all entries, even with `--prefix`, and estimates from the shards' totals, so a
+// mix of small and large entries can take up to twice the time. An export gives the hint only without `--prefix`, and its estimate
+// includes the Redis collections that it skips.
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import type { Cache, CallOptions, CliContext } from '../context.ts'

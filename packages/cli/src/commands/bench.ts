@@ -1,4 +1,7 @@
 // `quorate bench`: measures the performance of a running cluster from this machine.
+//
+// With `--rate`, operations are due at random times. If every client already has `--concurrency` operations in flight, the next one waits,
+// and that wait counts as latency. A lower rate than you asked for means that the cluster or this machine cannot keep up.
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../arguments.ts'

@@ -1,4 +1,8 @@
 // `quorate dev`: a whole cluster on this machine, for development.
+//
+// A run that continues a cluster refuses flags that contradict it. `--fresh` deletes only a directory that `dev` made. If a node dies,
+// `dev` prints the command that restarts it, and the user has to stop that process. Ctrl-C or SIGTERM stops the nodes cleanly; another
+// Ctrl-C, a second or more later, kills them. They also stop when `dev` is killed or its terminal closes.
 import path from 'node:path'
 import type { Command } from 'commander'
 import { formatBytes } from '../arguments.ts'

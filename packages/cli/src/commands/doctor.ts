@@ -1,4 +1,10 @@
 // `quorate doctor`
+//
+// Above its verdict, `doctor` says how many failures of nodes the cluster survives, counting the copies that run now. That depends on the
+// copies of each shard, not on the number of nodes, so from five nodes on it names `--copies 5`. This line is no finding, and does not
+// change the exit code.
+//
+// The finding about evicted queues stays until the nodes restart, and covers only lists and streams.
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { colorize } from '../color.ts'
 import type { AddCommand } from '../context.ts'

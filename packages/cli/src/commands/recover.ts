@@ -1,4 +1,6 @@
 // `quorate recover --unsafe`: lets a surviving replica continue on its own after the other replicas are permanently lost.
+//
+// The command may run as root: new files get the owner of the data directory.
 import process from 'node:process'
 import type { LostGroup } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'

@@ -1,4 +1,7 @@
 // `quorate replay`: runs a flight recording offline and compares the result with the recorded one.
+//
+// The command exits 0 if it reproduces the recorded state or failure, and 1 if not. It also reports whether the state in memory differed
+// from the state that the disk yields. `-o json` prints the whole Raft state.
 import { isError } from '@quorate/runtime'
 import type { Replay, Recording } from '@quorate/node'
 import { readFile } from 'node:fs/promises'

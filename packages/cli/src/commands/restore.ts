@@ -1,4 +1,8 @@
 // `quorate restore FILE`
+//
+// After Ctrl-C, a restore waits up to 2 s for the writes in flight, except those of large collections. It exits 1 if the cluster refused
+// entries, and says how many and why. It warns first if the file exceeds the cluster's limit. A key that `getOrSet` is still loading
+// counts as missing. The cluster frees the unfinished collection of a killed restore after two minutes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { QuorateError, type RedisSettings } from '@quorate/protocol'
 import { Option } from 'commander'

@@ -1,4 +1,7 @@
 // `quorate status`
+//
+// `status` queries the nodes that you name, and all nodes that they know. Its column `LEADS` counts the meta group too, so eight shards
+// add up to nine.
 import { unservedGroups } from '@quorate/protocol'
 import { cacheTotals } from '../cache-totals.ts'
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'

@@ -1,4 +1,10 @@
 // The settings of `quorate dev`.
+//
+// Apart from these, `dev` passes no `QUORATE_` variable to its nodes. It ignores, with a notice, the `QUORATE_PORT=tcp://...` that
+// Kubernetes sets for a service named `quorate`.
+//
+// The size limit must be at least 12 MiB per shard. For example, `--max-bytes 64MiB` creates five shards, and is refused with
+// `--shards 8`. Above 21 shards, `dev` raises its default to 12 MiB per shard.
 import { formatBytes, integerBetween, parseBytes, parseDirectory } from '../arguments.ts'
 import type { Setting } from '../config/setting.ts'
 import {

@@ -5,6 +5,9 @@
 // `withHexEscapes` rewrites these escapes before parsing, and `unescaped` decodes each cell afterwards.
 //
 // Both use loops, because a cell can contain millions of escapes and regular expression replacement is several times slower.
+//
+// With `--backslash-escapes`, a row whose value is `\N` is refused. Without it, backslashes stay, and the import warns you if they look
+// like escapes. `mysql --batch` writes NULL as the text `NULL`, which also causes a warning.
 
 const hexEscapeOf = (character: string): string =>
   `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`

@@ -1,4 +1,6 @@
 // Extracts the statistics that backup, export and import need from the nodes' status, which any token may read. Unreachable nodes are skipped.
+//
+// Nodes of 0.3.0 and older do not report `evict: false`, and the export warns you if they have such entries.
 import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'

@@ -1,4 +1,9 @@
 // Converts between CSV cells and strings or numbers, following spreadsheet conventions (docs/operations/files.md, "Texts and numbers").
+//
+// Without a type, `42`, `-1.50`, `1,234.5` and `6.022e+23` are numbers, and so is `1,5` unless the delimiter is a comma. `007`,
+// `+4930123`, `10.0.0.1`, 16 digits or more and anything else are texts. `'42` and `'=A1` are texts without their apostrophe. `1,234` is
+// refused without `--decimal`, and so is `1.234` unless the delimiter is a comma. `4.11111E+15` is refused with any type. `--type number`
+// refuses cells such as `n/a` or an empty one.
 import { quoted, InvalidEntryError } from './entry.ts'
 
 export const cellTypes = ['text', 'number'] as const

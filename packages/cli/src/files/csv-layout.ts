@@ -1,4 +1,6 @@
 // Detects a CSV file's delimiter, columns and first data row from the start of the file (docs/operations/files.md, "CSV").
+//
+// The header may name the columns in any order and letter case. Empty rows, a `sep=` line and titles above the header are skipped.
 import { CsvError, type Options, parse } from 'csv-parse/sync'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { quoted } from './entry.ts'

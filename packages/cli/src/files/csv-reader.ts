@@ -1,4 +1,7 @@
 // Reads the rows of a CSV file as entries. This module and the CSV parser are loaded only for CSV imports.
+//
+// A row with more cells than the header is refused, because a delimiter in one of its cells may lack quotes. If the file has only `key`
+// and `value`, a row may end with extra empty cells. The import cannot notice missing quotes in a row that also leaves out its last cells.
 import { STORED_VALUE_BYTES_MAX } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'

@@ -1,4 +1,7 @@
 // Warns about cells that may not be parsed as the file's author intended (docs/operations/files.md, "Texts and numbers").
+//
+// Without a type, the import warns you of the first number that loses its form, as `1.10` does, and of a column that gives both numbers
+// and digits as text, as `10115` and `01067` do.
 import type { DecimalMark } from './csv-cells.ts'
 import { quoted } from './entry.ts'
 

@@ -1,4 +1,8 @@
 // Writes strings and numbers as CSV that survives a round trip through a spreadsheet unchanged.
+//
+// An export always writes the column `type`, and the column `evict` only if an entry needs it. To find that out, it may scan twice in a
+// cluster that has locks or other entries with `evict: false`. It puts an apostrophe before a key or text that looks like a number or
+// begins with `=`, `+`, `-`, `@`, a tab or a line break, so that a spreadsheet neither converts nor runs it.
 import { isUtf8 } from 'node:buffer'
 import {
   formatNumberCell,

@@ -1,5 +1,7 @@
 // Decodes a file in chunks. The encoding is either detected with certainty or given by the user; it is never guessed from the letters in
 // the text.
+//
+// If a file mixes lines of UTF-8 with lines of a code page, the import refuses it, or warns where a short line could be either.
 import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { decoderOf, iconvNameOf } from './encodings.ts'

@@ -1,4 +1,7 @@
 // File encodings, with workarounds for where Node's decoders deviate from the WHATWG Encoding Standard, which defines the encoding names.
+//
+// Node decodes only a part of some encodings, for example of Korean code page 949 (`euc-kr`) and of Hong Kong's `big5`. The import refuses
+// a file with a character that Node would garble, and prints the `iconv` command that converts it.
 
 /** Encoding names that Windows, Python and MySQL use but the WHATWG standard does not define. */
 const aliases: Readonly<Record<string, string>> = {

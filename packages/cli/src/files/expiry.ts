@@ -1,4 +1,12 @@
 // Parses expiry times and TTLs in the formats used by applications, Redis and SQL databases (docs/operations/files.md, "Deadlines").
+//
+// `expiresAt` is ms or seconds since 1970, `2030-01-31T12:00:00Z` or `2030-01-31 12:00:00.123456+01`. With `--time-zone`, it may be
+// `2030-01-31 12:00:00`, or `2030-01-31` for its midnight; a time that the zone's clocks skip or repeat is refused. An entry lives ten
+// years at most, even with a later deadline.
+//
+// `ttl` is `60s` or `12h`, or an interval such as `26:00:00` or `1 day 02:00:00`. `ttlSeconds` and `ttlMs` also take a bare number. `0` is
+// refused, because it means "never" to Memcached and "now" to Redis. An empty cell, `null`, `NULL`, `\N`, `infinity` and `-1` mean no
+// expiry; `-infinity` and `-2` mean that the entry has expired.
 import { limits } from '@quorate/protocol'
 import { parseTtl } from '../arguments.ts'
 import { type FileEntry, quoted, InvalidEntryError } from './entry.ts'

@@ -1,5 +1,8 @@
 // Imports a file in two passes. The first reads the whole file without changing anything, and the second writes the last line for each key
 // (docs/operations/files.md, "What an import does").
+//
+// If the last line of a key is refused or has expired, the key is not written. An entry keeps its deadline by the cluster's clock, plus
+// the time that its write takes. Expired entries do not count against the rate. A failed write is listed after 20 s of retries.
 import { isCollectionKey, limits, pinnedDatabaseOf, QuorateError } from '@quorate/protocol'
 import { type BulkWriteDeps, FAILED_MAX, writeEntries } from '../backup/bulk-writer.ts'
 import { chargeOf } from '../backup/rate-limiter.ts'

@@ -1,4 +1,10 @@
 // Reads and writes JSON lines in the format of `quorate scan -o jsonl` (docs/operations/files.md, "JSON lines").
+//
+// An export uses the codec `raw` for values that JSON would change, such as a BigInt, a `Date` or a `Map`, and for a value that would
+// exceed the limits of a line.
+//
+// The output of `quorate scan -o jsonl` imports too, but it names no codec, shows BigInts, `NaN` and infinities as strings, loses the
+// types of dates, maps and sets, and shows an object whose only member is `base64` as it shows bytes. Use `export` when you can.
 import { isUtf8 } from 'node:buffer'
 import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'

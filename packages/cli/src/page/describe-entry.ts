@@ -1,4 +1,7 @@
 // Turns a stored entry into what the key browser shows, without knowing which codec wrote it.
+//
+// Keys are shown whole. Text is cut at 16,384 characters, binary values at 8 KiB, and a member of a collection at 1,000 characters.
+// Invisible characters and direction marks appear as highlighted escapes.
 import { isUtf8 } from 'node:buffer'
 import type { EntryRow, ShownValue } from '@quorate/page'
 import {

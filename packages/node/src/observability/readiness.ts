@@ -1,4 +1,6 @@
 // Checks whether a node is ready to serve. A rolling restart must wait for this before it proceeds.
+//
+// A replica that is still being copied passes its check, and so does a replica for the first 1.2 s of a transfer of leadership.
 import type { MissingCopy } from '@quorate/cluster'
 import {
   type DirId,

@@ -1,4 +1,6 @@
 // Notices that most nodes keep stalling, and extends this node's timeouts meanwhile (docs/internals/time.md, "Starved nodes").
+//
+// The event `starvation_ended` follows within 15 s of the last stall.
 import { type DirId, limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'

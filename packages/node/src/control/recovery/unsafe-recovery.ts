@@ -1,5 +1,8 @@
 // Makes the last replica of a group its only member after all others are permanently lost, by appending entries to its log while the node
 // is stopped (docs/operations/tasks.md, "When most copies are lost").
+//
+// If slots have moved between shards, a shard's last copy may predate the move. So that no slot gets two owners, a recovered shard first
+// asks the meta group, which needs a majority to answer.
 import { type BanCommand, banNodes, encodeMetaCommand } from '@quorate/cluster'
 import {
   decodeShardMap,

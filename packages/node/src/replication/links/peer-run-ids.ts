@@ -1,5 +1,9 @@
 // Persists the last run id seen from each other member. This lets the node recognise an old copy of a data directory even if all nodes
 // restarted at the same time (rule 10).
+//
+// Peers store the newest process that they have seen of each directory. They also track the length of its log, every 50 ms, but only in
+// memory. So they cannot recognise an old copy of a directory in three cases: the copy lacks less than 50 ms of writes; no reachable peer
+// has heard from the original since the copy was made; or all peers have restarted since then, and the original has not.
 import { BadFrameError, type DirId } from '@quorate/protocol'
 import { DamageError, isDiskFullError, type Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'

@@ -1,4 +1,6 @@
 // Decides when a learner holds enough of the log to become a voter (rule 9), by rounds as in the Raft dissertation, 4.2.1.
+//
+// The last round must end within the shortest election timeout, and the learner must have answered within the CheckQuorum time.
 import { limits } from '@quorate/protocol'
 
 /** The maximum duration of the final catch-up round. A learner that is this close to the leader would not delay commits as a voter. */

@@ -1,5 +1,8 @@
 // Applies membership commands to the shard map. Each command is legal in exactly one state (docs/internals/shards.md, "Members of a
 // group").
+//
+// The meta group refuses an `assign` with unknown, repeated or leaving nodes, and a new membership whose majority it has not heard from
+// recently.
 import { limits, type MapChange, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import type { MembershipCommand, MembershipReport } from './meta-command.ts'
 import { ascending, sameMembers } from './members.ts'

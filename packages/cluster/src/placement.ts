@@ -1,4 +1,7 @@
 // Places slots and replicas by weighted rendezvous hashing with bounded load (docs/internals/architecture.md, "Keys, slots, shards").
+//
+// Every candidate gets a score from a hash of itself and the item, and the highest score wins. When a candidate comes or goes, only its
+// own items move. For replicas, the load of a node is also bounded.
 import { limits } from '@quorate/protocol'
 
 /** Returns a well-mixed 32-bit hash of two integers (murmur3's finaliser over both). It must stay the same on every node for ever. */

@@ -1,4 +1,6 @@
 // Decides which open membership change has to be cancelled.
+//
+// A change that is open for longer than `replaceAfter` stops blocking others.
 import type { DirId, GroupId, ShardMap } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 

@@ -1,4 +1,7 @@
 // Plans which nodes host the meta group: three, or five once the cluster has five machines (docs/internals/shards.md, "Placement of replicas").
+//
+// A node without shards can be removed: it leaves the meta group, ahead of other changes there, and then the map. The map remembers the
+// last 1,024 removed nodes. If one calls again, it gets `REMOVED` and halts, leaving its data to the operator.
 import { type ClusterPlan, type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { desiredMetaReplicas } from './change-members.ts'
 import { spreadShards } from './plan-balance.ts'

@@ -1,5 +1,7 @@
 // Plans all membership changes that bring the shard map in line with the operators' plan (docs/internals/shards.md, "Replacing lost
 // nodes").
+//
+// A quarantined replica is replaced on another node. If there is none, the group drops the replica and adds a new one on the same node.
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { balanceNodes, spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'

@@ -1,4 +1,9 @@
 // Scores how well a group's replicas are spread over zones, hosts and machines (docs/internals/shards.md, "Placement of replicas").
+//
+// A new replica avoids all the problems that the penalty counts, and among equal nodes goes to the least loaded. An existing replica
+// moves to fix any of them. The planner never causes such a problem to even out load, so a node that is alone on its machine may host
+// more than others. In a cluster with labels, a new node can report its labels only after it has joined, and gets no replica before
+// that, for up to 10 s.
 import type { ClusterPlan, DirId, MapNode } from '@quorate/protocol'
 import { machinesOf } from './machines.ts'
 

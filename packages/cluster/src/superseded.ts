@@ -1,5 +1,8 @@
 // Handles the old directories of nodes that were wiped and have rejoined. The new directory takes over the name, and the old directory has
 // to be removed.
+//
+// A wiped node joins no group in which its old directory still votes, or one machine would have two votes. The old directory is lost
+// after 10 s, and removed once it hosts nothing.
 import { type DirId, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 
 /** This format must never change, because it is part of the replicated state. */

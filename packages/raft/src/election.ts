@@ -1,4 +1,14 @@
 // Implements the candidate's side of leader election (dissertation 3.4) and PreVote (9.6).
+//
+// A candidate counts its own vote only when the vote is durable. A leader sends entries before it syncs them, so its term must be on
+// disk first. Otherwise it could lead the same term twice after a crash.
+//
+// When a leader's process dies, its connections close, so nobody waits for a timeout. The voters campaign in turns to avoid a split
+// vote. The first starts about a third of a second after the last heartbeat.
+//
+// Elections back off. From the third term that has added nothing to the log, the timeout of a replica that has voted doubles, up to
+// eight times. Otherwise slow syncs would let each election abort the one before. A follower of a leader has the usual timeout, and the
+// refusal to vote never changes.
 import type { ReplicaId } from './configuration.ts'
 import { isSoleVoter, isVoter, votersOf } from './membership.ts'
 import type { VoteReply, VoteRequest } from './message.ts'

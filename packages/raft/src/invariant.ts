@@ -1,4 +1,6 @@
 // Invariant violations. Invariants are checked in production too, and a violation stops the replica.
+//
+// A violation that shows the replica's own log to be wrong quarantines the replica; any other violation halts the node.
 
 /** Identifies the violated invariant. The codes must stay stable, because hosts and operators act on them. */
 export type InvariantCode =

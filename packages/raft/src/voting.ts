@@ -1,4 +1,10 @@
 // Implements the voter's side of elections (dissertation 3.4, 3.6.1), including the refusal of votes while a leader is alive (4.2.3).
+//
+// A voter refuses to vote for 300 ms after it has heard from a leader, even if that leader is gone or the term has risen. The leader's
+// lease may depend on this. Only a vote marked `transfer` is exempt.
+//
+// After a start, a replica stays out of elections for 600 ms, because it may have forgotten a leader. The exceptions are a transfer, a
+// sole voter, and a new replica (term 0, empty log), which has promised nothing.
 import type { ReplicaId } from './configuration.ts'
 import type { VoteRequest } from './message.ts'
 import { awaitElection, becomeFollower, leaderOf, send, sendAfterPersist, vote } from './replica.ts'

@@ -1,4 +1,8 @@
 // Opens a data directory: docs/internals/storage.md, "Recovery". Data that cannot be trusted is refused or quarantined, never truncated.
+//
+// The node first takes the kernel lock on `guard/LOCK`. Two older locks keep out releases without a guard: `state/LOCK`, and then the
+// file `lock` (the reverse at a first start). `lock` names the holder's process id, start time and machine boot, so a killed holder
+// blocks nobody.
 import path from 'node:path'
 import { asError, type DiskLock } from '@quorate/runtime'
 import { checkAgainstStore } from './check-stores.ts'

@@ -1,5 +1,12 @@
 // A reconciliation re-establishes slot ownership after a recovery without a quorum, because a recovered shard may have outdated state and a
 // recovered meta group may have lost moves (docs/internals/shards.md, "Slots after a recovery").
+//
+// A recovered shard reports `shardRecovered`, and the meta group opens reconciliation r and ends all open moves. The meta leader sends
+// `fence(r)` to ask the shards for their slots, logs `slotsFound` for each slot in doubt, and sends `own(r)`. Each shard then serves its
+// slots and purges the rest.
+//
+// The highest epoch decides between shards that do not serve a slot. A slot that no shard has is empty afterwards, and the node logs
+// `slots_lost`. A partly purged slot counts as nothing.
 import {
   BadFrameError,
   decodeSlots,

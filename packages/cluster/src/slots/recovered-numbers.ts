@@ -1,6 +1,11 @@
 // Keeps epochs and ids unique after the meta group is recovered from one survivor (docs/operations/tasks.md, "When most copies are lost").
 // The last meta log entries may be lost, but the numbers that they issued remain in the shards' logs, and reissuing a number could give a
 // slot two owners.
+//
+// Other numbers also keep old messages and values out. After `fence(r)`, commands of earlier moves have no effect. A recovery's own
+// fence has a random number above 2^52, and only a reconciliation that names this number lifts it. A meta leader that slept through the
+// recovery cannot give slots away. In slots that a reconciliation assigns, versions start above 1,000 × the log clock in ms, higher than
+// any that another shard can have issued.
 import { fullReconciliation } from './change-reconciliation.ts'
 import { lastGroupOf } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'

@@ -1,5 +1,8 @@
 // Batches work per turn of the event loop. Input is handled immediately, and the resulting output is flushed together at the end of the
 // turn (docs/internals/node.md, "A turn").
+//
+// There is no batching timer: up to 64 KiB of commands collect while the shard's previous log entry is uncommitted, so batches grow with
+// the load.
 import { asError, type Timers } from '@quorate/runtime'
 
 /**

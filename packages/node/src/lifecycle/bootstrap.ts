@@ -1,5 +1,19 @@
 // Finds a cluster for a blank node (one with an empty data directory). The node either forms a cluster with the other configured blank
 // nodes, or requests to join an existing cluster (docs/internals/node.md, "How a cluster forms").
+//
+// The first nodes start blank, with the same `--bootstrap` list, and exchange their directory ids.
+//
+// When all have answered that they are blank, the first node in the list writes three things in order: the `founding` file, the log
+// record that creates its meta replica, and the cluster id. After a crash it continues where it stopped.
+//
+// As the only voter, it commits `form`, which lists the nodes and the meta replicas' incarnations. The other nodes become members when
+// they receive this map. They join the meta group as learners, and become voters in one joint change.
+//
+// The command `open` creates the shards. A shard owns its slots only when its first leader has committed `found` in the shard's own log.
+//
+// If the list has several nodes on one machine, and at least three machines, `form` names only the first node of each machine. `open`
+// knows nothing of machines, and would put two copies on one. The other nodes join like any later node. Nodes of an older release would
+// not ask to join, so `form` names them too.
 import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelFromFeatures, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'

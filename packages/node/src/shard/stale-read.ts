@@ -1,5 +1,13 @@
 // Stale reads: any replica answers from its applied state, and reports an upper bound on that state's age (docs/internals/time.md, "The age
 // of a stale read").
+//
+// A follower adds two durations: the time since it sent the message that the leader's newest heartbeat answers, and the time since the
+// leader sent the last heartbeat that a quorum confirmed, which the leader reports. In an idle cluster, the first answer can be 0.7 s
+// old. An answer has no age if the follower has not applied the heartbeat's commit index, if the leader capped that index for the
+// follower, or if a clock may have stopped.
+//
+// A restarted replica may have lost entries that it applied before its own disk had them. It refuses all stale reads until it has
+// applied everything that a leader of its term reports as committed.
 import type { ShardState } from '@quorate/state-machine'
 import { executeRead } from './execute-read.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'

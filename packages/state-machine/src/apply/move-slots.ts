@@ -1,4 +1,11 @@
 // Applies the steps of a slot move to this shard's state (docs/internals/shards.md, "Moving slots").
+//
+// The answer lists the slots for which the step now holds. Each command needs a log entry of its own: a replica prefetches the rows for
+// a whole entry, and the command could change which rows the rest of the entry needs.
+//
+// Rows of a slot that is not served are part of checkpoints and the state hash. They are counted separately, so they cause no eviction.
+// They are not swept until the slot is served, or the seal would never match. Reads and scans in flight restart only if one of their own
+// slots comes or goes.
 import {
   encodeValue,
   type MoveSection,

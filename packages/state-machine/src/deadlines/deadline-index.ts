@@ -9,6 +9,9 @@
  *
  * Members in slots that this shard does not serve are *suspended*: sweeps must not remove them, and the leader must not wait for their
  * deadlines. They are resumed when their slot is served again.
+ *
+ * Until the next checkpoint, swept deadlines wait in one sorted buffer outside the JavaScript heap. A deadline that is set and removed
+ * between two checkpoints never reaches the disk.
  */
 import { assert, failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'

@@ -1,4 +1,7 @@
 // Reads the log at startup, without writing anything: docs/internals/storage.md, "Recovery".
+//
+// The next batch proves that a batch was synced. An idle log therefore writes an empty batch after 10 ms, and when it closes. If the
+// node crashes within those 10 ms, damage to the last batch looks like a torn tail, and only peers can notice the loss.
 import type { Disk } from '@quorate/runtime'
 import type { LogIdentity } from './batch.ts'
 import { TAIL_BYTES_MAX } from './limits.ts'

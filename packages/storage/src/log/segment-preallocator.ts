@@ -1,4 +1,7 @@
 // Prepares the next segment before the log needs it, by renaming an old segment or else by creating a zero-filled file.
+//
+// Zeros are written and synced before use, so that later syncs write no metadata. This suits ext4 and XFS; on btrfs and ZFS, zeros
+// reserve no space. The first segment after a start has 4 MiB.
 import { asError, type Clock, type Disk, type DiskFile } from '@quorate/runtime'
 import { isDiskFullError, StorageRefusedError } from '../failure.ts'
 import { BOOT_SEGMENT_BYTES, SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './limits.ts'

@@ -1,4 +1,6 @@
 // Step 3 of recovery (docs/internals/storage.md, "Recovery"): rewrites the recovered state to a new segment before the node relies on it.
+//
+// After `kill -9`, the bytes just read may exist only in the page cache. The node therefore syncs the copy before it talks to peers.
 import type { Disk } from '@quorate/runtime'
 import { isDiskFullError } from '../failure.ts'
 import { BatchBuilder } from './batch.ts'

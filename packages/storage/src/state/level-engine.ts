@@ -1,5 +1,8 @@
 // The LevelDB engine of the state store. LevelDB does its own I/O, so its directory is synced through node:fs rather than the `Disk`
 // interface.
+//
+// LevelDB runs without compression, and its directory is synced after every batch. Batches are filled 64 KiB at a time. The memory
+// engine for tests passes the same conformance suite.
 import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
 import { clearTimeout, setTimeout } from 'node:timers'

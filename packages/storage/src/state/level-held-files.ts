@@ -2,6 +2,8 @@
 //
 // LevelDB 1.20 deletes files while it holds its mutex, and ClassicLevel takes that mutex on the event loop for every look-up and view.
 // Freeing 1 GiB takes half a second on ext4. Deleting a file that is still open only removes its name.
+//
+// The many small tables that a long view has kept are still freed under the mutex.
 import { type FileHandle, open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { clearTimeout, setTimeout } from 'node:timers'

@@ -1,4 +1,7 @@
 // Point-in-time iterators that do not make LevelDB retain old row versions (docs/internals/storage.md, "One version of each row").
+//
+// LevelDB 1.20, which ClassicLevel 3 contains, can return an old value. If two tables of one level share a row, it may move the newer
+// version down alone, and the older one then hides it. Tables keep old versions only for open LevelDB snapshots.
 import type { RawRow } from './row-engine.ts'
 
 export interface LevelSnapshot {

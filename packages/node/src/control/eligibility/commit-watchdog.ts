@@ -1,5 +1,10 @@
 // Finds leaders whose entries do not commit although a quorum answers their heartbeats. This can happen when the network fails in only one
 // direction.
+//
+// An entry that travels in fragments extends the timeouts by its time at 4 MiB/s, which is at most 14 s.
+//
+// If a quorum answers but the oldest uncommitted entry stays the same for three election timeouts (1.8 s), the leader asks another voter
+// to lead. One timeout later it steps down.
 import { limits } from '@quorate/protocol'
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'

@@ -1,6 +1,9 @@
 // Notices that most nodes keep stalling, and extends this node's timeouts meanwhile (docs/internals/time.md, "Starved nodes").
 //
 // The event `starvation_ended` follows within 15 s of the last stall.
+//
+// A peer's delay is read from the clock in its heartbeats. For 300 ms after each of its own stalls, any node also has a grace as long as
+// that stall, up to 5 s.
 import { type DirId, limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'

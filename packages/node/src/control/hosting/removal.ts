@@ -1,5 +1,9 @@
 // Determines whether a replica was removed from its group, and deletes it. The removal is recorded in the log before the rows are deleted
 // (docs/internals/shards.md, "Identity").
+//
+// If a peer's committed configuration no longer contains a replica, the peer answers that replica's messages with the configuration's
+// index. If the replica's own state shows it as a member at a lower index, it has been removed. It falls silent, writes a tombstone and
+// deletes its rows.
 import type { Configuration } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
 import type { Checkpointer } from '../../replication/checkpoint/checkpointer.ts'

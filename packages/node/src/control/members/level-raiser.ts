@@ -1,4 +1,10 @@
 // Raises the cluster to `LEVEL_MIN` or to the level that a write needs, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
+//
+// A node that finds its cluster below level 12 asks for the raise, also if `recover` brings back an older plan. Until the raise has
+// committed, the node is not ready.
+//
+// A member that was refused as too old blocks the raise, and every other change of the plan, until it returns upgraded or is removed. A
+// member that stays away does not, and is refused if it returns too old.
 import {
   type DirId,
   LEVEL,

@@ -1,4 +1,8 @@
 // Routes an admin operation from any node to the leader of the group that it concerns.
+//
+// The leader checks each change after all earlier ones are applied, proposes a whole new plan, and answers with what will happen.
+// Concurrent operators therefore cannot overwrite each other. A node retries at the next leader only if the operation certainly had no
+// effect; otherwise it answers `UNKNOWN`.
 import {
   describeOverload,
   type DirId,

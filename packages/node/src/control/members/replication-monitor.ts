@@ -1,5 +1,16 @@
 // Tracks whether replicas are still being created. A new node waits for them before it reports ready, and a stopping node waits for the
 // replicas that replace its own (docs/internals/shards.md, "Rolling replacement").
+//
+// A new node is not ready while a group has too few replicas on the nodes that it is in contact with, and the planner would make more
+// once the silent nodes were lost. A node is new until it hosts a shard and no such replica is missing; the file `filling` keeps that
+// state across restarts. Afterwards missing replicas do not affect readiness, or one dead node would take all others out of service.
+//
+// A stopping node announces the stop in its heartbeat answers, and new nodes count its replicas as missing. It delays its exit, and
+// keeps working, while the cluster copies a replica that replaces its own or that a group needs for its majority.
+//
+// A new node also stays unready while a group has no majority, or more than a third of the hosts are away. Nothing is being copied then,
+// but the next replacement could destroy the last replica. A node without a complete replica is unready while it reaches no peer, for
+// example after a restart.
 import {
   copiesToAwait,
   nodesWithCopy,

@@ -1,5 +1,8 @@
 // Writes applied changes to the state store, each replica atomically, and then compacts the log up to that checkpoint
 // (docs/internals/storage.md).
+//
+// A checkpoint starts after 64 MiB of log or of changes in memory, or after 10 seconds. A smaller amount would shorten a restart, but
+// make filling a cluster much slower. Replicas share a batch up to 8 MiB.
 import { encodeConfiguration } from '@quorate/protocol'
 import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
 import { asError, type Timer } from '@quorate/runtime'

@@ -1,5 +1,15 @@
 // Keeps the programs that a full disk admits as deletions from using up its reserve (docs/internals/storage.md, "Deletions on a full
 // disk"). A pop stores its reply and a move writes its element anew, long before the space of the old rows is free again.
+//
+// If less than the reserve is free at first or after a merge, that amount takes its place, so a queue also drains on a disk that other
+// files have filled. The leader measures only its own disk.
+//
+// A program that writes more than 4 KiB of entries and reply counts three times (the log, LevelDB's log and a table), and the changes
+// that await a checkpoint count twice. If it does not fit, the leader refuses it as `OVERLOADED` (`disk_reserve`), makes a checkpoint,
+// and merges tables. If it needs over half of the reserve, the leader refuses it as `DISK_FULL`.
+//
+// A program that begins with a removal and grows by up to 4 KiB is admitted until such programs have together grown by a quarter of the
+// reserve, and is then refused as `DISK_FULL`. Programs that shrink count against that growth.
 import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'

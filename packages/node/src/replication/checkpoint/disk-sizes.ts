@@ -1,5 +1,12 @@
 // Sizes the store's write buffer and the retained log for the amount of data (docs/internals/storage.md, "Bytes written" and "The
 // write-ahead log").
+//
+// Snapshots of a large cache take minutes. So while a follower is down or lags behind a checkpoint, its leader's node keeps more log: up
+// to half the size of its entries, and at most 1 GiB. It keeps less if memory is short, and no more than usual if the disk's reserve is
+// near.
+//
+// Keys are spread evenly, so each round of compaction rewrites most of the store. The write buffer therefore grows with the data, from
+// 16 to 256 MiB. On a disk below 4 GiB it does not grow.
 import { type Storage, WRITE_BUFFER_BYTES_MIN } from '@quorate/storage'
 import { SNAPSHOT_RETENTION_BYTES } from './log-retention.ts'
 

@@ -1,5 +1,8 @@
 // Decides how long a leader retains its log for a snapshot's receiver: until the receiver has also caught up with the entries written
 // during the transfer.
+//
+// The leader gives up and starts a new snapshot after ten minutes, or when that log exceeds both 1 GiB and a third of the space that was
+// free. A new leader does not know what its predecessor kept, so a learner may need a second snapshot.
 import type { Storage } from '@quorate/storage'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'

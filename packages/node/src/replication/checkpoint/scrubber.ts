@@ -1,4 +1,6 @@
 // Reads the whole state store about once per `scrubMs`, to detect damage before the data is needed (docs/internals/storage.md).
+//
+// It compares the entries with each slot's count, bytes and hash, with the index of deadlines and with the head.
 import { META_GROUP } from '@quorate/protocol'
 import { asError, type Random, type Timer } from '@quorate/runtime'
 import { createScrub, type Scrub } from '@quorate/state-machine'

@@ -1,5 +1,7 @@
 // The leader's side of a snapshot transfer: writes a checkpoint, opens a frozen view of the store, and sends it in a sliding window of
 // chunks (docs/internals/storage.md).
+//
+// A chunk has 256 KiB. A transfer resumes after a lost connection, but starts over if the receiver restarts or refuses a chunk.
 import {
   limits,
   rowChecksum,

@@ -1,5 +1,12 @@
 // Reclaims the space of deleted entries (docs/internals/storage.md, "Disk space and errors"). LevelDB keeps them in its files until new
 // writes trigger a compaction, but a flushed cache may get few writes, and a node with a full disk refuses them.
+//
+// After a checkpoint, the node therefore merges a shard's tables itself in two cases. In the first, the shard has lost over half of its
+// entries and has stopped shrinking, and its files exceed twice its entries. In the second, space is low and over 1/16 of the shard's
+// files is deleted; the scrubber then closes its view.
+//
+// Views would hold the old tables, so each step waits for the open views. If one stays open for a second, as a snapshot's does, merging
+// resumes after a later checkpoint.
 import type { Storage } from '@quorate/storage'
 
 export interface SpaceReclaimerDeps {

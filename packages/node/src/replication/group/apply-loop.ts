@@ -1,5 +1,8 @@
 // Applies committed log entries in order, one at a time: reads the rows that a log entry needs, then applies it. A long backlog is applied
 // in slices, so that other work gets its turn (docs/internals/tour.md, "Apply and answer").
+//
+// A follower leaves up to 16 small log entries of a shard for the next heartbeat or tick, and then applies those of all shards together.
+// A stale read or a leadership transfer applies them first.
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReplicatedState } from '@quorate/state-machine'

@@ -1,4 +1,7 @@
 // Decides whether the monotonic clock can be trusted to measure the age of a heartbeat (docs/internals/time.md, "Leases"; D6).
+//
+// A node cannot notice in time that a hypervisor has stopped both clocks. `CLOCK_BOOTTIME` stops too, the time is not counted as stolen,
+// the machine's generation id changes only when a saved state is loaded, and a read can arrive before any message from a peer.
 import { limits } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 

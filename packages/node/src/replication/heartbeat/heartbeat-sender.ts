@@ -1,5 +1,9 @@
 // The sending side of node-to-node heartbeats. Sends each peer the groups that this node leads (the led set) with their commit indexes, and
 // tracks which groups the answers confirm (docs/internals/node.md, "Heartbeats").
+//
+// The led set is sent in full when it changes, and by number otherwise. A heartbeat can overtake an append, so each index is limited to
+// what the peer is known to hold, and marked capped if more is committed. A replica that receives an index beyond its log has lost
+// acknowledged entries and is quarantined.
 import {
   type DirId,
   type GroupId,

@@ -1,4 +1,8 @@
 // Computes L, the leader's reading of the log clock. Wall clock time adjusts L only if the clocks of a majority agree.
+//
+// Heartbeats bring the voters' wall clocks. Silent nodes and late readings do not count towards the majority. A leader counts a voter's
+// last reading for 600 ms, even if the voter has died meanwhile. If two of three clocks are ahead within that time, they are a majority:
+// L jumps, and keys expire early.
 import { limits } from '@quorate/protocol'
 
 /** Fraction by which the log clock slows down while it is far ahead. Entries then last about a tenth longer, and none expires early. */

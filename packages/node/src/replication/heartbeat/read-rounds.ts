@@ -1,5 +1,14 @@
 // Counts the read rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
 // rounds").
+//
+// At the end of the turn, the queued reads get the number of the next round. As soon as no round is in flight, the node sends a
+// `readRound` frame with the numbers of the round and of its led set, to the fastest peers first. The peer answers at once, on the same
+// connection, whether it still follows every group of that set. Only answers to a read's round or a later one count. Replicas without
+// waiting reads are not stepped, because that would cost a step for each group and round. A change of leader drops all waiting reads.
+//
+// Every heartbeat is a round too, and its answer says which groups it confirms. The node therefore sends heartbeats instead after a
+// change of leaders or members, after an idle period, and when a lease has run out. It sends them to all peers if the answers do not
+// confirm every read, or take over twice as long as last time plus 2 ms.
 
 /** Round numbers increase for as long as the process runs, and are never reused. */
 export class ReadRounds {

@@ -1,4 +1,7 @@
 // Ticks only the replicas that are waiting for something. A quiesced replica gets no ticks and costs nothing (decision 12).
+//
+// A quiesced replica has no timer: the node watches each peer for silence, and starts the replicas' timers after the shortest election
+// timeout or the CheckQuorum time.
 import type { GroupId } from '@quorate/protocol'
 import type { Raft } from '@quorate/raft'
 import type { NodeContext } from '../../base/context.ts'

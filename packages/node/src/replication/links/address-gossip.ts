@@ -3,6 +3,8 @@
 //
 // The map cannot distribute new addresses while the meta group's members cannot reach each other, because only their leader can change the
 // map.
+//
+// With these address hints, two nodes find each other if a third has links to and from both.
 import type { DirId } from '@quorate/protocol'
 import type { Peer } from './peer.ts'
 

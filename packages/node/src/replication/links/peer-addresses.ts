@@ -1,5 +1,13 @@
 // The candidate addresses of one peer. No address is trusted: the responding node must present the peer's directory id
 // (docs/internals/shards.md, "Finding a peer").
+//
+// The node tries the last working address, the address from the peer's hello, the last address hint, and the address in the map, newest
+// first. After half a second it also sends a single hello to every address in `--bootstrap`, `--join` and the map that no other peer is
+// linked at.
+//
+// When a peer calls, the node dials back at once. So if two nodes have moved, it is enough that one finds the other, and advertising a
+// wrong address locks nobody out. A working link stays, whatever the map says. A node that finds its own address wrong in the map asks
+// the meta leader to correct it.
 
 /** Source of an address: the shard map, the peer's own hello, another member's address gossip, or a dial that reached the peer. */
 type Source = 'map' | 'peer' | 'addressHint' | 'dial'

@@ -1,4 +1,10 @@
 // The dialling side of a link. Opens three connections to one peer, and redials all three if any of them breaks.
+//
+// An idle connection is probed every 2 s. If one connection delivers nothing for an election timeout, the sender redials all three and
+// sends a full heartbeat. Silence is counted in timer ticks, so a process that was paused does not blame its peers.
+//
+// At most 64 MiB of appends (the credit) may be sent but not yet synced by the receiver. Another 16 MiB wait in a queue in which groups
+// take turns. The rest is dropped, and Raft resends it.
 import {
   type Channel,
   channelOf,

@@ -1,5 +1,8 @@
 // Persists the run ids of the processes that have used this data directory. Peers use them to recognise an old copy of the directory, no
 // matter how often the copy has been started (rule 10).
+//
+// A starting node sends peers its recent run ids, and how much log each run found. A peer answers `RESTORED` if it has seen a higher
+// boot number, a run id that is not in the list, or more log in one run than the node found at the start of the next.
 import { BadFrameError, type RunRecord, limits } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'

@@ -1,5 +1,14 @@
 // Applies backpressure by limiting the work that one port's connections have in flight (docs/internals/node.md, "Fair queuing"). Each
 // connection stores its own waiting requests. The scheduler has no clock and no timer.
+//
+// A request costs 4, plus 1 for each operation and each 256 bytes, including those of its expected answer. A port is full when a cost of
+// 4,096 is in flight, or 32,768 while only one connection is active.
+//
+// A write is in flight until a quorum has it, so the bound also covers the work of followers. A request that is answered at once counts
+// until the end of the turn, so a frame of many requests is spread over several turns.
+//
+// A request stops counting after 250 to 500 ms, and a connection stops being active as long after its last request. Answers that wait
+// for an invalidation or a quorum therefore hold up other shards only briefly, and never for a connection within its quota.
 import assert from 'node:assert/strict'
 
 /** Maximum total cost in flight: about 2,500 small writes, or 1 MiB. Larger batches are no faster, and would delay other clients. */

@@ -96,3 +96,5 @@ export function exitCodeOf(error: unknown): ExitCode {
   if (error.code === 'STALE') return exitCodes.notFound
   return usageErrorCodes.has(error.code) ? exitCodes.usage : exitCodes.failed
 }
+
+export const interrupted = (): QuorateError => new QuorateError('ABORTED', 'not-done', 'interrupted')

@@ -2,7 +2,7 @@
 import type { ShardMap } from '@quorate/client'
 import type { HealthCheck } from '@quorate/protocol'
 import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
-import { shardName } from './cluster-tables.ts'
+import { shardName } from './operator/cluster-tables.ts'
 import { pluralize } from './operator/sizes.ts'
 import { nodesOf } from './ring.ts'
 

@@ -5,7 +5,7 @@ import { createTestCache, type TestCache, type TestCacheOptions } from '@quorate
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { cacheTotals } from '../src/cache-totals.ts'
 import { listNodes } from '../src/cluster-status.ts'
-import { totalsTable } from '../src/cluster-tables.ts'
+import { totalsTable } from '../src/operator/cluster-tables.ts'
 import { metricDefinitions } from '../src/serve/node-metrics.ts'
 
 const tagged = { ttl: '1h', tags: ['user:1', 'news'] } as const

@@ -1,7 +1,7 @@
 // An entry as a draft holds it. Its value may be an object that produces its bytes only on demand.
 import { isPlaceholder, type Value, valueLength } from '@quorate/protocol'
-import { HeadValue } from './collections/head.ts'
-import { EditedValue } from './strings/edited-value.ts'
+import { HeadValue } from './formats/head.ts'
+import { EditedValue } from './formats/edited-value.ts'
 
 /** Immutable, including the bytes of the value. */
 export interface DraftEntry {

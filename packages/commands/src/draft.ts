@@ -15,7 +15,7 @@ import {
   exceedsKeyLimit,
   UNHASHED_LENGTH,
 } from '@quorate/protocol'
-import { HeadValue } from './collections/head.ts'
+import { HeadValue } from './formats/head.ts'
 import { type DraftEntry, draftEntry, editedSizeOf, plainValueOf, sizeOf, visible } from './draft-entry.ts'
 import { CommandError, CrossSlotError, TooLarge, TransactionAbort, wrongKeyLength } from './errors.ts'
 import type { ProgramHost } from './host.ts'

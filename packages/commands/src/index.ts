@@ -11,11 +11,11 @@ export { PUBLISHED_BYTES_MAX, publishedBytesOf } from './draft.ts'
 export * from './errors.ts'
 export { helpOf } from './help.ts'
 export type { LargeProgramHost, ProgramHost, ProgramOutcome, RowWaits } from './host.ts'
-export { hyperLogLogCommands } from './hyperloglog/commands.ts'
+export { hyperLogLogCommands } from './strings/hyperloglog.ts'
 export { timeReply } from './keyless.ts'
 export { parseCopy } from './keys/copy.ts'
 export { sortDestinationOf } from './keys/sort.ts'
-export { futureTtlOf, ttlOf, type Unit, units } from './keys/ttl.ts'
+export { futureTtlOf, ttlOf, type Unit, units } from './ttl.ts'
 export { leftOutMessageOf, noFunctions } from './left-out.ts'
 export {
   decodeLimitError,

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { decodeLargeValueHead, isCollectionKey, limits, pageKey } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { EditedValue } from '../src/strings/edited-value.ts'
+import { EditedValue } from '../src/formats/edited-value.ts'
 import { headerBytesOf, isBinary } from '../src/values.ts'
 import { bytes, exceededLimit, MemoryHost } from './memory-host.ts'
 

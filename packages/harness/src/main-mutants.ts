@@ -9,7 +9,7 @@ import { whyNotApplicable, type Mutant, readMutants } from './mutation/mutant-fi
 import { type Finding, layers, readTable, staleRows, writeTable } from './mutation/table.ts'
 import { type Failure, joinTrials, runTrial, trialsOf } from './mutation/trials.ts'
 import { WorkspaceCopy } from './mutation/workspace-copy.ts'
-import { EXIT_USAGE } from './process/errors.ts'
+import { EXIT_USAGE } from './os/errors.ts'
 import { printLine, progress } from './process/report.ts'
 import { parseSeeds } from './sim-command/arguments.ts'
 

@@ -8,7 +8,7 @@ import { checkout } from './install/package.ts'
 import { allJobs, foreignSuites, isSelected, plannedJobs, seedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
-import { EXIT_USAGE, HarnessUsageError } from './process/errors.ts'
+import { EXIT_USAGE, HarnessUsageError } from './os/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 

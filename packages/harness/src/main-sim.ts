@@ -5,9 +5,9 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { writeHistories } from './check/write-histories.ts'
 import { bandsOf } from './page/seed-page.ts'
-import { EXIT_USAGE } from './process/errors.ts'
+import { EXIT_USAGE } from './os/errors.ts'
 import { printLine, progress } from './process/report.ts'
-import { formatSchedule, parseSchedule } from './schedule/schedule.ts'
+import { formatSchedule, parseSchedule } from './nemesis/schedule.ts'
 import { parseSimArguments, replayCommand, type SimArguments, usage } from './sim-command/arguments.ts'
 import { findWorkloads, runSeedJob, type SeedJob } from './sim-command/seed-job.ts'
 import { shrinkSeed } from './sim-command/shrink.ts'
@@ -19,7 +19,7 @@ import {
   serveParent,
   WORKER_FLAG,
 } from './sim-command/worker-pool.ts'
-import type { SeedResult } from './simulation/run-seed.ts'
+import type { SeedResult } from './scenario/run-seed.ts'
 
 /** The maximum number of failing seeds per run that are shrunk to a minimal fault schedule. */
 const SHRUNK_SEEDS_MAX = 2

@@ -1,5 +1,5 @@
 // Everything that a script can set outside Lua's memory. Each run begins with a new state, so no setting reaches the next script.
-import type { JsonSettings } from './libraries/json-settings.ts'
+import type { JsonSettings } from './json-settings.ts'
 import type { RespVersion } from './push-reply.ts'
 import type { ScriptCall } from './script-call.ts'
 

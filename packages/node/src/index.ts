@@ -14,8 +14,8 @@ export type {
 } from './status.ts'
 export { MembershipRefusedError, type MembershipRefusal } from './control/members/membership-request.ts'
 export { defaultSettings, type NodeSettings } from './base/settings.ts'
-export { BadRecordingError, decodeRecording, type Recording } from './observability/flight/recording.ts'
-export { type Replay, replayRecording } from './observability/flight/replay.ts'
+export { BadRecordingError, decodeRecording, type Recording } from './flight/recording.ts'
+export { type Replay, replayRecording } from './flight/replay.ts'
 export type { LostGroup } from './control/recovery/lost-groups.ts'
 export {
   RecoveryRefusedError,

@@ -7,7 +7,7 @@
 import type { ShardStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
-import { nodesOf } from '../files/cluster-stats.ts'
+import { nodesOf } from './cluster-stats.ts'
 import { humanDuration } from '../operator/sizes.ts'
 import { ENTRY_BYTES_MIN } from './rate-limiter.ts'
 

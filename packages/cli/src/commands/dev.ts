@@ -16,13 +16,13 @@ import { devSettings } from '../dev/options.ts'
 import {
   describePorts,
   pageAddressOf,
-  type DevOptions,
   type PlannedNode,
   planNodes,
   portsOf,
   redisPortsOf,
   type RunOptions,
 } from '../dev/plan.ts'
+import type { DevOptions } from '../dev-addresses.ts'
 import { busyPorts, freeFirstPort } from '../dev/ports.ts'
 import { runningNodes } from '../dev/running.ts'
 import type { DevCredentials } from '../dev/credentials.ts'

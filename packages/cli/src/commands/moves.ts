@@ -1,6 +1,6 @@
 // `quorate moves`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
-import { shardName } from '../cluster-tables.ts'
+import { shardName } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'

@@ -1,7 +1,7 @@
 // `quorate nodes`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { type ListedNode, listNodes } from '../cluster-status.ts'
-import { nodeTable } from '../cluster-tables.ts'
+import { nodeTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
-import { shardName } from '../cluster-tables.ts'
+import { shardName } from '../operator/cluster-tables.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, HintedError, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'

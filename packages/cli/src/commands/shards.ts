@@ -1,7 +1,7 @@
 // `quorate shards`
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { listNodes, summariseShards } from '../cluster-status.ts'
-import { shardName, shardTable } from '../cluster-tables.ts'
+import { shardName, shardTable } from '../operator/cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'

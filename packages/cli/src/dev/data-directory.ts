@@ -4,7 +4,7 @@ import path from 'node:path'
 import { defaultShards, validateMaxBytes, limits } from '@quorate/protocol'
 import { formatBytes } from '../arguments.ts'
 import { UsageError } from '../exit-code.ts'
-import { type DevOptions, devDefaults } from './plan.ts'
+import { type DevOptions, devDefaults } from '../dev-addresses.ts'
 
 const markerName = 'quorate-dev.json'
 /** Entries that `dev` itself creates; anything else belongs to the user. */

@@ -14,7 +14,8 @@ import {
   policyDescription,
 } from '../operator/redis-settings.ts'
 import { logSettings, shardsMax, webSettings } from '../serve/options.ts'
-import { devDefaults, nodesMax } from './plan.ts'
+import { nodesMax } from './plan.ts'
+import { devDefaults } from '../dev-addresses.ts'
 
 /** `nodes`, `shards`, `port` and `maxBytes` have no `defaultValue`, because they fall back to the values stored in the data directory. */
 export const devSettings: readonly Setting[] = [

@@ -1,8 +1,7 @@
 // Opens an import file so that it can be read twice, and detects its encoding and format.
 import type { Stats } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
-import { QuorateError } from '@quorate/protocol'
-import { HintedError, UsageError } from '../exit-code.ts'
+import { HintedError, UsageError, interrupted } from '../exit-code.ts'
 import type { CsvReadOptions } from './csv-reader.ts'
 import type { Line } from './entry.ts'
 import { detectEncoding, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
@@ -25,8 +24,6 @@ export interface EntryFile {
 }
 
 const CHUNK_BYTES = 65_536
-
-export const interrupted = (): QuorateError => new QuorateError('ABORTED', 'not-done', 'interrupted')
 
 /**
  * The caller must close the handle.

@@ -13,7 +13,7 @@ import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import type { CallOptions } from '../context.ts'
 import { type ExportedEntry, type Format, type StoredValue, InvalidEntryError } from './entry.ts'
-import { interrupted } from './entry-file.ts'
+import { interrupted } from '../exit-code.ts'
 import type { RefusalReporter } from './refusal-reporter.ts'
 import { isCollection, isLock, sizeOf } from './stored-value.ts'
 

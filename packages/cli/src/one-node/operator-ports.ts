@@ -4,7 +4,7 @@ import { isLoopback, isWildcard } from '@quorate/transport'
 import { type ClientOptions, openCache } from '../client-options.ts'
 import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { CliContext } from '../context.ts'
-import { clientAddresses, devDefaults, httpAddresses } from '../dev/plan.ts'
+import { clientAddresses, devDefaults, httpAddresses } from '../dev-addresses.ts'
 
 export interface OperatorPorts {
   readonly addresses: readonly string[]

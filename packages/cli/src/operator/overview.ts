@@ -1,7 +1,7 @@
 // The operator's overview of a cluster: its plan, and how many bytes the planned moves will copy.
 import type { ClusterView, Labels, MoveView } from '@quorate/client'
 import { type ListedNode, listNodes } from '../cluster-status.ts'
-import { shardName } from '../cluster-tables.ts'
+import { shardName } from './cluster-tables.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import { type Cell, formatTable } from '../table.ts'
 import { bytesToCopy, pluralize, humanBytes, type Sizes, sizesOf } from './sizes.ts'

@@ -3,7 +3,13 @@ import { readFile } from 'node:fs/promises'
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import type { Reply } from '../serve/http-port.ts'
+
+export interface Reply {
+  readonly status: number
+  readonly body: string | Buffer
+  readonly type?: string
+  readonly headers?: OutgoingHttpHeaders
+}
 
 /** This relative path works from both `src` and the compiled output. */
 const directory = new URL('../../../../dist/page/', import.meta.url)

@@ -6,9 +6,10 @@ import {
   createHttpsListener,
   type OriginGuard,
 } from '@quorate/transport'
-import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
+import type { Reply } from '../page/files.ts'
 
 /** A browser opens up to six connections at once. In an incident many people open the page together, and probes must still get through. */
 const connectionsMax = 512
@@ -22,13 +23,6 @@ export interface HttpPort {
   /** The bound address. If port 0 was requested, it contains the assigned port. */
   readonly address: string
   close(): Promise<void>
-}
-
-export interface Reply {
-  readonly status: number
-  readonly body: string | Buffer
-  readonly type?: string
-  readonly headers?: OutgoingHttpHeaders
 }
 
 export interface HttpPortDeps {

@@ -4,11 +4,10 @@ import type { QuorateNode } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { bearerOf } from '@quorate/transport'
 import type { Cache } from '../context.ts'
-import { compressed, pageFile, wantsPage } from '../page/files.ts'
+import { compressed, pageFile, wantsPage, type Reply } from '../page/files.ts'
 import { jsonReply, handleKeyRequest, keyPaths, textReply } from '../page/key-routes.ts'
 import { PageClusterMonitor } from '../page/cluster-monitor.ts'
 import { isLocalRequest } from './local-request.ts'
-import type { Reply } from './http-port.ts'
 
 /**
  * The maximum number of distinct tokens in use at once, each with its own cluster connection. Viewers with further tokens must retry later.

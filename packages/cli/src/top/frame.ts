@@ -1,5 +1,5 @@
 // Renders one frame of `quorate top`.
-import { shardName } from '../cluster-tables.ts'
+import { shardName } from '../operator/cluster-tables.ts'
 import { movingSlotsTable } from '../moving-slots.ts'
 import { type Cell, formatTable } from '../table.ts'
 import type { Rates } from './sample.ts'

@@ -13,11 +13,11 @@ import {
   NO_PAGES,
   totalBytes,
   trailerOf,
-} from './head.ts'
+} from '../formats/head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkCollectionSize, checkHeadSize } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
-import { heightOf, type Item, itemBytes, itemOf } from './tree/page.ts'
+import { heightOf, type Item, itemBytes, itemOf } from '../formats/page.ts'
 import { Tree } from './tree/tree.ts'
 
 // When most members are removed, it is cheaper to rebuild the collection from the remaining ones, provided that they fit easily into one

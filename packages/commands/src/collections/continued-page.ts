@@ -1,7 +1,7 @@
 // A page that exceeds one row continues in overflow rows, which have consecutive page numbers (docs/internals/collections.md, "Large
 // members"). Its first row is `CONTINUED_ROW | firstOverflow u48 | overflowCount u32 | bytes`, and the others are `OVERFLOW_ROW | bytes`.
 import { CONTINUED_ROW, OVERFLOW_ROW } from '@quorate/protocol'
-import { UNREADABLE_PAGE } from './tree/page.ts'
+import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 const COUNT_AT = 7
 const FIRST_HEADER_BYTES = COUNT_AT + 4

@@ -3,7 +3,7 @@
 import type { Collection } from './collection.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
-import { compareBytes, copyRange, type Item, itemBytes, type ItemCursor, itemOf } from './tree/page.ts'
+import { compareBytes, copyRange, type Item, itemBytes, type ItemCursor, itemOf } from '../formats/page.ts'
 import { compareEdits, type Position, type Tree } from './tree/tree.ts'
 
 const HASH_BYTES = 6

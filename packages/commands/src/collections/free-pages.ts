@@ -3,12 +3,12 @@
 //
 // In a program, `DEL` and the commands that replace a key by another (`RENAME`, `COPY`, `SUNIONSTORE` and the like) also delete the pages
 // of a collection that has used at most 16 page numbers, up to 2 MiB for each program.
-import { HeadValue, NO_PAGES } from './head.ts'
+import { HeadValue, NO_PAGES } from '../formats/head.ts'
 import type { CollectionHost } from './host.ts'
 import { pageNumbersOf } from './small-collection.ts'
 import { StoredPages } from './stored-pages.ts'
 import { readAll } from './tree/page-store.ts'
-import { UNREADABLE_PAGE } from './tree/page.ts'
+import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 /** The minimum size charged for each page number. It bounds the number of keys that a program reads. */
 const PAGE_BYTES_MIN = 1024

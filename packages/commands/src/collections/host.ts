@@ -4,9 +4,9 @@ import { type CommandContext, keyOf } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError, wrongType } from '../errors.ts'
 import { bufferOf } from '../values.ts'
-import { type Head, HeadValue } from './head.ts'
+import { type Head, HeadValue } from '../formats/head.ts'
 import { checkMembersHeld, checkPagesRead, checkWork, isNearLimit } from './limits.ts'
-import { UNREADABLE_PAGE } from './tree/page.ts'
+import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 const HEAD_WORK = 1
 const READ_BYTES_PER_WORK = 1024

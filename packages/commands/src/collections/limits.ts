@@ -2,7 +2,7 @@
 import { type LargeProgramLimits, limits } from '@quorate/protocol'
 import { CommandError, TooLarge } from '../errors.ts'
 import { limitError, memoryAdvice, programLimitError } from '../limit-errors.ts'
-import { LARGE_WORK_MAX } from '../program/work-limit.ts'
+import { LARGE_WORK_MAX } from '../work-limit.ts'
 import { largeValuesMax } from '../reply.ts'
 
 /**

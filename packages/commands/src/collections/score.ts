@@ -1,7 +1,7 @@
 // The scores of sorted sets, as text and as bytes that sort like the numbers.
 import { formatDouble } from '@quorate/lua'
 import { parseInteger } from '../values.ts'
-import { copyRange } from './tree/page.ts'
+import { copyRange } from '../formats/page.ts'
 
 export const SCORE_BYTES = 8
 const DIGITS = 17

@@ -1,8 +1,8 @@
 // A small collection has so few page numbers that its pages can be found without reading its tree.
 import { isCollectionHead, ownerKey, pageKey, type Value } from '@quorate/protocol'
 import { bufferOf } from '../values.ts'
-import { decodeHead, type PageSummary } from './head.ts'
-import { UNREADABLE_PAGE } from './tree/page.ts'
+import { decodeHead, type PageSummary } from '../formats/head.ts'
+import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 const PAGE_NUMBERS_MAX = 16
 

@@ -5,7 +5,7 @@ import { COMMON_PREFIX_BYTES_MAX, commonPrefixTooLong } from './limits.ts'
 import { readScore, SCORE_BYTES, scoreKey } from './score.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
-import { compareBytes, type Item, itemBytes, type ItemCursor, NO_BYTES } from './tree/page.ts'
+import { compareBytes, type Item, itemBytes, type ItemCursor, NO_BYTES } from '../formats/page.ts'
 import { compareEdits, removalAt, type Tree } from './tree/tree.ts'
 
 export interface ScoredMember {

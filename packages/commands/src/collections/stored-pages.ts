@@ -1,12 +1,12 @@
 // The pages of one collection during one command. Changes wait here until `save`, so a page that changes often is written once.
 import { ownerKey, pageKey } from '@quorate/protocol'
 import { joinRows, type Overflow, overflowCountOf, overflowOf, splitIntoRows } from './continued-page.ts'
-import { NO_PAGES, type PageSummary } from './head.ts'
+import { NO_PAGES, type PageSummary } from '../formats/head.ts'
 import type { CollectionHost } from './host.ts'
 import { checkPageSize, needsOverflowRows } from './limits.ts'
 import { entryBytes, isOwner, ownerRecordOf, unusedId } from './owner.ts'
 import type { PageStore } from './tree/page-store.ts'
-import { UNREADABLE_PAGE } from './tree/page.ts'
+import { UNREADABLE_PAGE } from '../formats/page.ts'
 
 interface Page {
   readonly stored: Buffer | null

@@ -2,7 +2,7 @@
 import { Collection, type SaveOptions } from './collection.ts'
 import type { CollectionHost } from './host.ts'
 import { readAll } from './tree/page-store.ts'
-import { appendItems, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from './tree/page.ts'
+import { appendItems, type Item, ItemCursor, NO_BYTES, UNREADABLE_PAGE } from '../formats/page.ts'
 import type { Tree } from './tree/tree.ts'
 
 /** The time in the upper 64 bits, and the sequence number in the lower 64. */

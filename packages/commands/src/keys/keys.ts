@@ -7,7 +7,7 @@ import { sampleOf } from '../draft-entry.ts'
 import { CommandError } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
 import { type Reply, StatusReply } from '../reply.ts'
-import { ttlOf, type Unit } from './ttl.ts'
+import { ttlOf, type Unit } from '../ttl.ts'
 
 const del: KeyCommand = {
   keys: 'all',

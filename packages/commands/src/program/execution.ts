@@ -37,8 +37,8 @@ import {
 } from '../table.ts'
 import type { ProgramBody, ProgramCommand } from './body.ts'
 import { isEmptyReply, type ProgramReply, type PublishedMessage } from './program-reply.ts'
-import { callOrWait } from './row-waits.ts'
-import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit } from './work-limit.ts'
+import { callOrWait } from '../scripts/row-waits.ts'
+import { argumentBytesOf, LARGE_WORK_MAX, largeWorkLimit } from '../work-limit.ts'
 
 interface ExecutionDeps {
   readonly engine: LuaEngine

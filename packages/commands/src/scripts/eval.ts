@@ -13,7 +13,7 @@ import { CommandError, CrossSlotError, TooLarge, TransactionAbort } from '../err
 import type { ProgramHost, RowWaits } from '../host.ts'
 import { leftOutMessageOf } from '../left-out.ts'
 import { limitError, memoryAdvice } from '../limit-errors.ts'
-import { callOrWait } from '../program/row-waits.ts'
+import { callOrWait } from './row-waits.ts'
 import { ErrorReply, largeValuesMax, type Reply } from '../reply.ts'
 import { callCommand, commandNameOf, commandsInScripts, FAILURE_WORK } from '../table.ts'
 import { fromLua, toLua } from './lua-replies.ts'

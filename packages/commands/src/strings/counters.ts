@@ -4,11 +4,11 @@ import type { Value } from '@quorate/protocol'
 import { EMPTY_BUFFER, parseInt64 } from '../arguments.ts'
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
-import { CommandError, overflow } from '../errors.ts'
+import { CommandError } from '../errors.ts'
 import type { Reply } from '../reply.ts'
 import { parseInteger, storedValueOf } from '../values.ts'
 import { stringOf } from './access.ts'
-import { formatDecimal, parseDecimal } from './decimal.ts'
+import { formatDecimal, parseDecimal, addIntegers } from '../arithmetic.ts'
 import { isUnderLockPrefix } from './locks.ts'
 
 const ZERO: Value = { type: 'integer', integer: 0 }
@@ -19,18 +19,6 @@ const INT64_MIN = -(2n ** 63n)
 type Integer = number | bigint
 
 const exactIntegerOf = (text: Buffer = EMPTY_BUFFER): Integer => parseInteger(text) ?? parseInt64(text)
-
-/**
- * Returns the exact sum, as a number if it is a safe integer.
- * @throws CommandError if the sum does not fit into 64 bits.
- */
-export function addIntegers(one: number | bigint, other: number | bigint): number | bigint {
-  if (typeof one === 'number' && typeof other === 'number' && Number.isSafeInteger(one + other))
-    return one + other
-  const sum = BigInt(one) + BigInt(other)
-  if (BigInt.asIntN(64, sum) !== sum) throw new CommandError(overflow)
-  return Number.isSafeInteger(Number(sum)) ? Number(sum) : sum
-}
 
 function negated(step: Integer): Integer {
   if (step === INT64_MIN) throw new CommandError('ERR decrement would overflow')

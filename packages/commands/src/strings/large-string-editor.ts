@@ -8,7 +8,7 @@ import { encodeLargeValueHead, type LargeValueHead, limits, type Value } from '@
 import type { CommandContext } from '../command.ts'
 import { type DraftEntry, draftEntry } from '../draft.ts'
 import { isBinary } from '../values.ts'
-import { headerLengthOf, headerOf } from './edited-value.ts'
+import { headerLengthOf, headerOf } from '../formats/edited-value.ts'
 import { chargeBytes, checkEvictableSize } from './large-value.ts'
 import { type ByteRange, pageCountOf, PAGES_MAX, ValuePages } from './value-pages.ts'
 

@@ -21,7 +21,7 @@ import { type DraftEntry, draftEntry } from '../draft.ts'
 import { CommandError, TooLarge, valueTooLarge } from '../errors.ts'
 import { limitError } from '../limit-errors.ts'
 import { bufferOf, headerBytesOf, plainStringOf } from '../values.ts'
-import { EditedValue } from './edited-value.ts'
+import { EditedValue } from '../formats/edited-value.ts'
 import { isUnderLockPrefix } from './locks.ts'
 import { damaged, isPlausible, PAGE_MARK, pageCountOf, PAGES_MAX, ValuePages } from './value-pages.ts'
 

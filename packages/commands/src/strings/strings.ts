@@ -4,7 +4,7 @@ import { EMPTY_BUFFER, keywordOf, offsetOf, oneOf, parseOptions } from '../argum
 import { type CommandContext, type KeyCommand, type KeyCommands, keyOf } from '../command.ts'
 import { CommandError, valuesTooLarge, wrongArgumentCount } from '../errors.ts'
 import { wallTimeOf } from '../host.ts'
-import { futureTtlOf, type Unit, units } from '../keys/ttl.ts'
+import { futureTtlOf, type Unit, units } from '../ttl.ts'
 import { limitError } from '../limit-errors.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../reply.ts'
 import {

@@ -7,8 +7,8 @@ import type { CommandContext } from '../command.ts'
 import { draftEntry } from '../draft.ts'
 import { CommandError } from '../errors.ts'
 import { bufferOf } from '../values.ts'
-import { ChunkedBytes } from './chunked-bytes.ts'
-import { EditedValue } from './edited-value.ts'
+import { ChunkedBytes } from '../formats/chunked-bytes.ts'
+import { EditedValue } from '../formats/edited-value.ts'
 
 export const PAGE_MARK: Buffer = Buffer.of(OVERFLOW_ROW)
 /** Bounds the reads for a head that a client has made up. */

@@ -2,7 +2,7 @@
 import { hasConsumerGroups } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { decodeHead, trailerOf } from '../../src/collections/head.ts'
+import { decodeHead, trailerOf } from '../../src/formats/head.ts'
 import { MapReply, type Reply } from '../../src/index.ts'
 import { exceededLimit, MemoryHost, shown } from '../memory-host.ts'
 import { GroupModel } from './group-model.ts'

@@ -11,7 +11,7 @@ import {
   itemOf,
   NO_BYTES,
   UnreadablePageError,
-} from '../../src/collections/tree/page.ts'
+} from '../../src/formats/page.ts'
 import { compareEdits, removalAt, Tree } from '../../src/collections/tree/tree.ts'
 
 class MemoryPages implements PageStore {

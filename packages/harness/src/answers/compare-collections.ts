@@ -1,7 +1,7 @@
 // Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, and compares the replies.
-import { SeededRandom } from '../simulation/seeded-random.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import { CommandGenerator } from './collection-commands.ts'
-import { RespClient } from './resp-client.ts'
+import { RespClient } from '../store/resp-client.ts'
 
 export const ROUND_COMMANDS = 1000
 /** In this database all keys share a slot. */

@@ -1,6 +1,6 @@
 // Sends the same generated commands on HyperLogLogs to redis-server and to Quorate, and compares the replies and the stored bytes.
-import { SeededRandom } from '../simulation/seeded-random.ts'
-import { RespClient, splitArgs } from './resp-client.ts'
+import { SeededRandom } from '../seeded-random.ts'
+import { RespClient, splitArgs } from '../store/resp-client.ts'
 
 const STEPS = 40
 const KEYS = ['{h}1', '{h}2', '{h}3']

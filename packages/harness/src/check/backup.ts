@@ -1,5 +1,5 @@
 // Checks that a restored backup is a point-in-time snapshot of each shard, even though clients were writing during the backup.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { operationsByKey } from './judge.ts'
 import type { Violation } from './violation.ts'
 

@@ -1,6 +1,6 @@
 // Checks that counters are exact: the final value includes every acknowledged increment and no failed increment. It may include increments
 // whose outcome is unknown. The check does not rely on the execution order that the cluster reports.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 export interface CounterTotal {

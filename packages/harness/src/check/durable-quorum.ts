@@ -1,6 +1,6 @@
 // Checks that no write is acknowledged before a quorum has it on disk. It inspects the disks instead of trusting the nodes' reports (rule
 // 11; compare NATS 2.12.1 and etcd#14140).
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 /** Matches values that consist of a client name and a write counter, such as `c7.23` or `c8-at-n1.2.5`. Other values are not checked. */

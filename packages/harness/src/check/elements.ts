@@ -1,5 +1,5 @@
 // Checks a grow-only set to which each element is added once. A full read must have no missing, unexpected or duplicate elements.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 /** A read of the whole set. */

@@ -1,5 +1,5 @@
 // When a slot moves to another shard it gets a higher epoch, and the versions of its keys keep increasing (docs/correctness.md, rule 25).
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { isPositioned } from './positioned.ts'
 import type { Violation } from './violation.ts'
 

@@ -4,7 +4,7 @@
  * The first report of a removal is recorded, and later reports must match it.
  */
 import type { NodeOptions, NodeStatus } from '@quorate/node'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 type RemovalListener = NonNullable<NodeOptions['removed']>

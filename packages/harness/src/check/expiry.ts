@@ -6,7 +6,7 @@
  * reappears. An operation with an unknown outcome may explain an otherwise impossible answer. Expiry sweeps need not be recorded, because
  * they only remove entries that have already expired. Evictions must be recorded (evictions.ts).
  */
-import { groupBy, type Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../history/history.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { checkStaleness } from './staleness.ts'
 import { type Violation, violationsOf } from './violation.ts'

@@ -8,10 +8,18 @@
  *
  * An operation with an unknown outcome may be assumed to have taken effect, but only once.
  */
-import { type FillOperation, LEASE } from '../workload/fill-call.ts'
+import type { Operation } from '../history/history.ts'
 import { placedByKey } from './judge.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
+
+/** The value that a history shows for a key that is being loaded. */
+export const LEASE = 'lease'
+
+export interface FillOperation extends Operation {
+  /** For a fill lease: the log time until which no other caller may load, in ms. */
+  readonly leaseUntil?: number
+}
 
 const violation = violationsOf('fills')
 

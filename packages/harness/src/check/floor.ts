@@ -1,6 +1,6 @@
 // Fails a run that did too little to prove anything. A run under 10 s goes on, up to that length, until a fault has had an effect and
 // ended, and each workload has done its minimum.
-import type { RelaxedCounts } from '../workload/history.ts'
+import type { RelaxedCounts } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 export interface RunSize {

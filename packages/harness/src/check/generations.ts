@@ -1,6 +1,6 @@
 // Checks a group of keys that every write increments together. All keys then hold the same number, the generation, so the group must behave
 // like one counter, whichever of its keys is read.
-import { groupBy, type Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../history/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
 

@@ -1,6 +1,6 @@
 // Checks a complete client history, applying to each key the checks for its kind.
-import { groupBy, type Operation } from '../workload/history.ts'
-import { isTtlKey } from '../workload/plan.ts'
+import { groupBy, type Operation } from '../history/history.ts'
+import { isTtlKey } from '../history/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
 import { checkExpiry } from './expiry.ts'
 import { checkLinearizable } from './linearizable.ts'

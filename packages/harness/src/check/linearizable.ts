@@ -4,8 +4,8 @@
  * valid order. A key on which the checker reaches no verdict fails.
  */
 import { checkHistory, History, type KeyVerdict, modelNamed } from '@quorate/linearizability'
-import type { Operation } from '../workload/history.ts'
-import { isTtlKey } from '../workload/plan.ts'
+import type { Operation } from '../history/history.ts'
+import { isTtlKey } from '../history/plan.ts'
 import { counterRecords, expiringRecords, registerRecords, type RecordedOperation } from './records.ts'
 import type { Violation } from './violation.ts'
 

@@ -2,7 +2,7 @@
  * Compares the log clock with the true time, which only a simulation knows. Keys expire by the log clock, so they expire early if it runs
  * ahead (H6, H7). Most clocks are correct at any moment, so a faulty clock, even the leader's, must not advance the log clock by an hour.
  */
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 /**

@@ -6,7 +6,7 @@
  * No read is exempted from checking. A `lease` read is ordered after every answer for its key that returned before the read was called, and
  * the checkers then require its value to be correct at that position.
  */
-import type { Operation, OperationPosition } from '../workload/history.ts'
+import type { Operation, OperationPosition } from '../history/history.ts'
 import { answersOf, type Positioned } from './positioned.ts'
 
 /** Returns one key's operations in their original order, with positions adjusted so that the checkers can compare them with real time. */

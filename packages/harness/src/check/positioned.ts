@@ -1,5 +1,5 @@
 // Compares the execution order that the system reports with real time.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 export type Positioned<One extends Operation = Operation> = One & {

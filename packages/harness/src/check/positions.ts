@@ -1,5 +1,5 @@
 // Additional checks of positions and versions. linearizable.ts only checks that the positions form a valid linearization of the history.
-import { isWrite, type Operation } from '../workload/history.ts'
+import { isWrite, type Operation } from '../history/history.ts'
 import { answersOf, checkPositioned, type Positioned } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
 

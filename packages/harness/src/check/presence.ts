@@ -1,7 +1,7 @@
 // Checks that every acknowledged write is present at the end, unless a later write replaced it or its eviction was reported. It reports
 // every missing write, whereas the history checkers stop at the first contradiction.
-import { isWrite, type Operation, type Seen } from '../workload/history.ts'
-import { isTtlKey } from '../workload/plan.ts'
+import { isWrite, type Operation, type Seen } from '../history/history.ts'
+import { isTtlKey } from '../history/plan.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('presence')

@@ -1,5 +1,5 @@
 // Checks the history of one queue that was drained at the end: each confirmed element is popped exactly once, and in order.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import type { Violation } from './violation.ts'
 
 /** A push or a pop. An operation with an unknown outcome has `returnMs` Infinity. */

@@ -3,7 +3,7 @@
  * Each answer shows how much of `max` was in use. That amount must include every allowed call whose window has not ended, and must not
  * include a refused call, an expired call, or a retry. The checker knows the promised precision, but not how buckets work.
  */
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
 

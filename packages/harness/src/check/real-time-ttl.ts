@@ -1,7 +1,7 @@
 // Checks the expiry of keys against real time. expiry.ts only checks it against the log clock.
 import { limits } from '@quorate/protocol'
-import type { Operation } from '../workload/history.ts'
-import { isTtlKey } from '../workload/plan.ts'
+import type { Operation } from '../history/history.ts'
+import { isTtlKey } from '../history/plan.ts'
 import { operationsByKey } from './judge.ts'
 import { answersOf, type Positioned } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'

@@ -5,7 +5,7 @@
  * - A stale read may return any state, so it has no time bounds. Only its reported position constrains it.
  */
 import type { HistoryRecord } from '@quorate/linearizability'
-import type { Operation, Seen } from '../workload/history.ts'
+import type { Operation, Seen } from '../history/history.ts'
 import { isPositioned } from './positioned.ts'
 
 /** The checker measures time in nanoseconds. */

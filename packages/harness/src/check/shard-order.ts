@@ -3,7 +3,7 @@
  * must not get a lower version, even for a different key. This exposes a deposed leader on its first answer (D3, D4), long before two
  * clients happen to use the same key.
  */
-import { groupBy, type Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../history/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
 import type { Violation } from './violation.ts'
 

@@ -3,7 +3,7 @@
  * a slot, whose versions only increase, and every transaction involves all accounts. So once any client has seen a version of any account,
  * every later read must reflect all transactions up to that version.
  */
-import { groupBy, type Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../history/history.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('transfers')

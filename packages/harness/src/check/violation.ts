@@ -1,5 +1,5 @@
 // A problem found by a checker: a human-readable message, and the operations that prove it.
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 
 export interface Violation {
   readonly checker: string
@@ -24,4 +24,19 @@ export function describeOperation(operation: Operation): string {
   const end = returnMs === null ? '...' : returnMs.toFixed(2)
   const source = operation.isFromMemory === true ? ' from memory' : ''
   return `${process} ${type} ${f} ${key} ${String(argument)} -> ${shown}${source} at ${at} [${callMs.toFixed(2)}, ${end}]`
+}
+
+export interface Finding {
+  /** The checker or threshold that produced the finding. */
+  readonly by: string
+  readonly message: string
+  /** The operations that demonstrate the finding, as human-readable lines. */
+  readonly operations: readonly string[]
+  /** The same operations as data, with timestamps as in the history. Absent if there are none. */
+  readonly evidence?: readonly Evidence[]
+}
+
+export type Evidence = Operation & {
+  /** The other operations would be legal without this operation's response. */
+  readonly isSuspect?: true
 }

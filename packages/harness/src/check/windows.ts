@@ -3,7 +3,7 @@
  * counter always has an expiry time, which never changes, and each `incr` is applied once. A counter only resets when its window ends or an
  * eviction is reported. Each `incr` with an unknown outcome may account for one extra increment.
  */
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { placedByKey } from './judge.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import type { Violation } from './violation.ts'

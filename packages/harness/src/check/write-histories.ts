@@ -1,7 +1,7 @@
 // Saves the client history of a failed run as input for `quorate-check`, along with an HTML report.
 import { writeFileSync } from 'node:fs'
 import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quorate/linearizability'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { withoutPageEpochs } from './epochs.ts'
 import { placedByKey } from './judge.ts'
 import { historyOf, recordsByModel } from './linearizable.ts'

@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
-import { UnsupportedEnvironmentError } from '../process/errors.ts'
+import { UnsupportedEnvironmentError } from '../os/errors.ts'
 import { printLine, progress } from '../process/report.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../os/work-directory.ts'
 import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../process/debian-package.ts'
+import { ensurePackages } from '../os/debian-package.ts'
 
 /** An environment variable that names the work directory once the run is confined to the loopback network. */
 const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'

@@ -9,7 +9,7 @@ import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../process/debian-package.ts'
+import { ensurePackages } from '../os/debian-package.ts'
 
 interface Control {
   readonly system: string

@@ -6,7 +6,7 @@ import path from 'node:path'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses } from '../nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
@@ -15,7 +15,7 @@ import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, optional, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../process/debian-package.ts'
+import { ensurePackages } from '../os/debian-package.ts'
 
 const flags = {
   out: text('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),

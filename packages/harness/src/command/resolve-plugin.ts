@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 
 interface Plugin {
   readonly name: string

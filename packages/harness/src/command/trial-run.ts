@@ -3,7 +3,7 @@ import { rerunInNamespaces } from '../lab/enter-namespaces.ts'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 import { printLine } from '../process/report.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { Store } from '../store/store.ts'
@@ -22,7 +22,7 @@ import {
   type Values,
 } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { ensurePackages } from '../process/debian-package.ts'
+import { ensurePackages } from '../os/debian-package.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 const NODES = 3

@@ -3,7 +3,7 @@
 // A real lab uses ext4 images for `own-disks`, strace for `syncs`, libfaketime for `clocks`, and nftables for `links` and `lossy-links`.
 // `slow-links` take a detour through the harness, because Debian's kernel lacks netem. Without root, proxies provide `links` and
 // `slow-links`. `kernel` allows `resets` together with `links`, and `bytesPerSecond` together with `slow-links`.
-import { fakeTime, findLibrary } from '../process/preload-library.ts'
+import { fakeTime, findLibrary } from '../os/preload-library.ts'
 import { type Disk, imageUnsupportedReason } from './disk.ts'
 import { isInNamespaces, networkPackages } from './enter-namespaces.ts'
 import type { Network } from './network.ts'

@@ -1,6 +1,6 @@
 // A machine's disk: either a disk image, which can lose power and fill up, or a plain directory, which cannot.
 import { mkdirSync } from 'node:fs'
-import { LoopImage, loopMountBlocker } from '../process/loop-image.ts'
+import { LoopImage, loopMountBlocker } from '../os/loop-image.ts'
 
 /** Large enough for the logs that third-party stores preallocate. The image is sparse, so unwritten blocks take no space. */
 const IMAGE_MEBIBYTES = 1_024

@@ -1,7 +1,7 @@
 // Reruns this command in new network, mount and PID namespaces, which the kernel removes when their last process exits.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { ensurePackages } from '../process/debian-package.ts'
+import { ensurePackages } from '../os/debian-package.ts'
 
 /** An environment variable that is set for the command that runs inside the namespaces. */
 const INSIDE = 'QUORATE_HARNESS_INSIDE'

@@ -1,7 +1,7 @@
 // The interface through which faults act on a cluster's processes, links, disks and clocks, or issue operator commands. `RealLab`
 // implements it for real processes, and `VirtualLab` for the simulator (docs/contributing/harness.md, "A fault for both worlds").
 import type { ClusterView, PlanChange } from '@quorate/protocol'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import type { Ability } from './abilities.ts'
 import type { FaultHandle, Network } from './network.ts'
 import type { Time } from './wait-for.ts'

@@ -1,7 +1,7 @@
 // A test machine, which hosts one node of a store and has a disk and a network into which faults can be injected.
 import { existsSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type Launch, RestartableProcess } from '../process/restartable-process.ts'
+import { type Launch, RestartableProcess } from '../os/restartable-process.ts'
 import type { Disk } from './disk.ts'
 
 /** The addresses of a port, both as host:port. */

@@ -1,5 +1,5 @@
 // Builds the most capable lab that this system supports.
-import { freePorts } from '../process/free-ports.ts'
+import { freePorts } from '../os/free-ports.ts'
 import { openDisk } from './disk.ts'
 import { dieWithParentPrefix, isInNamespaces } from './enter-namespaces.ts'
 import type { Address } from './machine.ts'

@@ -1,7 +1,7 @@
 // Skews a real machine's wall clock with libfaketime. The monotonic clock is left alone, because no kernel lets it jump.
 import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
-import { fakeTime, findLibrary } from '../process/preload-library.ts'
+import { fakeTime, findLibrary } from '../os/preload-library.ts'
 import type { ClockSkew } from './lab.ts'
 import type { Machine } from './machine.ts'
 import type { FaultHandle } from './network.ts'

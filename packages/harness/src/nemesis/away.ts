@@ -1,9 +1,9 @@
 // Keeps a node down until the others have compacted the log entries that it needs, so that it can only catch up from a snapshot.
 import type { NodeStatus } from '@quorate/node'
 import type { Machine } from '../lab/machine.ts'
-import { type RealOperator, ignoreQuorateError } from '../lab/real-operator.ts'
+import { type RealOperator, ignoreQuorateError } from './real-operator.ts'
 import { waitFor } from '../lab/wait-for.ts'
-import { StatusReader } from '../process/status-reader.ts'
+import { StatusReader } from '../store/status-reader.ts'
 import type { Nemesis } from './fault.ts'
 
 const COMPACTION_TIMEOUT_MS = 60_000

@@ -1,5 +1,5 @@
 // Crashes a client while its operation is in flight, and replaces it with a new client.
-import { milliseconds, processName } from '../schedule/argument.ts'
+import { milliseconds, processName } from './argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 
 export const clientCrash: Fault = virtualFault({

@@ -1,5 +1,5 @@
 // Clocks that jump, or run too fast or too slowly.
-import { asRate, offset, nodeArguments, rate } from '../schedule/argument.ts'
+import { asRate, offset, nodeArguments, rate } from './argument.ts'
 import { type Effect, effectOf, type Fault, fault, type FaultContext } from './fault.ts'
 import { busiestLeader, claimOne } from './victims.ts'
 

@@ -1,5 +1,5 @@
 // Kills a node between two parts of a large log entry. That state lasts only milliseconds, so random crashes would rarely hit it.
-import { flag, nodeArguments } from '../schedule/argument.ts'
+import { flag, nodeArguments } from './argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 import { claimOne } from './victims.ts'
 

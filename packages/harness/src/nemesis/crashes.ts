@@ -1,13 +1,6 @@
 // Faults that terminate processes: kills, power losses, crashes just before a disk operation, and a kill followed by a power loss.
 import type { BoundaryHook } from '@quorate/runtime'
-import {
-  flag,
-  listOf,
-  milliseconds,
-  nodeArguments,
-  nodeListArguments,
-  integer,
-} from '../schedule/argument.ts'
+import { flag, listOf, milliseconds, nodeArguments, nodeListArguments, integer } from './argument.ts'
 import { effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 

@@ -1,6 +1,6 @@
 // Faults that make a running node's disk slow, failing or full.
 import type { Lab } from '../lab/lab.ts'
-import { flag, milliseconds, nodeArguments, nodeListArguments, oneOf, integer } from '../schedule/argument.ts'
+import { flag, milliseconds, nodeArguments, nodeListArguments, oneOf, integer } from './argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 

@@ -11,7 +11,7 @@ import {
   processName,
   rate,
   integer,
-} from '../schedule/argument.ts'
+} from './argument.ts'
 import { type Effect, effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { names, shuffledNodes } from './victims.ts'
 

@@ -1,5 +1,5 @@
 // Faults that change the members and leaders of groups under load.
-import { listOf, nodeArguments, nodeListArguments, integer, integerOrNever } from '../schedule/argument.ts'
+import { listOf, nodeArguments, nodeListArguments, integer, integerOrNever } from './argument.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
 import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './plan-changes.ts'

@@ -4,16 +4,8 @@
 // clocks never sleeps, because both clocks could miss the sleep. A client notices broken connections up to 1 s after the nodes.
 import type { ClientHost, Direction } from '../lab/client-host.ts'
 import type { FaultHandle } from '../lab/network.ts'
-import {
-  type Arguments,
-  asRate,
-  milliseconds,
-  offset,
-  oneOf,
-  processName,
-  rate,
-} from '../schedule/argument.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { type Arguments, asRate, milliseconds, offset, oneOf, processName, rate } from './argument.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { type Effect, effectOf, type Fault, virtualFault } from './fault.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,6 +1,6 @@
 // The choices for `--nemesis`, derived from the fault registry.
 import { abilities } from '../lab/abilities.ts'
-import type { Arguments } from '../schedule/argument.ts'
+import type { Arguments } from './argument.ts'
 import { type Fault, type Nemesis, unsupportedReasonOf } from './fault.ts'
 import { faults } from './faults.ts'
 

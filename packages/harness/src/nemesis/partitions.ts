@@ -11,8 +11,8 @@ import {
   optional,
   processName,
   type ArgumentTypes,
-} from '../schedule/argument.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+} from './argument.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { names, shuffledNodes } from './victims.ts'
 

@@ -1,5 +1,5 @@
 // Pauses a node, often the leader, which then resumes with an outdated view of the cluster.
-import { nodeArguments } from '../schedule/argument.ts'
+import { nodeArguments } from './argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimOne, oftenLeader } from './victims.ts'
 

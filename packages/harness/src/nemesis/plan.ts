@@ -1,7 +1,7 @@
 // Simulates operators who change the cluster's plan under load: they drain nodes, change copies and labels, request moves, pause and
 // resume.
 import type { Operation, PlanChange } from '@quorate/protocol'
-import { nodeArguments, operation as anOperation } from '../schedule/argument.ts'
+import { nodeArguments, operation as anOperation } from './argument.ts'
 import { type Effect, type Fault, type VirtualContext, virtualFault } from './fault.ts'
 import { claimOne, names } from './victims.ts'
 

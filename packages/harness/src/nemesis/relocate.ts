@@ -1,5 +1,5 @@
 // Restarts nodes at different addresses, like containers without fixed addresses, or disks that were moved to new machines.
-import { listOf, nodeListArguments, processName } from '../schedule/argument.ts'
+import { listOf, nodeListArguments, processName } from './argument.ts'
 import { type Fault, virtualFault } from './fault.ts'
 import { claimAll } from './victims.ts'
 

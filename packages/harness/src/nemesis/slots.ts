@@ -1,8 +1,8 @@
 // Moves slots between shards, and adds and removes shards, while other faults are active.
 import { isPinnedDatabaseSlot, META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
-import { milliseconds, nodeArguments, operation, integer } from '../schedule/argument.ts'
-import { slotsOf } from '../workload/key-slots.ts'
-import { keysOf, registerShape } from '../workload/plan.ts'
+import { milliseconds, nodeArguments, operation, integer } from './argument.ts'
+import { slotsOf } from '../history/key-slots.ts'
+import { keysOf, registerShape } from '../history/plan.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
 import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './plan-changes.ts'
 import { retryOperation } from './plan.ts'

@@ -1,5 +1,5 @@
 // Starves all nodes of CPU: each runs for a moment, stalls, and runs again, independently of the others.
-import { milliseconds } from '../schedule/argument.ts'
+import { milliseconds } from './argument.ts'
 import { type Fault, type VirtualContext, virtualFault } from './fault.ts'
 import { names } from './victims.ts'
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
-import { EXIT_SKIPPED } from '../process/errors.ts'
+import { EXIT_SKIPPED } from '../os/errors.ts'
 import type { Job } from './jobs.ts'
 import type { Outcome } from './summary.ts'
 

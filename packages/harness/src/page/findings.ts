@@ -1,8 +1,8 @@
 // Renders the findings of a run or seed: the first with a diagram of its operations, and the rest as a table.
 import type { Block, DrawnOperation, Fault } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
-import type { Evidence, Finding } from '../trial/result.ts'
-import type { Operation } from '../workload/history.ts'
+import type { Evidence, Finding } from '../check/violation.ts'
+import type { Operation } from '../history/history.ts'
 import { formatDuration, formatTimestamp, plural } from './numbers.ts'
 
 /** The table is limited to this many findings, because further findings usually repeat the same bug. */

@@ -2,8 +2,9 @@
 // statistics.
 import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
-import { type FaultRecord, isProved, type LeadersSample, type TrialResult } from '../trial/result.ts'
-import type { Operation } from '../workload/history.ts'
+import { isProved, type TrialResult } from '../trial/result.ts'
+import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
+import type { Operation } from '../history/history.ts'
 import { statsBlocks, formatRecoveries } from './stats.ts'
 import { findingBlocks } from './findings.ts'
 import { formatCount, formatDuration, formatTimestamp, plural } from './numbers.ts'

@@ -1,9 +1,9 @@
 // The HTML report of a failing seed: its violations, its faults, and the node events and messages that led up to the failure.
 import { type Block, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
-import { durationOf, formatFault } from '../schedule/schedule.ts'
+import { durationOf, formatFault } from '../nemesis/schedule.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
-import type { SeedResult } from '../simulation/run-seed.ts'
+import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import { findingBlocks, formatOperation } from './findings.ts'
 import { formatTimestamp } from './numbers.ts'

@@ -1,8 +1,9 @@
 // The statistics of a run: operation counts and latencies, by kind and over time, and a breakdown of the errors.
 import type { Block } from '@quorate/linearizability'
 import { percentile } from '../trial/percentile.ts'
-import { type FaultRecord, recoveriesOf, type TrialResult } from '../trial/result.ts'
-import type { Operation } from '../workload/history.ts'
+import { recoveriesOf, type TrialResult } from '../trial/result.ts'
+import type { FaultRecord } from '../history/run-events.ts'
+import type { Operation } from '../history/history.ts'
 import { formatCount, formatDuration, formatTimestamp } from './numbers.ts'
 
 /** The number of rows in the table of operations over time. */

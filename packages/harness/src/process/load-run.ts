@@ -3,9 +3,9 @@
 import { createSeededRandom } from '@quorate/runtime'
 import type { Clients } from '../workload/clients.ts'
 import { openContext } from '../workload/context.ts'
-import type { Operation } from '../workload/history.ts'
-import { OperationGenerator, type WorkloadShape } from '../workload/plan.ts'
-import { connectQuorate } from '../workload/quorate-client.ts'
+import type { Operation } from '../history/history.ts'
+import { OperationGenerator, type WorkloadShape } from '../history/plan.ts'
+import { connectQuorate } from '../store/quorate-client.ts'
 import type { Step } from '../workload/worker.ts'
 
 export interface LoadOptions {

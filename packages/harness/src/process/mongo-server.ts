@@ -1,9 +1,9 @@
 // Runs a private MongoDB server on a free loopback port. Debian has no package of it, so it comes from the PATH or from conda-forge.
 import path from 'node:path'
-import { missingPackages } from './debian-package.ts'
-import { freePorts } from './free-ports.ts'
+import { missingPackages } from '../os/debian-package.ts'
+import { freePorts } from '../os/free-ports.ts'
 import { progress } from './report.ts'
-import { type Launch, outputOf, RestartableProcess } from './restartable-process.ts'
+import { type Launch, outputOf, RestartableProcess } from '../os/restartable-process.ts'
 
 const isOnPath = (program: string): boolean =>
   missingPackages([{ name: program, packages: { [program]: program } }]).length === 0

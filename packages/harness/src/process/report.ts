@@ -1,5 +1,5 @@
 // Output helpers for harness programs, which report progress on stderr, results on stdout, and an exit code.
-import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageError } from './errors.ts'
+import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageError } from '../os/errors.ts'
 
 const EXIT_INTERRUPTED = 130
 

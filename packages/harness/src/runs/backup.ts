@@ -16,7 +16,7 @@ import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { runQuorate } from '../store/quorate-serve.ts'
 import { percentile } from '../trial/percentile.ts'
 import type { ScriptedLoad, ScriptSteps } from '../trial/script.ts'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 
 const TIMEOUT_MS = 30_000
 /** The number of keys that the run writes, or reads back, at once. */

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { NamedRun } from '../command/named-run.ts'
 import { checkout } from '../install/package.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 
 const NAMES = ['first-get', 'locks', 'near', 'own-clients', 'page-cost', 'shares', 'watch']
 

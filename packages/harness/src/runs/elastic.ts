@@ -13,7 +13,7 @@ import type { Machine } from '../lab/machine.ts'
 import { startKeyed } from '../workload/keyed.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { dataDirectoryOf } from '../store/quorate-serve.ts'
-import { steadyShape } from '../workload/plan.ts'
+import { steadyShape } from '../history/plan.ts'
 import { RandomKills } from './random-kills.ts'
 
 const STEP_TIMEOUT_MS = 180_000

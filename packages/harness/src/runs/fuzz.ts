@@ -4,7 +4,7 @@ import { amount, count, optional, reproduceCommand, text, trialFlags } from '../
 import type { NamedRun } from '../command/named-run.ts'
 import { defaultCaps, MIB } from '../fuzz/caps.ts'
 import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 import { printLine, progress } from '../process/report.ts'
 import { formatTable } from '../process/table.ts'
 

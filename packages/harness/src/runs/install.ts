@@ -8,7 +8,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
 import { testCacheSuite } from '../install/test-cache-suite.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 import { printLine } from '../process/report.ts'
 
 /** An npm specifier for the commit that is currently checked out. */

@@ -11,7 +11,7 @@ import { count } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { hasNamespaces, NamespacedProcess } from '../process/namespaced-process.ts'
 import { printLine, progress } from '../process/report.ts'
-import { removeWorkDirectory } from '../process/work-directory.ts'
+import { removeWorkDirectory } from '../os/work-directory.ts'
 
 const ANSWER_WITHIN_MS = 60_000
 /** The open is scheduled this far ahead, so that both processes have time to read the command and can busy-wait for the same instant. */

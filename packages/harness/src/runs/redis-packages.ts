@@ -7,7 +7,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto } from '../install/package.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine, progress } from '../process/report.ts'
-import { outputOf } from '../process/restartable-process.ts'
+import { outputOf } from '../os/restartable-process.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 
 const PACKAGES = [

@@ -11,7 +11,7 @@ import { sideBySide } from '../answers/side-by-side.ts'
 import { checkRun } from '../command/check-run.ts'
 import { text as textFlag } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { HarnessUsageError } from '../process/errors.ts'
+import { HarnessUsageError } from '../os/errors.ts'
 import { printLine } from '../process/report.ts'
 
 const FILES = [

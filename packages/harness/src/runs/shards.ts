@@ -8,7 +8,7 @@ import { scriptedRun } from '../command/scripted-run.ts'
 import { startKeyed } from '../workload/keyed.ts'
 import { printLine } from '../process/report.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
-import { steadyShape } from '../workload/plan.ts'
+import { steadyShape } from '../history/plan.ts'
 import { RandomKills, type Victim, type VictimSelector } from './random-kills.ts'
 import { nullOnQuorateError, applyShardChange } from './apply-shard-change.ts'
 

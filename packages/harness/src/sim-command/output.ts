@@ -1,7 +1,7 @@
 // Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
 import { describeOperation } from '../check/violation.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'
-import type { SeedResult } from '../simulation/run-seed.ts'
+import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 
 const COLUMN_WIDTH = 26

@@ -1,7 +1,7 @@
 // A job that runs one seed, with options that override some of the seed's random choices.
 import { resolvePlugins } from '../command/resolve-plugin.ts'
-import { parseSchedule } from '../schedule/schedule.ts'
-import { runSeed, type RunOptions, type SeedResult } from '../simulation/run-seed.ts'
+import { parseSchedule } from '../nemesis/schedule.ts'
+import { runSeed, type RunOptions, type SeedResult } from '../scenario/run-seed.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 

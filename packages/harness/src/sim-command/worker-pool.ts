@@ -1,6 +1,6 @@
 // Runs seeds in worker processes, which isolates a simulation from the test runner and from runs that use another time zone.
 import { type ChildProcess, fork } from 'node:child_process'
-import type { SeedResult } from '../simulation/run-seed.ts'
+import type { SeedResult } from '../scenario/run-seed.ts'
 import { runSeedJob, type SeedJob } from './seed-job.ts'
 
 /**

@@ -2,7 +2,7 @@
 import { peerFrameTypes } from '@quorate/protocol'
 import type { Impairment, Link } from '../lab/network.ts'
 import { homeOf } from './client-home.ts'
-import type { SeededRandom } from './seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 
 /**
  * The background behaviour of the network. Loss, duplication and reordering only affect links between nodes. Client links are reliable

@@ -19,7 +19,7 @@ import {
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
-import { SeededRandom } from './seeded-random.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import { simulatedCpuUsage } from './simulated-cpu-usage.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'

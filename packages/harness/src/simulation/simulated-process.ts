@@ -8,7 +8,7 @@ import {
   type VirtualTime,
 } from '@quorate/runtime'
 import type { ClockSkew } from '../lab/lab.ts'
-import type { SeededRandom } from './seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 
 /** Returns the correct wall clock time for a given virtual time. */
 export function wallMsAt(nowMs: number): number {

@@ -3,7 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import timersPromises from 'node:timers/promises'
 import type { Timer } from '@quorate/runtime'
 import { replace } from './guards.ts'
-import { SeededRandom } from './seeded-random.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import type { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'
 

@@ -2,7 +2,7 @@
 import { virtualLabLacks, type Ability } from '../lab/abilities.ts'
 import type { ClockSkew, Lab } from '../lab/lab.ts'
 import type { FaultHandle } from '../lab/network.ts'
-import { SeededRandom } from './seeded-random.ts'
+import { SeededRandom } from '../seeded-random.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 import { VirtualDisks } from './virtual-disks.ts'
 

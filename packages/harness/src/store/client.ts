@@ -1,8 +1,24 @@
 // The interface that a store's client must implement, and the adapter that turns its results into workload outcomes.
 import { messageOf } from '@quorate/runtime'
-import type { Seen } from '../workload/history.ts'
-import type { PlannedOperation } from '../workload/plan.ts'
-import type { Outcome, WorkloadClient } from '../workload/worker.ts'
+import type { Operation, Seen } from '../history/history.ts'
+import type { PlannedOperation } from '../history/plan.ts'
+
+/** How an operation ended, as its client reported it. */
+export type Outcome = Pick<
+  Operation,
+  'type' | 'applied' | 'seen' | 'position' | 'expiresAt' | 'age' | 'isFromMemory' | 'shard' | 'error'
+>
+
+/** Returns the outcome of an operation that got no answer. */
+export function unanswered(type: 'fail' | 'info', error: string): Outcome {
+  return { type, applied: false, seen: null, position: null, shard: null, error }
+}
+
+/** The workload's interface to the system under test. Never rejects, because failures are returned as outcomes. */
+export interface WorkloadClient {
+  execute(operation: PlannedOperation): Promise<Outcome>
+  close(): Promise<void>
+}
 
 /**
  * A call must only resolve after the store has acknowledged it. A rejected call has an unknown outcome: it may have taken effect, or may

@@ -5,7 +5,7 @@ import { areServed } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Machine, machineNamed } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
-import { StatusReader } from '../process/status-reader.ts'
+import { StatusReader } from './status-reader.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 
 const POLL_MS = 25

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Command, Machine } from '../lab/machine.ts'
-import { outputOf } from '../process/restartable-process.ts'
+import { outputOf } from '../os/restartable-process.ts'
 import { type Flags, flagsOf } from './flags.ts'
 
 /** `bin/quorate.js` of this build. */

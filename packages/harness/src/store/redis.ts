@@ -5,7 +5,8 @@ import type { Machine } from '../lab/machine.ts'
 import type { StoreClient } from './client.ts'
 import { type Flags, flagsOf } from './flags.ts'
 import type { Server } from './servers.ts'
-import type { GroupLeader, Store } from './store.ts'
+import type { Store } from './store.ts'
+import type { GroupLeader } from '../history/run-events.ts'
 
 const SENTINEL_TIMEOUT_MS = 500
 

@@ -3,8 +3,8 @@ import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import type { Violation } from '../check/violation.ts'
 import type { Command, Machine } from '../lab/machine.ts'
-import type { WorkloadClient } from '../workload/worker.ts'
-import type { StoreClient } from './client.ts'
+import type { WorkloadClient, StoreClient } from './client.ts'
+import type { GroupLeader } from '../history/run-events.ts'
 
 /** A client capability beyond get, set and del. Each workload declares the features it needs. */
 export type Feature =
@@ -16,13 +16,6 @@ export type Feature =
   | 'quorate'
   /** `context.redisPorts`, which only the simulator has. */
   | 'simulated-ports'
-
-/** A machine's claim to lead a group in a term. */
-export interface GroupLeader {
-  readonly machine: string
-  readonly group: string
-  readonly term: number
-}
 
 export interface Store {
   readonly name: string

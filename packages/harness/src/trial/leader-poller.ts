@@ -1,8 +1,8 @@
 // Polls the leader of each group, for the report page.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
-import type { GroupLeader, Store } from '../store/store.ts'
-import type { LeadersSample } from './result.ts'
+import type { Store } from '../store/store.ts'
+import type { GroupLeader, LeadersSample } from '../history/run-events.ts'
 
 const EVERY_MS = 250
 

@@ -9,11 +9,12 @@ import { checkNearFloor } from '../check/floor.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'
 import type { Machine } from '../lab/machine.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
-import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import { SEED_MAX, SeededRandom } from '../seeded-random.ts'
 import type { Store } from '../store/store.ts'
-import { countRelaxed, type Operation } from '../workload/history.ts'
+import { countRelaxed, type Operation } from '../history/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
-import type { Finding, NearResult } from './result.ts'
+import type { NearResult } from './result.ts'
+import type { Finding } from '../check/violation.ts'
 
 /** Mean pause between the reads of a burst. It is short because a real workload writes a key up to 25 times a second. */
 const BURST_GAP_MS = 3

@@ -1,5 +1,5 @@
 import { printLine } from '../process/report.ts'
-import { countErrors } from '../workload/history.ts'
+import { countErrors } from '../history/history.ts'
 import { isProved, recoveriesOf } from './result.ts'
 import type { TrialOutput } from './trial.ts'
 

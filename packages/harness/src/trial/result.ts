@@ -1,25 +1,8 @@
 // The output files of a run: `history.jsonl` and `verdict.json`. The report page, the matrix and other programs read the latter.
-import type { GroupLeader } from '../store/store.ts'
-import type { Operation } from '../workload/history.ts'
+import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
+import type { Finding } from '../check/violation.ts'
 
 export type Verdict = 'ok' | 'illegal' | 'unknown' | 'failed'
-
-/** All times are in ms since the workloads started. */
-export interface FaultRecord {
-  readonly nemesis: string
-  readonly what: string
-  readonly machines: readonly string[]
-  /** When the injection started. */
-  readonly fromMs: number
-  /** When the fault was healed. */
-  readonly toMs: number
-  /** An observed effect that only this fault can have caused, or null if it had no effect. */
-  readonly proof: string | null
-  /** Why the fault could not be proved or healed. If set, the run fails. */
-  readonly problem?: string | null
-  /** The time from healing until every key was served, or the probe's timeout. Null if another fault was active. */
-  readonly recoveryMs: number | null
-}
 
 export const isProved = ({ proof, problem = null }: FaultRecord): boolean =>
   proof !== null && problem === null
@@ -27,27 +10,6 @@ export const isProved = ({ proof, problem = null }: FaultRecord): boolean =>
 /** Returns the recovery times of the faults for which one was measured. */
 export const recoveriesOf = (faults: readonly FaultRecord[]): number[] =>
   faults.flatMap(({ recoveryMs }) => recoveryMs ?? [])
-
-export interface LeadersSample {
-  /** When the leaders were observed. They may have changed slightly earlier. */
-  readonly atMs: number
-  readonly leading: readonly GroupLeader[]
-}
-
-export interface Finding {
-  /** The checker or threshold that produced the finding. */
-  readonly by: string
-  readonly message: string
-  /** The operations that demonstrate the finding, as human-readable lines. */
-  readonly operations: readonly string[]
-  /** The same operations as data, with timestamps as in the history. Absent if there are none. */
-  readonly evidence?: readonly Evidence[]
-}
-
-export type Evidence = Operation & {
-  /** The other operations would be legal without this operation's response. */
-  readonly isSuspect?: true
-}
 
 /** Near cache statistics of a run with `--near`. */
 export interface NearResult {

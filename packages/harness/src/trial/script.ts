@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import type { WorkloadContext, Load } from '../workload/workload.ts'
 import { printLine, progress } from '../process/report.ts'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from '../history/history.ts'
 import { percentile } from './percentile.ts'
-import type { FaultRecord } from './result.ts'
+import type { FaultRecord } from '../history/run-events.ts'
 
 export interface Script {
   readonly name: string

@@ -1,7 +1,7 @@
 // Bursts of extra reads that a client with a near cache makes alongside its workload's steps. The steps alone would rarely read a key twice
 // between two writes.
-import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Operation } from './history.ts'
+import type { SeededRandom } from '../seeded-random.ts'
+import type { Operation } from '../history/history.ts'
 import type { Worker } from './worker.ts'
 
 const KEYS_PER_BURST = 3

@@ -1,20 +1,13 @@
 // The load driver of all workloads: a group of clients, each repeating a step until the workload ends. A `ClientWorld`, real or simulated,
 // supplies the processes in which they run.
 import type { ClientHost } from '../lab/client-host.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { type BurstOptions, Bursts } from './bursts.ts'
-import type { Operation } from './history.ts'
+import type { Operation } from '../history/history.ts'
 import type { NearCacheHosts } from './near-clients.ts'
-import type { PlannedOperation } from './plan.ts'
-import {
-  type OperationSpec,
-  type Outcome,
-  type Step,
-  unanswered,
-  type Worker,
-  type WorkerClock,
-  type WorkloadClient,
-} from './worker.ts'
+import type { PlannedOperation } from '../history/plan.ts'
+import type { OperationSpec, Step, Worker, WorkerClock } from './worker.ts'
+import { type Outcome, unanswered, type WorkloadClient } from '../store/client.ts'
 
 const THINK_MS = 10
 /** A client with a near cache turns this fraction of its linearizable reads into lease reads. */

@@ -4,11 +4,11 @@
 // Runs with programs omit it. Ordinary clients leave a deposed leader before it could show them old data. The workload therefore also pins
 // a client to each of three nodes, so a leader that is cut off still gets requests. Half of the other clients live beside a node, and
 // partitions cut them off with it.
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import type { Clients } from './clients.ts'
 import { type KeyedLoad, startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
-import { type ReadMix, registerShape } from './plan.ts'
+import { type ReadMix, registerShape } from '../history/plan.ts'
 import { joinScanners } from './scan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'

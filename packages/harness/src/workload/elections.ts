@@ -1,11 +1,11 @@
 // Detects elections that no fault explains. Load alone must never depose a leader.
 import type { Cache, NodeReport } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
-import type { GroupLeader } from '../store/store.ts'
-import type { Finding } from '../trial/result.ts'
-import { isQuorate } from './cache-of.ts'
+import type { GroupLeader, RunEvents } from '../history/run-events.ts'
+import type { Finding } from '../check/violation.ts'
+import { isQuorate } from '../store/quorate-client.ts'
 import type { WorkerClock } from './worker.ts'
-import type { RunEvents, WorkloadContext } from './workload.ts'
+import type { WorkloadContext } from './workload.ts'
 
 const TRANSFER_ATTEMPTS = 20
 /** The time within which a new leader appears in the status, in ms. */

@@ -9,17 +9,10 @@
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
 import type { FillPlan, LoaderPlan } from './fill-plan.ts'
-import { noEntry, type Operation, type Seen } from './history.ts'
-import { sourceOf } from './quorate-client.ts'
+import { noEntry, type Operation, type Seen } from '../history/history.ts'
+import { sourceOf } from '../store/quorate-client.ts'
 import { ownMs, type WorkerClock } from './worker.ts'
-
-/** The value that a history shows for a key that is being loaded. */
-export const LEASE = 'lease'
-
-export interface FillOperation extends Operation {
-  /** For a fill lease: the log time until which no other caller may load, in ms. */
-  readonly leaseUntil?: number
-}
+import { LEASE, type FillOperation } from '../check/fills.ts'
 
 export interface FillCallOptions {
   readonly process: string

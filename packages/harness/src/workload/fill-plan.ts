@@ -1,5 +1,5 @@
 // Random plans for the calls of the fill workload: loaders that fail, hang or outlive their lease, mixed with deletes and other writes.
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 
 const TTL_MS_MAX = 3_000
 const STALE_MS_MAX = 1_500

@@ -1,11 +1,12 @@
 // Tests `getOrSet` with loaders that are slow, fail, find nothing or hang. One caller must load while the others wait, and no fill lease
 // may leak.
-import { checkFills } from '../check/fills.ts'
+import { checkFills, type FillOperation } from '../check/fills.ts'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
-import { FillCall, type FillOperation } from './fill-call.ts'
+import { FillCall } from './fill-call.ts'
 import { drawFill, type FillPlan } from './fill-plan.ts'
-import { ownMs, type Worker, type WorkloadClient } from './worker.ts'
+import { ownMs, type Worker } from './worker.ts'
+import type { WorkloadClient } from '../store/client.ts'
 import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
 /** Fewer keys than clients, so that callers contend. */

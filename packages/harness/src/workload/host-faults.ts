@@ -3,7 +3,7 @@
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Effect } from '../nemesis/fault.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
-import type { Arguments } from '../schedule/argument.ts'
+import type { Arguments } from '../nemesis/argument.ts'
 import type { Tally, WorkloadContext } from './workload.ts'
 
 const GAP_MS_MEAN = 600

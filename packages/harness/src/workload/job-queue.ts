@@ -1,7 +1,7 @@
 // One queue of the workload `queues`. A pop leaves a receipt with its elements, so that even a pop without an answer can be accounted for.
 import { checkQueue, type Pop, type QueueCall } from '../check/queues.ts'
 import type { Violation } from '../check/violation.ts'
-import type { Operation } from './history.ts'
+import type { Operation } from '../history/history.ts'
 import { callProgram, evalOf, PINNED_DATABASE, stringsIn, untilAnswered } from './program-calls.ts'
 import type { Worker } from './worker.ts'
 

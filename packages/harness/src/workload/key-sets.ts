@@ -1,5 +1,5 @@
 // The keys of a workload. Clients periodically switch to new keys, so that no key's history grows too long to check.
-import { keysOf, OperationGenerator, type WorkloadShape } from './plan.ts'
+import { keysOf, OperationGenerator, type WorkloadShape } from '../history/plan.ts'
 import type { Worker } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 

@@ -2,7 +2,7 @@
 import { KeyGroup, startKeyGroup } from './key-group.ts'
 import { startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
-import type { WorkloadShape } from './plan.ts'
+import type { WorkloadShape } from '../history/plan.ts'
 import type { Workload } from './workload.ts'
 
 const VALUE_LENGTH = 5_000_000

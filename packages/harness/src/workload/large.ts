@@ -2,7 +2,7 @@
 import { findElections, spreadLeaders } from './elections.ts'
 import { partOfCombined, startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
-import type { WorkloadShape } from './plan.ts'
+import type { WorkloadShape } from '../history/plan.ts'
 import type { Workload } from './workload.ts'
 
 const LENGTH = 1_000_000

@@ -13,8 +13,9 @@ import type { OperationEvent } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { checkRateLimit, type LimitRule } from '../check/rate-limits.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Operation } from './history.ts'
-import { type Outcome, type Step, unanswered, type Worker } from './worker.ts'
+import type { Operation } from '../history/history.ts'
+import type { Step, Worker } from './worker.ts'
+import { type Outcome, unanswered } from '../store/client.ts'
 import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
 interface Limit extends LimitRule {

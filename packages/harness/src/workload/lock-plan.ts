@@ -1,5 +1,5 @@
 // The random plan for one cycle of a client in the `locks` workload.
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 
 export interface LockPlan {
   readonly lock: string

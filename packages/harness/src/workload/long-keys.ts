@@ -1,7 +1,7 @@
 // Keys that only the newest level allows. The first write raises the cluster's level, whatever fault is under way.
 import { limits } from '@quorate/protocol'
 import { partOfCombined, startKeyed } from './keyed.ts'
-import type { WorkloadShape } from './plan.ts'
+import type { WorkloadShape } from '../history/plan.ts'
 import { joinScanners } from './scan.ts'
 import type { Workload } from './workload.ts'
 

@@ -2,7 +2,7 @@
 //
 // The four places must agree, and the counter must be linearizable.
 import { checkLinearizable } from '../check/linearizable.ts'
-import { groupBy } from './history.ts'
+import { groupBy } from '../history/history.ts'
 import {
   callProgram,
   evalOf,

@@ -1,6 +1,6 @@
 // Lets clients write long values while the history records only a short name for each value.
 import { crc16 } from '@quorate/protocol'
-import type { Outcome, WorkloadClient } from './worker.ts'
+import type { Outcome, WorkloadClient } from '../store/client.ts'
 
 const SEPARATOR = '|'
 const LONG_ONE_IN = 12

@@ -8,7 +8,7 @@
 import type { ConnectOptions } from '@quorate/client'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Bursts } from './bursts.ts'
-import type { Operation } from './history.ts'
+import type { Operation } from '../history/history.ts'
 import type { WorkerClock } from './worker.ts'
 
 /** Near cache sizes. `ample` fits every key of a workload. `scarce` makes the client evict entries that the leader still tracks. */

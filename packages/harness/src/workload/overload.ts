@@ -1,9 +1,9 @@
 // Runs more clients than the store can serve at once. The store must refuse or throttle some of them and otherwise remain stable.
 import type { NodeStatus } from '@quorate/node'
-import { timeUntilServed } from '../trial/probe.ts'
-import { isQuorate } from './cache-of.ts'
-import type { Operation } from './history.ts'
-import type { WorkloadShape } from './plan.ts'
+import { timeUntilServed } from './probe.ts'
+import { isQuorate } from '../store/quorate-client.ts'
+import type { Operation } from '../history/history.ts'
+import type { WorkloadShape } from '../history/plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'

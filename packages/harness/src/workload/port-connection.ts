@@ -1,5 +1,5 @@
-// A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`answers/resp-client.ts`).
-import { encodeCommands, parseReply } from '../answers/resp-client.ts'
+// A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`store/resp-client.ts`).
+import { encodeCommands, parseReply } from '../store/resp-client.ts'
 import type { Argv } from './program-calls.ts'
 import type { PortSocket, RedisPorts } from './workload.ts'
 

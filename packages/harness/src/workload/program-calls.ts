@@ -10,8 +10,9 @@ import {
 } from '@quorate/protocol'
 import { batcherOf, cacheOf } from './cache-of.ts'
 import type { ClientsOptions } from './clients.ts'
-import type { Operation } from './history.ts'
-import { type OperationSpec, type Outcome, type Step, unanswered, type Worker } from './worker.ts'
+import type { Operation } from '../history/history.ts'
+import type { OperationSpec, Step, Worker } from './worker.ts'
+import { type Outcome, unanswered } from '../store/client.ts'
 import type { SimulatedLoad, WorkloadContext } from './workload.ts'
 
 export type Argv = readonly (string | number)[]

@@ -1,7 +1,7 @@
 // A workload with read-only clients, which stay with a leader for as long as it responds. This exposes stale reads from a leader that does
 // not know it was deposed.
 import { partOfCombined, startKeyed } from './keyed.ts'
-import type { WorkloadShape } from './plan.ts'
+import type { WorkloadShape } from '../history/plan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
 

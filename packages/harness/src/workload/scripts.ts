@@ -14,7 +14,7 @@
 import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'
-import { groupBy, type Operation } from './history.ts'
+import { groupBy, type Operation } from '../history/history.ts'
 import { KeyGroup, startKeyGroup } from './key-group.ts'
 import {
   callInOrder,

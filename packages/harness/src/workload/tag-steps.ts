@@ -3,7 +3,7 @@ import type { Keyspace, LoadContext, OperationEvent } from '@quorate/client'
 import { slotOf, tagStatePrefix } from '@quorate/protocol'
 import type { LoadedRows, TagChecker, TaggedRead } from '../check/tags.ts'
 import { cacheOf } from './cache-of.ts'
-import { keysOf, registerShape } from './plan.ts'
+import { keysOf, registerShape } from '../history/plan.ts'
 import type { Worker } from './worker.ts'
 
 /** Two tags share a family, one has its own, and one has no separator. */

@@ -1,5 +1,5 @@
 // The keys of the workload `tracking`, and the commands that read and change them.
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { type Argv, HOT_TAGS } from './program-calls.ts'
 
 /** The only database that the workload flushes. */

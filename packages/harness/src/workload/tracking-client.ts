@@ -1,6 +1,6 @@
 // A Redis client with a client-side cache, for the length of one connection. It records what it caches and hears for `check/tracking.ts`.
 import type { Observation, TrackedConnection, TrackingEvent } from '../check/tracking.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { isError, PortConnection } from './port-connection.ts'
 import type { Argv } from './program-calls.ts'
 import { pickKey, pickWrite, readOf, scriptOf, type TrackedKey, valueOf } from './tracked-keys.ts'

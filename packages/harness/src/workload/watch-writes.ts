@@ -1,9 +1,10 @@
 // The keys and writers of the `watch` workload. check/watch/ledger.ts relies on the values and TTLs chosen in this file.
 import { QuorateError } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
-import type { Operation } from './history.ts'
-import { keysOf, registerShape } from './plan.ts'
-import { type Outcome, unanswered, type Worker } from './worker.ts'
+import type { Operation } from '../history/history.ts'
+import { keysOf, registerShape } from '../history/plan.ts'
+import type { Worker } from './worker.ts'
+import { type Outcome, unanswered } from '../store/client.ts'
 
 const SLOTS = 8
 const SET_TTL_MS = [50, 1_000] as const

@@ -11,7 +11,7 @@ import { countGaps, countLeaderChanges, tooManyGaps } from '../check/watch/gaps.
 import type { Stream, StreamEvent } from '../check/watch/stream.ts'
 import { checkWatches } from '../check/watch/watches.ts'
 import type { Clients } from './clients.ts'
-import type { Operation } from './history.ts'
+import type { Operation } from '../history/history.ts'
 import { watchedKeys, WatchWriter } from './watch-writes.ts'
 import { Watchers } from './watchers.ts'
 import type { Worker } from './worker.ts'

@@ -3,10 +3,11 @@ import type { Cache, WatchEvent, WatchTarget } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { setMaxListeners } from 'node:events'
 import type { ReceivedEvent, Stream, StreamEvent } from '../check/watch/stream.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { SeededRandom } from '../seeded-random.ts'
 import { cacheOf } from './cache-of.ts'
 import { families, WATCH_PREFIX, watchedKeys } from './watch-writes.ts'
-import type { Worker, WorkerClock, WorkloadClient } from './worker.ts'
+import type { Worker, WorkerClock } from './worker.ts'
+import type { WorkloadClient } from '../store/client.ts'
 import type { WorkloadContext } from './workload.ts'
 
 /** Half of the watches last until the end. The others end after about this time, so that new watches begin under faults. */

@@ -1,25 +1,9 @@
 // The interface through which a workload's steps use their client.
 import type { ClientHost } from '../lab/client-host.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Operation } from './history.ts'
-import type { PlannedOperation } from './plan.ts'
-
-/** How an operation ended, as its client reported it. */
-export type Outcome = Pick<
-  Operation,
-  'type' | 'applied' | 'seen' | 'position' | 'expiresAt' | 'age' | 'isFromMemory' | 'shard' | 'error'
->
-
-/** Returns the outcome of an operation that got no answer. */
-export function unanswered(type: 'fail' | 'info', error: string): Outcome {
-  return { type, applied: false, seen: null, position: null, shard: null, error }
-}
-
-/** The workload's interface to the system under test. Never rejects, because failures are returned as outcomes. */
-export interface WorkloadClient {
-  execute(operation: PlannedOperation): Promise<Outcome>
-  close(): Promise<void>
-}
+import type { SeededRandom } from '../seeded-random.ts'
+import type { Operation } from '../history/history.ts'
+import type { PlannedOperation } from '../history/plan.ts'
+import type { Outcome, WorkloadClient } from '../store/client.ts'
 
 /** A clock with a sleep function, either simulated or real. */
 export interface WorkerClock {

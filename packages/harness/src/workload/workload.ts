@@ -3,13 +3,14 @@
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
 import type { Pause } from '../check/tracking.ts'
-import type { Violation } from '../check/violation.ts'
-import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Feature, GroupLeader } from '../store/store.ts'
-import type { FaultRecord, Finding, LeadersSample } from '../trial/result.ts'
+import type { Violation, Finding } from '../check/violation.ts'
+import type { SeededRandom } from '../seeded-random.ts'
+import type { Feature } from '../store/store.ts'
+import type { GroupLeader, RunEvents } from '../history/run-events.ts'
 import type { Clients, ClientsOptions } from './clients.ts'
-import type { Operation } from './history.ts'
-import type { Step, WorkerClock, WorkloadClient } from './worker.ts'
+import type { Operation } from '../history/history.ts'
+import type { Step, WorkerClock } from './worker.ts'
+import type { WorkloadClient } from '../store/client.ts'
 
 export interface Workload {
   readonly name: string
@@ -114,12 +115,6 @@ export type Tally = Readonly<Record<string, number>>
 /** Merges the counters of all loads, so each counter's name must identify its workload. */
 export const tallyOf = (loads: Iterable<Load>): Tally =>
   Object.fromEntries([...loads].flatMap((load) => Object.entries(load.tally?.() ?? {})))
-
-/** The faults and leader changes of a run on real processes; empty in the simulator. Times are in ms since the workloads started. */
-export interface RunEvents {
-  readonly faults: readonly FaultRecord[]
-  readonly leaders: readonly LeadersSample[]
-}
 
 /** Returns a finding for `lacks` if `isShown` is false, meaning that the run did not cover a required case. */
 export const requireCoverage = (isShown: boolean, by: string, message: string): Finding[] =>

@@ -1,5 +1,5 @@
 // The workloads that can be selected by name. Each runs on real processes, and in a configured fraction of the simulator's seeds.
-import { mixedShape } from './plan.ts'
+import { mixedShape } from '../history/plan.ts'
 import { combined } from './combined.ts'
 import { consumerGroups } from './consumer-groups.ts'
 import { fills } from './fills.ts'

@@ -1,7 +1,7 @@
 // A restored backup has to show one moment of each shard.
 import { expect, it } from 'vitest'
 import { BackupCheck } from '../../src/check/backup.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const write = (key: string, version: number): Operation => ({
   process: 'c1',

@@ -1,7 +1,7 @@
 // The bounds that the adds of a grow-only set put on a count of its elements.
 import { expect, it } from 'vitest'
 import { checkSizes } from '../../src/check/elements.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const adds = [
   { type: 'ok', callMs: 0, returnMs: 1 },

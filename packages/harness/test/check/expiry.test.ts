@@ -1,7 +1,7 @@
 // The checker of keys that expire finds what must not happen, and nothing else.
 import { describe, expect, it } from 'vitest'
 import { checkExpiry } from '../../src/check/expiry.ts'
-import type { Operation, OperationKind } from '../../src/workload/history.ts'
+import type { Operation, OperationKind } from '../../src/history/history.ts'
 
 type Span = readonly [callMs: number, returnMs: number | null]
 

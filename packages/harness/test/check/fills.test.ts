@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkFills } from '../../src/check/fills.ts'
-import { type FillOperation, LEASE } from '../../src/workload/fill-call.ts'
+import { checkFills, type FillOperation, LEASE } from '../../src/check/fills.ts'
 
 const LEASE_MS = 100
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { checkGenerations } from '../../src/check/generations.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 /** An operation that lasts 1 ms, so operations with consecutive times overlap. */
 const read = (callMs: number, generation: number, rest: Partial<Operation> = {}): Operation => ({

@@ -6,7 +6,7 @@ import { DurableQuorumChecker } from '../../src/check/durable-quorum.ts'
 import { ReplicaProgress } from '../../src/check/replica-progress.ts'
 import { SlotOwners } from '../../src/check/slot-owners.ts'
 import { RaftSafetyChecker } from '../../src/check/raft-safety.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const messages = (rules: RaftSafetyChecker): string[] => rules.violations.map(({ message }) => message)
 

@@ -8,7 +8,7 @@ import { checkPresence } from '../../src/check/presence.ts'
 import { judgeHistory } from '../../src/check/judge.ts'
 import { checkLinearizable } from '../../src/check/linearizable.ts'
 import { writeHistories } from '../../src/check/write-histories.ts'
-import type { Operation, OperationKind, Seen } from '../../src/workload/history.ts'
+import type { Operation, OperationKind, Seen } from '../../src/history/history.ts'
 
 const nothing: Seen = { value: null, version: null }
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { checkLogClock } from '../../src/check/log-clock.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 /** The simulated world began at wall time 1,000,000. */
 const wallMsAt = (nowMs: number): number => 1_000_000 + nowMs

@@ -4,7 +4,7 @@ import { checkFills } from '../../src/check/fills.ts'
 import { checkNearFloor } from '../../src/check/floor.ts'
 import { judgeHistory } from '../../src/check/judge.ts'
 import { checkBank } from '../../src/check/transfers.ts'
-import { noEntry, type Operation } from '../../src/workload/history.ts'
+import { noEntry, type Operation } from '../../src/history/history.ts'
 
 /** A read at a node that takes 1 ms. The entry of version `shown` has the value `v` and that number; 0 is a miss. */
 function read(key: string, shown: number, version: number, callMs: number, t = 0): Operation {

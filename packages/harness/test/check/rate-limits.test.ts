@@ -1,7 +1,7 @@
 // The checker of rate limits on short histories.
 import { expect, it } from 'vitest'
 import { checkRateLimit } from '../../src/check/rate-limits.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 type Call = readonly [
   t: number,

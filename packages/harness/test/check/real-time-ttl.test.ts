@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { checkRealTimeTtls } from '../../src/check/real-time-ttl.ts'
-import type { Operation, OperationKind } from '../../src/workload/history.ts'
+import type { Operation, OperationKind } from '../../src/history/history.ts'
 
 function operation(
   f: OperationKind,

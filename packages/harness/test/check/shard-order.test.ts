@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { checkShardOrder } from '../../src/check/shard-order.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 function answer(key: string, version: number, callMs: number, rest: Partial<Operation> = {}): Operation {
   return {

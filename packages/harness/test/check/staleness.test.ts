@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { judgeHistory } from '../../src/check/judge.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const base = {
   process: 'c1',

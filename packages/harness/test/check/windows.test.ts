@@ -1,7 +1,7 @@
 // The checker of counts that end with their window finds what must not happen, and nothing else.
 import { describe, expect, it } from 'vitest'
 import { checkWindows } from '../../src/check/windows.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const TTL = 100
 let calls = 0

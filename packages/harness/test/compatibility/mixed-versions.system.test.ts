@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { lastRelease, type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
 import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher } from '../../src/store/quorate-serve.ts'
 

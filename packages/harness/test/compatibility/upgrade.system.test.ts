@@ -3,7 +3,7 @@
 // upgrade is finalized, and the release still starts, because it has the same level.
 import { expect, test } from 'vitest'
 import { lastRelease } from '../../src/process/released-build.ts'
-import { makeWorkDirectory, removeWorkDirectory } from '../../src/process/work-directory.ts'
+import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
 import { runBuilt } from '../support/run-built.ts'
 
 test('a cluster of the last release is partly upgraded, rolled back and fully upgraded, while clients of all versions work', async () => {

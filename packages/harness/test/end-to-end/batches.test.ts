@@ -2,7 +2,7 @@
 import { decodeProgramReply, encodeProgram } from '@quorate/commands'
 import { type Program, QuorateError, type RawClient, slotOf } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
-import { createSimulatedClient } from '../../src/simulation/simulated-client.ts'
+import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { judgeHistory } from '../../src/check/judge.ts'
-import type { Outcome } from '../../src/workload/worker.ts'
+import type { Outcome } from '../../src/store/client.ts'
 import { Cluster, clusterCommands, heal, KEYS } from '../support/cluster-commands.ts'
 import { type Answered, ClusterModel } from '../support/cluster-model.ts'
 

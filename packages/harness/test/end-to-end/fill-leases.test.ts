@@ -1,7 +1,7 @@
 // Fill leases on real nodes and by real clients, under virtual time, while the leader or the loader dies (H9, H10).
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import { createSimulatedClient, type SimulatedClient } from '../../src/simulation/simulated-client.ts'
+import { createSimulatedClient, type SimulatedClient } from '../../src/scenario/simulated-client.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
 import { smallSegments } from '../support/small-segments.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { clientAddressOf } from '../../src/simulation/simulated-machine.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import { createSimulatedClient } from '../../src/simulation/simulated-client.ts'
+import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
 import { smallSegments } from '../support/small-segments.ts'

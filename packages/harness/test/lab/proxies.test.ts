@@ -6,7 +6,7 @@ import type { Machine } from '../../src/lab/machine.ts'
 import type { FaultHandle, Impairment } from '../../src/lab/network.ts'
 import { ProxiesNetwork } from '../../src/lab/proxies.ts'
 import { inodeOf } from '../../src/lab/proxies-origin.ts'
-import { freePorts } from '../../src/process/free-ports.ts'
+import { freePorts } from '../../src/os/free-ports.ts'
 
 const isLinux = process.platform === 'linux'
 const there = { from: 'n1', to: 'n2' }

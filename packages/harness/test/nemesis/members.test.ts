@@ -1,7 +1,7 @@
 import type { Cache } from '@quorate/client'
 import { type PlanChange, QuorateError } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { RealOperator } from '../../src/lab/real-operator.ts'
+import { RealOperator } from '../../src/nemesis/real-operator.ts'
 import type { FaultContext } from '../../src/nemesis/fault.ts'
 import { drain } from '../../src/nemesis/members.ts'
 import type { Store } from '../../src/store/store.ts'

@@ -4,7 +4,7 @@ import type { Ability } from '../../src/lab/abilities.ts'
 import type { RealContext } from '../../src/nemesis/fault.ts'
 import { faults } from '../../src/nemesis/faults.ts'
 import { nemeses, nemesesAndFaults } from '../../src/nemesis/nemeses.ts'
-import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { SeededRandom } from '../../src/seeded-random.ts'
 
 /** Lets the nemesis strike so often on five machines that feel nothing, and returns what it says each time. */
 async function strikes(name: string, count: number, lacking?: Ability): Promise<string[]> {

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { CLIENTS, type Link } from '../../src/lab/network.ts'
 import type { FaultContext } from '../../src/nemesis/fault.ts'
 import { faultNamed, faults } from '../../src/nemesis/faults.ts'
-import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { SeededRandom } from '../../src/seeded-random.ts'
 
 const shapes = faults.map(({ name }) => name).filter((name) => name.startsWith('partition-'))
 const names = (count: number): string[] => Array.from({ length: count }, (_, at) => `n${at + 1}`)

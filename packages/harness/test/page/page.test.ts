@@ -5,8 +5,9 @@ import { formatMatrix } from '../../src/page/matrix-page.ts'
 import { formatDuration, formatTimestamp } from '../../src/page/numbers.ts'
 import { formatPage, leadershipBars } from '../../src/page/page.ts'
 import { formatSeedPage, type TracedSeed } from '../../src/page/seed-page.ts'
-import type { FaultRecord, TrialResult } from '../../src/trial/result.ts'
-import type { Operation } from '../../src/workload/history.ts'
+import type { TrialResult } from '../../src/trial/result.ts'
+import type { FaultRecord } from '../../src/history/run-events.ts'
+import type { Operation } from '../../src/history/history.ts'
 
 const hostile = `</title><script>alert("x")</script>&'\u001b[2J`
 

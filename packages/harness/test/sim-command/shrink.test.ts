@@ -4,11 +4,11 @@ import os from 'node:os'
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { Violation } from '../../src/check/violation.ts'
-import { parseSchedule } from '../../src/schedule/schedule.ts'
+import { parseSchedule } from '../../src/nemesis/schedule.ts'
 import { parseSimArguments, replayCommand } from '../../src/sim-command/arguments.ts'
 import type { SeedJob } from '../../src/sim-command/seed-job.ts'
 import { shrinkFaults, shrinkSeed } from '../../src/sim-command/shrink.ts'
-import type { SeedResult } from '../../src/simulation/run-seed.ts'
+import type { SeedResult } from '../../src/scenario/run-seed.ts'
 
 const RUNS_MAX = 1_000
 

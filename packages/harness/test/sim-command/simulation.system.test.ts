@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
-import { formatSchedule } from '../../src/schedule/schedule.ts'
+import { formatSchedule } from '../../src/nemesis/schedule.ts'
 import { runBuilt } from '../support/run-built.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 

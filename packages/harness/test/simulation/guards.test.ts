@@ -8,8 +8,8 @@ import { checkLinearizable } from '../../src/check/linearizable.ts'
 import { guarded, installGuards } from '../../src/simulation/guards.ts'
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'
 import { Trace } from '../../src/simulation/trace.ts'
-import type { Operation } from '../../src/workload/history.ts'
-import { unanswered } from '../../src/workload/worker.ts'
+import type { Operation } from '../../src/history/history.ts'
+import { unanswered } from '../../src/store/client.ts'
 
 const soon = (): void => {}
 const buffer = new Uint8Array(4)

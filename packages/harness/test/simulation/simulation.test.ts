@@ -1,7 +1,7 @@
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { across, bothWays } from '../../src/lab/network.ts'
-import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { SeededRandom } from '../../src/seeded-random.ts'
 import { SimulatedProcess } from '../../src/simulation/simulated-process.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'

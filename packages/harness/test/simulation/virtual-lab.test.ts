@@ -1,10 +1,10 @@
 // Faults for both labs that no seed draws: each takes effect in the simulator, too, and is healed.
 import { expect, it } from 'vitest'
 import type { CrashableClients } from '../../src/nemesis/fault.ts'
-import { parseSchedule } from '../../src/schedule/schedule.ts'
-import { Nemesis } from '../../src/simulation/nemesis.ts'
+import { parseSchedule } from '../../src/nemesis/schedule.ts'
+import { Nemesis } from '../../src/scenario/nemesis.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
-import type { RunPlan } from '../../src/simulation/swarm.ts'
+import type { RunPlan } from '../../src/scenario/swarm.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
 

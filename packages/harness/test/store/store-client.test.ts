@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Machine } from '../../src/lab/machine.ts'
 import { type StoreClient, workloadClient } from '../../src/store/client.ts'
 import { jsonHttpClient } from '../../src/store/json-http-client.ts'
-import type { PlannedOperation } from '../../src/workload/plan.ts'
+import type { PlannedOperation } from '../../src/history/plan.ts'
 
 const plan = (f: PlannedOperation['f'], argument: string | number | null = null): PlannedOperation => ({
   f,

@@ -11,8 +11,9 @@ import { limits, QuorateError, type Result } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { once } from 'node:events'
 import type { Grant } from '../../src/workload/lock-history.ts'
-import type { PlannedOperation } from '../../src/workload/plan.ts'
-import type { Outcome, WorkerClock, WorkloadClient } from '../../src/workload/worker.ts'
+import type { PlannedOperation } from '../../src/history/plan.ts'
+import type { WorkerClock } from '../../src/workload/worker.ts'
+import type { Outcome, WorkloadClient } from '../../src/store/client.ts'
 import { MemoryWatches } from './memory-watches.ts'
 
 interface Entry {

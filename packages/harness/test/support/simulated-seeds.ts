@@ -3,7 +3,7 @@ import path from 'node:path'
 import { beforeAll, expect } from 'vitest'
 import type { SeedJob } from '../../src/sim-command/seed-job.ts'
 import { defaultEnvironment, runSeeds } from '../../src/sim-command/worker-pool.ts'
-import type { SeedResult } from '../../src/simulation/run-seed.ts'
+import type { SeedResult } from '../../src/scenario/run-seed.ts'
 
 const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
 

@@ -1,9 +1,10 @@
 // The driver of load, in a world whose store answers when the test says so.
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { SeededRandom } from '../../src/seeded-random.ts'
 import { ClientGroup, type ClientsOptions, type ClientWorld } from '../../src/workload/clients.ts'
-import { type Step, unanswered, type WorkloadClient } from '../../src/workload/worker.ts'
+import type { Step } from '../../src/workload/worker.ts'
+import { unanswered, type WorkloadClient } from '../../src/store/client.ts'
 
 const ANSWER_MS = 100
 const get: Step = ({ run }) => run({ f: 'get', key: 'a' })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { findElections } from '../../src/workload/elections.ts'
-import type { FaultRecord, LeadersSample } from '../../src/trial/result.ts'
+import type { FaultRecord, LeadersSample } from '../../src/history/run-events.ts'
 
 const at = (atMs: number, machine: string, term: number): LeadersSample => ({
   atMs,

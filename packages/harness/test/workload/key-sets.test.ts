@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { SeededRandom } from '../../src/simulation/seeded-random.ts'
+import { SeededRandom } from '../../src/seeded-random.ts'
 import { KeySets } from '../../src/workload/key-sets.ts'
 
 const MINUTE_MS = 60_000

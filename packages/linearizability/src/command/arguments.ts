@@ -1,7 +1,7 @@
 // The command line of the checker.
 import { parseArgs } from 'node:util'
 import { SEARCH_SECONDS, SEARCH_STEPS } from '../limits.ts'
-import type { Model } from '../models/model.ts'
+import type { Model } from '../history/model.ts'
 import { modelNamed, models } from '../models/models.ts'
 
 export interface CheckArguments {

@@ -1,6 +1,6 @@
 // The input of the engines: operations as time intervals, sorted by call time, and a state transition function.
 import { type Interval, OPEN, type KeyHistory } from '../history/key-history.ts'
-import type { ValueEffect } from '../models/model.ts'
+import type { ValueEffect } from '../history/model.ts'
 
 export interface Problem {
   /** Sorted by call time. */

@@ -9,7 +9,7 @@ import {
   type ValueProblem,
 } from './value-problem.ts'
 import { OPEN } from '../history/key-history.ts'
-import { UNKNOWN } from '../models/model.ts'
+import { UNKNOWN } from '../history/model.ts'
 
 /** Tightens the return times of observed writes, and drops uncertain writes that were never observed. */
 export function reduce(problem: ValueProblem): ValueProblem {

@@ -5,7 +5,7 @@
 // linearized operation are linearized too, except for a few that were still pending at its call. The latest operation and that short list
 // of exceptions therefore identify the set, however long the history is. Open operations, whose outcome is unknown, are tracked in a
 // separate set.
-import { REFUSED } from '../models/model.ts'
+import { REFUSED } from '../history/model.ts'
 import type { Budget } from './budget.ts'
 import { EventList } from './event-list.ts'
 import { EMPTY_SET, IndexSets } from './index-sets.ts'

@@ -1,5 +1,5 @@
 // Groups operations into clusters (all writes and reads of one value) and blocks (clusters chained by compare-and-sets).
-import { UNKNOWN } from '../models/model.ts'
+import { UNKNOWN } from '../history/model.ts'
 import type { ValueProblem } from './value-problem.ts'
 
 /**

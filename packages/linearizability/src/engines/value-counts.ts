@@ -1,6 +1,6 @@
 // Counters that let a search over values backtrack early. A value that cannot be written again must not be overwritten until all completed
 // operations that saw it are linearized.
-import type { ValueEffect } from '../models/model.ts'
+import type { ValueEffect } from '../history/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 
 export class ValueCounts {

@@ -1,7 +1,7 @@
 // The linearizability problem for a register. The state is a single value, and each operation may require a value (`needs`), reject a value
 // (`rejects`) or write a value (`leadsTo`).
 import { OPEN, type KeyHistory } from '../history/key-history.ts'
-import { REFUSED, UNKNOWN, type ValueEffect } from '../models/model.ts'
+import { REFUSED, UNKNOWN, type ValueEffect } from '../history/model.ts'
 import { isOpen, type Problem } from './problem.ts'
 
 export interface ValueOperation extends ValueEffect {

@@ -2,7 +2,7 @@
 // which is verified against the model and real time. A failed witness does not prove the history illegal, so the other engines then decide.
 import type { History } from '../history/history.ts'
 import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
-import { REFUSED } from '../models/model.ts'
+import { REFUSED } from '../history/model.ts'
 import { isOpen } from './problem.ts'
 
 /**

@@ -1,5 +1,5 @@
 // Stores a history in columns, at a few bytes per operation, so that a million operations leave enough memory for a search.
-import type { Coded, Machine, Model } from '../models/model.ts'
+import type { Coded, Machine, Model } from './model.ts'
 import { HistoryFieldError, HistoryError } from './history-error.ts'
 import type { HistoryRecord } from './record.ts'
 import { Values } from './values.ts'

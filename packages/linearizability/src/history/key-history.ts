@@ -1,5 +1,5 @@
 // The operations on one key, sorted by call time, with timestamps replaced by ranks. This is the input of the engines.
-import type { Coded, Machine } from '../models/model.ts'
+import type { Coded, Machine } from './model.ts'
 import { type History, OPEN_RETURN } from './history.ts'
 
 /** The return rank of an operation with an unknown outcome. It sorts after every other rank. */

@@ -1,7 +1,7 @@
 // Reads a history from a file, line by line, so that memory holds one line of text at a time.
 import { closeSync, openSync, readSync } from 'node:fs'
 import { LINE_BYTES_MAX, READ_CHUNK_BYTES } from '../limits.ts'
-import type { Model } from '../models/model.ts'
+import type { Model } from './model.ts'
 import { HistoryError } from './history-error.ts'
 import { History } from './history.ts'
 import { parseRecord } from './record.ts'

@@ -4,7 +4,7 @@ import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { IDS_MAX } from '../limits.ts'
 import { list, requiredResult, storedValue, unknownFunction, requiredInteger } from './fields.ts'
-import { type Coded, type Machine, type Model, REFUSED, UNKNOWN } from './model.ts'
+import { type Coded, type Machine, type Model, REFUSED, UNKNOWN } from '../history/model.ts'
 
 const GET = 0
 const APPEND = 1

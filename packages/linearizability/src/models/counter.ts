@@ -3,7 +3,7 @@ import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
 import { optionalFlag, requiredResult, unknownFunction, requiredInteger } from './fields.ts'
-import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
+import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from '../history/model.ts'
 
 const GET = 0
 const INCR = 1

@@ -3,7 +3,7 @@ import type { JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { requiredFlag, requiredResult, unknownFunction, requiredInteger } from './fields.ts'
-import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
+import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from '../history/model.ts'
 import { StateTable } from './state-table.ts'
 
 const ACQUIRE = 0

@@ -2,7 +2,7 @@
 import { HistoryFieldError } from '../history/history-error.ts'
 import { isList, type JsonValue } from '../history/json-value.ts'
 import type { HistoryRecord } from '../history/record.ts'
-import { FALSE, TRUE, UNKNOWN } from './model.ts'
+import { FALSE, TRUE, UNKNOWN } from '../history/model.ts'
 
 /** Returns the record's argument as a value to store. Rejects `null`, which represents a missing value. */
 export function storedValue(record: HistoryRecord): JsonValue {

@@ -2,7 +2,7 @@
 import { appendList } from './append-list.ts'
 import { counter } from './counter.ts'
 import { fencedLock } from './fenced-lock.ts'
-import type { Model } from './model.ts'
+import type { Model } from '../history/model.ts'
 import { casRegister, register } from './register.ts'
 import { set } from './set.ts'
 import { ttlKey } from './ttl-key.ts'

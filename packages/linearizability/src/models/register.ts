@@ -14,7 +14,7 @@ import {
   TRUE,
   UNKNOWN,
   type ValueEffect,
-} from './model.ts'
+} from '../history/model.ts'
 
 const GET = 0
 const SET = 1

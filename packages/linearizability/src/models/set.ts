@@ -4,7 +4,7 @@ import type { HistoryRecord } from '../history/record.ts'
 import type { Values } from '../history/values.ts'
 import { IDS_MAX } from '../limits.ts'
 import { list, optionalFlag, requiredFlag, requiredResult, storedValue, unknownFunction } from './fields.ts'
-import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
+import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from '../history/model.ts'
 import { StateTable } from './state-table.ts'
 
 const GET = 0

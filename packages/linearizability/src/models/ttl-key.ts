@@ -7,7 +7,7 @@ import { HistoryFieldError } from '../history/history-error.ts'
 import type { HistoryRecord } from '../history/record.ts'
 import { ABSENT, type Values } from '../history/values.ts'
 import { optionalFlag, requiredFlag, requiredResult, storedValue, unknownFunction } from './fields.ts'
-import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from './model.ts'
+import { type Coded, FALSE, type Machine, type Model, REFUSED, TRUE, UNKNOWN } from '../history/model.ts'
 import { StateTable } from './state-table.ts'
 
 const GET = 0

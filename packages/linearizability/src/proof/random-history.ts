@@ -2,7 +2,7 @@
 import { HistoryError } from '../history/history-error.ts'
 import { History } from '../history/history.ts'
 import type { HistoryRecord } from '../history/record.ts'
-import type { Model } from '../models/model.ts'
+import type { Model } from '../history/model.ts'
 import { scramble } from './damage.ts'
 import { generateHistory } from './generate.ts'
 import { Random } from './random.ts'

@@ -4,7 +4,7 @@ import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'
 import { asProblem, type ValueProblem, valueProblemOf } from '../engines/value-problem.ts'
 import { OPEN, type Operation, type KeyHistory } from '../history/key-history.ts'
-import { UNKNOWN, type ValueEffect } from '../models/model.ts'
+import { UNKNOWN, type ValueEffect } from '../history/model.ts'
 
 export interface OperationRef {
   /** The operation's index in the key's history. */

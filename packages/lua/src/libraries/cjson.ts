@@ -4,7 +4,7 @@ import { type CFunction, FIRST_UPVALUE_INDEX, type Thread } from '../wasm/c-api.
 import type { LuaInstance } from '../wasm/instance.ts'
 import { JsonDecoder } from './json-decoder.ts'
 import { JsonEncoder } from './json-encoder.ts'
-import { type JsonSettings, configureJson, jsonDefaults, jsonSetters } from './json-settings.ts'
+import { type JsonSettings, configureJson, jsonDefaults, jsonSetters } from '../json-settings.ts'
 
 /** Adds the library to the table on top of the stack. Each function's upvalue is the index of its settings in the run's state. */
 export function openCjson(deps: { readonly lua: LuaInstance; readonly state: RunState }, main: Thread): void {

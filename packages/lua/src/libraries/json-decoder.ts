@@ -1,7 +1,7 @@
 // `cjson.decode`. Unlike `JSON.parse`, it keeps bytes that are not UTF-8, and by default takes every number that C's `strtod` takes.
 import type { Thread } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
-import { type JsonSettings, jsonSwitch } from './json-settings.ts'
+import { type JsonSettings, jsonSwitch } from '../json-settings.ts'
 
 const TOKEN_FUEL = 25
 const NUMBER_FUEL = 50

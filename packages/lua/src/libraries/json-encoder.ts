@@ -3,7 +3,7 @@ import { formatDouble, formatFuel } from '../c-numbers.ts'
 import { type Thread, luaType } from '../wasm/c-api.ts'
 import type { LuaInstance } from '../wasm/instance.ts'
 import { arrayShape } from './array-shape.ts'
-import { type JsonSettings, jsonSwitch } from './json-settings.ts'
+import { type JsonSettings, jsonSwitch } from '../json-settings.ts'
 import { LibraryOutput } from './output.ts'
 
 const VALUE_FUEL = 50

@@ -16,7 +16,7 @@ import type { PlanBroadcast } from '../control/members/plan-broadcast.ts'
 import type { PlanHolder } from '../control/members/plan-holder.ts'
 import type { SlotMovesHolder } from '../control/members/slot-moves-holder.ts'
 import type { SlotMover } from '../control/slot-moves/slot-mover.ts'
-import type { Broker } from '../server/pubsub/broker.ts'
+import type { Broker } from '../pubsub/broker.ts'
 import { haltIfPermanent } from './directory-refused-error.ts'
 import type { ClusterJoiner } from './cluster-joiner.ts'
 

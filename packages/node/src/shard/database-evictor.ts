@@ -21,7 +21,7 @@ import { noopRequester } from '../base/requests.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import { databaseQuotaOf } from './database-quotas.ts'
-import { fetchRows } from './programs/fetch-rows.ts'
+import { fetchRows } from './fetch-rows.ts'
 
 /** Eviction begins at this fraction of the quota, so that writes go on meanwhile. A database never exceeds its quota, unlike a shard. */
 export const EVICTION_START: number = 15 / 16

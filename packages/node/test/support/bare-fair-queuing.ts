@@ -1,5 +1,5 @@
 // Fair queuing for a node that has no ticks of its own.
-import { FairQueuing, type FairQueuingDeps } from '../../src/server/fairness/fair-queuing.ts'
+import { FairQueuing, type FairQueuingDeps } from '../../src/fairness/fair-queuing.ts'
 
 /** The defaults are for tests with one client, which never waits. */
 export const bareFairQueuing = (deps: Partial<FairQueuingDeps> = {}): FairQueuing =>

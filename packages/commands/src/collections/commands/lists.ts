@@ -5,7 +5,7 @@ import { NULL_ARRAY, OK } from '../../reply.ts'
 import { Collection } from '../collection.ts'
 import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
-import { type Item, type ItemCursor, NO_BYTES } from '../tree/page.ts'
+import { type Item, type ItemCursor, NO_BYTES } from '../../formats/page.ts'
 import type { Tree } from '../tree/tree.ts'
 import {
   choiceOf,

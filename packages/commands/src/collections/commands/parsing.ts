@@ -3,7 +3,7 @@ import { keywordOf, parseLong, syntaxError } from '../../arguments.ts'
 import { CommandError, wrongArgumentCount } from '../../errors.ts'
 import { parseInteger } from '../../values.ts'
 import { parseScore } from '../score.ts'
-import { type Item, NO_BYTES } from '../tree/page.ts'
+import { type Item, NO_BYTES } from '../../formats/page.ts'
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range'
 export const LONG_MAX: bigint = 2n ** 63n - 1n

@@ -2,7 +2,7 @@
 import { keywordOf, syntaxError, parseLong } from '../../arguments.ts'
 import type { Collection } from '../collection.ts'
 import { readAll } from '../tree/page-store.ts'
-import { type ItemCursor, NO_BYTES } from '../tree/page.ts'
+import { type ItemCursor, NO_BYTES } from '../../formats/page.ts'
 import { LONG_MAX, longOf, refuse } from './parsing.ts'
 
 const DRAW_WORK = 0.2

@@ -8,7 +8,7 @@ import { type Handler, reading } from '../command.ts'
 import { Dictionary } from '../dictionary.ts'
 import { formatScore } from '../score.ts'
 import { SortedSet } from '../sorted-set.ts'
-import { NO_BYTES } from '../tree/page.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, longOf, refuse } from './parsing.ts'
 
 const CURSOR_MAX = 2n ** 64n - 1n

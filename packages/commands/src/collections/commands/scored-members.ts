@@ -4,7 +4,7 @@ import { Collection } from '../collection.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
-import { NO_BYTES } from '../tree/page.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 
 const FORMAT_WORK = 1.5
 

@@ -7,7 +7,7 @@ import { type Handler, reading, writing } from '../command.ts'
 import { Dictionary, distinct } from '../dictionary.ts'
 import type { CollectionHost } from '../host.ts'
 import { readAll } from '../tree/page-store.ts'
-import { NO_BYTES } from '../tree/page.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, countOf, keyCountOf, limitOf, refuse } from './parsing.ts'
 import { drawRanks, sample, signedCountOf } from './sampling.ts'
 

@@ -8,7 +8,7 @@ import type { CollectionHost } from '../host.ts'
 import { parseScore } from '../score.ts'
 import { type ScoredMember, SortedSet } from '../sorted-set.ts'
 import { readAll } from '../tree/page-store.ts'
-import { compareBytes, NO_BYTES } from '../tree/page.ts'
+import { compareBytes, NO_BYTES } from '../../formats/page.ts'
 import { choiceOf, limitOf, longOf, refuse } from './parsing.ts'
 import { membersReply, storeMembers } from './scored-members.ts'
 

@@ -5,7 +5,7 @@ import { type Handler, reading, writing } from '../command.ts'
 import type { CollectionHost } from '../host.ts'
 import { parseDouble } from '../score.ts'
 import type { ScoredMember, SortedSet } from '../sorted-set.ts'
-import { NO_BYTES } from '../tree/page.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 import { longOf, type Ranks, ranksOf, refuse, takeRanks } from './parsing.ts'
 import { membersReply, openSortedSet, storeMembers } from './scored-members.ts'
 

@@ -11,7 +11,7 @@ import type { Consumer, PendingEntry } from '../groups/layout.ts'
 import type { CollectionHost } from '../host.ts'
 import { formatId, Stream } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
-import { NO_BYTES } from '../tree/page.ts'
+import { NO_BYTES } from '../../formats/page.ts'
 import { groupOf, unknownSubcommand, wrongOptions } from './group-arguments.ts'
 import { longOf, refuse } from './parsing.ts'
 

@@ -5,7 +5,7 @@
 import { checkNameSize } from '../limits.ts'
 import { ID_MAX, idBytesOf, type Stream, type StreamId } from '../stream.ts'
 import { readAll } from '../tree/page-store.ts'
-import { type Item, itemOf, NO_BYTES, UNREADABLE_PAGE } from '../tree/page.ts'
+import { type Item, itemOf, NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 import {
   type Consumer,
   decodeConsumer,

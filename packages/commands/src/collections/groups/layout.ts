@@ -1,7 +1,7 @@
 // The keys and values in the tree of a stream's consumer groups (docs/internals/collections.md, "Consumer groups"). A key is
 // `group u48 | kind u8 | rest`, so the records of one group, and those of one kind in it, are neighbours.
 import { idBytesOf, idIn, type StreamId } from '../stream.ts'
-import { NO_BYTES, UNREADABLE_PAGE } from '../tree/page.ts'
+import { NO_BYTES, UNREADABLE_PAGE } from '../../formats/page.ts'
 
 /** These numbers are persisted. */
 export const kinds = {

@@ -13,7 +13,7 @@ import {
   type Patch,
   patchPage,
   UNREADABLE_PAGE,
-} from './page.ts'
+} from '../../formats/page.ts'
 import { type Growth, splitPage } from './split.ts'
 
 /** Removes `removed` items from `rank` on, and puts `item` there. An edit that does both replaces one item and keeps its key. */

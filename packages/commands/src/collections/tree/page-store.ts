@@ -1,5 +1,5 @@
 // The storage interface for a tree's pages, except the root.
-import { heightOf, ItemCursor, UNREADABLE_PAGE } from './page.ts'
+import { heightOf, ItemCursor, UNREADABLE_PAGE } from '../../formats/page.ts'
 
 export interface PageStore {
   /** The size above which a page is split. A tree can be read and changed whatever size it was written with. */

@@ -10,7 +10,7 @@ import {
   ItemCursor,
   NO_BYTES,
   UNREADABLE_PAGE,
-} from './page.ts'
+} from '../../formats/page.ts'
 
 export interface Position {
   /** The number of items before the key. */

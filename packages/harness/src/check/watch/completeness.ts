@@ -5,7 +5,7 @@
  * A gap only excuses writes that were called before the watcher consumed the `gap` event, because a program that rereads its keys after a
  * gap must not miss a later write.
  */
-import type { Operation } from '../../workload/history.ts'
+import type { Operation } from '../../history/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import type { KeyChange, KeyLedger, Ledger } from './ledger.ts'
 import { describeChange, isChange, type Stream, type ChangeEvent } from './stream.ts'

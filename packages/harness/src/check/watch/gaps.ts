@@ -1,6 +1,5 @@
 // Limits how often `gap` events may occur. A gap is always legal, so without this limit a store that emitted only gaps would pass.
-import type { LeadersSample } from '../../trial/result.ts'
-import type { RunEvents } from '../../workload/workload.ts'
+import type { LeadersSample, RunEvents } from '../../history/run-events.ts'
 import type { Stream } from './stream.ts'
 
 const META_GROUP = '0'

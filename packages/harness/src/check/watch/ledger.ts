@@ -6,8 +6,8 @@
  * This relies on the workload: each `set` writes a unique value (a transaction writes it to all its keys), only counters hold numbers, and
  * each `touch` extends a TTL.
  */
-import { groupBy, type Operation } from '../../workload/history.ts'
-import { slotsOf } from '../../workload/key-slots.ts'
+import { groupBy, type Operation } from '../../history/history.ts'
+import { slotsOf } from '../../history/key-slots.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import { describeChange, isChange, type Stream, type ChangeEvent, type GoneEvent } from './stream.ts'
 

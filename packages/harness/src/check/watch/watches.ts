@@ -1,5 +1,5 @@
 // Checks the events that watchers received against the writes and reads of the same run.
-import { groupBy, type Operation } from '../../workload/history.ts'
+import { groupBy, type Operation } from '../../history/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import { checkCompleteness } from './completeness.ts'
 import { Ledger } from './ledger.ts'

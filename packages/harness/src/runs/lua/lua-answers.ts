@@ -1,7 +1,7 @@
 // Sends generated scripts to a node and to redis-server, and compares the replies (docs/guide/scripts.md, "Differences from Redis").
 import { redisPackage } from '../../answers/redis-server.ts'
 import { sideBySide } from '../../answers/side-by-side.ts'
-import { RespClient, splitArgs } from '../../answers/resp-client.ts'
+import { RespClient, splitArgs } from '../../store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'

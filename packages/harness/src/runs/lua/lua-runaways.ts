@@ -3,7 +3,7 @@
 import { type Cache, connect } from '@quorate/client'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { RespClient, splitArgs } from '../../answers/resp-client.ts'
+import { RespClient, splitArgs } from '../../store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count, optional } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'

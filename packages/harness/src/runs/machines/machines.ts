@@ -1,5 +1,5 @@
 // Runs two nodes on each of three machines, as the systemd template unit does. All shards must stay available when one machine is killed.
-import { RespClient, splitArgs } from '../../answers/resp-client.ts'
+import { RespClient, splitArgs } from '../../store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { bothWays, CLIENTS } from '../../lab/network.ts'
 import { ProxiesNetwork } from '../../lab/proxies.ts'
 import { waitFor } from '../../lab/wait-for.ts'
-import { freePorts } from '../../process/free-ports.ts'
+import { freePorts } from '../../os/free-ports.ts'
 import { type ContenderServer, type KeyClient, WRITE_TIMEOUT_MS } from './contender.ts'
 import { Recorder, type Step, within } from './recorder.ts'
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../../../src/check/watch/gaps.ts'
 import type { ReceivedEvent, Stream, GoneEvent } from '../../../src/check/watch/stream.ts'
 import { checkWatches } from '../../../src/check/watch/watches.ts'
-import type { FaultRecord } from '../../../src/trial/result.ts'
-import type { Operation } from '../../../src/workload/history.ts'
+import type { FaultRecord } from '../../../src/history/run-events.ts'
+import type { Operation } from '../../../src/history/history.ts'
 
 /** `A` and `B` share a slot. */
 const [A, B, C] = ['{1}a', '{1}b', '{2}c']

@@ -17,7 +17,7 @@ import {
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
 import type { Connection, ConnectionHandlers, Timer } from '@quorate/runtime'
-import { AuditLog } from '../../server/access/audit.ts'
+import { AuditLog } from '../../access/audit.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { Journal } from '../../base/journal.ts'
 import { fixed } from '../../base/settings.ts'

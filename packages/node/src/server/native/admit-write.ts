@@ -1,6 +1,6 @@
 // Validates a write before it reaches its shard: it must be well-formed, authorized, and have an acceptable deadline.
 import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
-import { type Caller, mayChangePages, mayPropose } from '../access/caller.ts'
+import { type Caller, mayChangePages, mayPropose } from '../../access/caller.ts'
 import type { Rejection } from '../../base/overloads.ts'
 
 export type Admission =

@@ -7,7 +7,7 @@ import { RequestCounts } from '../../observability/request-counts.ts'
 import { MapFrames } from './map-frames.ts'
 import { MapPushes } from './map-pushes.ts'
 import { RequestBudget } from './request-budget.ts'
-import type { TokenUses } from '../access/token-uses.ts'
+import type { TokenUses } from '../../access/token-uses.ts'
 import type { ClientReport } from '../../status.ts'
 
 /** Maximum number of concurrent client connections. Further connections are refused as OVERLOADED. */

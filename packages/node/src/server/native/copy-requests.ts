@@ -12,7 +12,7 @@ import {
   isLongKey,
 } from '@quorate/protocol'
 import { isError, messageOf } from '@quorate/runtime'
-import type { Caller } from '../access/caller.ts'
+import type { Caller } from '../../access/caller.ts'
 import type { ServedShard, Service, ShardCopy } from '../service.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../base/overloads.ts'
 

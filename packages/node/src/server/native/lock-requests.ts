@@ -11,7 +11,7 @@ import {
   slotOf,
   isLongKey,
 } from '@quorate/protocol'
-import { type Caller, mayWrite } from '../access/caller.ts'
+import { type Caller, mayWrite } from '../../access/caller.ts'
 import type { LockTable, Renewal } from '../../shard/locks/lock-table.ts'
 import { LockConnection, type LockReply } from '../../shard/locks/waiter.ts'
 import type { Turn } from '../../base/turn.ts'

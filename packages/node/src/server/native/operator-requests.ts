@@ -1,9 +1,9 @@
 // Handles one client's operator requests: cluster operations, and the membership changes that tests make.
 import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
-import type { AuditLog } from '../access/audit.ts'
-import type { Caller } from '../access/caller.ts'
-import { isReadOnlyView, redactView } from '../access/read-only-view.ts'
+import type { AuditLog } from '../../access/audit.ts'
+import type { Caller } from '../../access/caller.ts'
+import { isReadOnlyView, redactView } from '../../access/read-only-view.ts'
 import { MembershipRefusedError } from '../../control/members/membership-request.ts'
 import type { Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'

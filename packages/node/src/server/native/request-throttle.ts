@@ -12,8 +12,8 @@ import {
   transientCopy,
   requestCost,
 } from '@quorate/protocol'
-import type { RequestQueue } from '../fairness/request-queue.ts'
-import type { Flow } from '../fairness/flow.ts'
+import type { RequestQueue } from '../../fairness/request-queue.ts'
+import type { Flow } from '../../fairness/flow.ts'
 import type { Service } from '../service.ts'
 import { cloneRead } from './read-request.ts'
 

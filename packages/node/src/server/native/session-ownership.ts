@@ -10,7 +10,7 @@
 // session counts as expired.
 import { createHmac } from 'node:crypto'
 import { GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
-import type { Caller } from '../access/caller.ts'
+import type { Caller } from '../../access/caller.ts'
 
 /** Maximum number of grants and sessions per connection. Beyond it the oldest are evicted, and their sessions are treated as expired. */
 const SESSIONS_MAX = 10_000

@@ -11,8 +11,8 @@ import {
   type WatchRequest,
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
-import type { AuditLog } from '../access/audit.ts'
-import { type Caller, mayRead, mayReadPrefix } from '../access/caller.ts'
+import type { AuditLog } from '../../access/audit.ts'
+import { type Caller, mayRead, mayReadPrefix } from '../../access/caller.ts'
 import type { Batch, WatchEnd, Watcher } from '../../shard/watch/watcher.ts'
 import type { Watches } from '../../shard/watch/watches.ts'
 import type { ServedShard, Service } from '../service.ts'

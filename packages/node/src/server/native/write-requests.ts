@@ -2,7 +2,7 @@
 import { type Answer, type ClientRequest, transientCopy } from '@quorate/protocol'
 import type { Requester } from '../../base/requests.ts'
 import type { NearClient } from '../../shard/near/near-client.ts'
-import type { Caller } from '../access/caller.ts'
+import type { Caller } from '../../access/caller.ts'
 import type { ServedShard } from '../service.ts'
 import { admitWrite } from './admit-write.ts'
 import { commandAnswersFor } from './fit-answers.ts'

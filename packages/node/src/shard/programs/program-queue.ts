@@ -11,7 +11,7 @@ import type { Evictor, ProgramAdmission } from '../evictor.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
-import { fetchRows } from './fetch-rows.ts'
+import { fetchRows } from '../fetch-rows.ts'
 import type { LargeProgram, RunOwner } from './large/large-program.ts'
 import {
   type AdmittedRun,

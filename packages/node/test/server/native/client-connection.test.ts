@@ -1,5 +1,5 @@
 // One connection of one client answers each request as if it were the only one.
-import { anonymousAdmin } from '../../../src/server/access/access.ts'
+import { anonymousAdmin } from '../../../src/access/access.ts'
 import {
   type Answer,
   type ClientReply,
@@ -19,7 +19,7 @@ import { RequestCounts } from '../../../src/observability/request-counts.ts'
 import { MapFrames } from '../../../src/server/native/map-frames.ts'
 import { RequestBudget } from '../../../src/server/native/request-budget.ts'
 import type { ServedShard } from '../../../src/server/service.ts'
-import type { Caller } from '../../../src/server/access/caller.ts'
+import type { Caller } from '../../../src/access/caller.ts'
 import type { NearCaller } from '../../../src/shard/near/invalidation-barrier.ts'
 import { Turn } from '../../../src/base/turn.ts'
 import { bareFairQueuing } from '../../support/bare-fair-queuing.ts'

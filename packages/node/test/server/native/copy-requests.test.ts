@@ -1,8 +1,8 @@
 // A client gets copies of shards only with the right to read all keys, and they end with its connection.
 import type { CopyAnswer, ShardCopyRequest, Right } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { anonymousAdmin } from '../../../src/server/access/access.ts'
-import type { Caller } from '../../../src/server/access/caller.ts'
+import { anonymousAdmin } from '../../../src/access/access.ts'
+import type { Caller } from '../../../src/access/caller.ts'
 import { CopyRequests } from '../../../src/server/native/copy-requests.ts'
 import type { RaisedVersions, ServedShard, ShardCopy } from '../../../src/server/service.ts'
 import { unwatched } from '../../support/no-watches.ts'

@@ -1,7 +1,7 @@
 // The handler of lock requests: rights, versions and the limit on waiters.
 import type { LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import type { Caller } from '../../../src/server/access/caller.ts'
+import type { Caller } from '../../../src/access/caller.ts'
 import { LockRequests, type LockRequestsDeps } from '../../../src/server/native/lock-requests.ts'
 import { RequestBudget } from '../../../src/server/native/request-budget.ts'
 import { type ArbiterTable, LockArbiter } from '../../../src/shard/locks/lock-arbiter.ts'

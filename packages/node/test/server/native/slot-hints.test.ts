@@ -1,5 +1,5 @@
 // A node tells clients where slots went that it refuses, if they know such hints, and ahead of the refusals.
-import { anonymousAdmin } from '../../../src/server/access/access.ts'
+import { anonymousAdmin } from '../../../src/access/access.ts'
 import {
   type Answer,
   type ClientRequest,

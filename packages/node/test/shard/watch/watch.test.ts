@@ -13,7 +13,7 @@ import {
 import { VirtualTime } from '@quorate/runtime'
 import { createShardState } from '@quorate/state-machine'
 import { expect, test, vi } from 'vitest'
-import type { Caller } from '../../../src/server/access/caller.ts'
+import type { Caller } from '../../../src/access/caller.ts'
 import { Outbox } from '../../../src/server/native/outbox.ts'
 import { WatchRequests, type WatchRequestsDeps } from '../../../src/server/native/watch-requests.ts'
 import type { ReadRequest, Requester } from '../../../src/base/requests.ts'

@@ -6,7 +6,7 @@ import type { ProgramRequest } from '../../../base/requests.ts'
 import type { ReplicaHost } from '../../../replication/group/host.ts'
 import type { Replica } from '../../../replication/group/replica.ts'
 import { executeRead } from '../../execute-read.ts'
-import { fetchRows } from '../fetch-rows.ts'
+import { fetchRows } from '../../fetch-rows.ts'
 import type { QueryAnswer, WorkerQuery } from './messages.ts'
 import { packRows } from './packed-rows.ts'
 

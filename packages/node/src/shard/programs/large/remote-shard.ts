@@ -8,7 +8,7 @@ import { rowsOfSmallCollection } from '@quorate/commands'
 import { type ChannelMessage, type ProgramEntry, programLimits, type ScannedKey } from '@quorate/protocol'
 import { isExpired, keyFromName, keyName } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../../base/requests.ts'
-import { READ_AHEAD_KEYS_MIN } from '../fetch-rows.ts'
+import { READ_AHEAD_KEYS_MIN } from '../../fetch-rows.ts'
 import type { Access, LargeJob, ListedName, QueryAnswer, Querying } from './messages.ts'
 import { unpackRows } from './packed-rows.ts'
 

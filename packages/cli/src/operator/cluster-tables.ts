@@ -1,0 +1,56 @@
+// Human-readable tables of nodes and shards, with faults in red.
+import type { CacheTotals } from '@quorate/page'
+import type { ListedNode, ShardSummary } from '../cluster-status.ts'
+import type { Screen } from '../context.ts'
+import { humanBytes } from './sizes.ts'
+import { type Cell, fitColumns, formatTable } from '../table.ts'
+
+export function shardName(group: number): string {
+  return group === 0 ? 'meta' : String(group)
+}
+
+export function nodeTable(nodes: readonly ListedNode[], color: boolean): string {
+  // Show the VERSION column only if versions differ, so that users can follow an upgrade. Otherwise every row would be the same.
+  const versions = nodes.map((node) => (node.state === 'unreachable' ? null : (node.version ?? 'older')))
+  const isMixed = new Set(versions.filter((version) => version !== null)).size > 1
+  const rows = nodes.map((node, index): Cell[] => [
+    node.id,
+    { text: node.state, style: node.state === 'serving' ? 'green' : 'red' },
+    node.clientAddress,
+    node.pid === null ? '-' : String(node.pid),
+    String(node.shards.filter(({ role }) => role === 'leader').length),
+    ...(isMixed ? [versions[index] ?? '-'] : []),
+    { text: node.state === 'unreachable' ? node.error : node.lowOnSpace ? 'low on space' : '', style: 'red' },
+  ])
+  const head = ['NODE', 'STATE', 'ADDRESS', 'PID', 'LEADS', ...(isMixed ? ['VERSION'] : []), '']
+  return formatTable([head, ...rows], color)
+}
+
+export function shardTable(shards: readonly ShardSummary[], color: boolean, screen: Screen): string {
+  const rows = shards.map((shard): Cell[] => [
+    shardName(shard.group),
+    shard.leader === null ? { text: 'NONE', style: 'red' } : shard.leader,
+    ...[shard.term, shard.commitIndex, shard.lagMax, shard.keys, shard.bytes].map(String),
+    ...[shard.hits, shard.misses, shard.evictions, shard.expiries, shard.replicas].map(String),
+    { text: shard.failing.join('; '), style: 'red' },
+  ])
+  const isHealthy = shards.every(({ failing }) => failing.length === 0)
+  const spare = [...(isHealthy ? ['FAILING'] : []), ...optionalColumns]
+  return formatTable(fitColumns([shardHead, ...rows], spare, screen), color)
+}
+
+export function totalsTable(totals: CacheTotals, color: boolean): string {
+  const { keys, bytes, maxBytes, hits, misses, evictions, databases } = totals
+  const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
+  const row = [String(keys), usage(bytes, maxBytes), hitRate, String(evictions)]
+  const lines = databases.map((one) => `Redis database ${one.database}: ${usage(one.bytes, one.bytesMax)}\n`)
+  return formatTable([['KEYS', 'SIZE', 'HIT RATE', 'EVICTED'], row], color) + lines.join('')
+}
+
+const usage = (bytes: number, limit: number): string =>
+  `${humanBytes(bytes)}${limit === 0 ? ', no limit' : ` of ${humanBytes(limit)}`}`
+
+const shardHead =
+  'SHARD LEADER TERM COMMIT LAG KEYS BYTES HITS MISSES EVICTED EXPIRED REPLICAS FAILING'.split(' ')
+/** Columns to drop on a narrow terminal, in the order in which they are dropped. */
+const optionalColumns = 'EXPIRED EVICTED MISSES HITS BYTES COMMIT TERM'.split(' ')

@@ -1,0 +1,314 @@
+// Runs one seed through its phases: plan, boot, load and faults, healing, final reads, and verdict. The same seed always gives the same
+// trace.
+import { Evictions } from '../check/evictions.ts'
+import { checkFloor, checkLargeProgramFloor, checkNearFloor, floorFor } from '../check/floor.ts'
+import { checkLogClock } from '../check/log-clock.ts'
+import { checkShardOrder } from '../check/shard-order.ts'
+import type { Violation } from '../check/violation.ts'
+import type { ScheduledFault } from '../nemesis/schedule.ts'
+import { combined } from '../workload/combined.ts'
+import {
+  countHistory,
+  countRelaxed,
+  type HistoryCounts,
+  type Operation,
+  type RelaxedCounts,
+} from '../history/history.ts'
+import { isGeneratedKey } from '../history/plan.ts'
+import type { Tally } from '../workload/workload.ts'
+import { InvariantMonitor } from './invariant-monitor.ts'
+import { ClientFleet } from './client-fleet.ts'
+import type { CrashPointCounts } from '../simulation/crash-points.ts'
+import { installGuards } from '../simulation/guards.ts'
+import { Nemesis } from './nemesis.ts'
+import type { ObservedMessage } from '../simulation/observed-message.ts'
+import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlotMoves } from './recovery.ts'
+import { SimulatedCluster } from '../simulation/simulated-cluster.ts'
+import { wallMsAt } from '../simulation/simulated-process.ts'
+import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
+import { Trace, type TraceLine } from '../simulation/trace.ts'
+import { VirtualOperator } from '../simulation/virtual-operator.ts'
+import { World } from '../simulation/world.ts'
+
+const BOOT_BUDGET_MS = 30_000
+/** How long the load continues after the cluster has been healed. */
+const HEALED_LOAD_MS = 3_000
+/** The time that clients get to create data before the first fault. Runs with programs need it because they are short. */
+const WARM_UP_MS = 400
+const EXTENSION_STEP_MS = 500
+/** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
+const STOP_BUDGET_MS = 15_000
+const FINAL_READS_BUDGET_MS = 60_000
+
+export interface SeedResult {
+  readonly seed: number
+  readonly plan: RunPlan
+  readonly violations: readonly Violation[]
+  readonly traceHash: string
+  readonly events: number
+  readonly simulatedMs: number
+  /** CPU time of this process during the run. */
+  readonly cpuMs: number
+  readonly counts: HistoryCounts
+  /** How many entries the cluster evicted. */
+  readonly evictions: number
+  /** The number of key observations from scans, including keys that a scan showed to be absent. */
+  readonly scanned: number
+  /** How many operations of each workload were answered. */
+  readonly workloads: Readonly<Record<string, number>>
+  /** Additional counters that the workloads report. */
+  readonly tally: Tally
+  readonly relaxed: RelaxedCounts
+  /** A lower bound on the number of answers that waited at the invalidation barrier for near caches. */
+  readonly barrierWaits: number
+  readonly faults: Readonly<Record<string, number>>
+  readonly hashesCompared: number
+  /** The number of acknowledged writes that were checked against the disks. */
+  readonly durableJudged: number
+  /** The number of times that a slot with workload keys moved to another shard. */
+  readonly slotsMoved: number
+  /** The number of leaders that died at each step of a slot move. */
+  readonly crashPoints: CrashPointCounts
+  /** When the load started, in ms. Times in the schedule are relative to that moment. */
+  readonly loadFromMs: number
+  readonly schedule: readonly ScheduledFault[]
+  /** The single-key client operations and the evictions of those keys. Empty if the run has no violations. */
+  readonly history: readonly Operation[]
+}
+
+export interface RunOptions extends RunOverrides {
+  /** Receives every human-readable trace line of the run. */
+  readonly sink?: ((line: TraceLine) => void) | undefined
+  /**
+   * Receives every election, replication and snapshot message between nodes. Setting it slows a run down, but does not change its result.
+   */
+  readonly message?: ((message: ObservedMessage) => void) | undefined
+  /**
+   * The exact faults to inject instead of faults drawn from the seed. Such a run is exempt from the checks for a minimum amount of work.
+   */
+  readonly schedule?: readonly ScheduledFault[] | undefined
+}
+
+/** Runs a seed with the determinism guards installed. It never rejects, because every failure is reported as a violation. */
+export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedResult> {
+  const world = new World(seed, new Trace(options.sink), (host) => host.startsWith('n'))
+  const cpuBefore = process.cpuUsage()
+  const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
+  const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
+  process.on('unhandledRejection', onRejection)
+  const run = new SeedRun(world, options)
+  try {
+    await run.execute()
+  } catch (error) {
+    world.failWith('the run was aborted', error)
+  } finally {
+    run.close()
+    process.off('unhandledRejection', onRejection)
+    removeGuards()
+  }
+  const { user, system } = process.cpuUsage(cpuBefore)
+  return { ...run.result(), cpuMs: (user + system) / 1000 }
+}
+
+class SeedRun {
+  readonly #world: World
+  readonly #options: RunOptions
+  readonly #plan: RunPlan
+  readonly #evictions: Evictions
+  readonly #cluster: SimulatedCluster
+  readonly #invariants: InvariantMonitor
+  readonly #clients: ClientFleet
+  readonly #nemesis: Nemesis
+  /** Violations for behaviour that the run was required to exercise but did not. */
+  readonly #coverageViolations: Violation[] = []
+  #loadFromMs = 0
+
+  constructor(world: World, options: RunOptions) {
+    const { schedule, message } = options
+    const plan = planRun(world.seed, options)
+    this.#world = world
+    this.#options = options
+    this.#plan = plan
+    this.#evictions = new Evictions(() => world.time.nowMs)
+    this.#cluster = new SimulatedCluster(world, {
+      ...plan,
+      removed: this.#evictions.reported,
+      relocations: plan.faults.includes('move') || schedule?.some(({ kind }) => kind === 'move') === true,
+      shardsChange: plan.slotPauseMsMean !== undefined,
+    })
+    this.#invariants = new InvariantMonitor(world, this.#cluster, plan, this.#evictions, message)
+    this.#clients = new ClientFleet(
+      world,
+      this.#cluster,
+      this.#invariants,
+      plan.clientFaultPauseMsMean !== undefined,
+    )
+    this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, schedule)
+  }
+
+  async execute(): Promise<void> {
+    const [world, cluster, plan, clients] = [this.#world, this.#cluster, this.#plan, this.#clients]
+    world.note('world', `plan ${JSON.stringify(plan)}`)
+    for (const { name } of cluster.machines) cluster.startNode(name)
+    this.#invariants.start()
+    if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
+      return world.fail(`the cluster did not form: ${cluster.describe()}`)
+    world.note('world', 'served')
+
+    const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
+    const mix = drawWorkloads(world.seed, plan, this.#options)
+    for (const { workload } of mix) {
+      const change = workload.simulated?.planChange
+      if (change !== undefined)
+        await this.#within(
+          BOOT_BUDGET_MS,
+          'the change of the plan',
+          new VirtualOperator(cluster).insist(change),
+        )
+    }
+    clients.start(mix, evictions, plan.largeProgramShare)
+    if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
+    this.#loadFromMs = world.time.nowMs
+    this.#nemesis.start()
+    await world.pass(plan.durationMs)
+    for (let ms = plan.durationMs; ms < EXTENDED_MS && !this.#hasDoneEnough(); ms += EXTENSION_STEP_MS)
+      await world.pass(EXTENSION_STEP_MS)
+    await this.#nemesis.stop()
+    await heal(cluster, plan)
+    // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
+    if (plan.programSlots === undefined) await world.pass(HEALED_LOAD_MS)
+    await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
+
+    if (plan.operatorPauseMsMean !== undefined) await waitForPlan(cluster, plan)
+    if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)
+    if (plan.largeProgramShare !== undefined) await outliveStoredReplies(cluster)
+    await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
+    await waitForConvergence(cluster)
+    const tolerated = this.#evictions.operations.filter(({ key }) =>
+      mix.some(({ workload }) => workload.simulated?.toleratesEviction?.(key)),
+    )
+    this.#evictions.checkKeys([...clients.histories.values(), tolerated].flat())
+    this.#invariants.check(true)
+    if (this.#options.schedule === undefined)
+      this.#coverageViolations.push(...this.#checkFloor(), ...clients.lacks())
+  }
+
+  close(): void {
+    this.#clients.redisPorts.close()
+  }
+
+  result(): Omit<SeedResult, 'cpuMs'> {
+    const world = this.#world
+    const histories = [...this.#clients.histories]
+    const seen = histories.flatMap(([, history]) => history)
+    const called = seen.filter(isCalled)
+    const all = [...seen, ...this.#evictions.operations]
+    const violations = [
+      ...world.violations,
+      ...this.#invariants.violations,
+      ...this.#evictions.violations,
+      ...this.#clients.violations(),
+      ...this.#coverageViolations,
+      ...checkLogClock(all, wallMsAt),
+      ...checkShardOrder(all),
+    ]
+    const { hashes: hashesCompared, durable: durableJudged, moved: slotsMoved } = this.#invariants.compared
+    return {
+      seed: world.seed,
+      plan: this.#plan,
+      violations,
+      events: world.trace.events,
+      traceHash: world.trace.digest(),
+      simulatedMs: world.time.nowMs,
+      counts: countHistory(called),
+      evictions: this.#evictions.operations.length,
+      scanned: seen.length - called.length,
+      workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
+      tally: { ...this.#clients.tally(), ...this.#largeTally() },
+      relaxed: countRelaxed(called),
+      barrierWaits: this.#invariants.barrierWaits.total,
+      faults: Object.fromEntries(this.#nemesis.counts),
+      hashesCompared,
+      durableJudged,
+      slotsMoved,
+      crashPoints: this.#invariants.crashPoints,
+      loadFromMs: this.#loadFromMs,
+      schedule: this.#nemesis.schedule,
+      history: violations.length === 0 ? [] : all.filter(({ key }) => isGeneratedKey(key)),
+    }
+  }
+
+  /**
+   * Advances virtual time until `work` completes. If it fails or times out, a violation is recorded and the run continues, to find more.
+   */
+  #within(budgetMs: number, what: string, work: Promise<void>): Promise<void> {
+    return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
+  }
+
+  /** A fault counts once it is healed. In a short run, all faults may miss, or one may keep the cluster down throughout. */
+  #hasDoneEnough(): boolean {
+    const shortfalls = [
+      ...this.#clients.lacks(),
+      ...this.#checkNearFloor(),
+      ...this.#checkLargeProgramFloor(),
+    ]
+    return this.#nemesis.total > 0 && shortfalls.length === 0
+  }
+
+  #duringPartialApply(what: 'turns' | 'crashes'): number {
+    return this.#cluster.machines.reduce((sum, { duringPartialApply }) => sum + duringPartialApply[what], 0)
+  }
+
+  #largeTally(): Tally {
+    if (this.#plan.largeProgramShare === undefined) return {}
+    return {
+      'turns during partial apply': this.#duringPartialApply('turns'),
+      'crashes during partial apply': this.#duringPartialApply('crashes'),
+    }
+  }
+
+  #checkLargeProgramFloor(): Violation[] {
+    return this.#plan.largeProgramShare === undefined
+      ? []
+      : checkLargeProgramFloor(this.#duringPartialApply('turns'))
+  }
+
+  #checkNearFloor(): Violation[] {
+    if (this.#options.near !== true) return []
+    const reads = countRelaxed([...this.#clients.histories.values()].flat())
+    return checkNearFloor(
+      reads,
+      this.#invariants.barrierWaits.total,
+      this.#plan.largeProgramShare !== undefined,
+    )
+  }
+
+  #checkFloor(): Violation[] {
+    const { histories } = this.#clients
+    const size = {
+      simulatedSeconds: this.#world.time.nowMs / 1000,
+      // Only count operations of the `combined` workload that reached a node, so that optional workloads and near cache hits cannot mask a
+      // low count.
+      completedOperations: countAnswered(
+        (histories.get(combined.name) ?? [...histories.values()].flat()).filter(
+          ({ isFromMemory }) => isFromMemory !== true,
+        ),
+      ),
+      effectiveFaults: this.#nemesis.total,
+      comparedStates: this.#invariants.compared.hashes,
+      durableWrites: this.#invariants.compared.durable,
+    }
+    const floor = floorFor(this.#plan.durationMs / 1_000)
+    // Only `combined` is sure to write values that can be recognized on the disks.
+    return [
+      ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
+      ...this.#checkNearFloor(),
+      ...this.#checkLargeProgramFloor(),
+    ]
+  }
+}
+
+/** Excludes the synthetic reads that are derived from a scan page, because they are not separate client calls. */
+const isCalled = ({ inPage }: Operation): boolean => inPage !== true
+
+const countAnswered = (history: readonly Operation[]): number => countHistory(history.filter(isCalled)).ok

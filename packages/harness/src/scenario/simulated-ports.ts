@@ -1,0 +1,165 @@
+// The real Redis port on simulated nodes, with sockets in memory. A node opens its port for the first connection after each start.
+import type { Server, Socket } from 'node:net'
+import { Duplex } from 'node:stream'
+import { connect } from '@quorate/client'
+import type { QuorateNode } from '@quorate/node'
+import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
+import type { Pause } from '../check/tracking.ts'
+import type { PortHandlers, PortSocket, RedisPorts } from '../workload/workload.ts'
+import { portHostOf } from '../simulation/client-home.ts'
+import { createProcessNetwork } from '../simulation/process-network.ts'
+import { SeededRandom } from '../seeded-random.ts'
+import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
+import { clientAddressOf, type SimulatedMachine } from '../simulation/simulated-machine.ts'
+import type { SimulatedProcess } from '../simulation/simulated-process.ts'
+import { installVirtualGlobals } from '../simulation/virtual-globals.ts'
+import type { World } from '../simulation/world.ts'
+
+const REDIS_PORT = 6379
+/** The delay in each direction. It is constant, so that chunks keep their order. No fault touches these connections. */
+const LATENCY_MS = 0.25
+/** How often a port's process is checked for a pause or its death. */
+const CHECK_MS = 100
+
+interface Port {
+  readonly process: SimulatedProcess
+  readonly server: Promise<Server>
+  /** Each function tells one client that its connection has closed. */
+  readonly closers: Set<() => void>
+}
+
+export class SimulatedPorts implements RedisPorts {
+  readonly pauses: Pause[] = []
+  readonly #world: World
+  readonly #cluster: SimulatedCluster
+  readonly #ports = new Map<string, Port>()
+  #restoreGlobals: (() => void) | null = null
+  #opened = 0
+
+  constructor(world: World, cluster: SimulatedCluster) {
+    this.#world = world
+    this.#cluster = cluster
+  }
+
+  nodes(): string[] {
+    return this.#cluster.machines
+      .filter(({ responsiveNode }) => responsiveNode !== null)
+      .map(({ name }) => name)
+  }
+
+  connect(name: string, handlers: PortHandlers): PortSocket {
+    const { process, server, closers } = this.#portOf(this.#cluster.machine(name))
+    const later = (run: () => void): void => void this.#world.process.schedule(LATENCY_MS, 'redis', run)
+    const closed = (): void => later(() => void (closers.delete(closed) && handlers.closed()))
+    closers.add(closed)
+    const socket = createSocket((this.#opened += 1), closed, (chunk) => {
+      if (process.alive) later(() => void (closers.has(closed) && handlers.data(chunk)))
+    })
+    const atPort = (run: (listener: Server) => unknown): void =>
+      later(() => process.receive('redis', 0, () => void server.then(run), socket))
+    atPort((listener) => listener.emit('connection', socket))
+    return {
+      write: (chunk) => atPort(() => socket.destroyed || socket.push(chunk)),
+      close: () => {
+        closers.delete(closed)
+        atPort(() => socket.destroy())
+      },
+    }
+  }
+
+  /** Must be called before the guards are removed. */
+  close(): void {
+    this.#restoreGlobals?.()
+  }
+
+  #portOf(machine: SimulatedMachine): Port {
+    const { name, process, responsiveNode: node } = machine
+    const known = this.#ports.get(name)
+    if (known?.process === process) return known
+    if (node === null) throw new Error(`${name} accepts no connections`)
+    const world = this.#world
+    this.#restoreGlobals ??= installVirtualGlobals(
+      world,
+      () => this.#ports.get(world.trace.currentProcess)?.process ?? world.process,
+    )
+    if (known !== undefined) this.#died(name, known)
+    const server = new Promise<Server>((resolve, reject) =>
+      process.receiveLater('port', 0, () => void this.#open(machine, node).then(resolve, reject)),
+    )
+    const port = { process, server, closers: new Set<() => void>() }
+    this.#ports.set(name, port)
+    this.#watch(name, port)
+    return port
+  }
+
+  #watch(name: string, port: Port): void {
+    if (this.#ports.get(name) !== port) return
+    if (!port.process.alive) return this.#died(name, port)
+    const { nowMs } = this.#world.time
+    if (port.process.paused) {
+      const index = this.pauses.findLastIndex(({ node, toMs }) => node === name && toMs >= nowMs)
+      const [last] = index === -1 ? [] : this.pauses.splice(index, 1)
+      this.pauses.push({ node: name, fromMs: last?.fromMs ?? nowMs - CHECK_MS, toMs: nowMs + CHECK_MS })
+    }
+    this.#world.process.schedule(CHECK_MS, 'port', () => this.#watch(name, port))
+  }
+
+  #died(name: string, { closers }: Port): void {
+    this.#world.hub.disconnect(portHostOf(name))
+    for (const closed of closers) closed()
+  }
+
+  /** Gives the server what `quorate serve` gives it. */
+  async #open({ name, host, process }: SimulatedMachine, node: QuorateNode): Promise<Server> {
+    const world = this.#world
+    const ownAddress = clientAddressOf(host)
+    const runtime = {
+      clock: process.clock,
+      timers: process.timers,
+      random: new SeededRandom(world.seed, `${name}/port/${this.#opened}`),
+      network: createProcessNetwork(process, world.hub.networkFor(portHostOf(name)), {
+        conditions: world.conditions,
+        machineAt: world.machineAt,
+        frameArrived: null,
+      }),
+    }
+    const servers: Server[] = []
+    await openRedisServer({
+      host,
+      port: REDIS_PORT,
+      ownAddress,
+      timers: process.timers,
+      endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
+      shared: createSharedState(node.largeProgramBytes, { link: node.portLink() }),
+      contact: node.portLink(),
+      watchSettings: (listener) => node.watchRedisSettings(listener),
+      connect: () => connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime }),
+      openMessages: (token, listener) => node.openMessages(token, listener),
+      openShare: (from, resume) => node.openShare(from, resume),
+      failed: (error) => world.failWith(`the Redis port of ${name} failed`, error),
+      bound: (server) =>
+        void servers.push(
+          Object.assign(server, {
+            listen: (_port: number, _host: string, listening: () => void) => listening(),
+            address: () => ({ address: host, family: 'IPv4', port: REDIS_PORT }),
+          }),
+        ),
+    })
+    return servers[0] as Server
+  }
+}
+
+/** Returns the port's end of a connection. */
+function createSocket(remotePort: number, closed: () => void, sent: (chunk: Buffer) => void): Socket {
+  const stream = new Duplex({
+    read: () => {},
+    write: (chunk: Buffer, _, done) => {
+      sent(Buffer.from(chunk))
+      done()
+    },
+  })
+  stream.once('finish', () => stream.destroy()).once('close', closed)
+  const ignored = (): Duplex => stream
+  const members = { remoteAddress: 'client', remotePort, bytesRead: 0, bytesWritten: 0 }
+  return Object.assign(stream, members, { setNoDelay: ignored, setTimeout: ignored }) as unknown as Socket
+}

@@ -1,0 +1,300 @@
+// Swarm testing: each seed enables its own random subset of faults, workloads and sizes, so that rare combinations are
+// reached (Groce et al., "Swarm testing", ISSTA 2012).
+//
+// A third of the seeds have a size limit so small that nearly every write evicts. Half of the seeds run `fills`, half `windows`, a quarter
+// `watch`, and a tenth `limits`. `locks`, `set` and `transfers` each run in a tenth of the seeds that have no size limit.
+//
+// `--plans` adds spare nodes, and operators who drain and remove nodes, change copies and labels, and order moves. The seed's other draws
+// stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
+// must end where the last operator wanted it.
+import type { NodeSettings } from '@quorate/node'
+import { swarmFaults } from '../nemesis/faults.ts'
+import { combined } from '../workload/combined.ts'
+import { fills } from '../workload/fills.ts'
+import type { Workload } from '../workload/workload.ts'
+import { workloads } from '../workload/workloads.ts'
+import { SeededRandom } from '../seeded-random.ts'
+import { type NetworkProfile, healthyProfile } from '../simulation/network-conditions.ts'
+
+export interface RunPlan {
+  readonly nodes: number
+  /** The number of spare nodes, which join the cluster but host no shard until a membership change assigns one. */
+  readonly spares: number
+  readonly shards: number
+  /** The number of clients of the `combined` workload. */
+  readonly clients: number
+  readonly settings: Partial<NodeSettings>
+  readonly faults: readonly string[]
+  readonly faultPauseMsMean: number
+  readonly climate: NetworkProfile
+  readonly durationMs: number
+  /** The cluster's size limit in bytes, or 0 for no limit. */
+  readonly maxBytes: number
+  /** Each node's memory for clean entries, in bytes. Absent if all entries fit. */
+  readonly memory?: number
+  /** The slots in which programs run. Absent if there are none. */
+  readonly programSlots?: readonly number[]
+  /** The fraction of programs that are sent as large ones. Absent if there are none. */
+  readonly largeProgramShare?: number
+  /** The duration of a turn of a node's event loop, in ms. Absent if turns take no time. */
+  readonly turnMs?: number
+  /** The mean time between operator requests, in ms. Absent if the run has no operators. */
+  readonly operatorPauseMsMean?: number
+  /** The mean time between changes to shards or slot ownership, in ms. Absent if the run has no slot moves. */
+  readonly slotPauseMsMean?: number
+  /** The mean time between faults on near cache clients, in ms. Absent if no client has a near cache. */
+  readonly clientFaultPauseMsMean?: number
+}
+
+/** Settings that override the seed's random choices. */
+export interface RunOverrides {
+  /** How long load and faults last, in simulated seconds. */
+  readonly seconds?: number | undefined
+  /** Overrides the randomly chosen number of shards. */
+  readonly shards?: number | undefined
+  /** If true, the cluster evicts entries, and clients load values through `getOrSet`. */
+  readonly cache?: boolean | undefined
+  /** If true, nodes occasionally restart at different addresses. */
+  readonly relocations?: boolean | undefined
+  /** If true, operators change the cluster's plan. The cluster then also heals itself, and has spare nodes to move replicas to. */
+  readonly plans?: boolean | undefined
+  /** If true, slots move back and forth between shards. */
+  readonly slotMoves?: boolean | undefined
+  /** If true, half of the clients read through a near cache, and the run fails if the caches are barely exercised. */
+  readonly near?: boolean | undefined
+  /** If true, most programs are large. It has no effect without a workload that runs programs. */
+  readonly large?: boolean | undefined
+  /**
+   * Workloads to run in addition to the randomly chosen ones. Eviction is only enabled if all of them can check histories with evictions.
+   */
+  readonly workloads?: readonly Workload[] | undefined
+}
+
+export interface DrawnWorkload {
+  readonly workload: Workload
+  readonly clients: number
+}
+
+const DURATION_MS = 60_000
+/** When the duration is overridden, each source of faults still makes at least this many attempts on average. */
+const ATTEMPTS_MEAN_MIN = 10
+
+/** Half of the runs have this many shards. The others have from 1 to `SHARDS_MAX`, biased towards small numbers. */
+const SHARDS_USUAL = 4
+const SHARDS_MAX = 64
+
+const CLIENTS_MIN = 4
+const SPARES_MAX = 2
+
+/** A third of the runs are limited to a few entries per shard, so that nearly every write causes an eviction. */
+const BOUNDED_PROBABILITY = 1 / 3
+const SHARD_BYTES = [350, 650] as const
+/** With more shards than this, all the workload's keys would fit and nothing would be evicted. */
+const BOUNDED_SHARDS_MAX = 2
+
+/** Defaults for workloads that do not specify their own probability and number of clients. */
+const WORKLOAD_PROBABILITY = 0.1
+const WORKLOAD_CLIENTS = 2
+
+/**
+ * In half of the runs, failed nodes are replaced within seconds, so that membership changes come from the planner, from faults, or from
+ * both.
+ */
+const HEALING_PROBABILITY = 0.5
+const REPLACE_AFTER_MS = [1_000, 8_000] as const
+
+const OPERATOR_PAUSE_MS_MEAN = [1_000, 6_000] as const
+const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
+/** The delay before a shard is retired, which is longer than any write of a simulated client may take. */
+const RETIRE_MS = 12_000
+
+const NEAR_PROBABILITY = 0.25
+const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
+
+/** A shorter run that has done too little goes on, with further faults, until it is this long. */
+export const EXTENDED_MS = 10_000
+
+const PAGE_BYTES = [96, 128, 256]
+/** The memory limits to choose from. With a limit of 1 byte, every row must be fetched again after each checkpoint. */
+const MEMORY_BYTES = [1, 1, 8_192, 16_777_216]
+
+/** This part of the runs with programs has no large ones, unless `large` is set. */
+const ORDINARY_PROBABILITY = 2 / 3
+const LARGE_PROGRAM_SHARES = [0.5, 0.7, 0.9]
+/** With the first size no reply fits into its session. With the others, the reply of one number does. */
+const SESSION_REPLY_BYTES = [4, 24, 24]
+const FRAGMENT_BYTES = [64, 256, 4_096]
+/** Less than the longest element of a queue, whose page then continues in overflow rows. */
+const ROW_BYTES = 160
+const TURN_MS = [0.05, 0.5] as const
+/** The room in a shard's size limit for the group of keys, and for replies that nobody releases. */
+const LARGE_EXTRA_SHARD_BYTES = 4_000
+
+/** Without programs, this part of the runs has little memory. With `cache`, all have. */
+const LITTLE_MEMORY_PROBABILITY = 1 / 3
+/** The range of a shard's memory in such a run: from nothing, over an index of cold keys alone, to more than all entries need. */
+const SHARD_MEMORY_BYTES = [100, 30_000] as const
+
+/** One run in ten has tiny limits, so that it hits boundary cases constantly. */
+const TINY_PROBABILITY = 0.1
+
+/** Generates a run's plan from its seed. Settings that `overrides` does not mention get the same values as without overrides. */
+export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
+  const drawn = withPrograms(
+    withMemory(drawPlan(new SeededRandom(seed, 'plan'), overrides), seed, overrides),
+    seed,
+    overrides,
+  )
+  const sized = overrides.shards === undefined ? drawn : withShards(drawn, overrides.shards)
+  const plan =
+    overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
+  const near = new SeededRandom(seed, 'near-caches')
+  const isNear = near.chance(NEAR_PROBABILITY) || overrides.near === true
+  const complete = isNear
+    ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
+    : plan
+  return overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
+}
+
+/** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
+export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrides = {}): DrawnWorkload[] {
+  const requested = [...(overrides.cache === true ? [fills] : []), ...(overrides.workloads ?? [])]
+  const isExclusive = requested.some(({ simulated }) => simulated?.isExclusive === true)
+  const combinedClients = isExclusive ? CLIENTS_MIN : plan.clients
+  const drawn = (isExclusive ? [] : workloads)
+    .filter(({ name, simulated }) =>
+      new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
+    )
+    .filter((workload) => workload.whyNotSimulated === undefined)
+    .filter((workload) => plan.maxBytes === 0 || judgesEvictions(workload))
+  // Workloads with programs make their own native calls.
+  const always = plan.programSlots === undefined ? [combined] : []
+  // Workloads are identified by name, so a requested module replaces a randomly picked workload of the same name.
+  const byName = new Map([...always, ...drawn, ...requested].map((workload) => [workload.name, workload]))
+  return [...byName.values()].map((workload) => ({
+    workload,
+    clients: workload === combined ? combinedClients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
+  }))
+}
+
+const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesEvictions === true
+
+function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
+  const { cache = false, relocations = false, plans = false, workloads: requested = [] } = overrides
+  const enabled = swarmFaults.filter(() => random.chance(0.5))
+  const tiny = random.chance(TINY_PROBABILITY)
+  const nodes = random.chance(0.25) ? 5 : 3
+  const spares = 1 + random.below(SPARES_MAX)
+  const plan: Omit<RunPlan, 'maxBytes'> = {
+    nodes,
+    // Membership changes need more nodes than replicas. Spares are only added when needed, because all pairs of nodes talk, which slows the
+    // run.
+    spares: (enabled.includes('members') && nodes === 3) || plans ? spares : 0,
+    shards: random.chance(0.5) ? SHARDS_USUAL : Math.floor(SHARDS_MAX ** random.next()),
+    clients: CLIENTS_MIN + random.below(8),
+    settings: {
+      segmentBytes: 65_536,
+      retainBytes: tiny ? 65_536 : 131_072,
+      checkpointLogBytes: tiny ? 16_384 : 65_536,
+      checkpointMsMin: tiny ? 50 : 500,
+      checkpointMsMax: tiny ? 500 : 3_000,
+      // Smaller chunks would make a snapshot take longer than a run, because chunks are sent one at a time and every slot has a row.
+      snapshotChunkBytes: tiny ? 4_096 : 16_384,
+      stateHashEvery: tiny ? 8 : 64,
+    },
+    faults: [...(enabled.length > 0 ? enabled : ['crash']), ...(relocations ? ['move'] : [])],
+    faultPauseMsMean: random.between(800, 3_000),
+    climate: random.chance(0.5) ? healthyProfile : degradedProfile(random),
+    durationMs: DURATION_MS,
+  }
+  const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && requested.every(judgesEvictions)
+  const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
+  const extraBytes = requested.reduce((sum, { simulated }) => sum + (simulated?.extraShardBytes ?? 0), 0)
+  const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES) + extraBytes) : 0
+  const heals = random.chance(HEALING_PROBABILITY) || plans
+  const settings = heals
+    ? { ...plan.settings, replaceAfterMs: random.between(...REPLACE_AFTER_MS) }
+    : plan.settings
+  const drawn = { ...plan, settings, shards, maxBytes }
+  return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
+}
+
+/** Returns the plan with so little memory that entries move between memory and the store, if the seed draws that. */
+function withMemory(plan: RunPlan, seed: number, { cache = false }: RunOverrides): RunPlan {
+  const random = new SeededRandom(seed, 'memory')
+  if (!random.chance(LITTLE_MEMORY_PROBABILITY) && !cache) return plan
+  const [least, most] = SHARD_MEMORY_BYTES
+  return { ...plan, memory: Math.ceil(plan.shards * least * (most / least) ** random.next()) }
+}
+
+/** Returns the plan with tiny pages and little memory, if a requested workload runs programs. */
+function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): RunPlan {
+  const { workloads: requested = [] } = overrides
+  const programSlots = [...new Set(requested.flatMap(({ simulated }) => simulated?.programSlots ?? []))]
+  if (programSlots.length === 0) return plan
+  const random = new SeededRandom(seed, 'programs')
+  // Rows leave memory only at a checkpoint.
+  const settings = {
+    ...plan.settings,
+    pageBytes: random.pick(PAGE_BYTES),
+    checkpointMsMin: 300,
+    checkpointMsMax: 600,
+    stateHashEvery: 8,
+  }
+  // Programs run at the leader alone, so more nodes would only slow the run.
+  const spares = Math.min(1, plan.spares + plan.nodes - 3)
+  const drawn = { ...plan, nodes: 3, spares, settings, memory: random.pick(MEMORY_BYTES), programSlots }
+  const isOrdinary = random.chance(ORDINARY_PROBABILITY) && overrides.large !== true
+  return isOrdinary ? drawn : withLargePrograms(drawn, random)
+}
+
+/** Returns the plan with such tiny bounds that a program of a few keys is applied in parts, and keeps its reply in rows. */
+function withLargePrograms(plan: RunPlan, random: SeededRandom): RunPlan {
+  return {
+    ...plan,
+    settings: {
+      ...plan.settings,
+      entryPartEffects: random.wholeBetween(1, 3),
+      sessionReplyBytes: random.pick(SESSION_REPLY_BYTES),
+      fragmentBytes: random.pick(FRAGMENT_BYTES),
+      ...(random.chance(0.5) ? { rowBytes: ROW_BYTES } : {}),
+    },
+    maxBytes: plan.maxBytes === 0 ? 0 : plan.maxBytes + plan.shards * LARGE_EXTRA_SHARD_BYTES,
+    largeProgramShare: random.pick(LARGE_PROGRAM_SHARES),
+    turnMs: random.between(...TURN_MS),
+  }
+}
+
+/** Returns the plan with slot moves enabled. */
+function withSlotMoves(plan: RunPlan, random: SeededRandom): RunPlan {
+  const settings = { ...plan.settings, retireMs: RETIRE_MS }
+  const slotPauseMsMean = random.between(...SLOT_PAUSE_MS_MEAN)
+  return { ...withShards(plan, Math.max(2, plan.shards)), settings, slotPauseMsMean }
+}
+
+/** Returns the plan with a different duration. A short run injects faults more frequently, because it would otherwise often have none. */
+function withDuration(plan: RunPlan, durationMs: number): RunPlan {
+  const closer = (pauseMsMean: number): number => Math.min(pauseMsMean, durationMs / ATTEMPTS_MEAN_MIN)
+  const { faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean } = plan
+  return {
+    ...plan,
+    durationMs,
+    faultPauseMsMean: closer(faultPauseMsMean),
+    ...(operatorPauseMsMean === undefined ? {} : { operatorPauseMsMean: closer(operatorPauseMsMean) }),
+    ...(slotPauseMsMean === undefined ? {} : { slotPauseMsMean: closer(slotPauseMsMean) }),
+  }
+}
+
+/** Returns the plan with a different number of shards, and the same size limit per shard. */
+function withShards(plan: RunPlan, shards: number): RunPlan {
+  return { ...plan, shards, maxBytes: (plan.maxBytes / plan.shards) * shards }
+}
+
+function degradedProfile(random: SeededRandom): NetworkProfile {
+  return {
+    delayMsMean: random.between(0.2, 8),
+    loss: random.chance(0.5) ? random.between(0, 0.1) : 0,
+    duplication: random.chance(0.5) ? random.between(0, 0.3) : 0,
+    overtakingMs: random.chance(0.5) ? random.between(0, 40) : 0,
+  }
+}

@@ -1,0 +1,111 @@
+// Runs workload operations on a Quorate client. Each call yields one outcome, which includes the position reported to the client's
+// observer.
+import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
+import { QuorateError, type RawClient } from '@quorate/protocol'
+import type { Batcher } from '@quorate/redis'
+import { createRealTimers } from '@quorate/runtime'
+import { noEntry } from '../history/history.ts'
+import type { PlannedOperation } from '../history/plan.ts'
+import { type BatchTally, createBatcher } from './port-batches.ts'
+import { type Outcome, unanswered, type WorkloadClient } from './client.ts'
+
+export interface QuorateWorkload extends WorkloadClient {
+  readonly cache: Cache
+  readonly batcher: Batcher
+}
+
+/** Resolves when the cluster has answered once; rejects as `connect` does. */
+export async function connectQuorate(
+  endpoints: readonly string[],
+  options: ConnectOptions = {},
+  tally: BatchTally = {},
+): Promise<QuorateWorkload> {
+  const cache = await connect(endpoints, options)
+  const timers = options.runtime?.timers ?? createRealTimers()
+  const batcher = createBatcher(cache as unknown as RawClient, timers, tally)
+  return { cache, batcher, execute: (operation) => execute(cache, operation), close: () => cache.close() }
+}
+
+async function execute(cache: Cache, operation: PlannedOperation): Promise<Outcome> {
+  const events: OperationEvent[] = []
+  try {
+    const answer = await call(cache, operation, events)
+    const { position = null, group: shard = null, age, attempts } = events[0] ?? {}
+    const source = { ...(age === undefined ? {} : { age }), ...sourceOf(attempts) }
+    return { type: 'ok', ...answer, position, shard, error: null, ...source }
+  } catch (error) {
+    // Any other error is a bug in the client, and must not be recorded as an operation that did not happen.
+    if (!(error instanceof QuorateError)) throw error
+    return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
+  }
+}
+
+/** Marks a result as served by the near cache if no attempt was sent to a node. */
+export const sourceOf = (attempts: number | undefined): Pick<Outcome, 'isFromMemory'> =>
+  attempts === 0 ? { isFromMemory: true } : {}
+
+/** Executes the operation and appends the client's observer events to `events`. */
+async function call(
+  cache: Cache,
+  { f, key, argument, expectedVersion, ttl, how, maxAge, timeout }: PlannedOperation,
+  events: OperationEvent[],
+): Promise<Pick<Outcome, 'seen' | 'applied' | 'expiresAt'>> {
+  const observer = (event: OperationEvent): void => void events.push(event)
+  const common = timeout === undefined ? { observer } : { observer, timeout }
+  switch (f) {
+    case 'get': {
+      const entry = await cache.getEntry(key, { ...common, consistency: how ?? 'linearizable', maxAge })
+      if (entry === undefined) return { seen: noEntry, applied: false }
+      const { value, version, expiresAt } = entry
+      return {
+        seen: { value: plain(value), version },
+        applied: false,
+        ...(expiresAt === undefined ? {} : { expiresAt }),
+      }
+    }
+    case 'set': {
+      const { version } = await cache.set(key, argument, { ...common, ttl })
+      return { seen: { value: argument, version }, applied: true }
+    }
+    case 'cas': {
+      const condition = expectedVersion === 0 ? { ifAbsent: true } : { ifVersion: expectedVersion ?? 0 }
+      const result = await cache.set<string | number | null>(key, argument, { ...common, ...condition })
+      if (result.applied) return { seen: { value: argument, version: result.version }, applied: true }
+      if (result.version === 0) return { seen: noEntry, applied: false }
+      // The response to a retried write may omit the value. A version without its value is an incomplete observation, so it is not
+      // recorded.
+      if (result.valueOmitted === true) return { seen: null, applied: false }
+      return { seen: { value: plain(result.value), version: result.version }, applied: false }
+    }
+    case 'del': {
+      const existed = await cache.del(key, common)
+      return { seen: noEntry, applied: existed }
+    }
+    case 'touch':
+    case 'persist': {
+      const applied = await (f === 'touch' ? cache.touch(key, ttl ?? 0, common) : cache.persist(key, common))
+      return { seen: applied ? { value: null, version: versionIn(events) } : noEntry, applied }
+    }
+    case 'incr': {
+      const sum = await cache.incr(key, Number(argument), { ...common, ttl })
+      return { seen: { value: sum, version: versionIn(events) }, applied: true }
+    }
+  }
+}
+
+/** Returns the key's version after `touch`, `persist` or `incr`. These methods report it only to the observer. */
+function versionIn(events: readonly OperationEvent[]): number | null {
+  for (const { result } of events)
+    if (result?.type === 'touched' || result?.type === 'counted') return result.version
+  return null
+}
+
+/** Checks that a value is one that this workload writes: a string or an integer. */
+function plain(value: unknown): string | number {
+  if (typeof value === 'string' || typeof value === 'number') return value
+  throw new Error(`read a value that was never written: ${JSON.stringify(value)}`)
+}
+
+export function isQuorate(client: object): client is QuorateWorkload {
+  return 'cache' in client
+}

@@ -1,0 +1,68 @@
+// What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
+import { expect, it } from 'vitest'
+import { drawWorkloads, planRun, type RunOverrides } from '../../src/scenario/swarm.ts'
+import { fills } from '../../src/workload/fills.ts'
+import { transfers } from '../../src/workload/transfers.ts'
+
+const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
+
+it('plan changes add self-healing and a spare node to a simulated run, and change nothing else', () => {
+  for (const seed of SEEDS) {
+    const plain = planRun(seed)
+    const { operatorPauseMsMean, spares, settings, ...rest } = planRun(seed, { plans: true })
+    expect(operatorPauseMsMean).toBeGreaterThan(0)
+    expect(spares).toBeGreaterThan(0)
+    expect(settings.replaceAfterMs).toBeGreaterThan(0)
+    expect({ ...rest, spares: plain.spares, settings: plain.settings }).toEqual(plain)
+  }
+})
+
+it('near caches change nothing else in a simulated run, and some seeds enable them by default', () => {
+  const hasNear = (seed: number): boolean => planRun(seed).clientFaultPauseMsMean !== undefined
+  for (const seed of SEEDS.filter((one) => !hasNear(one))) {
+    const { clientFaultPauseMsMean, ...rest } = planRun(seed, { near: true })
+    expect(clientFaultPauseMsMean).toBeGreaterThan(0)
+    expect(rest).toEqual(planRun(seed))
+  }
+  // Mutants try the first twelve seeds.
+  expect(SEEDS.slice(0, 12).filter(hasNear)).toEqual([4, 9])
+  // Tests and pages name these seeds for other reasons.
+  expect([58, 59, 576, 1_270, 6_186].filter(hasNear)).toEqual([])
+})
+
+const mixOf = (seed: number, overrides?: RunOverrides): string[] =>
+  drawWorkloads(seed, planRun(seed, overrides), overrides).map(({ workload }) => workload.name)
+
+it('every seed runs `combined`, plus its own random mix of the other workloads', () => {
+  for (const seed of SEEDS) expect(mixOf(seed)[0]).toBe('combined')
+  const drawn = new Set(SEEDS.flatMap((seed) => mixOf(seed)))
+  expect([...drawn]).toEqual(expect.arrayContaining(['fills', 'windows', 'set', 'transfers']))
+  expect(drawn).not.toContain('overload')
+  expect(new Set(SEEDS.map((seed) => mixOf(seed).join())).size).toBeGreaterThan(4)
+})
+
+it('a run with --cache includes the fills workload, and no workload that cannot check evictions', () => {
+  for (const seed of SEEDS) {
+    expect(planRun(seed, { cache: true }).maxBytes).toBeGreaterThan(0)
+    expect(mixOf(seed, { cache: true })).toContain('fills')
+    expect(mixOf(seed, { cache: true })).not.toContain('transfers')
+  }
+})
+
+it('a requested workload runs once in every seed, without eviction if the workload requires that', () => {
+  const overrides = { workloads: [transfers] }
+  for (const seed of SEEDS) {
+    expect(planRun(seed, overrides).maxBytes).toBe(0)
+    expect(mixOf(seed, overrides).filter((name) => name === 'transfers')).toHaveLength(1)
+  }
+})
+
+it('a workload from a module replaces a randomly drawn workload of the same name', () => {
+  const copy = { ...fills }
+  const overrides = { cache: true, workloads: [copy] }
+  const named = drawWorkloads(1, planRun(1, overrides), overrides).filter(
+    ({ workload }) => workload.name === 'fills',
+  )
+  expect(named).toHaveLength(1)
+  expect(named[0]?.workload).toBe(copy)
+})

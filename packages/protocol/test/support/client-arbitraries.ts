@@ -285,6 +285,15 @@ export const serverFrame: fc.Arbitrary<ServerFrame> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant('map' as const), map: shardMap }) },
   {
     weight: 1,
+    arbitrary: fc.record({
+      type: fc.constant('admin' as const),
+      requestId: natural,
+      change: fc.option(positive),
+      reason: message,
+    }),
+  },
+  {
+    weight: 1,
     arbitrary: fc.record({ type: fc.constant('operated' as const), requestId: natural, json: fc.string() }),
   },
   {

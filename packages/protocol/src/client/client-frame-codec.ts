@@ -1,24 +1,24 @@
-// Frames from client to node.
+// The table of the frames from client to node, and the codec of `requests`.
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
+import { identity, natural, nullable, positive, record, rest, u32 } from '../bytes/msgpack-layout.ts'
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { ClientFrame, ClientRequest, RelaxedRead } from '../client-frame.ts'
 import type { ReadSection } from '../command.ts'
-import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
+import { hello, requestJson } from '../frame-fields.ts'
+import { checkedFrame, frameTypeOf } from '../frame-length.ts'
+import { frameCodecs, type FrameTable } from '../frame-table.ts'
 import { clientFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { readScanSection, scanSectionBytes, writeScanSection } from '../scan-codec.ts'
-import { decodeAdmin, encodeAdmin } from './admin-codec.ts'
-import { decodeCopy, encodeCopy } from './copy-codec.ts'
+import { adminRequest } from './admin-codec.ts'
+import { copyRequest } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeLockRequests, encodeLockRequests } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { programSectionBytes, readProgramSection, writeProgramSection } from './program-codec.ts'
 import type { ScanSection } from '../scan.ts'
-import { unreachable } from '../unreachable.ts'
 import { decodeWatchRequest, encodeWatchRequest } from './watch-codec.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
@@ -44,47 +44,37 @@ const LINEARIZABLE = 0
 const LEASE = 1
 const STALE = 2
 
+const table: FrameTable<ClientFrame> = {
+  requests: { encode: encodeRequests, decode: decodeRequests },
+  claims: {
+    encode: ({ grants }) => encodeGrants(clientFrameTypes.claims, grants),
+    decode: (bytes) => ({ type: 'claims', grants: decodeGrants(bytes) }),
+  },
+  locks: { encode: encodeLockRequests, decode: decodeLockRequests },
+  renew: { encode: encodeNearFrame, decode: decodeNearFrame },
+  invalidationAck: { encode: encodeNearFrame, decode: decodeNearFrame },
+  release: { encode: encodeNearFrame, decode: decodeNearFrame },
+  watch: { encode: encodeWatchRequest, decode: decodeWatchRequest },
+  unwatch: { encode: encodeWatchRequest, decode: decodeWatchRequest },
+
+  hello: hello(
+    record({ protocolMin: positive, protocolMax: positive, clusterId: nullable(identity), features: u32 }),
+  ),
+  status: record({ requestId: natural }),
+  admin: record({ requestId: natural, request: rest(adminRequest) }),
+  operate: record({ requestId: natural, json: requestJson }),
+  copy: record({ requestId: natural, request: rest(copyRequest) }),
+  readCorrection: record({ falseHits: natural, falseMisses: natural, unseenMisses: natural }),
+}
+
+const { encoders, decoders } = frameCodecs<ClientFrame>(table, clientFrameTypes)
+
 /**
  * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `clientRequestBytes` to split requests across
  * frames beforehand.
  */
 export function encodeClientFrame(frame: ClientFrame): Uint8Array {
-  switch (frame.type) {
-    case 'hello': {
-      const fields = [frame.protocolMin, frame.protocolMax, frame.clusterId, frame.features]
-      return decodableFrame(packFrame(clientFrameTypes.hello, fields), decodeClientFrame)
-    }
-    case 'requests':
-      return encodeRequests(frame.mapEpoch, frame.requests, frame.nearReads)
-    case 'status':
-      return decodableFrame(packFrame(clientFrameTypes.status, [frame.requestId]), decodeClientFrame)
-    case 'admin':
-      return decodableFrame(encodeAdmin(frame), decodeClientFrame)
-    case 'readCorrection': {
-      const fields = [frame.falseHits, frame.falseMisses, frame.unseenMisses]
-      return decodableFrame(packFrame(clientFrameTypes.readCorrection, fields), decodeClientFrame)
-    }
-    case 'claims':
-      return encodeGrants(clientFrameTypes.claims, frame.grants)
-    case 'locks':
-      return encodeLockRequests(frame)
-    case 'copy':
-      return decodableFrame(encodeCopy(frame), decodeClientFrame)
-    case 'operate':
-      return decodableFrame(
-        packFrame(clientFrameTypes.operate, [frame.requestId, frame.json]),
-        decodeClientFrame,
-      )
-    case 'renew':
-    case 'invalidationAck':
-    case 'release':
-      return encodeNearFrame(frame)
-    case 'watch':
-    case 'unwatch':
-      return encodeWatchRequest(frame)
-    default:
-      return unreachable(frame)
-  }
+  return encoders[frame.type](frame)
 }
 
 /**
@@ -93,49 +83,9 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
  * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
-  switch (frameTypeOf(bytes)) {
-    case clientFrameTypes.hello:
-      return decodeHello(bytes)
-    case clientFrameTypes.requests:
-      return decodeRequests(bytes)
-    case clientFrameTypes.status: {
-      const fields = new FieldReader(unpackFrame(bytes), 1)
-      return { type: 'status', requestId: fields.natural() }
-    }
-    case clientFrameTypes.admin:
-      return decodeAdmin(bytes)
-    case clientFrameTypes.readCorrection: {
-      const fields = new FieldReader(unpackFrame(bytes), 3)
-      return {
-        type: 'readCorrection',
-        falseHits: fields.natural(),
-        falseMisses: fields.natural(),
-        unseenMisses: fields.natural(),
-      }
-    }
-    case clientFrameTypes.claims:
-      return { type: 'claims', grants: decodeGrants(bytes) }
-    case clientFrameTypes.operate: {
-      const fields = new FieldReader(unpackFrame(bytes), 2)
-      return { type: 'operate', requestId: fields.natural(), json: fields.text(0, limits.operationBytes) }
-    }
-    case clientFrameTypes.locks:
-      return decodeLockRequests(bytes)
-    case clientFrameTypes.copy:
-      return decodeCopy(bytes)
-    case clientFrameTypes.renew:
-      return decodeNearFrame('renew', bytes)
-    case clientFrameTypes.invalidationAck:
-      return decodeNearFrame('invalidationAck', bytes)
-    case clientFrameTypes.release:
-      return decodeNearFrame('release', bytes)
-    case clientFrameTypes.watch:
-      return decodeWatchRequest('watch', bytes)
-    case clientFrameTypes.unwatch:
-      return decodeWatchRequest('unwatch', bytes)
-    default:
-      throw new BadFrameError('unknown client frame type')
-  }
+  const decode = decoders.get(frameTypeOf(bytes))
+  if (decode === undefined) throw new BadFrameError('unknown client frame type')
+  return decode(bytes)
 }
 
 /** Returns the number of bytes that a request adds to a `requests` frame. */
@@ -151,20 +101,11 @@ export function clientRequestBytes(request: ClientRequest): number {
   return request.section.keys.reduce((length, key) => length + 2 + key.length, fixed)
 }
 
-function decodeHello(bytes: Uint8Array): ClientFrame {
-  const fields = new FieldReader(unpackFrame(bytes), 4)
-  const protocolMin = fields.positive()
-  const protocolMax = fields.positive()
-  if (protocolMin > protocolMax) fields.fail('protocolMin is greater than protocolMax')
-  const clusterId = fields.identityOrNull()
-  return { type: 'hello', protocolMin, protocolMax, clusterId, features: fields.u32() }
-}
-
-function encodeRequests(
-  mapEpoch: number,
-  requests: readonly ClientRequest[],
-  nearReads?: number,
-): Uint8Array {
+function encodeRequests({
+  mapEpoch,
+  requests,
+  nearReads,
+}: Extract<ClientFrame, { type: 'requests' }>): Uint8Array {
   const length = requests.reduce((sum, request) => sum + clientRequestBytes(request), REQUESTS_HEADER_BYTES)
   const writer = new ByteWriter(length)
   writer.u8(clientFrameTypes.requests, 'frame type')

@@ -34,19 +34,21 @@ export function encodeNearFrame(frame: NearFrame): Uint8Array {
   return writer.finish()
 }
 
-export function decodeNearFrame(type: NearFrame['type'], bytes: Uint8Array): NearFrame {
+export function decodeNearFrame(bytes: Uint8Array): NearFrame {
   const reader = new ByteReader(bytes, 1)
-  const frame = readNearFrame(type, reader)
+  const frame = readNearFrame(bytes[0], reader)
   reader.end()
   return frame
 }
 
-function readNearFrame(type: NearFrame['type'], reader: ByteReader): NearFrame {
-  if (type === 'renew') return { type, renewal: reader.positive(), reads: reader.natural() }
-  if (type === 'invalidationAck') return { type, upTo: reader.positive() }
+function readNearFrame(typeByte: number | undefined, reader: ByteReader): NearFrame {
+  if (typeByte === clientFrameTypes.renew)
+    return { type: 'renew', renewal: reader.positive(), reads: reader.natural() }
+  if (typeByte === clientFrameTypes.invalidationAck)
+    return { type: 'invalidationAck', upTo: reader.positive() }
   const length = reader.u16()
   if (length > limits.releasedHolders) reader.fail('number of holders out of range')
-  return { type, holders: Array.from({ length }, () => reader.positive()) }
+  return { type: 'release', holders: Array.from({ length }, () => reader.positive()) }
 }
 
 export const noticeBytesMax = (notice: NearNotice): number =>

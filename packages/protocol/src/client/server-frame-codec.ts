@@ -1,28 +1,26 @@
-// Frames from node to client.
+// The table of the frames from node to client, and the codec of `replies`.
 import assert from 'node:assert/strict'
 import { answerBytesMax, positionZero, readAnswer, writeAnswer } from '../answer.ts'
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
+import { converted, identity, natural, oneOf, positive, record, rest, u32 } from '../bytes/msgpack-layout.ts'
 import type { ClientReply, ServerFrame } from '../client-frame.ts'
 import type { Answer } from '../command.ts'
 import { errorCodes } from '../errors.ts'
+import { answerJson, message, name, shardMap } from '../frame-fields.ts'
 import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
+import { frameCodecs, type FrameCodecs, type FrameTable } from '../frame-table.ts'
 import { serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
-import { decodeShardMap, encodeShardMap, type SlotEncoding } from '../map/shard-map-codec.ts'
+import type { SlotEncoding } from '../map/shard-map-codec.ts'
 import type { NearNotice } from '../near.ts'
-import { decodeAdminAnswer, encodeAdminAnswer } from './admin-codec.ts'
-import { decodeCopied, encodeCopied } from './copy-codec.ts'
+import { copyAnswer } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeHints, encodeHints } from './hints-codec.ts'
 import { decodeLockAnswers, encodeLockAnswers } from './lock-codec.ts'
 import { noticeBytesMax, readNotice, INVALIDATION, RENEWED, writeNotice } from './near-codec.ts'
-import { unreachable } from '../unreachable.ts'
 import { decodeWatchNotice, encodeWatchNotice } from './watch-codec.ts'
-import type { WatchNotice } from '../watch.ts'
 import { CODE_BYTES, readCode, writeCode } from '../overload.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
@@ -41,45 +39,57 @@ const ANSWERS_BYTES = 19
  */
 const AGE_BYTES_MAX = 9
 
+/** The id of an accepted change. A refusal travels as 0. */
+const change = converted<number | null, number>(
+  natural,
+  (id) => id ?? 0,
+  (id) => (id === 0 ? null : id),
+)
+
+const table = (form: SlotEncoding): FrameTable<ServerFrame> => ({
+  replies: { encode: encodeReplies, decode: decodeReplies },
+  locks: { encode: encodeLockAnswers, decode: decodeLockAnswers },
+  hints: { encode: ({ hints }) => decodableFrame(encodeHints(hints), decodeHints), decode: decodeHints },
+  grants: {
+    encode: ({ grants }) => decodableFrame(encodeGrants(serverFrameTypes.grants, grants), decodeGrants),
+    decode: (bytes) => ({ type: 'grants', grants: decodeGrants(bytes) }),
+  },
+  changes: { encode: encodeWatchNotice, decode: decodeWatchNotice },
+  begun: { encode: encodeWatchNotice, decode: decodeWatchNotice },
+  ended: { encode: encodeWatchNotice, decode: decodeWatchNotice },
+  progress: { encode: encodeWatchNotice, decode: decodeWatchNotice },
+
+  welcome: record({
+    protocol: positive,
+    clusterId: identity,
+    node: name,
+    boot: natural,
+    features: u32,
+    map: shardMap(form),
+  }),
+  unwelcome: record({ code: oneOf(errorCodes), message }),
+  map: record({ map: shardMap(form) }),
+  status: record({ requestId: natural, json: answerJson }),
+  admin: record({ requestId: natural, change, reason: message }),
+  operated: record({ requestId: natural, json: answerJson }),
+  copied: record({ requestId: natural, answer: rest(copyAnswer) }),
+})
+
+/** `begun` and `ended` are the two forms of the frame `stream`. */
+const typeBytes = { ...serverFrameTypes, begun: serverFrameTypes.stream, ended: serverFrameTypes.stream }
+const codecsFor = (form: SlotEncoding): FrameCodecs<ServerFrame> =>
+  frameCodecs<ServerFrame>(table(form), typeBytes, ['copied'])
+const codecs: Readonly<Record<SlotEncoding, FrameCodecs<ServerFrame>>> = {
+  runs: codecsFor('runs'),
+  packed: codecsFor('packed'),
+}
+
 /**
  * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `clientReplyBytesMax` to split replies across
  * frames beforehand. `form` selects the slot encoding if the frame contains a shard map.
  */
 export function encodeServerFrame(frame: ServerFrame, form: SlotEncoding = 'runs'): Uint8Array {
-  if (frame.type === 'locks') return encodeLockAnswers(frame)
-  if (frame.type === 'replies') return encodeReplies(frame.mapEpoch, frame.replies)
-  if (frame.type === 'copied') return encodeCopied(frame)
-  if ('stream' in frame || frame.type === 'progress') return encodeWatchNotice(frame)
-  return decodableFrame(packServerFrame(frame, form), decodeServerFrame)
-}
-
-function packServerFrame(
-  frame: Exclude<ServerFrame, { type: 'locks' | 'replies' | 'copied' } | WatchNotice>,
-  form: SlotEncoding,
-): Uint8Array {
-  switch (frame.type) {
-    case 'hints':
-      return encodeHints(frame.hints)
-    case 'grants':
-      return encodeGrants(serverFrameTypes.grants, frame.grants)
-    case 'welcome': {
-      const { protocol, clusterId, node, boot, features, map } = frame
-      const fields = [protocol, clusterId, node, boot, features, encodeShardMap(map, form)]
-      return packFrame(serverFrameTypes.welcome, fields)
-    }
-    case 'unwelcome':
-      return packFrame(serverFrameTypes.unwelcome, [frame.code, frame.message])
-    case 'map':
-      return packFrame(serverFrameTypes.map, [encodeShardMap(frame.map, form)])
-    case 'status':
-      return packFrame(serverFrameTypes.status, [frame.requestId, frame.json])
-    case 'admin':
-      return encodeAdminAnswer(frame)
-    case 'operated':
-      return packFrame(serverFrameTypes.operated, [frame.requestId, frame.json])
-    default:
-      return unreachable(frame)
-  }
+  return codecs[form].encoders[frame.type](frame)
 }
 
 /**
@@ -87,46 +97,9 @@ function packServerFrame(
  * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
-  switch (frameTypeOf(bytes)) {
-    case serverFrameTypes.welcome:
-      return decodeWelcome(bytes)
-    case serverFrameTypes.unwelcome: {
-      const fields = new FieldReader(unpackFrame(bytes), 2)
-      const code = fields.oneOf(errorCodes)
-      return { type: 'unwelcome', code, message: fields.text(0, limits.messageBytes) }
-    }
-    case serverFrameTypes.replies:
-      return decodeReplies(bytes)
-    case serverFrameTypes.locks:
-      return decodeLockAnswers(bytes)
-    case serverFrameTypes.hints:
-      return decodeHints(bytes)
-    case serverFrameTypes.grants:
-      return { type: 'grants', grants: decodeGrants(bytes) }
-    case serverFrameTypes.map: {
-      const fields = new FieldReader(unpackFrame(bytes), 1)
-      return { type: 'map', map: decodeShardMap(fields.view()) }
-    }
-    case serverFrameTypes.status: {
-      const fields = new FieldReader(unpackFrame(bytes), 2)
-      const requestId = fields.natural()
-      return { type: 'status', requestId, json: fields.text(0, limits.frameBytes) }
-    }
-    case serverFrameTypes.admin:
-      return decodeAdminAnswer(bytes)
-    case serverFrameTypes.operated: {
-      const fields = new FieldReader(unpackFrame(bytes), 2)
-      return { type: 'operated', requestId: fields.natural(), json: fields.text(0, limits.frameBytes) }
-    }
-    case serverFrameTypes.copied:
-      return decodeCopied(bytes)
-    case serverFrameTypes.changes:
-    case serverFrameTypes.stream:
-    case serverFrameTypes.progress:
-      return decodeWatchNotice(bytes)
-    default:
-      throw new BadFrameError('unknown type of server frame')
-  }
+  const decode = codecs.runs.decoders.get(frameTypeOf(bytes))
+  if (decode === undefined) throw new BadFrameError('unknown type of server frame')
+  return decode(bytes)
 }
 
 /** Returns an upper bound of the length that a reply adds to a `replies` frame. */
@@ -139,17 +112,7 @@ export function clientReplyBytesMax(reply: ClientReply | NearNotice): number {
   )
 }
 
-function decodeWelcome(bytes: Uint8Array): ServerFrame {
-  const fields = new FieldReader(unpackFrame(bytes), 6)
-  const protocol = fields.positive()
-  const clusterId = fields.identity()
-  const node = fields.text(1, limits.nameBytes)
-  const boot = fields.natural()
-  const features = fields.u32()
-  return { type: 'welcome', protocol, clusterId, node, boot, features, map: decodeShardMap(fields.view()) }
-}
-
-function encodeReplies(mapEpoch: number, replies: readonly (ClientReply | NearNotice)[]): Uint8Array {
+function encodeReplies({ mapEpoch, replies }: Extract<ServerFrame, { type: 'replies' }>): Uint8Array {
   const capacity = replies.reduce((sum, reply) => sum + clientReplyBytesMax(reply), REPLIES_HEADER_BYTES)
   const writer = new ByteWriter(capacity)
   writer.u8(serverFrameTypes.replies, 'frame type')

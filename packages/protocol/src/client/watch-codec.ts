@@ -54,10 +54,11 @@ export function encodeWatchRequest(request: WatchRequest): Uint8Array {
   return writer.finish()
 }
 
-export function decodeWatchRequest(type: WatchRequest['type'], bytes: Uint8Array): WatchRequest {
+export function decodeWatchRequest(bytes: Uint8Array): WatchRequest {
   const reader = new ByteReader(bytes, 1)
   const stream = reader.natural()
-  const request = type === 'unwatch' ? { type, stream } : readWatch(reader, stream)
+  const request: WatchRequest =
+    bytes[0] === clientFrameTypes.unwatch ? { type: 'unwatch', stream } : readWatch(reader, stream)
   reader.end()
   return request
 }

@@ -1,6 +1,7 @@
 // Encodes and decodes heartbeats and their answers. A node sends each peer one heartbeat per tick, regardless of the number of groups.
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
+import { checkedFrame } from '../frame-length.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import type { LedGroup, LeaderEligibility, HeartbeatAnswer, PairHeartbeat } from '../peer-frame.ts'
 
@@ -44,7 +45,7 @@ export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
     writer.natural(commitIndex, 'commitIndex')
     writer.flag(capped)
   }
-  return writer.finish()
+  return checkedFrame(writer.finish())
 }
 
 export function decodeHeartbeat(bytes: Uint8Array): PairHeartbeat {
@@ -87,7 +88,7 @@ export function encodeHeartbeatAnswer(frame: HeartbeatAnswer): Uint8Array {
   writer.u8(eligibilities.indexOf(frame.eligibility), 'eligibility')
   writer.u32(frame.exceptions.length, 'exceptions')
   for (const group of frame.exceptions) writer.u32(group, 'group')
-  return writer.finish()
+  return checkedFrame(writer.finish())
 }
 
 export function decodeHeartbeatAnswer(bytes: Uint8Array): HeartbeatAnswer {

@@ -1,13 +1,38 @@
-// Frames from node to node.
+// The table of the frames from node to node. frame-types.ts gives their first bytes, and peer-frame.ts their meaning.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { FieldReader } from '../bytes/field-reader.ts'
-import { packFrame, unpackFrame } from '../bytes/msgpack-frame.ts'
-import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
+import {
+  binary,
+  checked,
+  converted,
+  flag,
+  flatList,
+  identity,
+  integer,
+  type Layout,
+  list,
+  natural,
+  nullable,
+  oneOf,
+  positive,
+  record,
+  rest,
+  text,
+  tuple,
+  u32,
+  view,
+} from '../bytes/msgpack-layout.ts'
+import { decodeConfiguration, encodeConfiguration } from '../configuration.ts'
+import { address, answerJson, hello, message, name, requestJson, shardMap } from '../frame-fields.ts'
+import { checkedFrame, frameTypeOf } from '../frame-length.ts'
+import { frameCodecs, type FrameTable } from '../frame-table.ts'
 import { peerFrameTypes } from '../frame-types.ts'
-import { decodeShardMap, encodeShardMap } from '../map/shard-map-codec.ts'
-import type { GroupMessage, PeerFrame } from '../peer-frame.ts'
+import { limits } from '../limits.ts'
+import { decodeSlotMoves, encodeSlotMoves, type SlotMove } from '../operator/slot-move.ts'
+import type { GroupMessage, NodeUtilization, PeerFrame } from '../peer-frame.ts'
+import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
+import { channels } from './channel.ts'
 import { groupMessageBytesMax, readGroupMessage, writeGroupMessage } from './group-message-codec.ts'
 import {
   decodeHeartbeat,
@@ -15,111 +40,136 @@ import {
   encodeHeartbeat,
   encodeHeartbeatAnswer,
 } from './heartbeat-codec.ts'
-import {
-  decodeJoin,
-  decodePeerHello,
-  decodePeerUnwelcome,
-  decodePeerWelcome,
-  decodeAddressHint,
-  encodeJoin,
-  encodePeerHello,
-  encodePeerUnwelcome,
-  encodePeerWelcome,
-  encodeAddressHint,
-} from './handshake-codec.ts'
-import { decodeOperator, encodeOperator } from './operator-codec.ts'
-import {
-  decodeSlotAnswer,
-  decodeSlotRequest,
-  encodeSlotAnswer,
-  encodeSlotRequest,
-} from './slot-request-codec.ts'
-import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
 import { decodeProbe, decodeProgress, encodeProbe, encodeProgress } from './progress-codec.ts'
 import { decodeReadRound, encodeReadRound } from './read-round-codec.ts'
-import {
-  decodeSnapshotAnswer,
-  decodeSnapshotChunk,
-  encodeSnapshotAnswer,
-  encodeSnapshotChunk,
-} from './snapshot-codec.ts'
-import {
-  decodeExcluded,
-  decodeLoad,
-  decodeMetaReport,
-  encodeExcluded,
-  encodeLoad,
-  encodeMetaReport,
-} from './membership-codec.ts'
-import { unreachable } from '../unreachable.ts'
+import { slotAnswer, slotRequest } from './slot-request-codec.ts'
+import { snapshotRow } from './snapshot-row.ts'
 
 /** `type u8 | count u32`. */
 export const MESSAGES_HEADER_BYTES = 5
 
-/** The longest state hash, in hex digits. */
-const HASH_DIGITS_MAX = 128
-const HASH = /^[0-9a-f]+$/
+/** Large enough for a report that lists every slot twice. */
+const REPORT_BYTES_MAX = 65_536 + limits.messageBytes
+const HEX = /^[0-9a-f]+$/
+
+const snapshotId = text(1, 255)
+const stateHash = checked(text(1, 128), 'state hash is not lower-case hex', (hash) => HEX.test(hash))
+const slotMoves = converted<readonly SlotMove[], Uint8Array>(view, encodeSlotMoves, decodeSlotMoves)
+const percentages = record({ busyPercent: integer(0, 100), freeCpuPercent: u32 })
+/** A node that does not know its utilization leaves both fields out. */
+const utilization: Layout<NodeUtilization | null> = rest({
+  pack: (time) => (time === null ? [] : percentages.pack(time)),
+  unpack: (packed, field) =>
+    Array.isArray(packed) && packed.length === 0 ? null : percentages.unpack(packed, field),
+})
+
+const table: FrameTable<PeerFrame> = {
+  messages: { encode: encodeMessages, decode: decodeMessages },
+  heartbeat: { encode: encodeHeartbeat, decode: decodeHeartbeat },
+  heartbeatAnswer: { encode: encodeHeartbeatAnswer, decode: decodeHeartbeatAnswer },
+  readRound: { encode: encodeReadRound, decode: decodeReadRound },
+  readRoundAnswer: { encode: encodeReadRound, decode: decodeReadRound },
+  probe: { encode: encodeProbe, decode: decodeProbe },
+  progress: { encode: encodeProgress, decode: decodeProgress },
+  bus: { encode: encodeBusFrame, decode: decodeBusMessages },
+  busAck: { encode: encodeBusFrame, decode: decodeBusAck },
+
+  hello: hello(
+    record({
+      protocolMin: positive,
+      protocolMax: positive,
+      features: u32,
+      clusterId: nullable(identity),
+      dirId: identity,
+      boot: natural,
+      runId: natural,
+      earlierRuns: list(tuple(natural, natural, natural), 0, limits.earlierRuns),
+      name,
+      peerAddress: address,
+      clientAddress: address,
+      to: nullable(identity),
+      mapEpoch: natural,
+      recoveredLog: natural,
+      channel: oneOf(channels),
+      link: positive,
+    }),
+  ),
+  welcome: record({
+    dirId: identity,
+    boot: natural,
+    clusterId: nullable(identity),
+    protocol: positive,
+    mapEpoch: natural,
+  }),
+  unwelcome: record({
+    code: oneOf([
+      'WRONG_CLUSTER',
+      'WRONG_NODE',
+      'RESTORED',
+      'BANNED',
+      'REMOVED',
+      'PROTOCOL_VERSION',
+      'BAD_FRAME',
+    ]),
+    message,
+  }),
+  join: record({ name, dirId: identity, peerAddress: address, clientAddress: address }),
+  addressHint: record({ dirId: identity, peerAddress: address }),
+  map: record({ map: shardMap() }),
+
+  snapshotChunk: record({
+    group: u32,
+    from: positive,
+    to: positive,
+    term: natural,
+    snapshot: record({
+      id: snapshotId,
+      index: natural,
+      term: natural,
+      configuration: converted(view, encodeConfiguration, decodeConfiguration),
+      configurationIndex: natural,
+      machine: binary(),
+      rowCount: natural,
+    }),
+    chunk: natural,
+    last: flag,
+    rows: list(snapshotRow),
+  }),
+  snapshotAnswer: record({
+    group: u32,
+    from: positive,
+    to: positive,
+    snapshot: snapshotId,
+    nextChunk: natural,
+    outcome: oneOf(['more', 'installed', 'refused']),
+  }),
+  stateHash: record({ group: u32, from: positive, index: natural, hash: stateHash }),
+  excluded: record({ group: u32, to: positive, configurationIndex: natural }),
+  metaReport: record({ command: binary(0, REPORT_BYTES_MAX) }),
+  load: record({ leads: u32, time: utilization }),
+
+  plan: record({ epoch: natural, text: text(0, limits.operationBytes) }),
+  operate: record({ requestId: natural, json: requestJson }),
+  operated: record({ requestId: natural, json: answerJson }),
+  findings: record({ quarantined: list(u32), silent: list(identity) }),
+  silences: record({ silences: flatList(2, tuple(identity, natural)) }),
+  slotMoves: record({ epoch: natural, moves: slotMoves }),
+  slotRequest: record({ requestId: natural, group: u32, request: rest(slotRequest) }),
+  slotAnswer: record({ requestId: natural, answer: rest(slotAnswer) }),
+}
+
+const { encoders, decoders } = frameCodecs<PeerFrame>(table, peerFrameTypes, [
+  'map',
+  'snapshotChunk',
+  'slotAnswer',
+])
 
 /**
  * Encodes a frame into a new buffer. Asserts that the frame fits in `limits.frameBytes`; use `groupMessageBytesMax` and
  * `snapshotRowBytesMax` to split data across frames beforehand.
  */
 export function encodePeerFrame(frame: PeerFrame): Uint8Array {
-  switch (frame.type) {
-    case 'hello':
-      return decodableFrame(encodePeerHello(frame), decodePeerHello)
-    case 'welcome':
-      return decodableFrame(encodePeerWelcome(frame), decodePeerWelcome)
-    case 'unwelcome':
-      return decodableFrame(encodePeerUnwelcome(frame), decodePeerUnwelcome)
-    case 'messages':
-      return encodeMessages(frame.messages)
-    case 'heartbeat':
-      return checkedFrame(encodeHeartbeat(frame))
-    case 'heartbeatAnswer':
-      return checkedFrame(encodeHeartbeatAnswer(frame))
-    case 'readRound':
-    case 'readRoundAnswer':
-      return encodeReadRound(frame)
-    case 'map':
-      return checkedFrame(packFrame(peerFrameTypes.map, [encodeShardMap(frame.map)]))
-    case 'join':
-      return decodableFrame(encodeJoin(frame), decodeJoin)
-    case 'snapshotChunk':
-      return encodeSnapshotChunk(frame)
-    case 'snapshotAnswer':
-      return decodableFrame(encodeSnapshotAnswer(frame), decodeSnapshotAnswer)
-    case 'stateHash':
-      return decodableFrame(encodeStateHash(frame), decodeStateHash)
-    case 'probe':
-      return encodeProbe(frame)
-    case 'progress':
-      return encodeProgress(frame)
-    case 'excluded':
-      return decodableFrame(encodeExcluded(frame), decodeExcluded)
-    case 'metaReport':
-      return decodableFrame(encodeMetaReport(frame), decodeMetaReport)
-    case 'load':
-      return decodableFrame(encodeLoad(frame), decodeLoad)
-    case 'addressHint':
-      return decodableFrame(encodeAddressHint(frame), decodeAddressHint)
-    case 'plan':
-    case 'operate':
-    case 'operated':
-    case 'findings':
-    case 'silences':
-    case 'slotMoves':
-      return decodableFrame(encodeOperator(frame), decodeOperator)
-    case 'slotRequest':
-      return decodableFrame(encodeSlotRequest(frame), decodeSlotRequest)
-    case 'slotAnswer':
-      return encodeSlotAnswer(frame)
-    case 'bus':
-    case 'busAck':
-      return encodeBusFrame(frame)
-    default:
-      return unreachable(frame)
-  }
+  return encoders[frame.type](frame)
 }
 
 /**
@@ -128,71 +178,18 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
  * @throws BadFrameError unless `bytes` is exactly one well-formed frame
  */
 export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
-  switch (frameTypeOf(bytes)) {
-    case peerFrameTypes.hello:
-      return decodePeerHello(bytes)
-    case peerFrameTypes.welcome:
-      return decodePeerWelcome(bytes)
-    case peerFrameTypes.unwelcome:
-      return decodePeerUnwelcome(bytes)
-    case peerFrameTypes.messages:
-      return decodeMessages(bytes)
-    case peerFrameTypes.heartbeat:
-      return decodeHeartbeat(bytes)
-    case peerFrameTypes.heartbeatAnswer:
-      return decodeHeartbeatAnswer(bytes)
-    case peerFrameTypes.readRound:
-    case peerFrameTypes.readRoundAnswer:
-      return decodeReadRound(bytes)
-    case peerFrameTypes.map:
-      return { type: 'map', map: decodeShardMap(new FieldReader(unpackFrame(bytes), 1).view()) }
-    case peerFrameTypes.join:
-      return decodeJoin(bytes)
-    case peerFrameTypes.snapshotChunk:
-      return decodeSnapshotChunk(bytes)
-    case peerFrameTypes.snapshotAnswer:
-      return decodeSnapshotAnswer(bytes)
-    case peerFrameTypes.stateHash:
-      return decodeStateHash(bytes)
-    case peerFrameTypes.probe:
-      return decodeProbe(bytes)
-    case peerFrameTypes.progress:
-      return decodeProgress(bytes)
-    case peerFrameTypes.excluded:
-      return decodeExcluded(bytes)
-    case peerFrameTypes.metaReport:
-      return decodeMetaReport(bytes)
-    case peerFrameTypes.load:
-      return decodeLoad(bytes)
-    case peerFrameTypes.addressHint:
-      return decodeAddressHint(bytes)
-    case peerFrameTypes.plan:
-    case peerFrameTypes.operate:
-    case peerFrameTypes.operated:
-    case peerFrameTypes.findings:
-    case peerFrameTypes.silences:
-    case peerFrameTypes.slotMoves:
-      return decodeOperator(bytes)
-    case peerFrameTypes.slotRequest:
-      return decodeSlotRequest(bytes)
-    case peerFrameTypes.slotAnswer:
-      return decodeSlotAnswer(bytes)
-    case peerFrameTypes.bus:
-      return decodeBusMessages(bytes)
-    case peerFrameTypes.busAck:
-      return decodeBusAck(bytes)
-    default:
-      throw new BadFrameError('unknown peer frame type')
-  }
+  const decode = decoders.get(frameTypeOf(bytes))
+  if (decode === undefined) throw new BadFrameError('unknown peer frame type')
+  return decode(bytes)
 }
 
-function encodeMessages(messages: readonly GroupMessage[]): Uint8Array {
+function encodeMessages({ messages }: Extract<PeerFrame, { type: 'messages' }>): Uint8Array {
   let capacity = MESSAGES_HEADER_BYTES
-  for (const message of messages) capacity += groupMessageBytesMax(message)
+  for (const each of messages) capacity += groupMessageBytesMax(each)
   const writer = new ByteWriter(capacity)
   writer.u8(peerFrameTypes.messages, 'frame type')
   writer.u32(messages.length, 'messages')
-  for (const message of messages) writeGroupMessage(writer, message)
+  for (const each of messages) writeGroupMessage(writer, each)
   return checkedFrame(writer.finish())
 }
 
@@ -202,18 +199,4 @@ function decodeMessages(bytes: Uint8Array): PeerFrame {
   for (let left = reader.u32(); left > 0; left -= 1) messages.push(readGroupMessage(reader))
   reader.end()
   return { type: 'messages', messages }
-}
-
-function encodeStateHash(frame: Extract<PeerFrame, { type: 'stateHash' }>): Uint8Array {
-  return packFrame(peerFrameTypes.stateHash, [frame.group, frame.from, frame.index, frame.hash])
-}
-
-function decodeStateHash(bytes: Uint8Array): PeerFrame {
-  const fields = new FieldReader(unpackFrame(bytes), 4)
-  const group = fields.u32()
-  const from = fields.positive()
-  const index = fields.natural()
-  const hash = fields.text(1, HASH_DIGITS_MAX)
-  if (!HASH.test(hash)) fields.fail('state hash is not lower-case hex')
-  return { type: 'stateHash', group, from, index, hash }
 }

@@ -1,5 +1,7 @@
-// Counts the read rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
-// rounds").
+// Numbers the read rounds of a node, and decides when the next one is due. One round confirms the waiting reads of all groups that it
+// leads (docs/internals/node.md, "Read rounds"). Each group's Raft core decides which reads a round releases
+// (packages/raft/src/read-index.ts), and ../links/read-quorum.ts chooses the peers. Safety rests only on the numbers of rounds: a wrong
+// count of reads can only delay a round, or add one.
 //
 // At the end of the turn, the queued reads get the number of the next round. As soon as no round is in flight, the node sends a
 // `readRound` frame with the numbers of the round and of its led set, to the fastest peers first. The peer answers at once, on the same
@@ -15,6 +17,7 @@ export class ReadRounds {
   #next = 1
   /** The number of unconfirmed reads that wait for the next round, and for the round in flight. Older rounds delay no other round. */
   #waitingForNext = 0
+  /** Negative if reads end after `completeRound`. */
   #waitingInFlight = 0
   /** Begins a round at the end of this turn, if one is due by then. */
   readonly #requestRound: () => void

@@ -36,6 +36,7 @@ export { Glob } from './glob.ts'
 export * from './collection.ts'
 export * from './large-value.ts'
 export * from './command.ts'
+export * from './write-options.ts'
 export { commandExpansionMax } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
 export { encodeSection, sectionBytes } from './section/encode-section.ts'
@@ -46,12 +47,7 @@ export {
   validateSection,
   validateSections,
 } from './section/decode-section.ts'
-export {
-  declaredCommandCount,
-  CommandCursor,
-  commandCondition,
-  isCommandSection,
-} from './section/command-cursor.ts'
+export { declaredCommandCount, CommandCursor, isCommandSection } from './section/command-cursor.ts'
 export {
   commandDraftBytes,
   type Draft,

@@ -1,6 +1,10 @@
 // The two commands with which a native client reads and writes a large value. They pass stored bytes through unchanged, and give
 // conditions their native meaning: a placeholder of `getOrSet` is an entry, with a version (docs/internals/collections.md, "Large values").
 import {
+  type Condition,
+  conditionHolds,
+  conditionTypes,
+  deadlineAfter,
   decodeTaggedValue,
   isTaggedValue,
   largeWriteOutcomes,
@@ -42,7 +46,7 @@ function headerOf(context: CommandContext, key: Buffer, stored: Value): Value {
 
 /** `SETVALUE key bytes condition version ttl mode`. The reply is described at `encodeLargeWrite`. */
 function setValue(args: readonly Buffer[], context: CommandContext): Reply {
-  const [name = EMPTY_BUFFER, bytes = EMPTY_BUFFER, condition, expected, givenTtl, givenMode] = args
+  const [name = EMPTY_BUFFER, bytes = EMPTY_BUFFER, givenType, expected, givenTtl, givenMode] = args
   const { draft, host } = context
   const key = keyOf(context, name)
   const [ttl, mode] = [integerOf(givenTtl), String(givenMode)]
@@ -50,25 +54,22 @@ function setValue(args: readonly Buffer[], context: CommandContext): Reply {
   // Like any native write, this one needs no right to read.
   const before = draft.get(key, 'write')
   const version = draft.versionOf(key, 'write')
-  if (!conditionHolds(String(condition), integerOf(expected), version))
+  const condition: Condition = {
+    version: integerOf(expected),
+    type: conditionTypes.find((type) => type === String(givenType)) ?? syntaxError(),
+  }
+  if (!conditionHolds(condition, version))
     return [before === null ? largeWriteOutcomes.foundNoValue : largeWriteOutcomes.foundValue, version, null]
   const { expiresAt, pinned } =
     mode === 'keep' && before !== null
       ? before
       : {
-          expiresAt: ttl === 0 ? 0 : Math.min(host.now + ttl, Number.MAX_SAFE_INTEGER),
+          expiresAt: ttl === 0 ? 0 : deadlineAfter(host.now, ttl),
           pinned: mode === 'pinned',
         }
   // The head must be the last effect, because the client takes the answer's position as the entry's version.
   writeValue(context, key, draftEntry({ type: 'bytes', bytes }, expiresAt, pinned))
   return [largeWriteOutcomes.written, version, null]
-}
-
-function conditionHolds(condition: string, expected: number, version: number): boolean {
-  if (condition === 'ifVersion') return version !== 0 && version === expected
-  if (condition === 'ifAbsent') return version === 0
-  if (condition === 'ifPresent') return version !== 0
-  return condition === 'always' || syntaxError()
 }
 
 export const nativeValueCommands: KeyCommands = {

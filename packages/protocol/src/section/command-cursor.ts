@@ -9,28 +9,11 @@ import type { Change, Command, Condition, NumericCommandBody } from '../command.
 import type { GroupId, SessionId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../value.ts'
-import {
-  CONDITION_MASK,
-  conditionOf,
-  FLOAT_BYTES,
-  HAS_TTL,
-  IF_ABSENT,
-  IF_PRESENT,
-  IF_VERSION,
-  PINS,
-  SETTLES,
-} from './command-flags.ts'
+import { conditionTypes } from '../write-options.ts'
+import { CONDITION_MASK, FLOAT_BYTES, HAS_TTL, PINS, SETTLES } from './command-flags.ts'
 import { type CommandLayout, commandLayouts, FIXED_BYTES } from './command-layout.ts'
 import { COMMANDS_HEADER_BYTES, SECTION_HEADER_BYTES, SECTION_VERSION, sectionKinds } from './section-kind.ts'
 import { readChanges } from './transaction.ts'
-
-/** Values of `CommandCursor.condition`. */
-export const commandCondition: Readonly<Record<Condition['type'], number>> = {
-  always: 0,
-  ifVersion: IF_VERSION,
-  ifAbsent: IF_ABSENT,
-  ifPresent: IF_PRESENT,
-}
 
 /** Returns true if the section at `offset` of `payload` holds commands. Safe to call on unvalidated bytes. */
 export function isCommandSection(payload: Uint8Array, offset: number): boolean {
@@ -75,10 +58,8 @@ export class CommandCursor {
   notAfter = 0
   keyAt = 0
   keyLength = 0
-  /** One of `commandCondition`; 0 for operations without a condition. */
-  condition = 0
-  /** The version in the condition; 0 if it has none. */
-  ifVersion = 0
+  /** `always` for a command without a condition, and version 0 unless it is `ifVersion`. The next command overwrites this object. */
+  readonly condition: { type: Condition['type']; version: number } = { type: 'always', version: 0 }
   /** The time to live; 0 = none. */
   ttl = 0
   /** The command's opcode, feature level and operands. */
@@ -168,7 +149,7 @@ export class CommandCursor {
     this.notAfter = this.#natural(at + 12)
     this.op = op
     this.layout = form
-    this.condition = flags & CONDITION_MASK
+    this.condition.type = conditionTypes[flags & CONDITION_MASK] ?? 'always'
     this.pins = (flags & PINS) !== 0
     this.settles = (flags & SETTLES) !== 0
     this.keyAt = this.#readOptions(flags, form.operands.length, at + FIXED_BYTES)
@@ -227,7 +208,8 @@ export class CommandCursor {
   }
 
   #condition(): Condition {
-    return conditionOf(this.condition, this.ifVersion)
+    const { type, version } = this.condition
+    return type === 'ifVersion' ? { type, version } : { type }
   }
 
   #value(): Value {
@@ -244,15 +226,15 @@ export class CommandCursor {
 
   /** Reads the optional fields; returns where the key begins. */
   #readOptions(flags: number, operands: number, at: number): number {
-    this.ifVersion = 0
+    this.condition.version = 0
     this.ttl = 0
     let nextOffset = at
     for (let left = operands; left > 0; left -= 1) {
       if (!isInteger(this.#float(nextOffset))) this.#fail('expected a safe integer')
       nextOffset += FLOAT_BYTES
     }
-    if (this.condition === IF_VERSION) {
-      this.ifVersion = this.#natural(nextOffset)
+    if (this.condition.type === 'ifVersion') {
+      this.condition.version = this.#natural(nextOffset)
       nextOffset += FLOAT_BYTES
     }
     if ((flags & HAS_TTL) === 0) return nextOffset

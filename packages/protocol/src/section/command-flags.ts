@@ -4,6 +4,7 @@ import type { ByteWriter } from '../bytes/byte-writer.ts'
 import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
+import { conditionTypes } from '../write-options.ts'
 
 export const OP_SET: number = commandForms.set.code
 export const OP_DEL: number = commandForms.del.code
@@ -13,9 +14,9 @@ export const OP_PERSIST: number = commandForms.persist.code
 export const OP_CHECK = 7
 
 export const CONDITION_MASK = 0b011
-export const IF_VERSION = 1
-export const IF_ABSENT = 2
-export const IF_PRESENT = 3
+export const IF_VERSION: number = conditionTypes.indexOf('ifVersion')
+const IF_ABSENT = conditionTypes.indexOf('ifAbsent')
+const IF_PRESENT = conditionTypes.indexOf('ifPresent')
 export const HAS_TTL = 0b100
 /** Marks a set whose entry must never be evicted. */
 export const PINS = 0b1000
@@ -63,14 +64,6 @@ export function writeOptions(writer: ByteWriter, command: KeyBody): void {
 
 /** Returns the condition encoded in `flags`. `version` is used only for `IF_VERSION`. */
 export function conditionOf(flags: number, version: number): Condition {
-  switch (flags & CONDITION_MASK) {
-    case IF_VERSION:
-      return { type: 'ifVersion', version }
-    case IF_ABSENT:
-      return { type: 'ifAbsent' }
-    case IF_PRESENT:
-      return { type: 'ifPresent' }
-    default:
-      return { type: 'always' }
-  }
+  const type = conditionTypes[flags & CONDITION_MASK] ?? 'always'
+  return type === 'ifVersion' ? { type, version } : { type }
 }

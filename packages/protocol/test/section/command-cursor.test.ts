@@ -4,7 +4,6 @@ import { expect, test } from 'vitest'
 import {
   BadFrameError,
   CommandCursor,
-  commandCondition,
   decodeSection,
   decodeValue,
   encodeSection,
@@ -36,9 +35,10 @@ function walked(payload: Uint8Array, offset: number): { section: Section; end: n
     while (cursor.next()) {
       const command = cursor.command()
       commands.push(command)
-      const { op, sequence, notAfter, ttl, ifVersion, keyAt, keyLength, valueAt, valueLength } = cursor
+      const { op, sequence, notAfter, ttl, keyAt, keyLength, valueAt, valueLength } = cursor
+      const ifVersion = cursor.condition.version
       const condition = 'condition' in command ? command.condition : { type: 'always' as const }
-      expect(cursor.condition).toBe(commandCondition[condition.type])
+      expect(cursor.condition.type).toBe(condition.type)
       const key = payload.slice(keyAt, keyAt + keyLength)
       const value = op === 'set' ? decodeValue(payload.slice(valueAt, valueAt + valueLength)) : 0
       expect(valueLength > 0).toBe(command.op === 'set' || command.op === 'transact')

@@ -2,14 +2,19 @@
  * The fast path for the most common command, a `set` whose condition holds. It copies from the payload into the overlay without creating
  * intermediate objects. The result is indistinguishable from that of `execute` followed by `putEntry`.
  */
-import { type CommandCursor, commandCondition, isCollectionHead, isCollectionKey } from '@quorate/protocol'
+import {
+  type CommandCursor,
+  conditionHolds,
+  deadlineAfter,
+  isCollectionHead,
+  isCollectionKey,
+} from '@quorate/protocol'
 import { type ApplyContext, countKey, storedEntry } from './apply-context.ts'
 import { type Weight, weightAt, weightOf } from '../databases/database-counts.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from '../entries/entry-content.ts'
 import { type S3Fifo, skipsSmallQueue } from '../eviction/s3-fifo.ts'
-import { deadlineAfter } from './execute.ts'
 import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
 
@@ -50,7 +55,9 @@ export function applySet(
     else loadFromRecord(table, ref)
     if (table === active) activeRef = ref
   }
-  if (!conditionHolds(cursor, clock)) return false
+  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
+  const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
+  if (!conditionHolds(cursor.condition, isVisible ? before.version : 0)) return false
   if (before.isHead || isCollectionKey(bytes, keyAt, keyLength)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
@@ -162,13 +169,4 @@ function loadFromStore(
   before.isPlaceholder = entry !== null && contentOf(entry.value) === 'placeholder'
   before.low = (entry?.low ?? 0) | 0
   before.high = (entry?.high ?? 0) | 0
-}
-
-function conditionHolds({ condition, ifVersion }: CommandCursor, clock: number): boolean {
-  if (condition === commandCondition.always) return true
-  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
-  const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
-  if (condition === commandCondition.ifAbsent) return !isVisible
-  if (condition === commandCondition.ifPresent) return isVisible
-  return isVisible && ifVersion !== 0 && before.version === ifVersion
 }

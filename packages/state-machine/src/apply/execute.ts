@@ -1,6 +1,13 @@
 // Computes the effect of a command on one entry. These functions are pure, and independent of sessions, slots and the store.
 import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
-import { decodeLimitValue, encodeLimitValue, encodeValue, limits } from '@quorate/protocol'
+import {
+  conditionHolds,
+  deadlineAfter,
+  decodeLimitValue,
+  encodeLimitValue,
+  encodeValue,
+  limits,
+} from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
 import { type Entry, entryValue, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { EntryChange } from '../replicated-state.ts'
@@ -66,9 +73,10 @@ export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind
 
 /** Executes a command. `before` is null if there is no such entry, or if it has expired. */
 export function execute(command: SingleCommand, before: MaybeEntry, writeContext: WriteContext): Execution {
+  if ('condition' in command && !conditionHolds(command.condition, before?.version ?? 0))
+    return conditionFailed(before)
   switch (command.op) {
     case 'set': {
-      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       const { version, clock } = writeContext
       const deadline = command.ttl === 0 ? 0 : deadlineAfter(clock, command.ttl)
       const value = encodeValue(command.value)
@@ -76,7 +84,6 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
       return { changed: true, entry, result: { type: 'written', version } }
     }
     case 'del':
-      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       if (before === null) return { changed: false, result: { type: 'deleted', existed: false } }
       return { changed: true, entry: null, result: { type: 'deleted', existed: true } }
     case 'incr':
@@ -84,7 +91,6 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
     case 'limit':
       return limit(command, before, writeContext)
     case 'touch':
-      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       return updateDeadline(
         command.key,
         before,
@@ -92,7 +98,6 @@ export function execute(command: SingleCommand, before: MaybeEntry, writeContext
         writeContext.version,
       )
     case 'persist':
-      if (!conditionHolds(command.condition, before)) return conditionFailed(before)
       return updateDeadline(command.key, before, 0, writeContext.version)
     default:
       return unreachable(command)
@@ -106,11 +111,6 @@ function updateDeadline(key: Uint8Array, before: MaybeEntry, deadline: number, v
     return { changed: false, result: { type: 'touched', version: before.version } }
   const entry = makeEntry(key, before.value, version, deadline, before.pinned)
   return { changed: true, entry, result: { type: 'touched', version } }
-}
-
-/** Returns `clock + ttl`, capped so that the deadline is always a safe integer. */
-export function deadlineAfter(clock: number, ttl: number): number {
-  return Math.min(clock + ttl, Number.MAX_SAFE_INTEGER)
 }
 
 function increment(key: Uint8Array, by: number, before: MaybeEntry, version: number): Execution {
@@ -138,21 +138,6 @@ function limit(
   // The entry expires with its last bucket, so an idle key takes no space.
   const deadline = buckets.at(-1)?.[0] ?? clock
   return { changed: true, entry: makeEntry(command.key, encoded, version, deadline, false), result }
-}
-
-export function conditionHolds(condition: Condition, before: MaybeEntry): boolean {
-  switch (condition.type) {
-    case 'always':
-      return true
-    case 'ifVersion':
-      return before !== null && before.version === condition.version
-    case 'ifAbsent':
-      return before === null
-    case 'ifPresent':
-      return before !== null
-    default:
-      return unreachable(condition)
-  }
 }
 
 function conditionFailed(before: Entry | null): Execution {

@@ -1,10 +1,10 @@
 // Executes a transaction atomically: either all of its changes are applied, or none.
-import type { Change, Command } from '@quorate/protocol'
+import { type Change, type Command, conditionHolds } from '@quorate/protocol'
 import { type Entry, isExpired, type MaybeEntry, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type HashedKey, getEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
-import { changeKinds, execute, conditionHolds } from './execute.ts'
+import { changeKinds, execute } from './execute.ts'
 
 interface LookedUpChange {
   readonly change: Change
@@ -31,7 +31,7 @@ export function transact(
       seen: before !== null && isExpired(before.deadline, clock) ? null : before,
     }
   })
-  const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen))
+  const failed = found.find(({ change, seen }) => !conditionHolds(change.condition, seen?.version ?? 0))
   if (failed !== undefined) return conditionFailed(failed.seen)
   const first = context.lastVersion + 1
   for (const { change, hashedKey, before, seen } of found) {

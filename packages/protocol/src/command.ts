@@ -17,7 +17,8 @@ export type CommandBody =
 
 /**
  * The operation that a command performs on its key. `ttl` is an integer in ms, from 1 to `limits.ttlMs`. The entry expires `ttl` ms after
- * the command is applied, measured on the log clock (decision 6).
+ * the command is applied, measured on the log clock (decision 6). Several places implement `set`, and
+ * packages/testing/test/set-options.test.ts fails until all of them know a new option.
  */
 export type KeyCommandBody =
   | {
@@ -52,6 +53,9 @@ export type Change = { readonly key: Uint8Array } & (
  */
 export type NumericCommandBody = Exclude<CommandBody, KeyCommandBody | { op: 'transact' }>
 
+/** The options of `set`, of which the other commands have some. */
+export type WriteOption = Exclude<keyof Extract<KeyCommandBody, { op: 'set' }>, 'op' | 'value'>
+
 /** Describes a command type for the codec, the leader's admission control and the client. */
 export interface CommandForm {
   /** The opcode on the wire. 7 is reserved for `check` inside transactions. */
@@ -61,7 +65,7 @@ export interface CommandForm {
   /** The result types that the command can return. A conditional command can also return `lost`. */
   readonly results: readonly Result['type'][]
   /** The optional fields that the command's flag bits may enable. */
-  readonly options?: readonly ('condition' | 'ttl' | 'evict')[]
+  readonly options?: Readonly<Partial<Record<WriteOption, true>>>
   /** The fields of a numeric command, in their order on the wire. */
   readonly operands?: Readonly<Record<string, 'int'>>
   /** The maximum number of value bytes, with the tag, that a numeric command adds to a shard. The leader reserves capacity for them. */
@@ -76,12 +80,21 @@ interface NumericForm<Body> {
   readonly storedBytesMax: number
 }
 
+/** Requires every field of a command with a condition, except its value, to be declared as an option. */
+interface KeyForm<Body> {
+  readonly options: Readonly<Record<Exclude<keyof Body, 'op' | 'value'>, true>>
+}
+
 export const commandForms: {
   readonly [Body in CommandBody as Body['op']]: CommandForm &
-    (Body extends NumericCommandBody ? NumericForm<Body> : unknown)
+    (Body extends NumericCommandBody
+      ? NumericForm<Body>
+      : Body extends KeyCommandBody
+        ? KeyForm<Body>
+        : unknown)
 } = {
-  set: { code: 1, level: 0, results: ['written'], options: ['condition', 'ttl', 'evict'] },
-  del: { code: 2, level: 0, results: ['deleted'], options: ['condition'] },
+  set: { code: 1, level: 0, results: ['written'], options: { condition: true, ttl: true, evict: true } },
+  del: { code: 2, level: 0, results: ['deleted'], options: { condition: true } },
   incr: {
     code: 3,
     level: 0,
@@ -89,8 +102,8 @@ export const commandForms: {
     operands: { by: 'int' },
     storedBytesMax: INTEGER_LENGTH,
   },
-  touch: { code: 4, level: 0, results: ['touched'], options: ['condition', 'ttl'] },
-  persist: { code: 5, level: 0, results: ['touched'], options: ['condition'] },
+  touch: { code: 4, level: 0, results: ['touched'], options: { condition: true, ttl: true } },
+  persist: { code: 5, level: 0, results: ['touched'], options: { condition: true } },
   transact: { code: 6, level: LEVEL_MIN, results: ['written'] },
   limit: {
     code: 8,

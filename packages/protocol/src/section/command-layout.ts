@@ -8,6 +8,7 @@ import {
   commandForms,
   isKeyCommand,
   type NumericCommandBody,
+  type WriteOption,
 } from '../command.ts'
 import { limits } from '../limits.ts'
 import { valueLength, writeValue } from '../value.ts'
@@ -31,11 +32,18 @@ export interface CommandLayout extends Pick<CommandForm, 'code' | 'level'> {
   readonly operands: readonly string[]
 }
 
-const optionFlags = { condition: CONDITION_MASK, ttl: HAS_TTL, evict: PINS }
+const optionFlags: Readonly<Record<WriteOption, number>> = {
+  condition: CONDITION_MASK,
+  ttl: HAS_TTL,
+  evict: PINS,
+}
 
 export const commandLayouts = Object.fromEntries(
-  Object.entries<CommandForm>(commandForms).map(([op, { code, level, options = [], operands = {} }]) => {
-    const flags = options.reduce((all, option) => all | optionFlags[option], SETTLES)
+  Object.entries<CommandForm>(commandForms).map(([op, { code, level, options = {}, operands = {} }]) => {
+    const flags = (Object.keys(options) as WriteOption[]).reduce(
+      (all, option) => all | optionFlags[option],
+      SETTLES,
+    )
     return [op, { op, code, level, flags, operands: Object.keys(operands) } as CommandLayout]
   }),
 ) as Readonly<Record<CommandBody['op'], CommandLayout>>

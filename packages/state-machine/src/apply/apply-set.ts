@@ -55,9 +55,11 @@ export function applySet(
     else loadFromRecord(table, ref)
     if (table === active) activeRef = ref
   }
-  // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
-  const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
-  if (!conditionHolds(cursor.condition, isVisible ? before.version : 0)) return false
+  if (cursor.condition.type !== 'always') {
+    // Commands treat an expired entry as absent, but the entry stays in the totals and the deadline index until a sweep removes it.
+    const isVisible = before.exists && (before.deadline === 0 || before.deadline > clock)
+    if (!conditionHolds(cursor.condition, isVisible ? before.version : 0)) return false
+  }
   if (before.isHead || isCollectionKey(bytes, keyAt, keyLength)) return false
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
@@ -95,10 +97,8 @@ export function applySet(
   const weight = weightAt(bytes, keyAt, keyLength, bytes, valueAt, valueLength, deadline)
   if (weight !== before.weight)
     countKey(bytes.subarray(keyAt, keyAt + keyLength), slot, before.weight, weight, context)
-  if (before.deadline !== deadline) {
-    const name = keyName(bytes.subarray(keyAt, keyAt + keyLength))
-    context.deadlines.replace(name, before.deadline, deadline)
-  }
+  if (before.deadline !== deadline)
+    context.deadlines.replace(keyName(bytes.subarray(keyAt, keyAt + keyLength)), before.deadline, deadline)
   if (pins || before.pinned) {
     const value = pins ? bytes.subarray(valueAt, valueAt + valueLength) : null
     reportLock(context.lockChanges, bytes.subarray(keyAt, keyAt + keyLength), before.pinned, value, version)

@@ -17,7 +17,8 @@ import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
 import { limitForDatabases, statsWithoutDatabases } from './database-quotas.ts'
-import { Evictor } from './evictor.ts'
+import { ShardEviction } from './shard-eviction.ts'
+import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../replication/group/host.ts'
@@ -84,7 +85,8 @@ export class Shard implements ReplicaBehaviour {
   readonly #scans = new ScanQueue()
   readonly #hashes: StateHashes
   readonly #sweeper: ExpirySweeper
-  readonly #evictor: Evictor
+  readonly #eviction: ShardEviction
+  readonly #admission: WriteAdmission
   readonly #barriers: ShardBarriers
   readonly #notifier: KeyspaceNotifier
   readonly #programs: ShardPrograms
@@ -117,16 +119,12 @@ export class Shard implements ReplicaBehaviour {
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
     this.#sweeper = new ExpirySweeper(host, replica, this.#propose)
-    this.#evictor = new Evictor(
-      host,
-      replica,
-      this.#propose,
-      this.#barriers,
-      () => this.locks.count,
-      () => this.#programs,
-    )
-    const [barriers, evictor] = [this.#barriers, this.#evictor]
-    this.#programs = new ShardPrograms({ host, replica, executor, large, barriers, evictor, moving })
+    const parts = { host, replica, barriers: this.#barriers }
+    const deps = { ...parts, propose: this.#propose, garbage: () => this.#programs }
+    this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
+    this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
+    const [admission, eviction] = [this.#admission, this.#eviction]
+    this.#programs = new ShardPrograms({ ...parts, executor, large, admission, eviction, moving })
   }
 
   get state(): ShardState {
@@ -161,12 +159,12 @@ export class Shard implements ReplicaBehaviour {
   }
 
   hasCapacityForLock(bytes: number): boolean {
-    return this.#evictor.hasRoomForLock(bytes)
+    return this.#admission.hasRoomForLock(bytes)
   }
 
   /** Called when the cluster's size limit changes. */
   limitChanged(): void {
-    this.#evictor.maybeEvict()
+    this.#eviction.maybeEvict()
   }
 
   get clock(): number {
@@ -202,7 +200,7 @@ export class Shard implements ReplicaBehaviour {
       if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
     const behindBarrier = barrier.write(bytes, header, requester, client)
-    const admitted = deletesOnly ? behindBarrier : this.#evictor.admit(header, behindBarrier, bytes)
+    const admitted = deletesOnly ? behindBarrier : this.#admission.admit(header, behindBarrier, bytes)
     if (typeof admitted === 'string') return behindBarrier.refused(admitted)
     replica.proposals.enqueue({ bytes, requester: admitted })
     this.#host.turn.at('propose', this.#propose)
@@ -316,7 +314,7 @@ export class Shard implements ReplicaBehaviour {
     if (!this.replica.isLeader) this.#programs.stop('NOT_LEADER')
     this.#isBootstrapping = false
     this.#sweeper.schedule()
-    this.#evictor.roleChanged()
+    this.#eviction.roleChanged()
   }
 
   readsConfirmed(tag: number, index: number): void {
@@ -350,7 +348,7 @@ export class Shard implements ReplicaBehaviour {
   appliedUpTo(): void {
     this.#evaluate()
     this.#sweeper.schedule()
-    this.#evictor.maybeEvict()
+    this.#eviction.maybeEvict()
     this.#programs.caughtUp()
   }
 
@@ -365,7 +363,7 @@ export class Shard implements ReplicaBehaviour {
     this.#barriers.stop()
     this.watch.stop()
     this.#sweeper.stop()
-    this.#evictor.stop()
+    this.#eviction.stop()
     this.#programs.stop('REPLICA_STOPPED')
   }
 

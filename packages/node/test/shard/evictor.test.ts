@@ -2,7 +2,8 @@
 import type { ShardState } from '@quorate/state-machine'
 import type { Victim } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { EVICT_RETRY_MS, EVICT_IDLE_MS, Evictor } from '../../src/shard/evictor.ts'
+import { EVICT_RETRY_MS, EVICT_IDLE_MS } from '../../src/shard/evictor.ts'
+import { ShardEviction } from '../../src/shard/shard-eviction.ts'
 import type { ReplicaHost } from '../../src/replication/group/host.ts'
 import type { Replica } from '../../src/replication/group/replica.ts'
 import { type Body, BoundedShard, BYTES_MAX } from '../support/bounded-shard.ts'
@@ -129,16 +130,14 @@ it('the evictor polls again at once while the eviction hand has more entries to 
       },
     },
   }
-  new Evictor(
-    host as unknown as ReplicaHost,
-    replica as unknown as Replica<ShardState>,
-    () => {},
-    {
-      current: null,
-    },
-    () => 0,
-    () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
-  ).roleChanged()
+  const deps = {
+    host: host as unknown as ReplicaHost,
+    replica: replica as unknown as Replica<ShardState>,
+    propose: () => {},
+    barriers: { current: null },
+    garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
+  }
+  new ShardEviction(deps, () => 0).roleChanged()
   while (given.length > 0) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()

@@ -1,7 +1,8 @@
 // A bounded shard with a real state, and everything that may happen between a proposal and its application.
 import { type Command, encodeSection, limits, type Section, validateSection } from '@quorate/protocol'
 import { type AppliedEntry, createShardState, type ShardState } from '@quorate/state-machine'
-import { Evictor } from '../../src/shard/evictor.ts'
+import { ShardEviction } from '../../src/shard/shard-eviction.ts'
+import { WriteAdmission } from '../../src/shard/write-admission.ts'
 import type { ReplicaHost } from '../../src/replication/group/host.ts'
 import { Proposals, type QueuedSection } from '../../src/replication/group/proposals.ts'
 import type { Replica } from '../../src/replication/group/replica.ts'
@@ -22,7 +23,8 @@ export type Body =
 export class BoundedShard {
   readonly state: ShardState = createShardState(1)
   readonly proposals = new Proposals()
-  readonly evictor: Evictor
+  readonly eviction: ShardEviction
+  readonly admission: WriteAdmission
   readonly timers = new Set<() => void>()
   refused = 0
   /** What the shard may keep; 0 = no limit. */
@@ -66,14 +68,15 @@ export class BoundedShard {
       },
       store: { scan: () => Promise.resolve([]) },
     }
-    this.evictor = new Evictor(
-      host as unknown as ReplicaHost,
-      replica as unknown as Replica<ShardState>,
-      () => {},
-      { current: null },
-      () => this.#locks,
-      () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
-    )
+    const deps = {
+      host: host as unknown as ReplicaHost,
+      replica: replica as unknown as Replica<ShardState>,
+      propose: () => {},
+      barriers: { current: null },
+      garbage: () => ({ garbageBytes: () => 0, pinnedGarbageBytes: () => 0 }),
+    }
+    this.eviction = new ShardEviction(deps, () => this.admission.pendingBytes)
+    this.admission = new WriteAdmission({ ...deps, lockCount: () => this.#locks }, this.eviction)
     this.#append([
       { kind: 'openSession', group: 1, notAfter: never },
       { kind: 'found', group: 1, epoch: 4, slots: new Uint8Array(2048).fill(255) },
@@ -96,7 +99,7 @@ export class BoundedShard {
 
   #admit(bytes: Uint8Array, origin: 'client' | 'log'): void {
     const requester = { answers: () => {}, refused: () => {}, open: () => {} }
-    const admitted = this.evictor.admit(validateSection(bytes, { origin }), requester, bytes)
+    const admitted = this.admission.admit(validateSection(bytes, { origin }), requester, bytes)
     if (typeof admitted === 'string') this.refused += 1
     else this.proposals.enqueue({ bytes, requester: admitted })
   }
@@ -157,7 +160,7 @@ export class BoundedShard {
     const answers = this.state.apply(entry, rows)
     this.#locks += this.state.lockChanges.filter(({ lock }) => lock !== null).length
     this.proposals.applied(entry.index, entry.term, answers)
-    this.evictor.maybeEvict()
+    this.eviction.maybeEvict()
   }
 
   lead(kept: number): void {
@@ -165,13 +168,13 @@ export class BoundedShard {
     this.#log = this.#log.slice(0, this.state.appliedIndex + kept)
     this.#replica.isLeader = true
     this.#raft.lastIndex = this.#log.length
-    this.evictor.roleChanged()
+    this.eviction.roleChanged()
   }
 
   #isNoLeader(): void {
     this.#replica.isLeader = false
     this.proposals.leadershipLost()
-    this.evictor.roleChanged()
+    this.eviction.roleChanged()
   }
 
   #append(sections: readonly Section[]): void {

@@ -25,7 +25,7 @@ import {
 } from '@quorate/state-machine'
 import type { Rejection } from '../../base/overloads.ts'
 import type { ProgramCaller, ProgramOfBundle, ProgramRequest } from '../../base/requests.ts'
-import type { ProgramAdmission } from '../evictor.ts'
+import type { ProgramAdmission } from '../write-admission.ts'
 import { BundleProgress } from './bundle-progress.ts'
 import type { LoggedRun } from './coalesce.ts'
 import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } from './miss-policy.ts'

@@ -9,7 +9,7 @@ import {
   limits,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, keyName } from '@quorate/state-machine'
-import type { ProgramGrowth } from '../evictor.ts'
+import type { ProgramGrowth } from '../write-admission.ts'
 import type { ProgramView } from './program-view.ts'
 
 /** An effect, with the entries that it replaces and leaves. */

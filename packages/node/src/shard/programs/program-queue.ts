@@ -7,7 +7,7 @@ import type { Rejection } from '../../base/overloads.ts'
 import type { Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
-import type { Evictor, ProgramAdmission } from '../evictor.ts'
+import type { ProgramAdmission, WriteAdmission } from '../write-admission.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { BlockedReads } from './blocked-reads.ts'
 import { coalesce } from './coalesce.ts'
@@ -40,7 +40,7 @@ export interface ProgramQueueDeps {
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
-  readonly evictor: Pick<Evictor, 'admitProgram'>
+  readonly admission: Pick<WriteAdmission, 'admitProgram'>
   readonly blocked: BlockedReads
   readonly settings: () => ProgramSettings
 }
@@ -159,14 +159,14 @@ export class ProgramQueue {
   }
 
   readonly #admit = (writes: ProgramWrites): ProgramAdmission => {
-    const { host, replica, evictor } = this.#deps
+    const { host, replica, admission } = this.#deps
     const lacksLevel = writes.hasLongKey ? host.requireLevel(LONG_KEYS_LEVEL) : null
     if (lacksLevel !== null) return lacksLevel
     if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
       const refusal = this.#refusalOnFullDisk(writes)
       if (refusal !== null) return refusal
     } else host.reserve.reset()
-    return writes.storesValues ? evictor.admitProgram(writes) : nothingReserved
+    return writes.storesValues ? admission.admitProgram(writes) : nothingReserved
   }
 
   #refusalOnFullDisk({

@@ -6,7 +6,8 @@ import type { ProgramRequest, Requester } from '../../base/requests.ts'
 import type { ReplicaHost } from '../../replication/group/host.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import { byteLimitOf } from '../byte-limit.ts'
-import type { Evictor } from '../evictor.ts'
+import type { ShardEviction } from '../shard-eviction.ts'
+import type { WriteAdmission } from '../write-admission.ts'
 import type { ReadCallbacks } from '../execute-read.ts'
 import type { MovingShard } from '../moving-shard.ts'
 import type { ShardBarriers } from '../near/shard-barriers.ts'
@@ -28,7 +29,8 @@ export interface ShardProgramsDeps {
   readonly executor: ProgramExecutor
   readonly large: LargeProgramExecutor
   readonly barriers: Pick<ShardBarriers, 'current'>
-  readonly evictor: Pick<Evictor, 'admitProgram' | 'maybeEvict'>
+  readonly admission: Pick<WriteAdmission, 'admitProgram'>
+  readonly eviction: Pick<ShardEviction, 'maybeEvict'>
   readonly moving: Pick<MovingShard, 'versions' | 'leads'>
 }
 
@@ -115,14 +117,14 @@ export class ShardPrograms {
 
   /** Called after each log entry is applied. */
   applied(): void {
-    const { replica, moving, evictor } = this.#deps
+    const { replica, moving, eviction } = this.#deps
     const { state } = replica
     if (!this.#mayHavePages || state.appliedIndex === this.#reportedIndex || !moving.leads) return
     this.#reportedIndex = state.appliedIndex
     this.#collector ??= new GarbageCollector({
       ...this.#deps,
       queue: this.#queue,
-      overestimated: () => evictor.maybeEvict(),
+      overestimated: () => eviction.maybeEvict(),
     })
     for (const candidate of state.garbageCandidates) this.#collector.add(candidate)
     if (state.slotChange !== null) this.#collector.search(state.slotChange.opened)

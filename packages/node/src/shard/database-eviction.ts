@@ -1,4 +1,4 @@
-// Keeps a pinned database within its quota by its eviction policy (docs/internals/eviction.md, "Databases with a policy").
+// Decides when and how much a leader evicts from a pinned database (docs/internals/eviction.md, "Databases with a policy").
 //
 // A round collects up to 1,000 victims from one page, and waits for their commit. A round after a refused write is urgent. A new leader
 // counts reads for 2 s before it evicts, unless that is urgent.
@@ -8,20 +8,17 @@
 //
 // The database's key counts usually show that no key can be evicted. If they include locks, or are still loading, it takes a revolution
 // without an evictable key. That result holds until such a key is written.
-import { encodeSection, limits, type Victim } from '@quorate/protocol'
-import { asError, type Timer } from '@quorate/runtime'
+import { limits } from '@quorate/protocol'
 import {
   type CopyStep,
   type DatabaseHand,
   type DatabaseRules,
-  type ShardState,
   VictimBatch,
+  type VictimRequest,
 } from '@quorate/state-machine'
-import { noopRequester } from '../base/requests.ts'
-import type { ReplicaHost } from '../replication/group/host.ts'
-import type { Replica } from '../replication/group/replica.ts'
 import { databaseQuotaOf } from './database-quotas.ts'
 import { fetchRows } from './fetch-rows.ts'
+import { type EvictionQuota, Evictor, type EvictorDeps } from './evictor.ts'
 
 /** Eviction begins at this fraction of the quota, so that writes go on meanwhile. A database never exceeds its quota, unlike a shard. */
 export const EVICTION_START: number = 15 / 16
@@ -34,38 +31,37 @@ const EVICTION_URGENT = 61 / 64
  * the writers may add more keys than one page has victims.
  */
 const URGENT_PAGES = 4
-/** The pause after a round without victims, which leaves the shard to its clients. */
-const PAUSE_MS = 1
-const RETRY_MS = 100
+const pagesOf = (isUrgent: boolean): number => (isUrgent ? URGENT_PAGES : 1)
 
-export interface DatabaseEvictorDeps {
-  readonly host: Pick<ReplicaHost, 'map' | 'memory' | 'store' | 'timers' | 'turn' | 'now'>
-  readonly replica: Replica<ShardState>
-  readonly propose: () => void
+export interface DatabaseEvictionDeps extends EvictorDeps {
   /** Returns the size of the slot's pinned pages that the collector is known to free. */
   readonly garbageBytes: (slot: number) => number
   /** Until this time, in ms, the leader has counted too few reads, and evicts only if that is urgent. */
   readonly warmAt: number
 }
 
-/** An evictor lives until its leader's term ends, or the settings change. */
-export class DatabaseEvictor {
-  readonly #deps: DatabaseEvictorDeps
+/** An instance lives until its leader's term ends, or the settings change. */
+export class DatabaseEviction implements EvictionQuota {
+  readonly inDatabases = true
+  readonly #deps: DatabaseEvictionDeps
   readonly #slot: number
   readonly #hand: DatabaseHand
+  readonly #evictor: Evictor
   /** The size of the largest write that was refused for lack of space. Eviction frees enough space for it. */
   #neededBytes = 0
   /** True from `EVICTION_START` until the database is down to `EVICTION_END`. */
   #isShrinking = false
-  /** True while a page is being read, an eviction is in the log, or the timer is set. */
-  #isBusy = false
   #isStopped = false
-  #timer: Timer | null = null
 
-  constructor(deps: DatabaseEvictorDeps, rules: DatabaseRules) {
+  constructor(deps: DatabaseEvictionDeps, rules: DatabaseRules) {
     this.#deps = deps
     this.#slot = rules.database.slot
     this.#hand = deps.replica.state.eviction.handOf(rules)
+    this.#evictor = new Evictor(deps, this)
+  }
+
+  get isEnforced(): boolean {
+    return !this.#isStopped && this.#deps.replica.condition === 'live'
   }
 
   /** Evicts for a write that does not fit. Returns false if that cannot help, so that the write should fail instead of being repeated. */
@@ -77,34 +73,41 @@ export class DatabaseEvictor {
   }
 
   maybeEvict(): void {
-    const { host, replica, warmAt } = this.#deps
-    const { state } = replica
-    if (this.#isBusy || this.#isStopped || state.isPartlyApplied) return
-    const bytes = this.#excess()
-    if (bytes === 0 || this.#hand.isExhausted) {
-      this.#neededBytes = 0
-      this.#isShrinking = false
-      return
-    }
-    const isUrgent =
-      this.#neededBytes > 0 || bytes > databaseQuotaOf(host.map) * (EVICTION_URGENT - EVICTION_END)
-    // Like any change, an eviction uses memory until the next checkpoint.
-    if (host.memory.admission === 'overloaded') return this.#pause(RETRY_MS)
-    if (!isUrgent && host.now() < warmAt) return this.#pause(RETRY_MS)
-    const slot = state.slotContent(this.#slot)
-    const pages = isUrgent ? URGENT_PAGES : 1
-    const count = Math.min(
-      pages * limits.evictEntries,
-      Math.ceil((bytes * slot.count) / Math.max(1, slot.bytes)),
-    )
-    this.#isBusy = true
-    this.#search(new VictimBatch({ bytes, count: Math.max(1, count), isUrgent }), pages - 1)
+    if (this.isEnforced && !this.#deps.replica.state.isPartlyApplied) this.#evictor.beginRound()
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#timer?.cancel()
+    this.#evictor.cancelPause()
     this.#hand.stop()
+  }
+
+  nextRequest(): VictimRequest | null {
+    const { host, replica } = this.#deps
+    const bytes = this.#excess()
+    if (bytes === 0 || this.#hand.isExhausted) {
+      this.#neededBytes = 0
+      this.#isShrinking = false
+      return null
+    }
+    const isUrgent =
+      this.#neededBytes > 0 || bytes > databaseQuotaOf(host.map) * (EVICTION_URGENT - EVICTION_END)
+    const slot = replica.state.slotContent(this.#slot)
+    const count = Math.min(
+      pagesOf(isUrgent) * limits.evictEntries,
+      Math.ceil((bytes * slot.count) / Math.max(1, slot.bytes)),
+    )
+    return { bytes, count: Math.max(1, count), isUrgent }
+  }
+
+  search(request: VictimRequest): void {
+    const { host, warmAt } = this.#deps
+    if (!request.isUrgent && host.now() < warmAt) return this.#evictor.evict(null)
+    this.#examinePages(new VictimBatch(request), pagesOf(request.isUrgent) - 1)
+  }
+
+  pauseMs(): number {
+    return 0
   }
 
   /** Returns how many bytes to evict. */
@@ -120,12 +123,12 @@ export class DatabaseEvictor {
   }
 
   /** Examines the next page, and up to `pagesLeft` more until the batch is full. */
-  #search(batch: VictimBatch, pagesLeft: number): void {
+  #examinePages(batch: VictimBatch, pagesLeft: number): void {
     // Another revolution would find the same victims again, and only lower the counters of the other keys.
     const examined = (): void =>
       batch.isFull || pagesLeft === 0 || this.#hand.isAtStart
-        ? this.#evict(batch.victims)
-        : this.#search(batch, pagesLeft - 1)
+        ? this.#evictor.evict(batch.victims)
+        : this.#examinePages(batch, pagesLeft - 1)
     const keys = this.#hand.nextKeys()
     if (keys !== null) return this.#lookUp(keys, batch, examined)
     this.#walk(this.#deps.replica.state.beginCopy(this.#hand.nextPage(batch.request)), batch, examined)
@@ -148,48 +151,17 @@ export class DatabaseEvictor {
     const rows = state.programRows()
     const cold = keys.filter((key) => rows.needsFetch(key))
     this.#afterRead(fetchRows(host, replica, rows, cold), batch, () => {
-      if (!rows.isCurrent) return this.#evict(batch.victims)
+      if (!rows.isCurrent) return this.#evictor.evict(batch.victims)
       this.#hand.examineKeys(keys, (key) => rows.peek(key), batch, state.lastVersion)
       examined()
     })
   }
 
   #afterRead<Rows>(read: Promise<Rows>, batch: VictimBatch, use: (rows: Rows) => void): void {
-    const { replica } = this.#deps
-    const { state } = replica
-    read
-      .then((rows) => {
-        if (this.#isStopped || replica.condition !== 'live' || replica.state !== state) return
-        // The state cannot be read between two parts of a log entry.
-        if (state.isPartlyApplied) return this.#evict(batch.victims)
-        use(rows)
-      })
-      .catch((error: unknown) => replica.failed(asError(error)))
-  }
-
-  #evict(all: readonly Victim[]): void {
-    const { host, replica, propose } = this.#deps
-    if (all.length === 0) return this.#pause(PAUSE_MS)
-    const failed = (): void => this.#pause(RETRY_MS)
-    for (let at = 0; at < all.length; at += limits.evictEntries) {
-      const victims = all.slice(at, at + limits.evictEntries)
-      // The log keeps the order of the sections, so the last one ends the round.
-      const isLast = at + victims.length === all.length
-      replica.proposals.enqueue({
-        bytes: encodeSection({ kind: 'evict', group: replica.group, victims, inDatabases: true }),
-        requester: isLast ? { answers: this.#resume, refused: failed, open: failed } : noopRequester,
-      })
-    }
-    host.turn.at('propose', propose)
-  }
-
-  #pause(ms: number): void {
-    this.#isBusy = true
-    if (!this.#isStopped) this.#timer = this.#deps.host.timers.after(ms, this.#resume)
-  }
-
-  readonly #resume = (): void => {
-    this.#isBusy = false
-    this.maybeEvict()
+    this.#evictor.afterRead(read, (rows) => {
+      // The state cannot be read between two parts of a log entry.
+      if (this.#isStopped || this.#deps.replica.state.isPartlyApplied) this.#evictor.evict(batch.victims)
+      else use(rows)
+    })
   }
 }

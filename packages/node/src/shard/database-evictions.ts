@@ -1,26 +1,24 @@
-// The evictors of a leader's pinned databases. A database gets one only when it has a policy and nears its quota.
+// The evictions of a leader's pinned databases. A database gets one only when it has a policy and nears its quota.
 import { evictionPolicyOf, type PinnedDatabase, pinnedDatabases, type RedisSettings } from '@quorate/protocol'
-import type { ReplicaHost } from '../replication/group/host.ts'
-import { DatabaseEvictor, type DatabaseEvictorDeps, EVICTION_START } from './database-evictor.ts'
+import { DatabaseEviction, type DatabaseEvictionDeps, EVICTION_START } from './database-eviction.ts'
 import { databaseQuotaOf } from './database-quotas.ts'
 
 /** A new leader has counted no reads. It waits this long, unless writes are refused, so that it does not evict the hot keys. */
 const WARM_UP_MS = 2_000
 
-export interface DatabaseEvictorsDeps extends Omit<DatabaseEvictorDeps, 'host' | 'warmAt'> {
-  readonly host: DatabaseEvictorDeps['host'] & Pick<ReplicaHost, 'redisSettings'>
+export interface DatabaseEvictionsDeps extends Omit<DatabaseEvictionDeps, 'warmAt'> {
   readonly isTracked: (key: Uint8Array) => boolean
 }
 
 /** Only a leader may call `makeRoom` and `maybeEvict`. */
-export class DatabaseEvictors {
-  readonly #deps: DatabaseEvictorsDeps
+export class DatabaseEvictions {
+  readonly #deps: DatabaseEvictionsDeps
   /** By slot. Invariant: all were made under `#settings`. */
-  readonly #evictors = new Map<number, DatabaseEvictor>()
+  readonly #evictions = new Map<number, DatabaseEviction>()
   #settings: RedisSettings | null = null
   #warmAt = 0
 
-  constructor(deps: DatabaseEvictorsDeps) {
+  constructor(deps: DatabaseEvictionsDeps) {
     this.#deps = deps
   }
 
@@ -33,23 +31,23 @@ export class DatabaseEvictors {
   makeRoom(slot: number, growth: number): boolean {
     this.#checkSettings()
     const database = pinnedDatabases.find((one) => one.slot === slot)
-    return database !== undefined && this.#evictorOf(database)?.makeRoom(growth) === true
+    return database !== undefined && this.#evictionOf(database)?.makeRoom(growth) === true
   }
 
   maybeEvict(): void {
     const { host, replica } = this.#deps
     const start = databaseQuotaOf(host.map) * EVICTION_START
-    if (this.#evictors.size === 0 && (start === 0 || replica.state.stats.pinnedBytes <= start)) return
+    if (this.#evictions.size === 0 && (start === 0 || replica.state.stats.pinnedBytes <= start)) return
     this.#checkSettings()
     for (const database of pinnedDatabases)
-      if (this.#evictors.has(database.slot) || replica.state.pinnedBytesIn(database.slot) > start)
-        this.#evictorOf(database)?.maybeEvict()
+      if (this.#evictions.has(database.slot) || replica.state.pinnedBytesIn(database.slot) > start)
+        this.#evictionOf(database)?.maybeEvict()
   }
 
   stop(): void {
-    if (this.#evictors.size === 0) return
-    for (const evictor of this.#evictors.values()) evictor.stop()
-    this.#evictors.clear()
+    if (this.#evictions.size === 0) return
+    for (const eviction of this.#evictions.values()) eviction.stop()
+    this.#evictions.clear()
   }
 
   #checkSettings(): void {
@@ -59,8 +57,8 @@ export class DatabaseEvictors {
   }
 
   /** Returns null under `noeviction`. */
-  #evictorOf(database: PinnedDatabase): DatabaseEvictor | null {
-    const known = this.#evictors.get(database.slot)
+  #evictionOf(database: PinnedDatabase): DatabaseEviction | null {
+    const known = this.#evictions.get(database.slot)
     if (known !== undefined) return known
     const { host, isTracked } = this.#deps
     const redis = host.redisSettings()
@@ -69,11 +67,11 @@ export class DatabaseEvictors {
     const lockPrefixes = (redis.lockPrefixes ?? []).map((one) =>
       Buffer.concat([database.prefix, Buffer.from(one)]),
     )
-    const evictor = new DatabaseEvictor(
+    const eviction = new DatabaseEviction(
       { ...this.#deps, warmAt: this.#warmAt },
       { database, policy, lockPrefixes, isTracked },
     )
-    this.#evictors.set(database.slot, evictor)
-    return evictor
+    this.#evictions.set(database.slot, eviction)
+    return eviction
   }
 }

@@ -1,0 +1,186 @@
+// Admits a write only if it fits into its quotas together with all writes in flight (docs/internals/eviction.md, "The limit"). Apply never
+// checks a quota. A new lock is admitted if it fits into the reserve or into the tenth.
+import {
+  commandExpansionMax,
+  isPinnedDatabaseSlot,
+  limits,
+  type OverloadReason,
+  type SectionHeader,
+} from '@quorate/protocol'
+import { ENTRY_OVERHEAD_BYTES, type ShardStats } from '@quorate/state-machine'
+import type { Rejection } from '../base/overloads.ts'
+import type { Requester } from '../base/requests.ts'
+import { byteLimitOf } from './byte-limit.ts'
+import { DatabaseQuotas, pinnedGrowthBySlot, statsWithoutDatabases } from './database-quotas.ts'
+import type { ShardEviction, ShardEvictionDeps } from './shard-eviction.ts'
+import { PINNED_FRACTION } from './shrink-throttle.ts'
+
+/** Maximum number of bytes by which an entry can be larger than the command that creates it. */
+const commandGrowth = (level: number): number => ENTRY_OVERHEAD_BYTES + commandExpansionMax(level)
+/** Like `commandGrowth`, for one change in a transaction. A change is encoded with 8 bytes in addition to its key and value. */
+const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
+/** Bytes that `admit` charges for a lock in addition to its key and value. A lock section has 33 bytes of overhead. */
+const LOCK_GROWTH = 33 + commandGrowth(0)
+/** Maximum size of a lock. Its value has 66 bytes in addition to the holder's name. */
+const LOCK_BYTES_MAX = limits.shortKeyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
+/**
+ * Fraction of the limit reserved for locks, on top of `PINNED_FRACTION`, so that other pinned entries cannot block a lock-based election.
+ * The state does not track the size of locks, so each is charged the maximum size.
+ */
+const LOCK_RESERVE_FRACTION = 0.05
+
+/**
+ * `replace` commands may grow the pinned entries up to this fraction of the shard's limit. They need a separate bound because, when it
+ * admits a `replace`, the leader does not know whether the entry is pinned.
+ */
+const PINNED_GROWTH_FRACTION = 0.2
+
+/** The net change in size that a program's effects make. It may be negative. */
+export interface ProgramGrowth {
+  readonly slot: number
+  readonly bytes: number
+  /** The change in the size of pinned entries. */
+  readonly pinnedBytes: number
+  readonly removesFirst: boolean
+  /**
+   * Returns true if, among these entries, the program's garbage is at least twice its growth, as after a trim that writes the remaining
+   * members anew.
+   */
+  readonly shrinks: (counted: 'all' | 'pinned') => boolean
+}
+
+/** The function that releases the reserved space, the status to store as the program's result, or a refusal that the client retries. */
+export type ProgramAdmission = (() => void) | 'pinnedFull' | 'databaseFull' | Rejection
+
+export interface WriteAdmissionDeps extends Pick<ShardEvictionDeps, 'host' | 'replica' | 'garbage'> {
+  readonly lockCount: () => number
+}
+
+interface Reservation {
+  readonly growth: number
+  readonly pinned: number
+  readonly locks: number
+  readonly databases: readonly SlotGrowth[]
+}
+
+type SlotGrowth = readonly [slot: number, bytes: number]
+
+const noSlots: readonly SlotGrowth[] = []
+
+export class WriteAdmission {
+  readonly #deps: WriteAdmissionDeps
+  readonly #eviction: ShardEviction
+  readonly #databases: DatabaseQuotas
+  #pending = 0
+  #pendingPinned = 0
+  /** Number of new locks among the pending writes. */
+  #pendingLocks = 0
+
+  constructor(deps: WriteAdmissionDeps, eviction: ShardEviction) {
+    this.#deps = deps
+    this.#eviction = eviction
+    this.#databases = new DatabaseQuotas(deps.host.map, deps.replica)
+  }
+
+  /** Upper bound on the bytes that admitted but unapplied writes can add to the shard. */
+  get pendingBytes(): number {
+    return this.#pending
+  }
+
+  /**
+   * If the write fits, reserves space for it and returns a wrapped requester that releases the reservation. Otherwise returns the overload
+   * reason.
+   */
+  admit(
+    { kind, bytes, count, changes, pins, keeps, level }: SectionHeader,
+    requester: Requester,
+    section: Uint8Array,
+  ): Requester | OverloadReason {
+    const limit = this.#limit
+    if (limit === 0) return requester
+    // The state's size may not yet include writes that an earlier leader admitted.
+    if (!this.#eviction.hasAppliedEarlierTerms) return 'not_ready'
+    const growth = bytes + count * commandGrowth(level) + changes * CHANGE_GROWTH
+    const { pinnedBytes } = this.#stats
+    const slots = pins || keeps ? [...pinnedGrowthBySlot(section, growth)] : noSlots
+    const databases = slots.length === 0 ? noSlots : slots.filter(([slot]) => isPinnedDatabaseSlot(slot))
+    const pinsInShard = databases.length < slots.length
+    const locks = kind === 'lock' ? 1 : 0
+    const isReserved = locks > 0 && this.#fitsLockReserve(this.#pendingLocks + locks)
+    const pinnedFraction =
+      pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
+    if (pinsInShard && pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction)
+      return 'protected_entries'
+    for (const [slot, added] of databases)
+      if (!isReserved && !this.#databases.fits(slot, added))
+        return this.#eviction.databases.makeRoom(slot, added) ? 'eviction' : 'protected_entries'
+    // What a pinned database holds does not count against the shard's own limit.
+    const inShard = Math.max(
+      0,
+      databases.reduce((rest, [, added]) => rest - added, growth),
+    )
+    if (inShard > 0 && !this.#eviction.fitsOrEvicts(inShard)) return 'eviction'
+    const pinned = pinsInShard && (pins || pinnedBytes > 0) ? growth : 0
+    const ended = this.#reserve({ growth: inShard, pinned, locks, databases })
+    return {
+      answers: (answers) => (ended(), requester.answers(answers)),
+      refused: (code) => (ended(), requester.refused(code)),
+      open: (code) => (ended(), requester.open(code)),
+    }
+  }
+
+  /** Admits a program after its run, because a short script can write megabytes. A program that grows nothing is always admitted. */
+  admitProgram({ slot, bytes, pinnedBytes, removesFirst, shrinks }: ProgramGrowth): ProgramAdmission {
+    const limit = this.#limit
+    if (limit === 0) return () => {}
+    const inDatabase = isPinnedDatabaseSlot(slot) ? pinnedBytes : 0
+    const growth = Math.max(0, bytes - inDatabase)
+    const pinned = Math.max(0, pinnedBytes - inDatabase)
+    if (inDatabase > 0 && !this.#databases.fits(slot, inDatabase, removesFirst) && !shrinks('pinned')) {
+      if (this.#eviction.databases.makeRoom(slot, inDatabase)) return 'eviction'
+      // The client tries again while the collector frees space, for example after FLUSHDB. Admitting the program at once would exceed the
+      // quota if the pages turn out to be alive, as they do after RENAME.
+      const garbageBytes = this.#deps.garbage().pinnedGarbageBytes(slot)
+      return this.#databases.willFit(slot, inDatabase, removesFirst, garbageBytes)
+        ? 'eviction'
+        : 'databaseFull'
+    }
+    if (pinned > 0 && this.#stats.pinnedBytes + this.#pendingPinned + pinned > limit * PINNED_FRACTION)
+      return 'pinnedFull'
+    if (growth > 0 && !this.#eviction.fitsOrEvicts(growth)) return 'eviction'
+    const databases = inDatabase > 0 ? [[slot, inDatabase] as const] : noSlots
+    return this.#reserve({ growth, pinned, locks: 0, databases })
+  }
+
+  /** Returns the function that releases the reservation. */
+  #reserve(reservation: Reservation): () => void {
+    this.#count(reservation, 1)
+    return () => this.#count(reservation, -1)
+  }
+
+  #count({ growth, pinned, locks, databases }: Reservation, sign: 1 | -1): void {
+    this.#pending += sign * growth
+    this.#pendingPinned += sign * pinned
+    this.#pendingLocks += sign * locks
+    for (const [slot, bytes] of databases) this.#databases.reserve(slot, sign * bytes)
+  }
+
+  /** Returns false if a lock whose key and value total `bytes` cannot be admitted unless other pinned entries are removed first. */
+  hasRoomForLock(bytes: number): boolean {
+    const limit = this.#limit
+    if (limit === 0 || this.#fitsLockReserve(1)) return true
+    return this.#stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
+  }
+
+  get #stats(): ShardStats {
+    return statsWithoutDatabases(this.#deps.replica.state)
+  }
+
+  get #limit(): number {
+    return byteLimitOf(this.#deps.host, this.#deps.replica.state)
+  }
+
+  #fitsLockReserve(newLocks: number): boolean {
+    return (this.#deps.lockCount() + newLocks) * LOCK_BYTES_MAX <= this.#limit * LOCK_RESERVE_FRACTION
+  }
+}

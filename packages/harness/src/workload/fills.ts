@@ -19,6 +19,8 @@ const CRASH_PROBABILITY = 0.03
 const REVALIDATION_MS_MAX = 10_000
 /** The timeout of the final fills. It outlasts the longest lease that a loader may have abandoned. */
 const LAST_TIMEOUT_MS = 10_000
+/** A node refuses writes until it has noticed that its disk has space again, and the client does not retry that refusal. */
+const LAST_ATTEMPTS = 200
 
 export const fills: Workload = {
   name: 'fills',
@@ -48,9 +50,13 @@ export const fills: Workload = {
         calls.abandonOpenCalls()
         await clients.once(async (worker) => {
           for (const key of keys) {
-            const from = history.length
-            await calls.run(worker, lastFill(key, calls.nextValue()))
-            const last = history.slice(from)
+            let last: readonly FillOperation[] = []
+            for (let attempt = 0; attempt < LAST_ATTEMPTS; attempt += 1) {
+              const from = history.length
+              await calls.run(worker, lastFill(key, calls.nextValue()))
+              last = history.slice(from)
+              if (!last.some(({ error }) => error === 'DISK_FULL')) break
+            }
             // With eviction enabled, the lease itself may be evicted, and then no value is stored. Acquiring a lease is enough to prove
             // that no earlier lease leaked.
             const isLoaded = last.some(isValue) || (context.evictions !== undefined && last.some(isLease))

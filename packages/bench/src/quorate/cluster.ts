@@ -1,6 +1,6 @@
-// Starts and queries the benchmark cluster: three nodes with default settings, each with a measurement probe loaded.
+// Starts and queries the clusters of all benchmarks. The nodes have default settings, unless a plan says otherwise.
 import { connect } from '@quorate/client'
-import { type Machine, QuorateCluster } from '@quorate/harness'
+import { type Flags, type Machine, QuorateCluster } from '@quorate/harness'
 import type { ProbeAnswers } from './probe.ts'
 import type { BenchCredentials } from './credentials.ts'
 
@@ -13,46 +13,63 @@ const TRANSFER_ATTEMPTS_MAX = 20
 /** The timeout is generous because collecting a CPU profile can be slow. */
 const PROBE_TIMEOUT_MS = 30_000
 
-interface ClusterPlan {
+interface MachinesPlan {
   readonly directory: string
   readonly shards: number
+  /** Default: 3. */
+  readonly nodes?: number
   /** Defaults to the launcher of this build. */
-  readonly launcher?: string
+  readonly launcher?: string | undefined
   readonly environment?: Readonly<Record<string, string>>
   readonly credentials?: BenchCredentials | undefined
-  /** Whether each node listens for Redis clients, on the extra port named `redis`. */
-  readonly redis?: boolean
-  /** Whether the probes count calls and allocations, which makes the nodes several times slower. */
-  readonly countsCalls?: boolean
+  readonly statusTimeoutMs?: number
 }
 
-/** Resolves when every shard is available. */
-export async function startCluster({
-  credentials,
-  redis = false,
-  countsCalls = false,
-  ...plan
-}: ClusterPlan): Promise<QuorateCluster> {
-  const observer = { ...credentials?.admin, timeout: STATUS_TIMEOUT_MS }
-  const cluster = await QuorateCluster.open({
-    ...plan,
-    nodes: NODES,
-    extraPorts: ['probe', 'redis'],
-    observer,
-  })
+/** The settings that may change from one start of the nodes to the next. */
+export interface StartOptions {
+  readonly flags?: Flags
+  readonly nodeArguments?: readonly string[]
+  /** The optional ports on which each node listens. `machine.address` knows them by these names. */
+  readonly ports?: readonly ('redis' | 'http')[]
+  /** Loads probe.ts into each node. With `counts`, it also counts calls and allocations, which makes the node several times slower. */
+  readonly probe?: 'samples' | 'counts'
+}
+
+/** Resolves when every shard is available. A cluster that fails to start is killed. */
+export async function startCluster(plan: MachinesPlan & StartOptions): Promise<QuorateCluster> {
+  const cluster = await openCluster(plan)
+  try {
+    await startNodes(cluster, plan, plan.credentials)
+    return cluster
+  } catch (error) {
+    await cluster.kill()
+    throw error
+  }
+}
+
+/** The first half of `startCluster`, for a run that starts the same nodes several times. */
+export function openCluster(plan: MachinesPlan): Promise<QuorateCluster> {
+  const { nodes = NODES, credentials, statusTimeoutMs = STATUS_TIMEOUT_MS } = plan
+  const observer = { ...credentials?.admin, timeout: statusTimeoutMs }
+  return QuorateCluster.open({ ...plan, nodes, observer, extraPorts: ['probe', 'redis', 'http'] })
+}
+
+/** The second half of `startCluster`. */
+export function startNodes(
+  cluster: QuorateCluster,
+  { flags, nodeArguments = [], ports = [], probe }: StartOptions,
+  credentials?: BenchCredentials,
+): Promise<void> {
   for (const machine of cluster.machines) {
-    const probe = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
-    if (countsCalls) probe.search += '&count'
+    const preload = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
+    if (probe === 'counts') preload.search += '&count'
+    const addresses = Object.fromEntries(ports.map((port) => [port, machine.address(port).listen]))
     cluster.install(machine, {
-      nodeArguments: ['--import', probe.href],
-      flags: {
-        ...credentials?.provisionNode(machine),
-        ...(redis ? { redis: machine.address('redis').listen } : {}),
-      },
+      nodeArguments: probe === undefined ? nodeArguments : ['--import', preload.href, ...nodeArguments],
+      flags: { ...credentials?.provisionNode(machine), ...addresses, ...flags },
     })
   }
-  await cluster.start(READY_TIMEOUT_MS)
-  return cluster
+  return cluster.start(READY_TIMEOUT_MS)
 }
 
 export async function queryProbe<Route extends keyof ProbeAnswers>(

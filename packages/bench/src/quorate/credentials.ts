@@ -10,30 +10,35 @@ import { dataDirectoryOf, type Flags, launcher, type Machine } from '@quorate/ha
 export type Access = Pick<ConnectOptions, 'tls' | 'token'>
 
 export class BenchCredentials {
-  readonly #certificates: string
+  readonly #certificates: string | undefined
   readonly #secret = randomBytes(32).toString('base64url')
 
-  constructor(directory: string) {
-    this.#certificates = path.join(directory, 'certs')
-    this.#certify('authority')
+  /** Without a directory for certificates, the cluster requires tokens but uses no TLS. */
+  constructor(certificates?: string) {
+    this.#certificates = certificates
+    if (certificates !== undefined) certify(certificates, 'authority')
   }
 
   /** The connection options for admin access. */
   get admin(): Access {
-    return { tls: { ca: this.#file('ca') }, token: this.#secret }
+    const token = this.#secret
+    return this.#certificates === undefined
+      ? { token }
+      : { tls: { ca: pem(this.#certificates, 'ca') }, token }
   }
 
   /** Creates a machine's certificate and installs the admin token. Returns the flags that make its node use them. */
   provisionNode(machine: Machine): Flags {
-    const { name } = machine
-    this.#certify('node', name)
     // A node keeps an existing token file. All nodes get the same token, so it does not matter which one handles a request.
     mkdirSync(dataDirectoryOf(machine))
     writeFileSync(path.join(dataDirectoryOf(machine), 'admin-token'), this.#secret)
+    const certificates = this.#certificates
+    if (certificates === undefined) return { tokens: true }
+    certify(certificates, 'node', machine.name)
     return {
-      'tls-cert': this.#file(name),
-      'tls-key': this.#file(`${name}-key`),
-      'tls-ca': this.#file('ca'),
+      'tls-cert': pem(certificates, machine.name),
+      'tls-key': pem(certificates, `${machine.name}-key`),
+      'tls-ca': pem(certificates, 'ca'),
       tokens: true,
     }
   }
@@ -45,12 +50,10 @@ export class BenchCredentials {
     await cache.close()
     return { ...this.admin, token }
   }
-
-  #certify(...what: readonly string[]): void {
-    execFileSync(process.execPath, [launcher, 'certificate', ...what, '--dir', this.#certificates])
-  }
-
-  #file(name: string): string {
-    return path.join(this.#certificates, `${name}.pem`)
-  }
 }
+
+function certify(directory: string, ...what: readonly string[]): void {
+  execFileSync(process.execPath, [launcher, 'certificate', ...what, '--dir', directory])
+}
+
+const pem = (directory: string, name: string): string => path.join(directory, `${name}.pem`)

@@ -10,11 +10,12 @@ import {
   percentile,
   printLine,
   progress,
-  QuorateCluster,
+  type QuorateCluster,
   waitFor,
 } from '@quorate/harness'
 import { slotOf } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
+import { startCluster } from '../quorate/cluster.ts'
 import { advisory, atMost, formatStats, missedTargets, reportOnly, type Stat } from './stat.ts'
 
 const TIMEOUT_MS = 120_000
@@ -36,10 +37,9 @@ export const largeSlot: NamedRun = checkRun({
   },
   check: async ({ megabytes, valueBytes, inFlight }, directory) => {
     const flags = { 'max-bytes': Math.ceil(4e6 * Math.max(megabytes, 100)) }
-    const cluster = await QuorateCluster.open({ nodes: 3, shards: SHARDS, directory, flags })
+    const cluster = await startCluster({ shards: SHARDS, directory, flags })
     let cache: Cache | undefined
     try {
-      await cluster.start(TIMEOUT_MS)
       cache = await connect(cluster.endpoints, { timeout: 30_000 })
       const rows = new SlotRows(cache, Math.ceil((megabytes * 1e6) / valueBytes), valueBytes)
       const stats = await measure(cluster, rows, inFlight)

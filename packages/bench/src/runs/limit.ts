@@ -9,9 +9,10 @@ import {
   count,
   type NamedRun,
   printLine,
-  QuorateCluster,
+  type QuorateCluster,
   RpcChildProcess,
 } from '@quorate/harness'
+import { startCluster } from '../quorate/cluster.ts'
 import { atLeast, atMost, formatStats, missedTargets, reportOnly, type Stat } from './stat.ts'
 
 /** The load of one client process (main-limit-client.ts). */
@@ -37,7 +38,7 @@ export interface FloodResult {
 /** Runs the default load with these changes in every process. */
 type FloodAll = (changes: Partial<Flood>) => Promise<FloodResult[]>
 
-const START_MS = 60_000
+const TIMEOUT_MS = 60_000
 /** Longer than an election, so that a new leader that forgot the count would exceed `max`. */
 const WINDOW_MS = 3_000
 const FAILOVER_SECONDS = 12
@@ -52,11 +53,10 @@ export const limitBenchmark: NamedRun = checkRun({
     seconds: amount('how long to measure each rate', 5),
   },
   check: async ({ processes, inFlight, max, seconds }, directory) => {
-    const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
+    const cluster = await startCluster({ shards: 1, directory })
     const main = new URL('../main-limit-client.js', import.meta.url)
     const children = Array.from({ length: processes }, () => new RpcChildProcess<Flood, FloodResult>(main))
     try {
-      await cluster.start(START_MS)
       const { endpoints } = cluster
       const rule = { max, window: WINDOW_MS }
       const load: Flood = { do: 'limit', endpoints, key: 'limit', rule, seconds, inFlight, isRecorded: false }
@@ -115,7 +115,7 @@ async function checkFailover(cluster: QuorateCluster, flood: FloodAll, max: numb
 
 /** Kills the shard's leader, and returns the wall-clock time, which the log clock follows. */
 async function killLeader(cluster: QuorateCluster): Promise<number> {
-  const statuses = await cluster.waitFor('the shard has a leader', START_MS, (all) => all.some(isLeader))
+  const statuses = await cluster.waitFor('the shard has a leader', TIMEOUT_MS, (all) => all.some(isLeader))
   for (const { id } of statuses.filter(isLeader)) await cluster.machine(id).kill()
   return Date.now()
 }

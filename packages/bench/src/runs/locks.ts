@@ -12,12 +12,13 @@ import {
   HarnessUsageError,
   type NamedRun,
   printLine,
-  QuorateCluster,
+  type QuorateCluster,
   text,
 } from '@quorate/harness'
+import { startCluster } from '../quorate/cluster.ts'
 import { atLeast, atMost, type Stat, formatStats, missedTargets } from './stat.ts'
 
-const START_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 interface RunOptions {
   readonly programs: number
@@ -38,10 +39,9 @@ export const lockBenchmark: NamedRun = checkRun({
     const waiterCounts = waiters.split(',').map(Number)
     if (!waiterCounts.every((size) => Number.isInteger(size) && size > 0))
       throw new HarnessUsageError('--waiters must be positive integers, such as 10,100')
-    const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
+    const cluster = await startCluster({ shards: 1, directory })
     const misses: string[] = []
     try {
-      await cluster.start(START_MS)
       for (const size of waiterCounts) {
         const stats = await measure(cluster, size, sizes)
         printLine(`${formatStats(`${size.toLocaleString('en')} waiters`, stats)}\n`)
@@ -91,7 +91,7 @@ async function measure(cluster: QuorateCluster, size: number, sizes: RunOptions)
 async function entriesOf(cluster: QuorateCluster): Promise<number> {
   const statuses = await cluster.waitFor(
     'every node answers',
-    START_MS,
+    TIMEOUT_MS,
     ({ length }) => length === cluster.machines.length,
   )
   const committed = new Map<number, number>()
@@ -120,7 +120,7 @@ class LockContenders {
   async join(cache: Cache, callers: number): Promise<void> {
     const turns = { requested: 0, granted: 0 }
     for (let caller = 0; caller < callers; caller += 1) this.#callers.push(this.#repeat(cache, turns))
-    await cache.get(`${this.#name}-behind-the-calls`, { timeout: START_MS })
+    await cache.get(`${this.#name}-behind-the-calls`, { timeout: TIMEOUT_MS })
   }
 
   /** Stops all callers. Rejects if any of their calls failed. */

@@ -13,10 +13,10 @@ import {
   printLine,
   type QuorateCluster,
   startServers,
-  startWithRedisPorts,
   text,
   waitFor,
 } from '@quorate/harness'
+import { startCluster } from '../quorate/cluster.ts'
 import { redisPackages, syncedRedis } from '../systems/redis.ts'
 import { besideFlag, selectSubjects } from './full/subjects.ts'
 import { advisory, atLeast, formatStats, reportOnly, type Stat } from './stat.ts'
@@ -126,7 +126,7 @@ export const programBenchmark: NamedRun = checkRun({
     try {
       for (const [index, { launcher }] of builds.entries()) {
         const place = path.join(directory, `build-${index}`)
-        clusters.push(await startWithRedisPorts({ nodes: 3, shards: 8, directory: place, launcher }))
+        clusters.push(await startCluster({ shards: 8, directory: place, launcher, ports: ['redis'] }))
       }
       for (const cluster of clusters)
         await cluster.waitFor('the leaders have gathered', TIMEOUT_MS, (all) =>

@@ -12,12 +12,12 @@ import {
   percentile,
   printLine,
   progress,
-  QuorateCluster,
+  type QuorateCluster,
   RpcChildProcess,
 } from '@quorate/harness'
 import { killBusiestLeader } from '../failover.ts'
 import { keyName } from '../load/keys.ts'
-import { READY_TIMEOUT_MS } from '../quorate/cluster.ts'
+import { READY_TIMEOUT_MS, startCluster } from '../quorate/cluster.ts'
 import { besideFlag, selectSubjects } from './full/subjects.ts'
 
 interface Starvation {
@@ -61,10 +61,8 @@ export const starvation: NamedRun = checkRun({
       false,
     ).builds.entries()) {
       progress(name)
-      const options = { nodes: 3, shards: SHARDS, launcher, directory: `${directory}/${index}` }
-      const cluster = await QuorateCluster.open(options)
+      const cluster = await startCluster({ shards: SHARDS, launcher, directory: `${directory}/${index}` })
       try {
-        await cluster.start(READY_TIMEOUT_MS)
         const figures = await measureStarved(cluster, plan)
         rows.push([name, ...figures.map(String), await medianGapMs(cluster, kills)])
       } finally {

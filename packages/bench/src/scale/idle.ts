@@ -48,7 +48,7 @@ async function idleCluster(
   shards: number,
 ): Promise<{ readonly cpuPercent: readonly number[]; readonly residentBytes: number }> {
   const watchedMs = measuredMs * OBSERVATION_FACTOR
-  const cluster = await startCluster({ directory, shards })
+  const cluster = await startCluster({ directory, shards, probe: 'samples' })
   try {
     await waitForColocatedLeaders(cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)

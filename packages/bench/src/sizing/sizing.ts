@@ -42,7 +42,7 @@ export async function sizing(options: BenchOptions, directory: string, results: 
         shards: point.shards,
         environment: ENVIRONMENT,
       }
-      clusters.push(new SizedCluster(point, await startCluster(plan)))
+      clusters.push(new SizedCluster(point, await startCluster({ ...plan, probe: 'samples' })))
     }
     const sized = await measureAll(clusters, options)
     for (const one of sized) results.addScalar({ system: 'quorate', kind: 'sizing', run: 1, ...one })

@@ -64,13 +64,15 @@ export class QuorateSystem implements System {
   ): Promise<QuorateSystem> {
     const baseline = name === 'baseline' ? options.against : undefined
     const build = baseline?.build ?? thisBuild()
-    const credentials = name === 'quorate-tls' ? new BenchCredentials(directory) : undefined
+    const credentials =
+      name === 'quorate-tls' ? new BenchCredentials(path.join(directory, 'certs')) : undefined
     const cluster = await startCluster({
       directory,
       shards: baseline?.shards ?? options.shards,
       launcher: build.launcher,
       credentials,
-      redis: options.loadSpecs.some(usesRedisProtocol),
+      ports: options.loadSpecs.some(usesRedisProtocol) ? ['redis'] : [],
+      probe: 'samples',
     })
     const { endpoints } = cluster
     if (name === 'quorate-even') await spreadLeaders(endpoints)

@@ -41,8 +41,8 @@ export class CountedCluster {
       shards: options.shards,
       launcher,
       environment: { QUORATE_BENCH_BUILD: build.directory },
-      redis: true,
-      countsCalls: true,
+      ports: ['redis'],
+      probe: 'counts',
     })
     const counted = new CountedCluster(cluster, options)
     await Promise.all(cluster.machines.map((machine) => queryProbe(machine, 'slowClock')))

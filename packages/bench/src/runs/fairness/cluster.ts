@@ -2,11 +2,10 @@
 // and n1 leads all the others.
 import { connect } from '@quorate/client'
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { randomBytes } from 'node:crypto'
-import { mkdirSync, writeFileSync } from 'node:fs'
-import path from 'node:path'
-import { cpuMsOf, dataDirectoryOf, QuorateCluster } from '@quorate/harness'
+import { cpuMsOf } from '@quorate/harness'
 import { becomeIdle } from '../../host.ts'
+import { startCluster } from '../../quorate/cluster.ts'
+import { BenchCredentials } from '../../quorate/credentials.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
 import type { Target } from './connections.ts'
 import type { Load } from './loads.ts'
@@ -27,23 +26,17 @@ export interface FairnessCluster {
 
 /** To run another build, pass the path of its `bin/quorate.js` as `launcher`. */
 export async function startFairnessCluster(directory: string, launcher?: string): Promise<FairnessCluster> {
-  mkdirSync(directory)
-  const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }
-  const cluster = await QuorateCluster.open({
-    nodes: 3,
+  const credentials = new BenchCredentials()
+  const cluster = await startCluster({
     shards: SHARDS,
     directory,
     launcher,
-    extraPorts: ['redis'],
-    observer: admin,
-    flags: (machine) => ({ 'balance-leaders-ms': 0, tokens: true, redis: machine.address('redis').listen }),
+    credentials,
+    statusTimeoutMs: TIMEOUT_MS,
+    ports: ['redis'],
+    flags: { 'balance-leaders-ms': 0 },
   })
-  for (const data of cluster.machines.map(dataDirectoryOf)) {
-    mkdirSync(data, { recursive: true })
-    writeFileSync(path.join(data, 'admin-token'), admin.token)
-  }
-  await cluster.start(2 * TIMEOUT_MS)
-  const cache = await connect(cluster.endpoints, admin)
+  const cache = await connect(cluster.endpoints, { ...credentials.admin, timeout: TIMEOUT_MS })
   const shop = await cache.admin.createToken('shop', { rights: ['read', 'write'] })
   const batch = await cache.admin.createToken('batch', { rights: ['read', 'write'] })
   for (const { id, shards } of await cluster.statuses())

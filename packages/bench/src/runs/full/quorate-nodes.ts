@@ -5,10 +5,10 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
-import { dataDirectoryOf, type Flags, type Machine, QuorateCluster, waitFor } from '@quorate/harness'
+import { dataDirectoryOf, type Machine, type QuorateCluster, waitFor } from '@quorate/harness'
 import type { NodeStatus } from '@quorate/node'
 import type { Build } from '../../quorate/build.ts'
-import { READY_TIMEOUT_MS } from '../../quorate/cluster.ts'
+import { openCluster, READY_TIMEOUT_MS, startNodes, type StartOptions } from '../../quorate/cluster.ts'
 import { type CacheClient, type CacheCounters, type CacheServers, MIB } from './cache-servers.ts'
 
 /** The smallest size limit that a node accepts for each shard. */
@@ -24,12 +24,6 @@ interface NodesPlan {
   readonly maxBytes: number
   /** Default: as many as `quorate serve` would create. */
   readonly shards?: number
-}
-
-/** The settings that may change from one start of the nodes to the next. */
-export interface StartOptions {
-  readonly flags?: Flags
-  readonly nodeArguments?: readonly string[]
 }
 
 /** Returns options with which a node keeps all entries in memory, so that the writes of a fill need no look-ups on disk. */
@@ -57,15 +51,14 @@ export class QuorateNodes implements CacheServers {
   static async open(given: NodesPlan): Promise<QuorateNodes> {
     const plan = { ...given, directory: mkdtempSync(path.join(given.directory, 'quorate-')) }
     const fitting = plan.maxBytes === 0 ? DEFAULT_SHARDS : Math.floor(plan.maxBytes / SHARD_BYTES_MIN)
-    const cluster = await QuorateCluster.open({
+    const cluster = await openCluster({
       nodes: plan.nodes,
       shards: plan.shards ?? Math.min(DEFAULT_SHARDS, fitting),
       directory: plan.directory,
       launcher: plan.build.launcher,
-      extraPorts: ['http', 'redis'],
       // The container image and the systemd unit set this variable too.
       environment: { MALLOC_ARENA_MAX: '2' },
-      observer: { timeout: QUERY_TIMEOUT_MS },
+      statusTimeoutMs: QUERY_TIMEOUT_MS,
     })
     return new QuorateNodes(plan, cluster)
   }
@@ -78,15 +71,9 @@ export class QuorateNodes implements CacheServers {
     return this.#cluster.machine('n1').address('redis').listen
   }
 
-  async start({ flags, nodeArguments = [] }: StartOptions = {}): Promise<void> {
-    for (const machine of this.machines) {
-      const ports = { http: machine.address('http').listen, redis: machine.address('redis').listen }
-      this.#cluster.install(machine, {
-        nodeArguments,
-        flags: { ...ports, 'max-bytes': this.#plan.maxBytes, ...flags },
-      })
-    }
-    await this.#cluster.start(READY_TIMEOUT_MS)
+  start(options: StartOptions = {}): Promise<void> {
+    const flags = { 'max-bytes': this.#plan.maxBytes, ...options.flags }
+    return startNodes(this.#cluster, { ...options, flags, ports: ['http', 'redis'] })
   }
 
   stop(): Promise<void> {

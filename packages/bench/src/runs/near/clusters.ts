@@ -1,8 +1,8 @@
 // The clusters and helpers that all measurements of the `near` run share.
 import type { NodeStatus } from '@quorate/node'
-import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import { QuorateCluster } from '@quorate/harness'
+import type { QuorateCluster } from '@quorate/harness'
+import { startCluster } from '../../quorate/cluster.ts'
 import { NearBenchClient, TIMEOUT_MS } from './clients.ts'
 
 /** The clusters have one shard, so that one fault hits every key. */
@@ -29,10 +29,8 @@ export class NearBenchClusters {
     const known = this.#clusters.get(isNear)
     if (known !== undefined) return known
     const directory = path.join(this.#directory, isNear ? 'near' : 'plain')
-    mkdirSync(directory)
-    const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
+    const cluster = await startCluster({ shards: 1, directory })
     this.#clusters.set(isNear, cluster)
-    await cluster.start(2 * TIMEOUT_MS)
     if (isNear) {
       // Use a near cache once up front, because the first grant waits for a log entry, which would distort a measurement.
       const first = await NearBenchClient.open(cluster.endpoints)

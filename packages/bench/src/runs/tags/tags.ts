@@ -1,15 +1,7 @@
 // Benchmarks tags on real processes, and prints each result next to its target (docs/guide/tags.md).
 import { connect } from '@quorate/client'
-import {
-  amount,
-  checkRun,
-  count,
-  HarnessUsageError,
-  type NamedRun,
-  printLine,
-  QuorateCluster,
-  text,
-} from '@quorate/harness'
+import { amount, checkRun, count, HarnessUsageError, type NamedRun, printLine, text } from '@quorate/harness'
+import { startCluster } from '../../quorate/cluster.ts'
 import { formatStats, missedTargets } from '../stat.ts'
 import { measureHitRate } from './hit-rate.ts'
 import { measureHits } from './hits.ts'
@@ -39,10 +31,9 @@ export const tagBenchmark: NamedRun = checkRun({
       throw new HarnessUsageError(
         `unknown part "${unknown}"; the parts are ${Object.keys(measurements).join(', ')}`,
       )
-    const cluster = await QuorateCluster.open({ nodes: 3, shards: 8, directory })
+    const cluster = await startCluster({ shards: 8, directory })
     const misses: string[] = []
     try {
-      await cluster.start(TIMEOUT_MS)
       const options = { timeout: TIMEOUT_MS, consistency: 'lease' } as const
       const cache = await connect(cluster.endpoints, { ...options, nearCacheBytes: 0 })
       const near = await connect(cluster.endpoints, { ...options, nearCacheBytes: NEAR_CACHE_BYTES })

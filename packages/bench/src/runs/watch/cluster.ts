@@ -2,9 +2,9 @@
 import { type Cache, connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
-import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuMsOf, QuorateCluster } from '@quorate/harness'
+import { cpuMsOf, type QuorateCluster } from '@quorate/harness'
+import { startCluster } from '../../quorate/cluster.ts'
 import { TIMEOUT_MS, timed } from '../near/clients.ts'
 import { PREFIX, stampedValue } from './watcher-pool.ts'
 
@@ -37,14 +37,7 @@ export class WatchBenchCluster {
 
   /** Unless `hasSeparateLeader` is set, one node leads both shards, as in any lightly loaded cluster. */
   static async start(directory: string, hasSeparateLeader: boolean): Promise<WatchBenchCluster> {
-    mkdirSync(directory)
-    const cluster = await QuorateCluster.open({
-      nodes: 3,
-      shards: 2,
-      directory,
-      flags: { 'balance-leaders-ms': 0 },
-    })
-    await cluster.start(2 * TIMEOUT_MS)
+    const cluster = await startCluster({ shards: 2, directory, flags: { 'balance-leaders-ms': 0 } })
     const cache = await connect(cluster.endpoints, { timeout: TIMEOUT_MS })
     const lead = async (shard: number, node: string): Promise<number> => {
       const leaderIn = (statuses: readonly NodeStatus[]) =>

@@ -38,6 +38,12 @@ export interface ClientMeasurement {
   readonly loopUtilization: number
 }
 
+/** A call of one of the generator's methods. */
+export interface LoadCommand {
+  readonly do: Exclude<keyof LoadGenerator, 'execute'>
+  readonly given: readonly unknown[]
+}
+
 export class LoadGenerator {
   #connect: () => Promise<Target> = () => Promise.reject(new Error('call `connect` first'))
   /** The clients, keyed by name. Each one connects on first use and stays connected. */
@@ -50,6 +56,10 @@ export class LoadGenerator {
   #succeeded = 0
   #isLoading = false
   #drained: Promise<unknown> = Promise.resolve()
+
+  execute(command: LoadCommand): unknown {
+    return Reflect.apply(this[command.do], this, command.given)
+  }
 
   async connect(destination: Destination): Promise<void> {
     if (destination.to === 'quorate') this.#connect = () => connectQuorate(destination)

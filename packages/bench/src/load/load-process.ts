@@ -1,21 +1,11 @@
-// The parent's handle on a load process, which runs `main-load`. Each request calls a method of the child's `LoadGenerator` and gets one
-// response.
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
+// The parent's handle on a load process. Each request calls a method of the child's `LoadGenerator`.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BenchChild } from '../bench-child.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
-import type { Destination, LoadGenerator, ClientMeasurement } from './load-generator.ts'
-
-const program = fileURLToPath(new URL('../main-load.js', import.meta.url))
+import type { Destination, LoadCommand, LoadGenerator, ClientMeasurement } from './load-generator.ts'
 
 /** How long to wait for a response, on top of the request's expected duration. This is far more than any request needs. */
 const RESPONSE_TIMEOUT_MS = 60_000
-
-export interface LoaderRequest {
-  readonly method: keyof LoadGenerator
-  readonly given: readonly unknown[]
-}
-export type LoaderResponse = { readonly value?: unknown; readonly error?: string }
 
 /** The steps of a load. The benchmark can sample the servers between them. */
 export interface LoadSteps {
@@ -27,9 +17,7 @@ export interface LoadSteps {
 }
 
 export class LoadProcess implements LoadSteps {
-  /** The child exits when its IPC channel closes, so it never outlives the benchmark. */
-  readonly #child: ChildProcess = fork(program)
-  readonly #exited = once(this.#child, 'exit')
+  readonly #child = new BenchChild<LoadCommand, unknown>('load')
 
   /** Resolves when the process is connected and has written all keys. */
   static async start(
@@ -78,26 +66,19 @@ export class LoadProcess implements LoadSteps {
     return this.#call(0, 'drain')
   }
 
-  async close(): Promise<void> {
-    this.#child.kill('SIGKILL')
-    await this.#exited
+  close(): Promise<void> {
+    return this.#child.kill()
   }
 
-  async #call<Method extends keyof LoadGenerator>(
+  async #call<Method extends LoadCommand['do']>(
     takesMs: number,
     method: Method,
     ...given: Parameters<LoadGenerator[Method]>
   ): Promise<Awaited<ReturnType<LoadGenerator[Method]>>> {
-    this.#child.send({ method, given } satisfies LoaderRequest)
-    const signal = AbortSignal.timeout(takesMs + RESPONSE_TIMEOUT_MS)
-    const { value, error } = await Promise.race<LoaderResponse>([
-      once(this.#child, 'message', { signal }).then(
-        ([answer]) => answer as LoaderResponse,
-        () => ({ error: 'timed out' }),
-      ),
-      this.#exited.then(([code, killedBy]) => ({ error: `it exited with ${code ?? killedBy}` })),
-    ])
-    if (error !== undefined) throw new Error(`the load process failed to ${method}: ${error}`)
+    const timeout = sleep(takesMs + RESPONSE_TIMEOUT_MS, null, { ref: false }).then(() => {
+      throw new Error(`the load process timed out during "${method}"`)
+    })
+    const value = await Promise.race([this.#child.request({ do: method, given }), timeout])
     return value as Awaited<ReturnType<LoadGenerator[Method]>>
   }
 }

@@ -3,37 +3,11 @@
 // Eight processes call one key on three nodes. The run fails if any window allowed more than `max`.
 import type { NodeStatus } from '@quorate/node'
 import { setTimeout as sleep } from 'node:timers/promises'
-import {
-  amount,
-  checkRun,
-  count,
-  type NamedRun,
-  printLine,
-  type QuorateCluster,
-  RpcChildProcess,
-} from '@quorate/harness'
+import { amount, checkRun, count, type NamedRun, printLine, type QuorateCluster } from '@quorate/harness'
+import { BenchChild } from '../bench-child.ts'
 import { startCluster } from '../quorate/cluster.ts'
+import type { Flood, FloodResult } from './limit-client.ts'
 import { atLeast, atMost, formatStats, missedTargets, reportOnly, type Stat } from './stat.ts'
-
-/** The load of one client process (main-limit-client.ts). */
-export interface Flood {
-  readonly do: 'incr' | 'limit'
-  readonly endpoints: readonly string[]
-  readonly key: string
-  readonly rule: { readonly max: number; readonly window: number }
-  readonly seconds: number
-  readonly inFlight: number
-  /** Whether to fill `allowedAt` and `retried`, which slows the client down. */
-  readonly isRecorded: boolean
-}
-
-export interface FloodResult {
-  readonly perSecond: number
-  /** The log time of each allowed call. */
-  readonly allowedAt: readonly number[]
-  /** The number of calls that needed several attempts. */
-  readonly retried: number
-}
 
 /** Runs the default load with these changes in every process. */
 type FloodAll = (changes: Partial<Flood>) => Promise<FloodResult[]>
@@ -54,8 +28,7 @@ export const limitBenchmark: NamedRun = checkRun({
   },
   check: async ({ processes, inFlight, max, seconds }, directory) => {
     const cluster = await startCluster({ shards: 1, directory })
-    const main = new URL('../main-limit-client.js', import.meta.url)
-    const children = Array.from({ length: processes }, () => new RpcChildProcess<Flood, FloodResult>(main))
+    const children = Array.from({ length: processes }, () => new BenchChild<Flood, FloodResult>('limit'))
     try {
       const { endpoints } = cluster
       const rule = { max, window: WINDOW_MS }

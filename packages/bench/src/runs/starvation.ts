@@ -13,8 +13,8 @@ import {
   printLine,
   progress,
   type QuorateCluster,
-  RpcChildProcess,
 } from '@quorate/harness'
+import { BenchChild } from '../bench-child.ts'
 import { killBusiestLeader } from '../failover.ts'
 import { keyName } from '../load/keys.ts'
 import { READY_TIMEOUT_MS, startCluster } from '../quorate/cluster.ts'
@@ -81,8 +81,8 @@ async function measureStarved(
   const clients = await Promise.all(Array.from({ length: CLIENTS }, () => connect(cluster.endpoints)))
   await load(clients, performance.now() + WARMUP_MS)
   const termsBefore = await termsOf(cluster)
-  const main = new URL('../main-busy.js', import.meta.url)
-  const spinners = Array.from({ length: busy }, () => new RpcChildProcess(main))
+  const spinners = Array.from({ length: busy }, () => new BenchChild('busy'))
+  await Promise.all(spinners.map((spinner) => spinner.request({ do: 'spin' })))
   const endsAt = performance.now() + minutes * 60_000
   const stalls =
     stallMs === 0 ? [] : cluster.machines.map((machine) => keepStalling(machine, stallMs, endsAt))

@@ -1,7 +1,8 @@
 // Three nodes and a client of one build, all of which count their calls and allocations.
 import { fileURLToPath } from 'node:url'
-import { type Machine, type QuorateCluster, RpcChildProcess } from '@quorate/harness'
+import type { Machine, QuorateCluster } from '@quorate/harness'
 import type { NodeStatus } from '@quorate/node'
+import { BenchChild } from '../../bench-child.ts'
 import type { Build } from '../../quorate/build.ts'
 import { gatherLeaders, queryProbe, startCluster } from '../../quorate/cluster.ts'
 import { type Cost, costOfOne, type Role, type Sample } from './costs.ts'
@@ -9,7 +10,6 @@ import { type ClientAnswer, type ClientCommand, KEYS, type OperationName, type S
 import { traceSystemCalls } from './system-calls.ts'
 
 const launcher = fileURLToPath(new URL('../../main-unbundled-node.js', import.meta.url))
-const clientProgram = new URL('../../main-counted-client.js', import.meta.url)
 
 /** The control sends an operation in one step of this many. It is not idle, because an idle node does less work for each tick. */
 export const CONTROL_PERIOD = 8
@@ -28,7 +28,7 @@ export interface CountOptions {
 export class CountedCluster {
   readonly #cluster: QuorateCluster
   readonly #options: CountOptions
-  readonly #client = new RpcChildProcess<ClientCommand, ClientAnswer>(clientProgram)
+  readonly #client = new BenchChild<ClientCommand, ClientAnswer>('counted')
 
   private constructor(cluster: QuorateCluster, options: CountOptions) {
     this.#cluster = cluster

@@ -17,9 +17,9 @@ import {
   optional,
   percentile,
   printLine,
-  RpcChildProcess,
   text,
 } from '@quorate/harness'
+import { BenchChild } from '../../bench-child.ts'
 import { atLeast, atMost, type Stat, formatStats, missedTargets, reportOnly } from '../stat.ts'
 import { type KeyValueClient, openConnections } from './connections.ts'
 import type { GreedyResult, GreedyCommand } from './greedy-client.ts'
@@ -49,7 +49,7 @@ interface RunOptions {
 /** One side of the comparison: a build's cluster and its results under one load. */
 interface Side {
   readonly cluster: FairnessCluster
-  readonly greedy: RpcChildProcess<GreedyCommand, GreedyResult>
+  readonly greedy: BenchChild<GreedyCommand, GreedyResult>
   /** The results of each round in which the greedy client ran alone: operations per second, and node CPU per operation in µs. */
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
 }
@@ -112,8 +112,7 @@ async function measure(
   load: Load,
   sizes: RunOptions,
 ): Promise<Stat[][]> {
-  const main = new URL('../../main-greedy-client.js', import.meta.url)
-  const sides = clusters.map((cluster): Side => ({ cluster, greedy: new RpcChildProcess(main), alone: [] }))
+  const sides = clusters.map((cluster): Side => ({ cluster, greedy: new BenchChild('greedy'), alone: [] }))
   try {
     const rested = sleep(sizes.rounds > 0 ? ALONE_AFTER_MS : 0)
     for (const { cluster, greedy } of sides) {

@@ -1,5 +1,5 @@
-// Controls a child process that hosts clients and can be paused and killed. The child runs main-near-program.ts.
-import { RpcChildProcess } from '@quorate/harness'
+// Controls a child process that hosts clients and can be paused and killed. The child runs hosted-clients.ts.
+import { BenchChild } from '../../bench-child.ts'
 
 /** A command that every client in the child process executes. */
 export type ClientCommand =
@@ -24,7 +24,7 @@ interface ClientProcessOptions {
 }
 
 /** The child responds to `count` with the number of increments, and to all other commands with 0. */
-export class ClientProcess extends RpcChildProcess<ClientCommand, number> {
+export class ClientProcess extends BenchChild<ClientCommand, number> {
   /** Starts up to `processes` child processes, and spreads the clients evenly over them. */
   static start(
     endpoints: readonly string[],
@@ -33,7 +33,7 @@ export class ClientProcess extends RpcChildProcess<ClientCommand, number> {
     const count = Math.min(clients, processes)
     return Promise.all(
       Array.from({ length: count }, async (_, index) => {
-        const program = new ClientProcess(new URL('../../main-near-program.js', import.meta.url))
+        const program = new ClientProcess('near')
         await program.request({
           do: 'connect',
           endpoints,

@@ -15,10 +15,10 @@ import {
   type NamedRun,
   percentile,
   printLine,
-  RpcChildProcess,
   text,
   toggle,
 } from '@quorate/harness'
+import { BenchChild } from '../../bench-child.ts'
 import { pairedRatio } from './paired-ratio.ts'
 import {
   atLeast,
@@ -48,7 +48,7 @@ interface RunOptions {
 interface WatchFixture {
   readonly watched: WatchBenchCluster
   readonly plain: WatchBenchCluster
-  readonly crowd: RpcChildProcess<WatcherCommand, number[]>
+  readonly crowd: BenchChild<WatcherCommand, number[]>
   readonly probes: WatcherPool
 }
 
@@ -72,7 +72,7 @@ export const watchBenchmark: NamedRun = checkRun({
     const fixture: WatchFixture = {
       watched: await WatchBenchCluster.start(path.join(directory, 'watched'), apart),
       plain: await WatchBenchCluster.start(path.join(directory, 'plain'), apart),
-      crowd: new RpcChildProcess(new URL('../../main-watch-crowd.js', import.meta.url)),
+      crowd: new BenchChild('watchers'),
       probes: new WatcherPool(),
     }
     const misses: string[] = []

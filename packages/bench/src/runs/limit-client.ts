@@ -1,11 +1,27 @@
-// A client process of the run `limit` (runs/limit.ts). A failed call ends the process.
+// A client process of the run `limit` (limit.ts). A failed call ends the process.
 import { connect, type OperationEvent } from '@quorate/client'
-import { serveCommands } from '@quorate/harness'
-import type { Flood, FloodResult } from './runs/limit.ts'
 
-serveCommands(flood)
+/** The load of one client process. */
+export interface Flood {
+  readonly do: 'incr' | 'limit'
+  readonly endpoints: readonly string[]
+  readonly key: string
+  readonly rule: { readonly max: number; readonly window: number }
+  readonly seconds: number
+  readonly inFlight: number
+  /** Whether to fill `allowedAt` and `retried`, which slows the client down. */
+  readonly isRecorded: boolean
+}
 
-async function flood({
+export interface FloodResult {
+  readonly perSecond: number
+  /** The log time of each allowed call. */
+  readonly allowedAt: readonly number[]
+  /** The number of calls that needed several attempts. */
+  readonly retried: number
+}
+
+export async function flood({
   do: op,
   endpoints,
   key,

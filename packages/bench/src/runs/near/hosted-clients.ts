@@ -1,15 +1,12 @@
-// A client process of the `near` run, which executes the commands sent by runs/near/client-process.ts. Any failure ends the process.
+// The clients in a child process of the `near` run. They execute the commands that client-process.ts sends.
 import type { Cache } from '@quorate/client'
-import { serveCommands } from '@quorate/harness'
-import { leaseClient, NearBenchClient } from './runs/near/clients.ts'
-import type { ClientCommand } from './runs/near/client-process.ts'
+import { leaseClient, NearBenchClient } from './clients.ts'
+import type { ClientCommand } from './client-process.ts'
 
 let caches: readonly Cache[] = []
 let nearReaders: readonly NearBenchClient[] = []
 
-serveCommands(execute)
-
-async function execute(command: ClientCommand): Promise<number> {
+export async function execute(command: ClientCommand): Promise<number> {
   switch (command.do) {
     case 'connect': {
       const places = Array.from({ length: command.clients })

@@ -1,0 +1,20 @@
+// The parent's handle on a child process of a benchmark, which runs main-child.ts.
+import { RpcChildProcess } from '@quorate/harness'
+
+export type ChildRole = 'busy' | 'counted' | 'greedy' | 'limit' | 'load' | 'near' | 'watchers'
+
+export class BenchChild<Command extends { readonly do: string }, Answer> extends RpcChildProcess<
+  Command,
+  Answer
+> {
+  readonly #role: ChildRole
+
+  constructor(role: ChildRole) {
+    super(new URL('main-child.js', import.meta.url))
+    this.#role = role
+  }
+
+  override request(command: Command): Promise<Answer> {
+    return super.request({ ...command, role: this.#role })
+  }
+}

@@ -9,8 +9,9 @@ import {
   type ProgramHost,
   ProgramRunner,
 } from '@quorate/commands'
-import { checkRun, type NamedRun, percentile, printLine, toggle } from '@quorate/harness'
+import { checkRun, type NamedRun, percentile, toggle } from '@quorate/harness'
 import { type ProgramEntry, slotOf } from '@quorate/protocol'
+import { ResultTable } from './result-table.ts'
 
 const SIZES = [10, 10_000, 1_000_000] as const
 const RATIO_MAX = 3
@@ -125,16 +126,13 @@ function measureRound(slot: BenchSlot, command: () => Words): number {
   return (user + system) / ROUND_PROGRAMS
 }
 
-const printRow = (name: string, cells: readonly string[]): void =>
-  printLine(name.padEnd(20) + cells.map((cell) => cell.padStart(11)).join(''))
-
 export const collectionBenchmark: NamedRun = checkRun({
   name: 'collections',
   about: 'measure the CPU time of commands on collections with up to 1,000,000 members',
   flags: { streams: toggle('measure XADD too; filling the stream takes a million commands') },
   check: async ({ streams }) => {
     const violations: string[] = []
-    printRow('µs, by members', [...SIZES.map((size) => size.toLocaleString('en')), 'ratio'])
+    const table = new ResultTable(['command', ...SIZES.map((size) => size.toLocaleString('en')), 'ratio'])
     for (const workload of streams ? [...workloads, streamWorkload] : workloads) {
       const slots = SIZES.map((size) => ({ size, slot: filledSlot(workload, size) }))
       for (const command of workload.commands) {
@@ -149,14 +147,12 @@ export const collectionBenchmark: NamedRun = checkRun({
           ),
         )
         const name = String(command(0, 1)[0])
-        printRow(
-          name,
-          [tiny, small, large, large / small].map((figure) => figure.toFixed(1)),
-        )
+        table.add(name, ...[tiny, small, large, large / small].map((figure) => figure.toFixed(1)))
         if (large > RATIO_MAX * small)
           violations.push(`${name} costs more than ${RATIO_MAX} times as much on the largest collection`)
       }
     }
+    table.print('µs, by members')
     return violations
   },
 })

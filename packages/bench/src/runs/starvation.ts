@@ -6,11 +6,9 @@ import {
   amount,
   checkRun,
   count,
-  formatTable,
   type Machine,
   type NamedRun,
   percentile,
-  printLine,
   progress,
   type QuorateCluster,
 } from '@quorate/harness'
@@ -19,6 +17,7 @@ import { killBusiestLeader } from '../failover.ts'
 import { keyName } from '../load/keys.ts'
 import { READY_TIMEOUT_MS, startCluster } from '../quorate/cluster.ts'
 import { besideFlag, selectSubjects } from './full/subjects.ts'
+import { ResultTable } from './result-table.ts'
 
 interface Starvation {
   readonly busy: number
@@ -42,7 +41,7 @@ const WARMUP_MS = 5_000
 /** The longest time for which a node runs between two stalls of `--stall-ms`. */
 const RUN_MS_MAX = 400
 
-const COLUMNS = ['', 'elections', 'operations', 'failed', 'longest, ms', 'gap after kill -9, ms']
+const COLUMNS = ['build', 'elections', 'operations', 'failed', 'longest, ms', 'gap after kill -9, ms']
 
 export const starvation: NamedRun = checkRun({
   name: 'starvation',
@@ -55,7 +54,7 @@ export const starvation: NamedRun = checkRun({
     beside: besideFlag,
   },
   check: async ({ beside, kills, ...plan }, directory) => {
-    const rows: string[][] = []
+    const table = new ResultTable(COLUMNS)
     for (const [index, { name, launcher }] of selectSubjects(
       { beside, only: undefined },
       false,
@@ -64,12 +63,12 @@ export const starvation: NamedRun = checkRun({
       const cluster = await startCluster({ shards: SHARDS, launcher, directory: `${directory}/${index}` })
       try {
         const figures = await measureStarved(cluster, plan)
-        rows.push([name, ...figures.map(String), await medianGapMs(cluster, kills)])
+        table.add(name, ...figures.map(String), await medianGapMs(cluster, kills))
       } finally {
         await cluster.kill()
       }
     }
-    printLine(formatTable(COLUMNS, rows))
+    table.print(`beside ${plan.busy} busy processes`)
     return []
   },
 })

@@ -19,7 +19,7 @@ import { fill, type Operation, writerOf } from './loads.ts'
 import { MemoryPeak } from './memory-peak.ts'
 import { PacedLoad } from './paced-load.ts'
 import { QuorateNodes } from './quorate-nodes.ts'
-import { ResultTable } from './result-table.ts'
+import { ResultTable } from '../result-table.ts'
 import { selectSubjects, subjectFlags } from './subjects.ts'
 import { ValkeyServer } from './valkey-server.ts'
 

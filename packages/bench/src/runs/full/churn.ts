@@ -11,7 +11,7 @@ import { entryBytes, fill, type Operation, skewedMix, writerOf } from './loads.t
 import { MemoryPeak } from './memory-peak.ts'
 import { PacedLoad } from './paced-load.ts'
 import { containerOptions, fillingOptions, QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
-import { ResultTable } from './result-table.ts'
+import { ResultTable } from '../result-table.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
 
 const HEADER = [

@@ -15,7 +15,7 @@ import {
   writesOf,
 } from './loads.ts'
 import { QuorateNodes, SHARD_BYTES_MIN } from './quorate-nodes.ts'
-import { ResultTable } from './result-table.ts'
+import { ResultTable } from '../result-table.ts'
 import { type NamedBuild, selectSubjects, subjectFlags } from './subjects.ts'
 import { ValkeyServer } from './valkey-server.ts'
 

@@ -14,7 +14,7 @@ import {
   progress,
   toggle,
 } from '@quorate/harness'
-import { ResultTable } from '../full/result-table.ts'
+import { ResultTable } from '../result-table.ts'
 import { selectSubjects, subjectFlags } from '../full/subjects.ts'
 import { lru, optimum, s3Fifo } from './policies.ts'
 import { type ReplayResult, simulate } from './replay.ts'

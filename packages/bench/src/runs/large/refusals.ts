@@ -5,7 +5,7 @@ import { thisBuild } from '../../quorate/build.ts'
 import { MIB, withClient } from '../full/cache-servers.ts'
 import { MemoryPeak } from '../full/memory-peak.ts'
 import { QuorateNodes, SHARD_BYTES_MIN } from '../full/quorate-nodes.ts'
-import { ResultTable } from '../full/result-table.ts'
+import { ResultTable } from '../result-table.ts'
 import { ARGUMENT_BYTES, type CallBeyondLimit, type CallContext } from './beyond-limits.ts'
 import { inContainer } from './container.ts'
 

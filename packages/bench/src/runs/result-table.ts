@@ -1,6 +1,7 @@
-// The result table of a long run. Each row is also reported as soon as it is known, so that a run that fails later loses nothing.
+// The result table of a named run that judges no targets (otherwise see stat.ts).
+// Each row is also reported as soon as it is known, so that a run that fails later loses nothing.
 import { formatTable, printLine, progress } from '@quorate/harness'
-import { formatQuantity } from '../stat.ts'
+import { formatQuantity } from './stat.ts'
 
 export class ResultTable {
   readonly #header: readonly string[]

@@ -8,7 +8,6 @@ import { parseArgs } from 'node:util'
 import { parseLine } from './lines.ts'
 import { type SystemName, systemNames, type LoadSpec } from './measurement.ts'
 import { type Build, findBaseline } from './quorate/build.ts'
-import type { Point } from './sizing/metrics.ts'
 
 /** Only one variant each of Quorate and Redis runs by default, because more idle servers would slow every system down slightly. */
 const DEFAULT_SYSTEMS: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
@@ -35,6 +34,13 @@ export interface Baseline {
   readonly build: Build | undefined
   /** The commit to build first, if `--against` does not name a directory. */
   readonly commit?: string
+  readonly shards: number
+}
+
+/** The size of the data in a three-node cluster in which every node hosts every shard. */
+export interface Point {
+  readonly keys: number
+  readonly valueBytes: number
   readonly shards: number
 }
 

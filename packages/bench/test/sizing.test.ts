@@ -1,7 +1,8 @@
 // The formulas of `--sizing`, on measurements whose law is known.
 import { expect, it } from 'vitest'
+import type { Point } from '../src/arguments.ts'
 import { parseBenchOptions } from '../src/index.ts'
-import { sizingMetrics, type Point, type SizingResult } from '../src/sizing/metrics.ts'
+import { sizingMetrics, type SizingResult } from '../src/sizing/metrics.ts'
 import { fit } from '../src/sizing/fit.ts'
 import { formulaTable } from '../src/sizing/tables.ts'
 

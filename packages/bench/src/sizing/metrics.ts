@@ -1,12 +1,6 @@
 // The metrics that `--sizing` measures at each size, and the terms in each metric's formula (docs/operations/sizing.md).
+import type { Point } from '../arguments.ts'
 import { KEY_BYTES } from '../load/keys.ts'
-
-/** The size of the data in a three-node cluster in which every node hosts every shard. */
-export interface Point {
-  readonly keys: number
-  readonly valueBytes: number
-  readonly shards: number
-}
 
 /** The overhead of an entry beyond its key and value. */
 export const ENTRY_BYTES = 64

@@ -1,14 +1,14 @@
 // Runs the `--sizing` measurements on one cluster.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anonymousBytes, type QuorateCluster } from '@quorate/harness'
-import type { BenchOptions } from '../arguments.ts'
+import type { BenchOptions, Point } from '../arguments.ts'
 import { allocatedBytes, cpuMsOrNaN } from '../host.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import type { LoadKind } from '../measurement.ts'
 import { thisBuild } from '../quorate/build.ts'
 import { sampleAll } from '../quorate/cluster.ts'
 import { taskOf } from '../system.ts'
-import type { SizingMetric, Point } from './metrics.ts'
+import type { SizingMetric } from './metrics.ts'
 
 const OUTSTANDING = 256
 /** The sampling interval for memory and disk usage. Shorter peaks may be missed. */

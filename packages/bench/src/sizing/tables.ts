@@ -1,14 +1,8 @@
 // The tables that `--sizing` prints: the measurements, and the formulas with their errors.
 import { formatTable } from '@quorate/harness'
+import type { Point } from '../arguments.ts'
 import { formatNumber } from '../report/report.ts'
-import {
-  type SizingMetric,
-  sizingMetrics,
-  type Point,
-  type SizingResult,
-  type Term,
-  terms,
-} from './metrics.ts'
+import { type SizingMetric, sizingMetrics, type SizingResult, type Term, terms } from './metrics.ts'
 import { fit, sumOfProducts } from './fit.ts'
 
 const names = Object.keys(sizingMetrics) as SizingMetric[]

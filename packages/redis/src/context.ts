@@ -101,9 +101,9 @@ export interface Context {
   readonly tracking: ClientTracking
   /**
    * Lets a database-wide command inside MULTI, such as KEYS, ignore later commands that have already committed. Holds the keys of those
-   * commands as they were at this command's position in the MULTI. Null means that the key did not exist then.
+   * commands as they were at this command's position in the MULTI.
    */
-  readonly overlay?: ReadonlyMap<string, ListedKey | null>
+  readonly overlay?: ReadonlyMap<string, ListedKey>
   /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
   readonly cursors: ScanCursors
@@ -120,7 +120,8 @@ export interface Context {
 
 export interface ListedKey {
   readonly key: Buffer
-  readonly type: string
+  /** Null if the key is absent. */
+  readonly type: string | null
 }
 
 /** Some keys of a database, without its prefix. */

@@ -21,7 +21,7 @@ const LISTED_SLOTS_MAX = 256
 export async function countDatabase(context: Context): Promise<number> {
   const { cache, overlay, client } = context
   // Inside MULTI, the shards' counts already include the later commands on these slots.
-  const changed = new Set([...(overlay?.keys() ?? [])].map((name) => slotOf(Buffer.from(name, 'latin1'))))
+  const changed = new Set([...(overlay?.values() ?? [])].map(({ key }) => slotOf(key)))
   if (changed.size > LISTED_SLOTS_MAX) return countListed(context, ALL_SLOTS)
   const listed = [...changed].toSorted((left, right) => left - right)
   const slots = reportedSlots(context).flatMap((range) => without(range, listed))

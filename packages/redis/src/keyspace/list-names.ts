@@ -34,9 +34,9 @@ export async function* listNames(
   // The caller may have changed its database or pattern since it got the position.
   const after = startsWith(last, prefix) ? last : EMPTY_BUFFER
   const overlaid = [...(overlay?.values() ?? [])]
-    .filter((listed) => listed !== null)
     .filter(
-      ({ key, type: kind }) => isWanted(key, kind) && startsWith(key, prefix) && hasSlot(slots, slotOf(key)),
+      ({ key, type: kind }) =>
+        kind !== null && isWanted(key, kind) && startsWith(key, prefix) && hasSlot(slots, slotOf(key)),
     )
     .filter(({ key }) => Buffer.compare(key, after) > 0)
     .map(({ key }) => key.subarray(length))

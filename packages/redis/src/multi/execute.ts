@@ -73,7 +73,7 @@ class Execution {
   readonly #executor: CommandExecutor
   /** Indexed by the command's position in the MULTI. */
   readonly #replies = new Map<number, PartReply[]>()
-  readonly #overlays = new Map<Part, Map<string, ListedKey | null>>()
+  readonly #overlays = new Map<Part, Map<string, ListedKey>>()
   /** The total size of the replies so far. */
   #bytes = 0
   #values = 0
@@ -235,8 +235,8 @@ class Execution {
    * command runs after the transaction commits, so the store would show it a later state of these keys.
    */
   #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
-    const overlay = this.#overlays.get(part) ?? new Map<string, ListedKey | null>()
-    for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), null)
+    const overlay = this.#overlays.get(part) ?? new Map<string, ListedKey>()
+    for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), { key, type: null })
     for (const [key, type] of Array.isArray(reply) ? (reply as [Buffer, Buffer | string][]) : [])
       overlay.set(nameOf(key), { key, type: type.toString() })
     this.#overlays.set(part, overlay)

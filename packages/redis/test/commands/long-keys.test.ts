@@ -47,6 +47,13 @@ it('a script that builds a long key raises the level, and one that only reads it
   expect(level()).toBe(LONG_KEYS_LEVEL)
 })
 
+it('DBSIZE inside MULTI counts a long key that a later command deletes', async () => {
+  const { ask } = await (await startNodes(['n1'])).open()
+  const key = longKey(1, 2_000)
+  const replies = await ask('MULTI', `SET ${key} v`, 'DBSIZE', `DEL ${key}`, 'EXEC')
+  expect(replies.slice(-3)).toEqual(['+OK', ':1', ':1'])
+})
+
 it('one DEL takes more long keys of a slot than fit into a transaction', async () => {
   const { cluster, open } = await startNodes(['n1'])
   const { cache, socket, answers, send } = await open()

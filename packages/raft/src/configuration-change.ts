@@ -1,8 +1,5 @@
 // Implements membership changes by joint consensus (dissertation 4.3): validating a change, and entering and leaving the joint
 // configuration.
-//
-// Every change of voters uses joint consensus, so there is only one kind of change to get right. The leader leaves the joint
-// configuration automatically and once, even if an earlier leader entered it.
 import type { Configuration, ReplicaId } from './configuration.ts'
 import type { DropReason } from './effects.ts'
 import { isJoint, isVoter, sorted } from './membership.ts'

@@ -1,7 +1,7 @@
 // Implements the candidate's side of leader election (dissertation 3.4) and PreVote (9.6).
 //
-// A candidate counts its own vote only when the vote is durable. A leader sends entries before it syncs them, so its term must be on
-// disk first. Otherwise it could lead the same term twice after a crash.
+// A leader sends entries before it syncs them, so its term must be on disk first. Otherwise it could lead the same term twice after a
+// crash.
 //
 // When a leader's process dies, its connections close, so nobody waits for a timeout. The voters campaign in turns to avoid a split
 // vote. The first starts about a third of a second after the last heartbeat.

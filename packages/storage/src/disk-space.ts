@@ -1,10 +1,9 @@
 // Monitors free disk space, so that the node can refuse work before the disk is full (rule 15). When space runs very low, deletes the
 // ballast, a file that exists only to reserve space.
 //
-// The ballast is a file of 16 MiB that does not compress: zeros, encrypted with AES-128-CTR under `dirId`. The node deletes the ballast
-// when less than 16 MiB is free or no segment can be made. The node can then still start, write a checkpoint and free log space. The
-// ballast also covers a quota, whose end does not show in the free bytes. A log that cannot get a new segment fills its current one, and
-// then the write fails.
+// The ballast has 16 MiB. The node deletes the ballast when less than 16 MiB is free or no segment can be made. The node can then still
+// start, write a checkpoint and free log space. The ballast also covers a quota, whose end does not show in the free bytes. A log that
+// cannot get a new segment fills its current one, and then the write fails.
 import { createCipheriv } from 'node:crypto'
 import path from 'node:path'
 import type { Clock, Disk, DiskFile } from '@quorate/runtime'

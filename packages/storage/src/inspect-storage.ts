@@ -1,8 +1,7 @@
 // Reads a stopped node's data directory the way startup would, but without modifying it.
 //
-// `quorate recover` inspects a directory without changing it. LevelDB writes when it opens, so it gets a temporary directory with links
-// to its tables. A link to `LOCK` keeps a node from starting meanwhile. Files that root creates go to the directory's owner, so that
-// `sudo` does not lock the service out.
+// LevelDB writes when it opens, so it gets a temporary directory with links to its tables. A link to `LOCK` keeps a node from starting
+// meanwhile. Files that root creates go to the directory's owner, so that `sudo` does not lock the service out.
 import path from 'node:path'
 import { checkAgainstStore } from './check-stores.ts'
 import { classifyDiskError, StorageRefusedError } from './failure.ts'

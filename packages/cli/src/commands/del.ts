@@ -1,7 +1,6 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
 //
-// `--prefix` deletes a thousand keys at a time, without fetching their values. It asks first on a terminal. In a script, only an empty
-// prefix needs `--yes`.
+// `--prefix` deletes a thousand keys at a time, without fetching their values.
 import { isDataKind, isDecodedLock, limits, QuorateError, type RawClient } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'

@@ -1,8 +1,7 @@
 // `quorate token create | list | revoke`
 //
-// Nodes record the use of tokens only since they started. In `token list`, `not in the last 2 h` means that the most recently started node
-// has run for two hours, and no node has seen the token. `unknown` means that a node is down, is too old, or does not know your token as
-// `admin`.
+// In `token list`, `not in the last 2 h` means that the most recently started node has run for two hours, and no node has seen the token.
+// `unknown` means that a node is down, is too old, or does not know your token as `admin`.
 import type { ClusterView, Right } from '@quorate/client'
 import { rights } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'

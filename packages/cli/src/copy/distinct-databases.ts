@@ -1,7 +1,7 @@
 // Proves that the databases of a mirror are distinct. Addresses and numbers cannot: a server has several names, a cluster has several
 // nodes, and some servers ignore SELECT. A mirror would then delete keys that it has just copied, or keys of its own source.
 //
-// The proof writes one temporary key into each database of the target. A mirror refuses to start if a database appears twice.
+// A mirror refuses to start if a database appears twice.
 import { HintedError, UsageError } from '../exit-code.ts'
 import type { Database } from './database.ts'
 import type { KeySelection } from './key-selection.ts'

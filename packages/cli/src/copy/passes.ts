@@ -1,9 +1,9 @@
 // The passes of `quorate copy` over one pair of databases (docs/guide/from-redis.md, "Moving from Redis").
 //
 // A collection is read up to 1,000 members at a time, and fewer once they turn out to be large. A reply beyond the bound on memory is
-// discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it
-// is read. For `--check`, a key that changes while it is read is no finding. The comparison allows deadlines to differ by 2 s, and the
-// delivery times of pending entries by 10 s. Redis 6 has no place for a stream's `entries-added` and `entries-read`.
+// discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it is
+// read. The comparison allows deadlines to differ by 2 s, and the delivery times of pending entries by 10 s. Redis 6 has no place for a
+// stream's `entries-added` and `entries-read`.
 import { limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'

@@ -1,8 +1,8 @@
 // Runs `quorate copy` with its flags, and prints the result.
 //
-// The copy scans, and writes by type, so the same code serves both directions. It neither reads an RDB file nor acts as a replica,
-// because managed Redis often blocks SYNC, and neither gives a way back. It has its own client, because ioredis would add 1.7 MB and five
-// more libraries, and the copy would have to turn off its retries and still route transactions itself.
+// The copy scans, and writes by type, so the same code serves both directions. It neither reads an RDB file nor acts as a replica, because
+// managed Redis often blocks SYNC, and neither gives a way back. It has its own client, because ioredis would add several dependencies, and
+// the copy would have to turn off its retries and still route transactions itself.
 //
 // It does not use plain SETs, because a client may write a key meanwhile. `SET NX` would make a short value a lock, so a string goes by
 // `MSETNX`, or with a deadline through a temporary key.

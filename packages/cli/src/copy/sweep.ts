@@ -1,8 +1,8 @@
 // Counts the keys that only the target has, and deletes them for `--mirror` (docs/correctness.md, rule 44).
 //
 // A mirror asks the source for each key of the target. A list of the source's keys would need unbounded memory, and an incomplete list
-// would delete data. A Bloom filter of the listed keys only detects an incomplete list. It refuses an empty source, because a wrong URL
-// or a restarted server looks the same.
+// would delete data. A Bloom filter of the listed keys only detects an incomplete list. A mirror refuses an empty source, because a wrong
+// URL or a restarted server looks the same.
 //
 // After its writes, a mirror compares only the keys that differed, because a full comparison would double the time for which the writers
 // stop. A write can evict an equal key, but not change it. A second Bloom filter holds the keys that differed; a false positive there

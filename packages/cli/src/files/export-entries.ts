@@ -1,8 +1,7 @@
 // Writes scanned entries to a file, such that an incomplete export cannot be mistaken for a complete one (docs/operations/files.md, "What
 // an export holds").
 //
-// The file gets its name only when it is complete, and only its owner can read it. If an export to standard output fails, its output is
-// empty or ends within a line, and `import` refuses it.
+// The file gets its name only when it is complete, and only its owner can read it.
 //
 // The summary counts the Redis collections that were left out.
 import { setTimeout as sleep } from 'node:timers/promises'

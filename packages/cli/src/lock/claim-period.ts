@@ -1,9 +1,8 @@
 // Decides which of several hosts runs a periodic command (decision 41).
 //
-// A run must be due by both the cluster's clock and the host's, so a host with a late clock repeats nothing. A command that never started
-// does not use up the period, unless its host crashed or lost the cluster while it waited. The record is an `evict: false` entry, and
-// cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not run: `quorate lock`
-// reports `OVERLOADED` and exits 1.
+// A command that never started does not use up the period, unless its host crashed or lost the cluster while it waited. The record is an
+// `evict: false` entry, and cannot use the reserve for locks. While such entries fill their tenth of `--max-bytes`, the command does not
+// run: `quorate lock` reports `OVERLOADED` and exits 1.
 import { limits, QuorateError } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'

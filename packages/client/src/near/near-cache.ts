@@ -4,10 +4,9 @@
 // - Other reads send its version, so that the node can omit an unchanged value.
 //
 // An entry counts as its key, its encoded value and 512 bytes. From its first read from memory on, the decoded value is kept too, and
-// counts with an estimate of its size: about the encoded size for a text, but 20 times as much for pairs of small numbers. A value that
-// would exceed the whole limit is decoded for each read instead. The copies that readers get are not counted. A full near cache takes 0.3
-// to 1.2 times `nearCacheBytes`. The client trusts its memory for 150 ms after each renewal that it requests, and the leader waits up to
-// 600 ms for a silent client.
+// counts with an estimate of its size, which can far exceed the encoded size. A value that would exceed the whole limit is decoded for each
+// read instead. The copies that readers get are not counted. The client trusts its memory for 150 ms after each renewal that it requests,
+// and the leader waits up to 600 ms for a silent client.
 //
 // The log time of an answer from memory is that of the last renewal plus the time since, so a `ttl` runs down, and the client queries the
 // leader once it has expired. After 2 ms of reads from memory in one turn, reads resolve at the end of the turn, so that a loop of them

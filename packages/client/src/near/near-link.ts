@@ -1,8 +1,7 @@
 // The near cache protocol on one connection: processes grants and invalidations in arrival order, and renews the leases.
 //
 // For the hit rate, each `renew` reports the `lease` reads from memory. Stale reads, and the last reads under a lease that has ended, are
-// reported at the end of the next `requests` frame. Reads of tag state are reported too, and a `readCorrection` frame takes them out of
-// the hit rate.
+// reported at the end of the next `requests` frame.
 import {
   type Answer,
   type ClientReply,

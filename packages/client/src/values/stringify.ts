@@ -2,9 +2,6 @@
 //
 // Like `JSON.stringify`, the codec calls `toJSON`, takes the fields of any instance, keeps lone surrogates, drops `undefined` and refuses
 // a cycle. A `Buffer` becomes `{ type: 'Buffer', data: [1, 2] }`.
-//
-// A text that has BigInts is marked. Any form within JSON, such as `{"$bigint":"1"}`, is also a valid value of the codec `json`, whose
-// readers would return it in silence.
 import { types } from 'node:util'
 import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'

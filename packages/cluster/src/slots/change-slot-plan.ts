@@ -1,7 +1,6 @@
 // Turns an operator's request about shards and slots into a new slot plan. Invalid input is refused before anything is proposed.
 //
-// A change starts from the outcome of earlier changes and moves as few slots as possible. A cancel removes the moves and restores the
-// old weights.
+// A change moves as few slots as possible. A cancel removes the moves and restores the old weights.
 //
 // By rendezvous hashing, a new shard gets the slots that favour it most, in proportion to its weight. A cluster is bootstrapped with the
 // same ranking, so adding a shard to it and removing that shard again puts every slot back.

@@ -5,8 +5,7 @@
 // `fence(r)` to ask the shards for their slots, logs `slotsFound` for each slot in doubt, and sends `own(r)`. Each shard then serves its
 // slots and purges the rest.
 //
-// The highest epoch decides between shards that do not serve a slot. A slot that no shard has is empty afterwards, and the node logs
-// `slots_lost`. A partly purged slot counts as nothing.
+// A slot that no shard has is empty afterwards, and the node logs `slots_lost`. A partly purged slot counts as nothing.
 import {
   BadFrameError,
   decodeSlots,

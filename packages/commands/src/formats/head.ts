@@ -1,8 +1,7 @@
 // The entry at a collection's own key: `header | seed u32 | nextPage u48 | rootLength u32 | root | trailer`.
 //
-// Within a program, a head is an immutable object in its entry (`HeadValue`). The program decodes a stored head once, and encodes only
-// the last head that it writes to a key. A rollback restores the entry, and with it the object. No object outlives its program. A large
-// program decodes a stored head at each use, to save memory.
+// Within a program, a head is an immutable object in its entry (`HeadValue`). No object outlives its program. A large program decodes a
+// stored head at each use, to save memory.
 //
 // Pages stay bytes, so each XADD or push to a collection with pages copies a leaf and the pages above it. Mutable page objects would save
 // the leader little CPU time, need a second tree with its own undo, merges and memory limits, and slow down HSET on small hashes. Keeping

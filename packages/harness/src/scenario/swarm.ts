@@ -1,8 +1,8 @@
 // Swarm testing: each seed enables its own random subset of faults, workloads and sizes, so that rare combinations are
 // reached (Groce et al., "Swarm testing", ISSTA 2012).
 //
-// A third of the seeds have a size limit so small that nearly every write evicts. Half of the seeds run `fills`, half `windows`, a quarter
-// `watch`, and a tenth `limits`. `locks`, `set` and `transfers` each run in a tenth of the seeds that have no size limit.
+// Half of the seeds run `fills`, half `windows`, a quarter `watch`, and a tenth `limits`. `locks`, `set` and `transfers` each run in a
+// tenth of the seeds that have no size limit.
 //
 // `--plans` adds spare nodes, and operators who drain and remove nodes, change copies and labels, and order moves. The seed's other draws
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot

@@ -1,7 +1,7 @@
 // A pinned database under `volatile-lru` that is written far beyond its quota.
 //
-// The clients write strings, lists and locks to database 17. A key must be missing exactly if its eviction was reported. No lock or key
-// without a time to live may be evicted, and no page may leak.
+// The clients write strings, lists and locks to database 17. In the simulator, a key must be missing exactly if its eviction was reported.
+// No lock or key without a time to live may be evicted, and no page may leak.
 import { QuorateError, slotOf } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'

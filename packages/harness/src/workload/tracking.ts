@@ -1,8 +1,7 @@
 // Redis clients cache what they read under `CLIENT TRACKING`, while others change it.
 //
 // The workload runs only in the simulator, where it opens the real Redis port of each node. Eight clients cache their reads, each in
-// another mode, while Redis clients, scripts and Quorate's client change the keys. After healing, the load repeats without faults. The run
-// fails if:
+// another mode, while Redis clients, scripts and Quorate's client change the keys. The run fails if:
 // - a client keeps an outdated value for good, for over 12 s under faults, or for over 1 s without. The time in which its node is paused
 //   does not count;
 // - a connection's own write is not invalidated before its next reply, or a push lies inside a reply;

@@ -12,8 +12,7 @@
 // The command `open` creates the shards. A shard owns its slots only when its first leader has committed `found` in the shard's own log.
 //
 // If the list has several nodes on one machine, and at least three machines, `form` names only the first node of each machine. `open`
-// knows nothing of machines, and would put two copies on one. The other nodes join like any later node. Nodes of an older release would
-// not ask to join, so `form` names them too.
+// knows nothing of machines, and would put two copies on one. The other nodes join like any later node.
 import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelFromFeatures, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'

@@ -1,7 +1,7 @@
 // Decides when and how much a leader evicts from a pinned database (docs/internals/eviction.md, "Databases with a policy").
 //
-// A round collects up to 1,000 victims from one page, and waits for their commit. A round after a refused write is urgent. A new leader
-// counts reads for 2 s before it evicts, unless that is urgent.
+// A round collects victims from one page, or from several if it is urgent, and waits for their commit. A round after a refused write is
+// urgent. A new leader counts reads for 2 s before it evicts, unless that is urgent.
 //
 // With the flag `inDatabases`, apply also removes pinned entries under a database's prefix. Pages, owner records and stored replies have
 // other prefixes.

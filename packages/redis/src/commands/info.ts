@@ -3,8 +3,7 @@
 // The Prometheus exporter therefore has no metrics of RDB files, replicas, the allocator, latency, channels or rejected connections.
 // `used_memory_peak` is the highest value that INFO has seen at this port, and `mem_fragmentation_ratio` divides `used_memory_rss` by the
 // node's heap and buffers. `avg_ttl` and `usec` are always 0. The statistics of commands and errors cover one port, without the commands
-// that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old. Outside
-// standalone mode, the plain port reports `redis_mode:standalone` beside `cluster_enabled:1`.
+// that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old.
 import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'

@@ -6,10 +6,9 @@
 // - A push, such as LPUSH, also waits for earlier writes of a lower rank in other slots, because its worker is going to read them.
 // - For commands without a key, see `Order`.
 //
-// A push waits for the earlier writes of its connection (docs/guide/from-redis.md, "A job and its push"). Within each of the databases 16
-// to 31, all writes keep their order anyway. In the databases 0 to 15, and after a SELECT of another database, LPUSH, RPUSH, LPUSHX,
-// RPUSHX, LINSERT, LMOVE, RPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and
-// those pushes. A command that follows a push on the same key, such as LTRIM, counts as a part of that push.
+// Ranks order a job before its push (docs/guide/from-redis.md, "A job and its push"). In each of the databases 16 to 31, all writes keep
+// their order anyway. In the databases 0 to 15, and after a SELECT of another database, LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LMOVE,
+// RPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those pushes.
 import { EMPTY_BUFFER, storedKey } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'

@@ -1,7 +1,5 @@
 // Counts the keys of databases, for DBSIZE and INFO (docs/internals/redis-port.md, "Whole databases").
 //
-// The counters can briefly include expired keys, as in Redis. DBSIZE omits those in a database of up to 10,000 keys.
-//
 // The replicas neither store nor hash their counts: new rows would need a level and a directory format, and the loader reads every entry
 // after a start anyway. They count for each slot, because slots move and the cluster port reports only its own. That takes up to 128 KiB
 // for each shard and database in use.

@@ -9,9 +9,7 @@
 // the server, such as CLIENT SETNAME and TIME, run after the commit. Each slot is one commit, so two slots that both write and push have
 // no order.
 //
-// A script may declare keys of several slots and use only one. Its transaction commits before all others, so that the leader can still
-// abort the whole `MULTI`. In a `MULTI` of several databases, a script without a declared key runs in the slot of the first command that
-// has one.
+// In a `MULTI` of several databases, a script without a declared key runs in the slot of the first command that has one.
 import {
   CommandError,
   type CommandSettings,

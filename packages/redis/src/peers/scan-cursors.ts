@@ -1,8 +1,7 @@
 // Turns a position of SCAN into a number, and back. A cursor is a slot plus 16,384 times the hash of the last key that the scan has
 // passed in that slot. The cursor's node remembers the key, and other nodes ask for it (docs/internals/redis-port.md, "Whole databases").
 //
-// A cursor of `SCAN` is normally a slot. Within a very large slot it also holds a hash of the last key, which the node remembers. If no
-// node in reach has that key, the scan starts over.
+// A cursor has a hash only within a very large slot.
 import { createHash } from 'node:crypto'
 import { EMPTY_BUFFER } from '@quorate/commands'
 import { limits, type ScanCursor } from '@quorate/protocol'

@@ -1,8 +1,8 @@
 // Makes loaded scripts known at every node, and after a restart. Scripts stay out of the log, so loading one needs no majority, no right to
 // write and no level (docs/internals/redis-port.md, "One server").
 //
-// A node that lacks a script asks the others before it answers NOSCRIPT. Loading needs neither a majority nor the right to write. Each
-// node keeps loaded scripts in its data directory, or only in memory while its disk is full.
+// A node that lacks a script asks the others before it answers NOSCRIPT. Each node keeps loaded scripts in its data directory, or only in
+// memory while its disk is full.
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
 import type { ScriptCache, ScriptRequest } from '../state/script-cache.ts'
 import type { Peers } from './peers.ts'

@@ -5,19 +5,18 @@
 // whose master is down, CLUSTER INFO says `cluster_state:fail`, and SENTINEL names no master. The node still accepts connections, and
 // AUTH, HELLO, INFO and pub/sub go on.
 //
-// After seven seconds of a node's silence, each other node sends `+switch-master` to the subscribers of that channel. Some libraries,
-// such as ioredis, then reconnect even if their own node is healthy.
+// After seven seconds of a node's silence, each other node sends `+switch-master` to the subscribers of that exact channel. It cannot tell
+// which node a subscriber uses. Some libraries, such as ioredis, therefore reconnect even if their own node is healthy.
 //
 // Every 250 ms a port asks its node whether it reaches the leader of any shard. For a shard without a replica here, contact with the
-// majority of its nodes counts. An isolated node closes each connection once no command is in flight, because a client would repeat a
-// write that has no reply. Other nodes announce a silent peer after seven seconds, only to their own subscribers of that exact channel.
+// majority of its nodes counts. An isolated node closes each connection once no command is in flight, because a client would repeat a write
+// that has no reply.
 //
 // Load balancers and Sentinel clients know only Redis's checks, so an isolated node looks like a replica without its master. The port
 // does not follow `/readyz`, which fails during each election and for one dead shard: all nodes would drop their clients together, for no
 // gain. It keeps listening, because operators need INFO, pub/sub needs no leader, and clients of a dead cluster would connect in a loop.
 //
-// A node that hears its peers counts as healthy even if a firewall keeps it from their client ports. The port cannot tell which node a
-// subscriber of `+switch-master` uses, so the clients of healthy nodes get the message too.
+// A node that hears its peers counts as healthy even if a firewall keeps it from their client ports.
 import type { ClusterContact } from '@quorate/protocol'
 import { FailureDetector } from '../cluster/failure-detector.ts'
 import type { TopologyDeps } from '../cluster/topology.ts'

@@ -1,7 +1,6 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
 //
-// A command with over 10,000 keys, or 1 MiB of them, invalidates all keys. A key within ten bytes of the limit of 16 KiB may be
-// invalidated right after each read.
+// A key within ten bytes of the limit of 16 KiB may be invalidated right after each read.
 import { CommandError, keywordOf, MapReply, OK, type Reply, SetReply, syntaxError } from '@quorate/commands'
 import type { Timers } from '@quorate/runtime'
 import type { PortReply } from '../protocol/reply.ts'

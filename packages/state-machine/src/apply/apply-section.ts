@@ -1,8 +1,7 @@
 // Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
 //
-// A log entry that cannot be decoded gets a single `UNKNOWN_COMMAND`. An entry that combines `move`, `stage` or `purge` with another
-// section gets the same answer. Apply throws only for a broken invariant or a bad row. That stops the replica, so half an entry never
-// reaches a checkpoint.
+// A log entry that combines `move`, `stage` or `purge` with another section gets a single `UNKNOWN_COMMAND`, like one that cannot be
+// decoded. Apply throws only for a broken invariant or a bad row. That stops the replica, so half an entry never reaches a checkpoint.
 import type { Answer, CommandCursor, RefusalCode, Result } from '@quorate/protocol'
 import { limits, withoutPlaceholderFlag } from '@quorate/protocol'
 import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'

@@ -6,11 +6,9 @@
 // `flock` is missing on macOS and in images without a shell. The lock of `state/` is deleted when a failed first start is cleaned up, and
 // a database that does not open is not locked.
 //
-// `guard/LOCK` is never deleted, so all processes lock the same inode. Opening a database twice releases the lock. A table of open
-// databases prevents that, unless two threads start in the same milliseconds: one is refused, and the other keeps only the two older
-// locks. LevelDB renames `LOG` before it locks. `guard/` makes that rename fail, so a refused process changes nothing. If a power loss
-// leaves half a database, everything in `guard/` but `LOCK` is recreated. Two simultaneous *first* starts, one by a release without a
-// guard, are not detected.
+// Opening a database twice releases the lock. A table of open databases prevents that, unless two threads start in the same milliseconds:
+// one is refused, and the other keeps only the two older locks. Two simultaneous *first* starts, one by a release without a guard, are not
+// detected.
 import { lockHolder } from '@quorate/runtime'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

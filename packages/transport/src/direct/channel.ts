@@ -1,9 +1,8 @@
 // A direct channel delivers frames by function calls instead of a socket, when both ends of a connection are in the same thread (decision
 // 39).
 //
-// Frames are delivered in order, and never inside `send`. The first delivery of an event-loop turn runs as a microtask, so a request
-// takes no more turns than over a socket. Later frames wait for the end of the turn, so a client that loops cannot starve timers or the
-// disk. One delivery ends after 1 MiB. The socket stays open and carries only the close. Connections between nodes never use calls.
+// Frames are delivered in order, and never inside `send`. One delivery ends after 1 MiB. The socket stays open and carries only the close.
+// Connections between nodes never use calls.
 import { AsyncResource } from 'node:async_hooks'
 import { createRealTimers } from '@quorate/runtime'
 

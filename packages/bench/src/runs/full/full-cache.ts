@@ -2,8 +2,8 @@
 //
 // The run fills three nodes with 1 GiB of 1,000-byte values, and keeps 256 operations in flight. The mix draws keys by Zipf's law from
 // eight times as many as fit. A tenth of its operations write; the others read, and write after a miss. The second load writes only new
-// keys. Each value of `--memory` starts from a copy of the same filled directories, so the nodes have just restarted. Valkey gets the
-// memory for equally many entries, and evicts by `allkeys-lru`.
+// keys. Each value of `--memory` starts from a copy of the same filled directories, so the nodes have just restarted. Valkey evicts by
+// `allkeys-lru`.
 //
 // `disk B/op` is all that the disk wrote, divided by the nodes and the operations. `new terms` includes planned transfers of leadership,
 // and `elections` does not; nodes up to 0.4.0 count no elections.

@@ -1,7 +1,6 @@
 // XREADGROUP. With BLOCK it tries once here, and the Redis port does the waiting.
 //
-// Outside a script, `XREADGROUP` stops at a full reply, as `XREAD` does. With `COUNT`, both go on as a large program first. A read of the
-// history still returns the first entry of each stream, because an empty list tells the consumer that its history has ended.
+// Outside a script, `XREADGROUP` stops at a full reply, as `XREAD` does. With `COUNT`, both go on as a large program first.
 import type { KeyCommands } from '../../command.ts'
 import { NestedMapReply, NULL_ARRAY, type Reply } from '../../reply.ts'
 import { Collection } from '../collection.ts'

@@ -1,7 +1,7 @@
 // The commands on the pending entries of a consumer group: XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 //
 // `XAUTOCLAIM` looks up each pending entry that it examines in the stream. Outside a script, it returns its cursor after 3,000 entries or
-// about 16 MiB of them, unless `COUNT` is higher. An idle poll would otherwise be a large program, which writes to the log.
+// about 16 MiB of them, unless `COUNT` is higher.
 import { keywordOf, parseLong, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { NULL_ARRAY, type Reply } from '../../reply.ts'

@@ -3,8 +3,8 @@
 //
 // An entry that travels in fragments extends the timeouts by its time at 4 MiB/s, which is at most 14 s.
 //
-// If a quorum answers but the oldest uncommitted entry stays the same for three election timeouts (1.8 s), the leader asks another voter
-// to lead. One timeout later it steps down.
+// If a quorum answers but the oldest uncommitted entry stays the same for three election timeouts (1.8 s), the leader asks another voter to
+// lead.
 import { limits } from '@quorate/protocol'
 import { isQuorum, type Raft } from '@quorate/raft'
 import { fixed } from '../../base/settings.ts'

@@ -1,9 +1,8 @@
 // Moves shard leaders to the nodes where they cost least. Each node decides for the shards that it leads, based on the load reports that
 // the nodes exchange.
 //
-// A node that is at least 10 % busy, and has run for 30 s, gives no leader to a process that is younger than 30 s, unless it is drained.
-// A new process is slow until V8 has compiled its hot code. For the same reason, a stopping node tries the older processes first.
-// Elections ignore the age.
+// A node that is at least 10 % busy, and has run for 30 s, gives no leader to a process that is younger than 30 s, unless it is drained. A
+// stopping node also tries the older processes first. Elections ignore the age.
 import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
 import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'

@@ -1,8 +1,7 @@
 // The receiving side of node-to-node heartbeats. Tracks which groups each peer leads, and which of them this node cannot confirm.
 //
-// One answer covers many groups, but it must not confirm a leader whose follower has voted for another. The answer therefore lists
-// exceptions, and confirms every other group in the led set. A group is an exception if this node does not host the named incarnation,
-// has a quarantined replica, has a different term on disk, or has a map that does not place the leader on the sender.
+// One answer covers many groups, but it must not confirm a leader whose follower has voted for another. Besides the cases that the class
+// lists, an answer therefore leaves a group unconfirmed if this node's map does not place its leader on the sender.
 import {
   type DirId,
   type GroupId,

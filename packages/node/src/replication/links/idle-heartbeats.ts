@@ -1,12 +1,12 @@
 // Schedules an idle node's heartbeats. They are infrequent and aligned with the peers' heartbeats, so that each node wakes up once for all
 // of them.
 //
-// When no replica has been stepped for a second, the node allows a delayed acknowledgement of its heartbeats. The peer then answers
-// within its own next heartbeat, which halves the number of frames. When all nodes allow that, they are idle. They send a heartbeat
-// every 200 ms, and announce that the next one may take 250 ms. Receivers treat such a heartbeat and its answer as arriving up to 200 ms
-// late, but never in the future, so the core's timeouts need no change. A node whose heartbeat is nearly due sends it on receiving a
-// peer's, so all nodes wake together. The cost is that a silent leader is replaced about 150 ms later. A read or write on any node wakes
-// all nodes with the next heartbeat.
+// When no replica has been stepped for a second, the node allows a delayed acknowledgement of its heartbeats. The peer then answers within
+// its own next heartbeat, which halves the number of frames. When all nodes allow that, they are idle. They send a heartbeat every 200 ms,
+// and announce that the next one may take 250 ms. Receivers treat such a heartbeat and its answer as arriving up to 200 ms late, but never
+// in the future, so the core's timeouts need no change. A node whose heartbeat is nearly due sends it on receiving a peer's, so all nodes
+// wake together. The cost is that a silent leader is replaced a little later. A read or write on any node wakes all nodes with the next
+// heartbeat.
 import { limits } from '@quorate/protocol'
 
 /** An idle node sends heartbeats on the first tick after this delay, which is about one tick before its peers expect them at the latest. */

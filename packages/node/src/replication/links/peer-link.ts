@@ -4,7 +4,7 @@
 // sends a full heartbeat. Silence is counted in timer ticks, so a process that was paused does not blame its peers.
 //
 // At most 64 MiB of appends (the credit) may be sent but not yet synced by the receiver. Another 16 MiB wait in a queue in which groups
-// take turns. The rest is dropped, and Raft resends it.
+// take turns.
 import {
   type Channel,
   channelOf,

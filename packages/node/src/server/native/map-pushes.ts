@@ -1,9 +1,9 @@
 // Pushes the shard map to clients only when they need a newer version, rather than at every step of a change (docs/internals/shards.md,
 // "The map at the clients").
 //
-// Every step of a change of members makes a new map, and a map with scattered slots takes 8 to 30 KB (90 KB between nodes and on disk).
-// A client gets a push only if a slot, a name, a client address or the set of nodes has changed, if a finished change has given a shard
-// other hosts, or if an open change will remove every host of a shard that the client knows.
+// Every step of a change of members makes a new map, and a map with scattered slots is large. A client gets a push only if a slot, a name,
+// a client address or the set of nodes has changed, if a finished change has given a shard other hosts, or if an open change will remove
+// every host of a shard that the client knows.
 import { isRoutingEquivalent } from '@quorate/cluster'
 import type { ShardMap } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'

@@ -1,7 +1,4 @@
 // Starts one connection's requests when fair queuing allows it (docs/internals/node.md, "Fair queuing").
-//
-// A request for a shard that another node leads is refused at once. Beyond 1,024 such requests of a connection in one turn, they count
-// against its quota.
 import {
   type Answer,
   answerBytesMax,

@@ -1,8 +1,7 @@
 // Runs one large program in the worker, from its body to its log entry. It does no I/O: it yields its queries to the leader
 // (docs/internals/large-programs.md, "The worker").
 //
-// Commands always wait for pages, and other rows are guessed as in a batch. Rights, subscribers and the keys of `KEYS` and `SCAN` are
-// guessed too, and a wrong guess repeats the run.
+// Rights, subscribers and the keys of `KEYS` and `SCAN` are guessed like rows, and a wrong guess repeats the run.
 import {
   encodeProgramReply,
   limitError,

@@ -132,7 +132,7 @@ test('errors from every entry point of the package are instances of the same Quo
     import { QuorateKeyv } from 'quorate/keyv'
     import { quorateDriver } from 'quorate/unstorage'
     const cache = await connect('${cluster.endpoints.join(',')}', { timeout: 30_000 })
-    const tooLong = 'k'.repeat(2_000)
+    const tooLong = 'k'.repeat(20_000)
     const store = new QuorateSessionStore(cache)
     const errors = await Promise.all([
       new QuorateKeyv(cache).set(tooLong, 1).catch((error) => error),

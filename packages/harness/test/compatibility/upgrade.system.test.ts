@@ -1,6 +1,6 @@
 // Nodes of the last release become today's under load, one by one: no operation fails, and one history explains all. The load comes from
 // clients of today and of each release. What the release founded moves to other shards once all nodes are upgraded. Then the
-// upgrade is finalized, and the release still starts, because it has the same level.
+// upgrade is finalized, and the release refuses to start, because the level has risen.
 import { expect, test } from 'vitest'
 import { lastRelease } from '../../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
@@ -13,7 +13,7 @@ test('a cluster of the last release is partly upgraded, rolled back and fully up
   expect(output).toContain('verdict: ok')
   expect(output).toContain('upgraded nodes at the end: n1, n2, n3\n')
   expect(output).toMatch(/^\d\d slots move: \d/m)
-  expect(output).toContain(`n1 still starts as ${lastRelease}: `)
+  expect(output).toContain(`n1 refuses to start as ${lastRelease}: `)
   expect(output).toContain('Redis scripts and transactions, each applied once')
   expect(code).toBe(0)
   removeWorkDirectory(out)

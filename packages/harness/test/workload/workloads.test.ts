@@ -118,6 +118,7 @@ const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
     }),
   ],
   ['mixed', 'loses acknowledged deletions', sometimes('del', forget)],
+  ['long-keys', 'loses acknowledged writes', sometimes('set', forget)],
   ['combined', 'returns overwritten values', sometimes('get', past())],
   ['combined', 'reports no positions', { execute: (_, rightly) => ({ ...rightly(), position: null }) }],
 ]

@@ -1,7 +1,7 @@
 // The program of every child process that a benchmark controls (bench-child.ts). A failed command prints its error and ends the process.
 //
 // A child loads only the modules of its role, so that other code does not weigh on a measured client. For the same reason this file does
-// without the harness and its `serveCommands`.
+// without the harness.
 import process from 'node:process'
 import type { ChildRole } from './bench-child.ts'
 import { enableCounting } from './profile/counter.ts'

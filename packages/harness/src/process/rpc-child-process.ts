@@ -7,7 +7,7 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
   readonly #child: ChildProcess
   readonly #exit: Promise<unknown>
 
-  /** `main` is a module that calls `serveCommands`. */
+  /** `main` is a module that answers each message with one message, and exits when its parent disconnects. */
   constructor(main: URL) {
     this.#child = fork(main)
     this.#exit = once(this.#child, 'exit')
@@ -34,10 +34,4 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
     this.signal('SIGKILL')
     await this.#exit
   }
-}
-
-/** Serves commands in the child process. The child exits if a command fails or the harness exits. */
-export function serveCommands(execute: (command: never) => Promise<unknown>): void {
-  process.on('message', (command) => void execute(command as never).then((answer) => process.send?.(answer)))
-  process.on('disconnect', () => process.exit(0))
 }

@@ -1,6 +1,6 @@
 // Keeps a node's recent events in memory, so that users without access to its log can query them.
 //
-// Of the 1,000 events that are kept, at most 500 are `debug` events. Fields are cut at 1,000 characters.
+// It keeps 1,000 events, of which at most 500 are `debug` events. Fields are cut at 1,000 characters.
 import type { NodeEvent } from '@quorate/node'
 import type { LoggedEvent } from '@quorate/page'
 import { escapeJson } from '../escape-controls.ts'

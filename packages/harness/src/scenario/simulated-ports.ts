@@ -130,7 +130,7 @@ export class SimulatedPorts implements RedisPorts {
       ownAddress,
       timers: process.timers,
       endpointOf: (other) => ({ host: other.name, port: REDIS_PORT }),
-      shared: createSharedState(node.largeProgramBytes, { link: node.portLink() }),
+      shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runId: `${this.#opened}` }),
       contact: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),
       connect: () => connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime }),

@@ -1,4 +1,5 @@
 // The state that the Redis ports of one node share.
+import { randomUUID } from 'node:crypto'
 import type { PortLink } from '@quorate/protocol'
 import { ClientDirectory } from '../peers/client-directory.ts'
 import { Peers } from '../peers/peers.ts'
@@ -26,12 +27,14 @@ export interface SharedStateOptions {
   readonly scriptFiles?: ScriptFilesOptions | undefined
   /** The wall clock of the ports. Default: `Date.now`. */
   readonly now?: () => number
+  /** Differs at each start of the node. Default: a random one. */
+  readonly runId?: string
 }
 
 /** `commandBytesMax` is the largest body of a program that the node accepts. */
 export function createSharedState(
   commandBytesMax?: number,
-  { link, scriptFiles, now }: SharedStateOptions = {},
+  { link, scriptFiles, now, runId = randomUUID() }: SharedStateOptions = {},
 ): SharedState {
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
@@ -41,6 +44,6 @@ export function createSharedState(
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
     clientDirectory: new ClientDirectory(peers, now),
-    nodeTracking: new NodeTracking(peers),
+    nodeTracking: new NodeTracking(peers, runId),
   }
 }

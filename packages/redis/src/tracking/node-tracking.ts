@@ -18,8 +18,8 @@ export class NodeTracking {
   readonly redirects: Redirects
   readonly #feeds = new Map<string | null, ChangeFeed<Tracker>>()
 
-  constructor(peers: Peers) {
-    this.redirects = new Redirects(peers)
+  constructor(peers: Peers, runId: string) {
+    this.redirects = new Redirects(peers, runId)
   }
 
   get isInUse(): boolean {

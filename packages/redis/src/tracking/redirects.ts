@@ -43,8 +43,14 @@ const BACKLOG_LENGTH_MAX = limits.publishedBytes / 8
 const NAME_OVERHEAD = 8
 const [DELIVERED, GONE] = [1, 2]
 
-/** The target's id, the hash of the token, the number of the sending node, and the invalidations. */
-type PeerRequest = readonly [id: number, owner: string, node: number, invalidations: readonly Invalidation[]]
+/** `owner` is the hash of the token, and `node` the sender's number. `runId` is that of the target's node, or null in the first request. */
+type PeerRequest = readonly [
+  id: number,
+  owner: string,
+  node: number,
+  runId: string | null,
+  invalidations: readonly Invalidation[],
+]
 
 interface Lease {
   readonly recipient: Recipient
@@ -56,11 +62,14 @@ export class Redirects {
   /** All connections of this node. */
   readonly recipients: Set<Recipient> = new Set()
   readonly #peers: Peers
+  /** A restarted node gives out the same client ids again, so a sender names the run in which it found its target. */
+  readonly #runId: string
   readonly #remote = new Map<string, RemoteTarget>()
   /** The connections of this node to which another node redirects. */
   readonly #leases = new Map<string, Lease>()
 
-  constructor(peers: Peers) {
+  constructor(peers: Peers, runId: string) {
+    this.#runId = runId
     this.#peers = peers
     peers.serve('invalidate', (body) => this.#receive(JSON.parse(body.toString()) as PeerRequest))
   }
@@ -71,13 +80,17 @@ export class Redirects {
     if (local !== undefined)
       return local.token === token ? (sender) => localTarget(local, token, sender) : null
     const owner = ownerOf(token)
-    const ask = async (invalidations: readonly Invalidation[]): Promise<number | undefined> => {
-      const request: PeerRequest = [id, owner, this.#peers.nodeNumber, invalidations]
-      return (await this.#peers.askAny('invalidate', Buffer.from(JSON.stringify(request))))?.[0]
+    const send = (runId: string | null, invalidations: readonly Invalidation[]): Promise<Buffer | null> => {
+      const request: PeerRequest = [id, owner, this.#peers.nodeNumber, runId, invalidations]
+      return this.#peers.askAny('invalidate', Buffer.from(JSON.stringify(request)))
     }
-    if ((await ask([])) !== DELIVERED) return null
+    const found = await send(null, [])
+    if (found?.[0] !== DELIVERED) return null
+    const runId = found.subarray(1).toString()
+    const ask = async (invalidations: readonly Invalidation[]): Promise<number | undefined> =>
+      (await send(runId, invalidations))?.[0]
     return (sender) => {
-      const name = `${id} ${owner}`
+      const name = `${id} ${owner} ${runId}`
       const target = this.#remote.get(name) ?? new RemoteTarget(ask, after, () => this.#remote.delete(name))
       this.#remote.set(name, target)
       return target.openFor(sender)
@@ -89,15 +102,18 @@ export class Redirects {
     return undefined
   }
 
-  #receive([id, owner, node, invalidations]: PeerRequest): Uint8Array | null {
+  /** A response is `GONE`, or `DELIVERED` and the run id. */
+  #receive([id, owner, node, runId, invalidations]: PeerRequest): Uint8Array | null {
     if (!this.#peers.hasIssued(id)) return null
+    if (runId !== null && runId !== this.#runId) return Uint8Array.of(GONE)
     const name = `${id} ${owner} ${node}`
     const lease = this.#leases.get(name) ?? this.#newLease(name, id, owner)
     if (lease === null || !this.recipients.has(lease.recipient)) return Uint8Array.of(GONE)
     // Both nodes then act as if they had lost contact.
     if (lease.recipient.token !== lease.token) return null
     lease.silentHeartbeats = 0
-    return Uint8Array.of(invalidations.every((names) => lease.recipient.invalidate(names)) ? DELIVERED : GONE)
+    if (!invalidations.every((names) => lease.recipient.invalidate(names))) return Uint8Array.of(GONE)
+    return Buffer.concat([Uint8Array.of(DELIVERED), Buffer.from(this.#runId)])
   }
 
   #newLease(name: string, id: number, owner: string): Lease | null {

@@ -74,3 +74,12 @@ it('after a long loss of contact, the target drops all keys and the tracking con
   await cluster.until('the connection closes', () => reader.socket.destroyed, 5_000)
   expect(await target.heard(1_000)).toBe('message __redis__:invalidate $-1')
 })
+
+it("a restart of the target's node breaks the redirect, although a new connection has the same id", async () => {
+  const { mesh, id, reader, writer } = await redirectTo(2)
+  const successor = await open(createSharedState(undefined, { link: mesh.link(2) }))
+  Object.assign(successor.client, { id })
+  await successor.ask('SUBSCRIBE __redis__:invalidate')
+  await writer.ask('SET a 1')
+  expect([await reader.heard(), await successor.heard(1_000)]).toEqual([`>tracking-redir-broken :${id}`, ''])
+})

@@ -1,6 +1,7 @@
 // Decides when a learner holds enough of the log to become a voter (rule 9), by rounds as in the Raft dissertation, 4.2.1.
 //
-// The last round must end within the shortest election timeout, and the learner must have answered within the CheckQuorum time.
+// The rounds do not show whether the learner still runs. The Raft core therefore promotes only a learner that has answered within the
+// CheckQuorum time (packages/raft/src/configuration-change.ts).
 import { limits } from '@quorate/protocol'
 
 /** The maximum duration of the final catch-up round. A learner that is this close to the leader would not delay commits as a voter. */

@@ -1,7 +1,6 @@
 // Determines which nodes run on the same machine, from their `host` labels and their addresses.
 //
-// If all nodes have one address, nothing moves. While the cluster has nodes too old to know this rule, addresses move no replica: an old
-// meta leader would move it back.
+// If all nodes have one address, no placement is better than another, so the addresses move no replica.
 import type { ClusterPlan, DirId, MapGroup, MapNode } from '@quorate/protocol'
 import { isSuperseded } from './superseded.ts'
 

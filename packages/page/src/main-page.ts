@@ -1,10 +1,10 @@
 // The page's entry point. Polls the server for a cluster overview and renders it, for as long as the page is visible.
 //
-// Each view has its own address, such as `/#/keys?match=user:`. The overview shows the findings of `quorate doctor`, the four numbers,
-// operations per second, and latency inside the nodes. The cluster view shows nodes by zone or machine, each shard's copies, leader, lag
-// and slots, and each node's load. A copy is "catching up" if it is a learner, or more than 100 log entries behind. Hot keys are counted
-// for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes that go down or come
-// up, elections, and moves.
+// Each view has its own address, such as `/#/keys?match=user:`. The overview shows the findings of `quorate doctor`, the keys, size, hit
+// rate and evictions, operations per second, and latency inside the nodes. The cluster view shows nodes by zone or machine, each shard's
+// copies, leader, lag and slots, and each node's load. A copy is "catching up" if it is a learner, or more than 100 log entries behind.
+// Hot keys are counted for five seconds when their view opens. The events are the last 1,000 of level `info` or higher. Charts mark nodes
+// that go down or come up, elections, and moves.
 import { render } from 'preact'
 import { type Sample, appendSample } from './time-series.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'

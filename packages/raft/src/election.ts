@@ -6,9 +6,9 @@
 // When a leader's process dies, its connections close, so nobody waits for a timeout. The voters campaign in turns to avoid a split
 // vote. The first starts about a third of a second after the last heartbeat.
 //
-// Elections back off. From the third term that has added nothing to the log, the timeout of a replica that has voted doubles, up to
-// eight times. Otherwise slow syncs would let each election abort the one before. A follower of a leader has the usual timeout, and the
-// refusal to vote never changes.
+// Elections back off. From the third term that has added nothing to the log, the timeout of a replica that has voted doubles with each
+// term, up to eight times its usual length. Otherwise slow syncs would let each election abort the one before. A follower of a leader has
+// the usual timeout, and the refusal to vote never changes.
 import type { ReplicaId } from './configuration.ts'
 import { isSoleVoter, isVoter, votersOf } from './membership.ts'
 import type { VoteReply, VoteRequest } from './message.ts'

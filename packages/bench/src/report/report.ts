@@ -1,7 +1,8 @@
 // The tables that a benchmark prints when it is done.
 //
 // Each row shows how many shards each server leads. Leaders gather on one server, and stay there unless it is short of time. A probe in
-// each server reports garbage collection, resident memory and these columns, as the median for the busiest server:
+// each server reports garbage collection, resident memory and the columns below. Each figure is the median of the runs. The figures about
+// the log and the disk are means of the servers; the others describe the busiest server:
 // - `ops/sync`, `ops/entry` and `entries/append` show how well operations share log syncs and entries, and entries of all groups share
 //   writes.
 // - `log B/B` is the log's bytes per byte of keys and values. `disk B/B` is the same for all writes to the disk, including checkpoints,

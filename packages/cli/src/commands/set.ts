@@ -1,8 +1,8 @@
 // `quorate set KEY VALUE`
 //
-// Values such as `007`, `1e3` and unsafe integers stay strings. Standard input is stored as text without its last newline if it is UTF-8,
-// or UTF-16 with a byte-order mark. Any other input is stored as bytes. `set` refuses empty input, because a pipe is empty when its first
-// command fails. To store `-` itself, write `--json '"-"'`.
+// Values such as `007`, `1e3` and unsafe integers stay strings. Standard input is stored as text without its last newline if it is UTF-8
+// without a NUL byte, or UTF-16 with a byte-order mark. Any other input is stored as bytes. `set` refuses empty input, because a pipe is
+// empty when its first command fails. To store `-` itself, write `--json '"-"'`.
 import { messageOf } from '@quorate/runtime'
 import type { ConditionalResult } from '@quorate/client'
 import { Option } from 'commander'

@@ -1,7 +1,7 @@
 // The settings of `quorate dev`.
 //
-// Apart from these, `dev` passes no `QUORATE_` variable to its nodes. It ignores, with a notice, the `QUORATE_PORT=tcp://...` that
-// Kubernetes sets for a service named `quorate`.
+// `dev` passes no `QUORATE_` variable to its nodes, which get their settings as flags. It ignores, with a notice, the
+// `QUORATE_PORT=tcp://...` that Kubernetes sets for a service named `quorate`.
 //
 // The size limit must be at least 12 MiB per shard. For example, `--max-bytes 64MiB` creates five shards, and is refused with
 // `--shards 8`. Above 21 shards, `dev` raises its default to 12 MiB per shard.

@@ -1,10 +1,11 @@
 // Decides which strings are locks. A lock must never be evicted, but all locks share a small quota, which the keys of a rate limiter
 // would fill (docs/guide/from-redis.md, "Locks").
 //
-// Without lock prefixes, a script's SET with a time to live is no lock if it stores 0, 1, `{}`, or numbers such as `9.5`, `9:1700` or
-// `{"tokens":9}`, unless all the numbers appear in the script's arguments. So a lock that holds a computed number needs NX, and a limiter
-// that stores only its arguments needs SET and then PEXPIRE. A key that the same script or MULTI then increments is no lock, and neither
-// is a lock that a plain SET has overwritten. When the prefixes change, a stored key stays what it was until it is overwritten.
+// Without lock prefixes, a script's SET with a time to live is no lock if it stores 0, 1 or `{}`. Nor is it a lock if it stores numbers
+// such as `9.5`, `9:1700` or `{"tokens":9}`, unless all these numbers appear in the script's arguments. A lock that holds a computed
+// number therefore needs NX, and a limiter that stores only its arguments needs SET and then PEXPIRE. A key that the same script or MULTI
+// then increments is no lock, and neither is a lock that a plain SET has overwritten. When the prefixes change, a stored key stays what it
+// was until it is overwritten.
 import { databaseOfKey, startsWith } from '@quorate/protocol'
 import { prefixOf } from '../databases.ts'
 import { isHyperLogLog } from '../hyperloglog/header.ts'

@@ -1,7 +1,7 @@
 // Chooses the nemeses of each round. It prefers those with the fewest injections, so that every nemesis runs, however many there are.
 //
 // A round has up to four faults, and starts when all copies are complete again. Process and disk faults hit at most a minority of the
-// machines, except for `outage` and `power-loss`.
+// machines, except for those of the nemeses `outage`, `power-loss` and `full-disk`.
 import type { Random } from '@quorate/runtime'
 import type { Nemesis } from '../nemesis/fault.ts'
 

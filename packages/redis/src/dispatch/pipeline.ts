@@ -8,7 +8,8 @@
 //
 // Ranks order a job before its push (docs/guide/from-redis.md, "A job and its push"). In each of the databases 16 to 31, all writes keep
 // their order anyway. In the databases 0 to 15, and after a SELECT of another database, LPUSH, RPUSH, LPUSHX, RPUSHX, LINSERT, LMOVE,
-// RPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those pushes.
+// BLMOVE, RPOPLPUSH, BRPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those
+// pushes.
 import { EMPTY_BUFFER, storedKey } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'

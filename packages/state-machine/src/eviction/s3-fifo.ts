@@ -8,10 +8,11 @@
  *
  * A new leader trusts its counters once a tenth of the limit has been written.
  *
- * A collection without a deadline skips the small queue. A large value does not, although it is stored like a collection. The loader
- * leaves such collections out of the small queue after a restart or a snapshot, and the entries of an arriving slot never enter it. These
- * collections start without a use, like all other entries. Adding or removing a deadline is a write, which moves any entry to the main
- * queue. A flood of unused collections turns the clock. Only keys that are used once in each revolution survive it.
+ * A new collection without a deadline skips the small queue, and starts with one use. A large value does not skip it, although it is
+ * stored like a collection. After a restart or a snapshot, the loader leaves such collections out of the small queue, and the entries of
+ * an arriving slot never enter it. In these cases a collection starts without a use, like all other entries. Adding or removing a deadline
+ * is a write, which moves any entry to the main queue. A flood of unused collections turns the clock. Only keys that are used once in each
+ * revolution survive it.
  */
 import { isCollectionHead, isLargeValueHead } from '@quorate/protocol'
 import { entryBytes as sizeOf, type EntryFields } from '../entries/entry.ts'

@@ -1,6 +1,6 @@
 // Measures calls beyond the ordinary limits: their time beside Redis, the nodes' memory, and how long they hold up other shards.
 //
-// The run fails if a call fails without naming a limit.
+// The run fails if a measured step fails, or if a call that exceeds a limit fails without naming that limit.
 import { setTimeout as sleep } from 'node:timers/promises'
 import path from 'node:path'
 import {

@@ -1,7 +1,7 @@
 // The commands on the pending entries of a consumer group: XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 //
-// `XAUTOCLAIM` looks up each pending entry that it examines in the stream. Outside a script, it returns its cursor after 3,000 entries or
-// about 16 MiB of them, unless `COUNT` is higher.
+// `XAUTOCLAIM` looks up each pending entry that it examines in the stream. Outside a script, it returns its cursor after ten times `COUNT`
+// entries, 3,000 entries or about 16 MiB of them, whichever comes first. These limits never stop it before `COUNT` entries.
 import { keywordOf, parseLong, syntaxError } from '../../arguments.ts'
 import type { KeyCommands } from '../../command.ts'
 import { NULL_ARRAY, type Reply } from '../../reply.ts'

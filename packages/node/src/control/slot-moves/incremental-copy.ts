@@ -1,8 +1,8 @@
 // Copies one slot of any size, and then only the rows that changed meanwhile, so that little is left for the freeze
 // (docs/internals/shards.md, "Large slots"). A missed change costs time but no data, because `accept` checks the seal.
 //
-// After the first copy, the target requests the rows that changed after a version, 1 MiB at a time, until one answer holds all of them.
-// It then has the slot frozen, and requests the rest.
+// After the first copy, the target requests the rows that changed after a version, 1 MiB at a time, until one answer holds all of them or
+// the backlog stops shrinking. It then has the slot frozen, and requests the rest.
 //
 // If a leader changes or the dirty keys exceed 64 MiB before the freeze, the target reads the slot again, and stages only the
 // differences. If the dirty keys are lost after the freeze, or the seal does not match, it compares all versions. `maxPauseMs` bounds

@@ -2,11 +2,11 @@
 // responses (docs/internals/shards.md, "Moving slots").
 //
 // Rows are copied in rate-limited `stage` commands of 256 KiB. After the freeze, the target compares keys and versions of the slots that
-// do not match their seal, and copies the difference. It reports accepted slots to the meta group at most once a second, and the next
-// batch does not wait. The source purges 1,000 rows at a time.
+// do not match their seal, and copies the difference. While slots remain to be moved, it reports accepted slots to the meta group at most
+// once a second, and the next batch does not wait for the report. The source purges 1,000 rows at a time.
 //
-// A batch is not frozen until the rate limit of snapshots allows it, no disk is full, and both log clocks agree within the tolerated
-// skew. The target's node must also hold under 64 MiB of changed entries, a quarter of the amount that blocks clients.
+// A batch is not frozen until the rate limit of snapshots allows it, no disk is full, and both log clocks agree within the tolerated skew.
+// The target's node must also hold under 64 MiB of changed entries, and under half of the amount that blocks clients.
 //
 // After a failure, all remaining slots of the move go back. Unless the move was cancelled, the meta leader retries after 10 s, and
 // doubles that wait each time, up to 10 min. A new leader of the target restarts the `maxPauseMs` timer.

@@ -1,9 +1,10 @@
 // The follower's side of a snapshot transfer. The received rows fill a new generation, which a single write then activates
 // (docs/internals/storage.md, "Snapshots").
 //
-// After the checkpoint that makes the generation current, the log gets a `reset` record, and then the receiver answers. After a crash in
-// between, the next start writes the record. Rows of a replica removed mid-transfer stay until the next start. A receiver low on space
-// refuses a snapshot that would take more than a third of that space. It accepts smaller ones, because deletions need a quorum.
+// After the checkpoint that makes the generation current, the log gets a `reset` record, or a `compacted` record if it agrees with the
+// snapshot. Then the receiver answers. After a crash in between, the next start writes the record. Rows of a replica removed mid-transfer
+// stay until the next start. A receiver low on space refuses a snapshot that would take more than a third of that space. It accepts
+// smaller ones, because deletions need a quorum.
 import { asError } from '@quorate/runtime'
 import {
   encodeConfiguration,

@@ -1,8 +1,8 @@
 // Decides how much memory a node uses for clean entries, and divides it among the shards (docs/internals/memory.md, "Quotas").
 //
-// Each shard gets its demand if possible, and the rest is split evenly. If that is too much, the largest shards get equal parts of what
-// the smaller ones leave. Without `--memory`, the total follows the machine. It never goes below 64 MiB for each shard, or above what its
-// container allows.
+// Each shard gets its demand if possible, and the rest is split evenly. If the demands exceed the total, the largest shards get equal
+// parts of what the smaller ones leave. Without `--memory`, the total follows the machine's available memory. It never exceeds what the
+// node's container allows, and within that limit never falls below 64 MiB for each shard.
 import { ENTRY_COST, type MemorySizes } from './memory-sizes.ts'
 
 /** A growing cache takes memory while this fraction of the machine's is available, and gives memory back below the second fraction. */

@@ -1,8 +1,8 @@
 // Searches for a peer whose address is unknown, by dialling candidate addresses one at a time.
 //
-// Nodes may change their addresses all at once. One node whose address all others know is enough, if it runs this release and can reach
-// them: it tells them where it has found the others. Without such a node, one of each pair of nodes must know the other's new address.
-// Once there is a leader, clients learn the new addresses from any node that they reach.
+// Nodes may change their addresses all at once. One node whose address all others know is enough, if it can reach them: it tells them
+// where it has found the others. Without such a node, one of each pair of nodes must know the other's new address. Once there is a leader,
+// clients learn the new addresses from any node that they reach.
 //
 // A node that finds no members for five seconds logs `peers_not_found` once, with each address that it tried.
 import type { PeerHello, PeerRefusal } from '@quorate/protocol'

@@ -1,6 +1,6 @@
 // Decides which open membership change has to be cancelled.
 //
-// A change that is open for longer than `replaceAfter` stops blocking others.
+// A change that is open for longer than `--replace-after` stops blocking other changes, even if it is not cancelled (moves-to-start.ts).
 import type { DirId, GroupId, ShardMap } from '@quorate/protocol'
 import type { PlacementViews } from './placement-plan.ts'
 

@@ -1,8 +1,8 @@
 // The handler of pages, routes, images and `fetch`, which Next.js's option `cacheHandler` names.
 //
-// A page replaces only the version that its request has read first, or the page of an older render. A render for `res.revalidate()`
-// counts as newer than any other; otherwise the clocks decide. The rules for moments rely on undocumented behaviour: for example, a
-// joining render gets the same array of tags as the handler.
+// A page replaces only the version that its request has read first, or the page of an older render. A render for `res.revalidate()` counts
+// as newer than any other; otherwise the clocks decide. The rules for moments rely on behaviour that Next.js does not document. For
+// example, a render that joins an older call gets the same array of tags as the handler.
 import type { Moment } from '@quorate/client'
 import type { Application } from './application.ts'
 import { readBuildPage } from './build-pages.ts'

@@ -2,8 +2,6 @@
 // an export holds").
 //
 // The file gets its name only when it is complete, and only its owner can read it.
-//
-// The summary counts the Redis collections that were left out.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'

@@ -5,8 +5,8 @@
 // call. It does not keep a call that fails with `ARGUMENT_INVALID` or `NOT_ALLOWED`, or that begins after `close`. A `close` without a
 // `timeout` gives up at once.
 //
-// The queues belong to the client and are found by the scope's name, so keyspaces without the option obey them too. A retry sends 300
-// tags at a time, so a long queue shrinks even if requests often fail.
+// The queues belong to the client and are found by the scope's name, so keyspaces without the option also treat the queued tags as
+// invalidated. A retry sends 300 tags at a time, so a long queue shrinks even if requests often fail.
 import { QuorateError } from '@quorate/protocol'
 import { messageOf, type Timer } from '@quorate/runtime'
 import type { Duration } from '../api/duration.ts'

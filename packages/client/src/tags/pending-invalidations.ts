@@ -1,8 +1,9 @@
 // The invalidations of one scope that the cluster has not confirmed (docs/internals/tags.md, "Failed invalidations").
 //
-// A pending tag counts as a `tag/` that exceeds every moment, and if it is hard, as such a `hard/` too. Every read, and every load before
-// its write, passes through that check. A write needs nothing more: the retry rewrites `head`, so it ends every entry whose moment was
-// taken earlier. An entry that is loaded just as an invalidation is confirmed can miss once more than necessary.
+// The client treats a pending tag as if the number in its `tag/` key exceeded every moment. For a hard invalidation, it treats the `hard/`
+// key likewise. Every read, and every load before its write, passes through that check. A write needs nothing more: the retry rewrites
+// `head`, so it ends every entry whose moment was taken earlier. An entry that is loaded just as an invalidation is confirmed can miss
+// once more than necessary.
 import { PENDING_TAGS_MAX, TAGS_PER_TRANSACTION } from '../limits.ts'
 
 /** Stands for every tag of the scope. No real tag is empty. Its invalidation is always hard, and has no other tags. */

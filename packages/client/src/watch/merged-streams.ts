@@ -1,8 +1,8 @@
 // Merges the shard streams of one watch into a single sequence, which preserves the order of each key's changes across slot moves (rule 29;
 // docs/internals/watch.md, "Moves of slots").
 //
-// Logs name only the number of a move. Each node remembers the shards of the moves that it has seen; an arrival from an unknown source is
-// a gap.
+// The shards' logs name only the number of a move, not its other shard. Each node remembers the shards of the moves that it has seen; an
+// arrival from an unknown source is a gap.
 import {
   type GroupId,
   type ShardMap,

@@ -5,7 +5,8 @@
 // `fence(r)` to ask the shards for their slots, logs `slotsFound` for each slot in doubt, and sends `own(r)`. Each shard then serves its
 // slots and purges the rest.
 //
-// A slot that no shard has is empty afterwards, and the node logs `slots_lost`. A partly purged slot counts as nothing.
+// A slot that no shard has is empty afterwards, and the node logs `slots_lost`. A shard that has purged a part of a slot counts as not
+// having that slot.
 import {
   BadFrameError,
   decodeSlots,

@@ -1,8 +1,7 @@
 // Represents a collection while one command reads, changes and saves it (docs/internals/collections.md).
 //
 // A trim that removes at least four fifths of a large collection, and keeps at most about 1 MiB, writes the remaining members under a new
-// id. The collector frees the old pages. A trim rewrites a stream under a new id only if its groups have at most 25,000 records, which it
-// copies.
+// id. The collector frees the old pages.
 import { type CollectionType, GROUPS_MARK } from '@quorate/protocol'
 import { CommandError, wrongType } from '../errors.ts'
 import { freePages } from './free-pages.ts'

@@ -1,7 +1,8 @@
 // Adds and removes nodes under load, while the cluster places its replicas automatically. After each step every shard must have three live
 // replicas again. No operation may fail, and no acknowledged write may be lost.
 //
-// With `--kill-every`, a kill beside the lost disk can cost a majority, so nodes must restart within the client's 5 s.
+// With `--kill-every`, a kill while another node has lost its disk can cost a shard its majority. The killed node must then restart within
+// the client's timeout of 5 s.
 import { connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'

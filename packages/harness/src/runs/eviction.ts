@@ -1,7 +1,7 @@
 // Writes many times more data than a small cluster's size limit. No write may be refused, no replica may exceed its limit by more than 25%,
 // and the hit rate must be close to that of an in-process LRU cache.
 //
-// Reads need 95 % of the hits of `lru-cache`.
+// The hit rate must reach 95 % of that of `lru-cache`.
 import { defaultShards } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Violation } from '../check/violation.ts'

@@ -1,5 +1,5 @@
-// The part of the workloads `scripts` and `large-calls` that shows half a program. Each write increments all keys of a group, and clients
-// read them in every way that there is.
+// The part of the workloads `scripts` and `large-calls` that would detect a partly applied program. Each write increments all keys of a
+// group, and clients read them in every possible way.
 //
 // For the ten keys of a group, this must hold:
 // - To programs, linearizable and lease reads, near caches and `getMany`, the keys behave like one linearizable counter.
@@ -8,7 +8,8 @@
 // - In a watch, each program's changes come together, and no program is missing without a `gap`.
 //
 // Before the final reads of a simulated run, all nodes pause for ten minutes. Afterwards no row of a reply may remain, even if its client
-// has crashed. A run fails unless 20 turns came between two parts. With `--near`, five reads from memory are enough.
+// has crashed. The run fails unless 20 turns of an event loop found a log entry partly applied. With `--near`, it needs only five reads
+// from memory (check/floor.ts).
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, slotOf } from '@quorate/protocol'
 import { checkGenerations } from '../check/generations.ts'

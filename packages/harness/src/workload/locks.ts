@@ -13,7 +13,7 @@
 // - no lock changed hands, or no client had a pause or a wrong clock.
 //
 // The summary counts take-overs, in which a holder began before the earlier holder had released, and fenced writes, which were refused for
-// their token. `quorate-harness run slow-clock` is the control.
+// their token. `quorate-harness run slow-clock` is the negative control: it shows that the checker finds a lock with two holders.
 import { checkLocks } from '../check/locks.ts'
 import { type Violation, violationsOf } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'

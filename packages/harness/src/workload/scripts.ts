@@ -9,8 +9,8 @@
 // A third of the seeds of `scripts` and `queues`, and all seeds with `--large`, send 50 to 90 % of their programs as large ones; see
 // key-group.ts. The bounds are then tiny: a part has 1 to 3 effects, a session keeps at most 24 bytes of a reply, and a fragment has 64 to
 // 4,096 bytes. In half of the runs, a page over 160 bytes continues in overflow rows. A node's turn takes up to 0.5 ms, so that reads and
-// faults come between two parts, and the fault `crash-during-apply` kills nodes there. The programs run on the node's timers. The workload
-// `large-calls` tests the worker thread, native large values and the real bounds, on real processes.
+// faults come between two parts of a log entry, and the fault `crash-during-apply` kills nodes there. The programs run on the node's
+// timers. The workload `large-calls` tests the worker thread, native large values and the real bounds, on real processes.
 import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'

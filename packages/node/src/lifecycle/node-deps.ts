@@ -1,8 +1,8 @@
 // Builds and holds the components of a running node. Each component receives this object, and declares in its own file which members it
 // uses (docs/internals/node.md, "Dependencies").
 //
-// A component declares those members with `Pick`, so a test can pass an object with only them. If the folder table or a cycle forbids the
-// import, write out the method signatures instead; the compiler checks them here.
+// A component declares those members with `Pick`, so a test can pass an object with only them. If a cycle or the table of folders
+// (docs/internals/node.md, "Folders") forbids the import, write out the method signatures instead; the compiler checks them here.
 import { ProgramRunner } from '@quorate/commands'
 import { directoryFormatOf, type DirId, type GroupId, type MapNode, type ShardMap } from '@quorate/protocol'
 import {

@@ -6,8 +6,8 @@
 // With the flag `inDatabases`, apply also removes pinned entries under a database's prefix. Pages, owner records and stored replies have
 // other prefixes.
 //
-// The database's key counts usually show that no key can be evicted. If they include locks, or are still loading, it takes a revolution
-// without an evictable key. That result holds until such a key is written.
+// If no key can be evicted, the database's key counts usually show that. If the counts include locks, or are still loading, the leader
+// learns it only from a whole revolution of the hand that finds no evictable key. That result holds until such a key is written.
 import { limits } from '@quorate/protocol'
 import {
   type CopyStep,

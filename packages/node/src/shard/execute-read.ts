@@ -1,8 +1,8 @@
 // Drives a read from its first step to its answers. Rows are fetched from the store until they are consistent with the in-memory state
 // (rule 27).
 //
-// A read that meets a deadline between the log clock and its time `t` waits for a tick. One tick serves all waiting reads. They are
-// evaluated at `t`, or at the log clock if that is later by then: at the old `t` they would miss entries swept in between, so a key
+// A read waits for a tick if it finds a deadline between the log clock and the read's time `t`. One tick serves all waiting reads. They
+// are evaluated at `t`, or at the log clock if that is later by then: at the old `t` they would miss entries swept in between, so a key
 // would seem to vanish and return.
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'

@@ -1,8 +1,8 @@
 // The lease under which a leader answers reads without a read round (docs/internals/time.md, "Leases").
 //
 // The node checks the lease when a read arrives, never by a timer. It ignores heartbeats sent before its last stall, or before its wall
-// and monotonic clocks moved 50 ms apart, as after a suspend. With a lease, the read notes the commit index and L, and waits only for
-// that index to be applied. Without a lease, it waits for a round of confirmations.
+// and monotonic clocks moved 50 ms apart, as after a suspend. With a lease, the read notes the commit index and the leader's reading of
+// the log clock, and waits only for that index to be applied. Without a lease, it waits for a round of confirmations.
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 import type { Replica } from '../replication/group/replica.ts'

@@ -1,6 +1,6 @@
 // Sends the programs of a batch in bundles, and sends alone what a bundle has not run (docs/internals/programs.md, "Bundles").
 //
-// A call with a pop shares a bundle only with other such calls. Skipped programs keep their places, so a stored reply fits every attempt.
+// When a bundle is sent again, its skipped programs keep their places, so a stored reply fits every attempt.
 import {
   type BundledProgram,
   bundleLimits,

@@ -1,8 +1,8 @@
 // Manages a blocking command from its first empty result until its reply (docs/internals/redis-port.md, "Blocking commands").
 //
-// A timeout waits for a pop in flight. Before each attempt, Quorate's client asks whether the worker is still there. The connection keeps
-// reading, because a paused socket reports no end. `XREAD` polls with the command itself, and consumer groups with `XUNDELIVERED`, which
-// only the port can call.
+// A timeout waits for a pop in flight. Before each attempt of a pop, Quorate's client asks the port whether the blocked connection is
+// still open. The connection keeps reading, because a paused socket reports no end. `XREAD` polls with the command itself, and consumer
+// groups with `XUNDELIVERED`, which only the port can call.
 import assert from 'node:assert/strict'
 import { NULL_ARRAY } from '@quorate/commands'
 import type { ClientState, Context } from '../context.ts'

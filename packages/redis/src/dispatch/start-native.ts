@@ -1,8 +1,5 @@
 // Starts commands as native operations. Consecutive GETs become one read, and consecutive writes become one *series* that commits
 // together (docs/internals/redis-port.md, "Order").
-//
-// A native `INCR` that overflows 2^53 changes nothing, and continues as a program with the rest of its series. It fails instead if a
-// later step of the series has succeeded.
 import assert from 'node:assert/strict'
 import {
   CommandError,

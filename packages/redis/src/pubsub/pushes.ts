@@ -1,6 +1,4 @@
 // Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
-//
-// The port encodes a message once for all its subscribers, and counts its memory until the last socket has handed it to the kernel.
 import type { Socket } from 'node:net'
 import { bufferOf } from '@quorate/commands'
 import type { ChannelMessage } from '@quorate/protocol'

@@ -1,6 +1,6 @@
 // Watches all keys that one token may read, for the tracking connections of that token at this node.
 //
-// The watch ends five seconds after its last tracking client, and leaders keep their recent changes for five more minutes.
+// After the watch has ended, leaders keep their recent changes for five more minutes.
 import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'

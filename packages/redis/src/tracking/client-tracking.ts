@@ -1,6 +1,7 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
 //
-// A key within ten bytes of the limit of 16 KiB may be invalidated right after each read.
+// A key within ten bytes of the limit of 16 KiB may be invalidated right after each read. Its stored key is so long that V8 hashes it only
+// by its length, which would make the tracking table slow.
 import { CommandError, keywordOf, MapReply, OK, type Reply, SetReply, syntaxError } from '@quorate/commands'
 import type { Timers } from '@quorate/runtime'
 import type { PortReply } from '../protocol/reply.ts'

@@ -3,8 +3,8 @@
 // A new client knows no log time, so it opens its first session with `notAfter` 0. The leader answers `LATE` with its time, and the
 // client tries again. A delayed request thus cannot open a session long afterwards.
 //
-// When a slot has moved, an unmarked `MOVED`, or one that did not go through the old shard's log, proves nothing about earlier attempts.
-// The client marks an attempt only after it learns of a move, and only for nodes with `FEATURE_SLOT_MOVES`.
+// When a slot has moved, `MOVED` proves nothing about earlier attempts, unless the attempt had the flag `settles` and went through the old
+// shard's log. The client sets the flag only after it learns of a move, and only for nodes with `FEATURE_SLOT_MOVES`.
 import { type Answer, limits, type Position, type ProgramAttempt, type RefusalCode } from '@quorate/protocol'
 import type { Session } from '../sessions/session.ts'
 import type { MovedAnswer } from '../sessions/stored-answer.ts'

@@ -2,8 +2,8 @@
  * Supplies full chunks to the hot entries of all shards of a node. The chunks are cut from slabs of 32 MiB, because glibc reliably returns
  * only allocations of that size to the system (M_MMAP_THRESHOLD in mallopt(3)). Reusing a chunk also needs no garbage collection.
  *
- * A slab is emptied when one and a half are unused. When the caches have shrunk by an eighth, the node forces the garbage collection that
- * frees the slabs.
+ * A slab is emptied when the unused chunks add up to one and a half slabs. When the caches have shrunk by an eighth, the node forces the
+ * garbage collection that frees the slabs.
  */
 import { CHUNK_UNITS, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
 

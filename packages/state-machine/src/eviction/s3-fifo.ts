@@ -3,8 +3,8 @@
  * (docs/internals/eviction.md). None of it is replicated. Followers keep it too, so that a new leader need not start from nothing. A shard
  * without a size limit keeps nothing.
  *
- * The counters take 2 to 8 bytes for each entry, and the ghosts 4. A queued key takes 44 bytes, or more if it has over 24. With less room
- * the counters get less exact and the queue gets shorter: in 64 MiB it holds 71,000 short keys.
+ * The counters take 2 to 8 bytes for each entry, and the ghosts 4. A queued key takes 44 bytes, or more if the key is longer than 24
+ * bytes. With less memory the counters get less exact and the queue gets shorter: in a shard with 64 MiB it holds 71,000 short keys.
  *
  * A new leader trusts its counters once a tenth of the limit has been written.
  *

@@ -1,6 +1,4 @@
 // XREAD. With BLOCK it tries once here, and the Redis port does the waiting.
-//
-// `XREAD` always returns its first entry, even if that alone needs a large program.
 import { programLimits } from '@quorate/protocol'
 import { NestedMapReply, NULL_ARRAY } from '../../reply.ts'
 import type { Handler } from '../command.ts'

@@ -1,8 +1,8 @@
 // Keeps the programs that a full disk admits as deletions from using up its reserve (docs/internals/storage.md, "Deletions on a full
 // disk"). A pop stores its reply and a move writes its element anew, long before the space of the old rows is free again.
 //
-// If less than the reserve is free at first or after a merge, that amount takes its place, so a queue also drains on a disk that other
-// files have filled. The leader measures only its own disk.
+// If less than the reserve is free when space becomes low, or after a merge of tables, the free amount counts as the reserve, so a queue
+// also drains on a disk that other files have filled. The leader measures only its own disk.
 //
 // A program that writes more than 4 KiB of entries and reply counts three times (the log, LevelDB's log and a table), and the changes
 // that await a checkpoint count twice. If it does not fit, the leader refuses it as `OVERLOADED` (`disk_reserve`), makes a checkpoint,

@@ -1,7 +1,7 @@
 // Copies of shards for backups: frozen views of the store, read page by page (docs/internals/storage.md, "Copies for backups").
 //
-// The copy omits expired entries and slots that the shard does not serve. A view keeps old tables on disk, so a node opens at most four.
-// It closes one after 30 s without a read, when the client leaves, or when space is low.
+// The copy omits expired entries and slots that the shard does not serve. A view keeps old tables on disk, so the node closes it when it
+// is idle, when its client leaves, or when space is low.
 import { type CopiedEntry, copiedEntryBytes, type GroupId } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import { FrozenEntries } from '@quorate/state-machine'

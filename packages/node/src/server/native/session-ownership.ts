@@ -6,8 +6,8 @@
 // Ownership is not stored in the log or the state. Instead, the node that opens a session signs a grant, which the client presents to other
 // nodes.
 //
-// Older releases could not read an owner in the log. The secret that signs a grant comes from the cluster's plan. Without a grant, the
-// session counts as expired.
+// Grants are needed because older releases could not read a log entry that names an owner. The secret that signs a grant comes from the
+// cluster's plan. Without a grant, the session counts as expired.
 import { createHmac } from 'node:crypto'
 import { GRANTS_MAX, type SessionGrant, type SessionId } from '@quorate/protocol'
 import type { Caller } from '../../access/caller.ts'

@@ -2,8 +2,8 @@
 // (docs/internals/sessions.md, "Clients while slots move").
 //
 // The shard map lags by a second, so a refusing node sends a `hints` frame ahead of its answers. Hints say where the slot went, and the
-// slots that left with it. The client follows hints for slots that it believed to be on that shard, until the next map arrives. While
-// the old rows remain, the leader refuses unmarked writes and reads at once, without the log or a round of confirmations.
+// slots that left with it. The client follows hints for slots that it believed to be on that shard, until the next map arrives. While the
+// old rows remain, the leader refuses reads, and writes without the flag `settles`, at once, without the log or a round of confirmations.
 import {
   type Answer,
   BadFrameError,

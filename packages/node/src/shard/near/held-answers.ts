@@ -1,6 +1,6 @@
 // Holds answers back until their near cache invalidations have completed.
 //
-// If the leader steps down, waiting writes become `open` and waiting reads are refused.
+// If the leader steps down, waiting writes end with an unknown outcome (`open`), and waiting reads are refused.
 import type { DurationHistogram } from '@quorate/storage'
 import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 

@@ -85,15 +85,15 @@ export class UnsafeRecovery {
   readonly #storageOptions: DirectoryOptions
   readonly #self: DirId
   readonly #lost: ReadonlySet<DirId>
-  /** Identifies this recovery, and is always above `limits.moveMax`. Null if no slot can ever have moved. */
-  readonly #recoveryId: number | null
+  /** Identifies this recovery, and is always above `limits.moveMax`. */
+  readonly #recoveryId: number
 
   private constructor(
     storageOptions: DirectoryOptions,
     { identity, replicas }: InspectedStorage,
     map: ShardMap,
     lost: ReadonlySet<DirId>,
-    recoveryId: number | null,
+    recoveryId: number,
   ) {
     this.#storageOptions = storageOptions
     this.#lost = lost
@@ -169,7 +169,7 @@ export class UnsafeRecovery {
       ]
       const payload = group === META_GROUP ? encodeMetaCommand(ban) : raiseVersions(group)
       payloads.push({ type: 'commands', payload })
-      if (group !== META_GROUP && this.#recoveryId !== null)
+      if (group !== META_GROUP)
         payloads.push({ type: 'commands', payload: fenceAllSlots(group, this.#recoveryId) })
       const entries = payloads.map((entry, at) => ({ index: lastIndex + 1 + at, term, stamp, ...entry }))
       log.append({
@@ -191,7 +191,7 @@ export class UnsafeRecovery {
       type: 'banNodes',
       nodes: [...this.#lost],
       survivors: survivors.map(({ group, incarnation }) => ({ group, incarnation })),
-      ...(this.#recoveryId === null ? {} : { needsReconciliation: true }),
+      needsReconciliation: true,
       ...(meta === undefined ? {} : { map: withMember(this.map, meta.incarnation, this.#self) }),
     }
   }

@@ -25,7 +25,7 @@ export interface ClientOptions extends OutputOptions, AccessFlags {
 }
 
 export const tagScopeOption = (): Option =>
-  new Option('--tag-scope <prefix>', 'the tagScope of the programs that write the tagged entries')
+  new Option('--tag-scope <prefix>', 'the tagScope of the applications that write the tagged entries')
 
 export function addClientOptions(command: Command): Command {
   command

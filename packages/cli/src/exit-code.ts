@@ -21,7 +21,7 @@ export const exitCodes = {
   needsCare: 7,
   /** `rebalance plan` or `--dry-run` found something to change. */
   changes: 10,
-  /** `lock` did not run its command, because another program held the lock. If the command runs, `lock` returns its exit code. */
+  /** `lock` did not run its command, because another process held the lock. If the command runs, `lock` returns its exit code. */
   lockHeld: 75,
   /** `lock` lost its lock, and has stopped the command. */
   lockLost: 76,

@@ -157,7 +157,7 @@ export class QuorateKeyv extends EventEmitter {
     await this.#generations.clear(this.#namespaces.only())
   }
 
-  /** Does nothing: the program that opened the cache closes it. */
+  /** Does nothing: the application that opened the cache closes it. */
   async disconnect(): Promise<void> {}
 
   async #read<Value>(key: string, current: Promise<number>): Promise<Value | undefined> {

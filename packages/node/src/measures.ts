@@ -25,7 +25,7 @@ export interface WatchMeasures {
   readonly windowBytes: number
 }
 
-/** The metrics of a node at one moment, for a program that exports them. */
+/** The metrics of a node at one moment, for an application that exports them. */
 export interface NodeMeasures {
   /** The watches that this node serves. */
   readonly watches: WatchMeasures

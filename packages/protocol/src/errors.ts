@@ -127,7 +127,7 @@ export const errorCodes = [
   /**
    * The node is not in the cluster that this client first connected to.
    * @outcome not-done
-   * @do If the cluster was rebuilt, restart the program or connect again. Otherwise check the addresses.
+   * @do If the cluster was rebuilt, restart the application or connect again. Otherwise check the addresses.
    */
   'WRONG_CLUSTER',
   /**
@@ -204,7 +204,7 @@ export const errorCodes = [
    */
   'MIXED_VERSIONS',
   /**
-   * The token is missing, or lacks the right for this operation or key. Without tokens, only programs on a node's machine may change the
+   * The token is missing, or lacks the right for this operation or key. Without tokens, only processes on a node's machine may change the
    * cluster.
    * @outcome not-done
    * @do Pass a [token](docs/operations/security.md#tokens) with that right. Without tokens, run on a node's machine or start nodes with
@@ -212,13 +212,13 @@ export const errorCodes = [
    */
   'NOT_ALLOWED',
   /**
-   * Another program held the lock until the `timeout` of `lock` passed.
+   * Another client held the lock until the `timeout` of `lock` passed.
    * @outcome not-done
    * @do Try later, or wait longer. `get` of the lock's name shows the holder.
    */
   'LOCK_HELD',
   /**
-   * The lock could not be renewed in time, or its key was deleted or overwritten. Another program may hold it now.
+   * The lock could not be renewed in time, or its key was deleted or overwritten. Another client may hold it now.
    * @outcome unknown
    * @do Stop the work, and take the lock again. Raise `ttl` if it recurs.
    */

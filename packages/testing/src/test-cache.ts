@@ -13,7 +13,7 @@ export type TestCacheOptions = Omit<ConnectOptions<Duration>, 'runtime' | 'tls' 
 export interface TestCache extends Cache {
   /**
    * Advances the cache's time by up to ten years, without waiting for it. Entries expire and operations in flight time out, but locks stay
-   * held and watches stay open. `Date` and the program's own timers do not move.
+   * held and watches stay open. `Date` and the application's own timers do not move.
    * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`; always `not-done`.
    */
   advanceTime(duration: Duration): Promise<void>

@@ -4,7 +4,6 @@ import type { Cache } from 'quorate'
 
 declare global {
   const cache: Cache
-  const dataDirectory: string
   var quorate: Promise<Cache> | undefined
 }
 `

@@ -13,7 +13,7 @@ export interface ClientEvents {
   reconnecting: { readonly address: string; readonly code: ErrorCode; readonly message: string }
   /**
    * Another cluster answers at this client's addresses, and no node of its own cluster does. Calls, watches and locks fail with `error`, whose
-   * code is `WRONG_CLUSTER`. To use the new cluster, restart the program or connect again.
+   * code is `WRONG_CLUSTER`. To use the new cluster, restart the application or connect again.
    */
   replaced: { readonly error: QuorateError }
   /** An error occurred outside any operation's promise, for example in a listener. */

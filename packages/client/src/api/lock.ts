@@ -35,7 +35,7 @@ export interface LockContext {
   readonly signal: AbortSignal
 }
 
-/** A lock that this program has taken. */
+/** A lock that this client has taken. */
 export interface Lock extends LockContext, AsyncDisposable {
   /** Releases the lock. Never rejects: if the cluster is unreachable, the lock expires. Safe to call more than once. */
   release(): Promise<void>
@@ -63,8 +63,8 @@ export interface Locking {
     work: LockedWork<Result>,
   ): Promise<Result>
   /**
-   * Runs `work` each time that this program becomes the leader, which means that it holds the lock `name`. `work` should run until its signal
-   * is aborted; when it returns, the program gives up the lead and waits for its next turn. Resolves when `options.signal` is aborted or the
+   * Runs `work` each time that this client becomes the leader, which means that it holds the lock `name`. `work` should run until its signal
+   * is aborted; when it returns, the client gives up the lead and waits for its next turn. Resolves when `options.signal` is aborted or the
    * client is closed. Rejects if `work` throws while its signal is not aborted, or if the lock can never be taken.
    */
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void>

@@ -210,7 +210,7 @@ export interface ScanOptions<Time extends Duration = number>
   extends OperationOptions<Time>, UnreadableOption {
   /** The maximum number of entries. Default: all. */
   readonly limit?: number | undefined
-  /** The first and last slot to scan, from 0 to 16,383, so that several programs can share a scan. Default: all slots. */
+  /** The first and last slot to scan, from 0 to 16,383, so that several processes can share a scan. Default: all slots. */
   readonly slots?: readonly [first: number, last: number] | undefined
 }
 

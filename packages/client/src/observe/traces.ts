@@ -20,7 +20,7 @@ export interface CommandTrace {
   'quorate.attempts'?: number
   /** The shard that answered. */
   'quorate.shard'?: number
-  /** For a successful `get`: whether the key had a value, before tags are checked. A key that is still being loaded is a miss. */
+  /** For a successful `get`: whether the key had a valid value. A key that is invalidated by a tag, or still being loaded, is a miss. */
   'quorate.hit'?: boolean
   /** The code of the error. */
   'error.type'?: string

@@ -28,12 +28,18 @@ it('a RESP3 client gets the invalidation of an evicted key', async () => {
   onTestFinished(() => void socket.destroy())
   let received = ''
   socket.on('data', (chunk) => (received += String(chunk)))
-  await other.set('old', 'value')
   // A read would protect the key from eviction.
   socket.write('HELLO 3\r\nCLIENT TRACKING ON BCAST PREFIX old\r\n')
   await vi.waitFor(() => expect(received).toMatch(/\+OK\r\n$/), 5_000)
-  const isInvalidated = (): boolean => received.endsWith('>2\r\n$10\r\ninvalidate\r\n*1\r\n$3\r\nold\r\n')
-  for (let at = 0; at < 200 && !isInvalidated(); at += 1)
+  // The write is invalidated too. That must have happened before the cache fills, or it could pass for the eviction.
+  const invalidation = '>2\r\n$10\r\ninvalidate\r\n*1\r\n$3\r\nold\r\n'
+  received = ''
+  await other.set('old', 'value')
+  await vi.waitFor(() => expect(received).toBe(invalidation), 5_000)
+  received = ''
+  // These 50 MB fit into the history that a leader keeps, so a slow watch cannot get a gap.
+  for (let at = 0; at < 100 && !received.includes(invalidation); at += 1)
     await other.set(`filler:${at}`, Buffer.alloc(500_000))
-  expect([isInvalidated(), await other.exists('old')]).toEqual([true, 0])
+  await vi.waitFor(() => expect(received).toBe(invalidation), 5_000)
+  expect(await other.exists('old')).toBe(0)
 })

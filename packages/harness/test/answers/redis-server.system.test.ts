@@ -137,9 +137,15 @@ const command = fc.oneof(
   ),
 )
 
-/** Both servers are asked some ms apart, so the seconds that are left until a moment in years may differ by one. */
-const isSameMoment = (one: unknown, other: unknown): boolean =>
-  typeof one === 'number' && typeof other === 'number' && other > 1e8 && Math.abs(one - other) === 1
+/**
+ * The two servers run a command at different moments, so the seconds that a key has left may differ by the time that the commands took. A
+ * relative expiry is rounded down only after half a second, but an absolute one, which is years away, at any moment.
+ */
+const isSameTtl = (one: unknown, other: unknown, tookMs: number): boolean =>
+  typeof one === 'number' &&
+  typeof other === 'number' &&
+  Math.min(one, other) > 0 &&
+  Math.abs(one - other) <= (other > 1e8 ? Math.ceil(tookMs / 1000) : Math.round(tookMs / 1000))
 
 describe('Redis clients', () => {
   it(`the Redis port answers random commands as redis-server does (seed ${SEED})`, async (context) => {
@@ -160,10 +166,12 @@ describe('Redis clients', () => {
     }
     await fc.assert(
       fc.asyncProperty(fc.array(command, { minLength: 1, maxLength: 12 }), async (commands) => {
+        const startMs = performance.now()
         const [expected, seen] = await Promise.all([answers(theirs, commands), answers(ours, commands)])
-        expect(seen.map((reply, at) => (isSameMoment(reply, expected[at]) ? expected[at] : reply))).toEqual(
-          expected,
-        )
+        const tookMs = performance.now() - startMs
+        const isTolerated = (at: number): boolean =>
+          commands[at]?.[0] === 'ttl' && isSameTtl(seen[at], expected[at], tookMs)
+        expect(seen.map((reply, at) => (isTolerated(at) ? expected[at] : reply))).toEqual(expected)
       }),
       { seed: SEED, numRuns: STREAMS },
     )

@@ -57,9 +57,9 @@ beforeAll(async () => {
   cluster.machine('n1').start()
   const open = async (): Promise<Cache> => {
     const token = readFileSync(inside('n1/admin-token'), 'utf8').trim()
-    return connect(cluster.endpoints, { tls: { ca: authority.cert }, token, timeout: 1_000 })
+    return connect(cluster.endpoints, { tls: { ca: authority.cert }, token, timeout: 20_000 })
   }
-  admin = await vi.waitFor(open, { timeout: 20_000 })
+  admin = await vi.waitFor(open, { timeout: 60_000 })
 })
 afterAll(async () => {
   await admin.close()

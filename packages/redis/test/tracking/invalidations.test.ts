@@ -86,7 +86,8 @@ describe('at one node', async () => {
     const port = await track()
     expect(await port.ask('GET own', 'SET own 1', 'GET own')).toBe('_ +OK >own 1')
     expect(await port.heard()).toBe('')
-    expect(await port.ask('MULTI', 'INCR own', 'ECHO end', 'EXEC')).toBe('+OK +QUEUED +QUEUED :2 end >own')
+    // STRLEN runs in the same program. Before a command of the port itself, the connection may yield for longer than an invalidation waits.
+    expect(await port.ask('MULTI', 'INCR own', 'STRLEN own', 'EXEC')).toBe('+OK +QUEUED +QUEUED :2 :1 >own')
     await port.ask('GET own')
     expect(await port.ask('FLUSHDB')).toBe('+OK >_')
   })

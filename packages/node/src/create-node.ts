@@ -11,6 +11,7 @@ import {
   type OperationAnswer,
   type Right,
   type SlotMove,
+  type StagedEntry,
 } from '@quorate/protocol'
 import { asError, type Listener, type Network, type Runtime } from '@quorate/runtime'
 import type { SlotOwner } from '@quorate/state-machine'
@@ -45,10 +46,8 @@ import type { NodeMeasures } from './measures.ts'
 import type { ClientReport, HotReport, NodeStatus, ReadinessCheck } from './status.ts'
 import { RedisPorts } from './lifecycle/redis-ports.ts'
 import { Ticker } from './lifecycle/ticker.ts'
+import { waitForReplacements } from './lifecycle/wait-for-replacements.ts'
 import { Turn } from './base/turn.ts'
-
-/** How often a leaving node checks whether its replacement replicas are ready. */
-const REPLICA_POLL_MS = 100
 
 /** Creates a node, which opens nothing before `start`. Throws a RangeError if the options contradict each other. */
 export function createNode(options: NodeOptions): QuorateNode {
@@ -156,7 +155,7 @@ class Node implements QuorateNode {
     this.#isLeaving = true
     deps.eligibility.markStopping()
     await this.#transferToWarmNodes(deps)
-    await this.#waitForReplacements(deps, timeoutMs)
+    await waitForReplacements(deps, timeoutMs, () => this.#isActive(), this.#event)
   }
 
   #transferToWarmNodes({ replicas, map, balancer }: NodeDeps): Promise<void> {
@@ -164,20 +163,6 @@ class Node implements QuorateNode {
       const node = map.nodeOf(group, voter)
       return node !== null && balancer.isWarm(node)
     })
-  }
-
-  /** Waits until the replicas that replace this node's replicas are ready (docs/internals/shards.md, "Rolling replacement"). */
-  async #waitForReplacements({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
-    const awaited = (): readonly number[] => (this.#isActive() ? copies.awaited() : [])
-    const deadline = now() + timeoutMs
-    let hasLogged = false
-    for (let groups = awaited(); groups.length > 0 && now() < deadline; groups = awaited()) {
-      if (!hasLogged) this.#event({ code: 'stop_waits', groups, atMostMs: timeoutMs })
-      hasLogged = true
-      await new Promise<void>((resolve) => {
-        timers.after(REPLICA_POLL_MS, resolve)
-      })
-    }
   }
 
   #isActive(): boolean {
@@ -218,6 +203,13 @@ class Node implements QuorateNode {
 
   slotOwner(group: number, slot: number): SlotOwner | null {
     return this.#deps?.replicas.get(group)?.shard?.state.slotOwner(slot) ?? null
+  }
+
+  async slotEntries(group: number, slot: number): Promise<readonly StagedEntry[] | null> {
+    const range = { slots: [slot], after: new Uint8Array(0), limit: Number.MAX_SAFE_INTEGER }
+    const page = await this.#deps?.replicas.get(group)?.shard?.moving.entries(range)
+    if (page?.next) throw new RangeError(`slot ${slot} is too large to be read at once`)
+    return page?.entries ?? null
   }
 
   isPartlyApplied(): boolean {

@@ -10,6 +10,7 @@ import type {
   RedisSettings,
   Right,
   SlotMove,
+  StagedEntry,
 } from '@quorate/protocol'
 import type { Network, PemSource, Runtime, TlsOptions } from '@quorate/runtime'
 import type { Removal, SlotOwner } from '@quorate/state-machine'
@@ -157,6 +158,11 @@ export interface QuorateNode {
   status(): NodeStatus
   /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. @internal */
   slotOwner(group: number, slot: number): SlotOwner | null
+  /**
+   * Reads all entries of a slot of up to 256 KiB at one moment, pages included. Resolves with null without a running replica of the group.
+   * For checkers. @internal
+   */
+  slotEntries(group: number, slot: number): Promise<readonly StagedEntry[] | null>
   /** Returns whether a replica of this node is between two parts of a large log entry. For checkers. @internal */
   isPartlyApplied(): boolean
   /** Returns the slot moves in progress, as known to this node. For checkers. @internal */

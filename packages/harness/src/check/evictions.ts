@@ -3,14 +3,20 @@
  * eviction, a `del` or expiry (rule 23). Every replica reports each removal that it applies, even when it replays the log after a restart.
  * The first report of a removal is recorded, and later reports must match it.
  */
-import type { NodeOptions, NodeStatus } from '@quorate/node'
+import type { DatabaseStatus, NodeOptions, NodeStatus, QuorateNode } from '@quorate/node'
+import { pinnedDatabases } from '@quorate/protocol'
 import type { Operation } from '../history/history.ts'
+import { bytesWithoutReplies } from './database-size.ts'
 import type { Violation } from './violation.ts'
 
 type RemovalListener = NonNullable<NodeOptions['removed']>
+type EntryReader = Pick<QuorateNode, 'slotEntries'>
 
 /** The most data that a leader may admit, as a multiple of its shard's size limit. */
 const OVERSHOOT_FACTOR_MAX = 1.25
+
+const isTooLarge = (bytes: number, bytesMax: number): boolean =>
+  bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX
 
 export class Evictions {
   readonly #nowMs: () => number
@@ -57,17 +63,37 @@ export class Evictions {
     }
   }
 
-  /** Checks that no replica of a bounded shard holds more than its leader may admit. */
-  observe({ id, shards }: NodeStatus): void {
+  /**
+   * Checks that no replica of a bounded shard holds more than its leader may admit. While stored replies may exist, pass the `node`: a
+   * database that seems too large is then read, and judged without them.
+   */
+  observe({ id, shards }: NodeStatus, node: EntryReader | null = null): void {
     for (const { group, bytes, bytesMax, databases = [] } of shards) {
       const ownBytes = databases.reduce((left, database) => left - database.bytes, bytes)
       this.#checkSize(id, `group ${group}`, ownBytes, bytesMax)
-      for (const one of databases) this.#checkSize(id, `database ${one.database}`, one.bytes, one.bytesMax)
+      for (const one of databases)
+        if (node === null) this.#checkSize(id, `database ${one.database}`, one.bytes, one.bytesMax)
+        else if (isTooLarge(one.bytes, one.bytesMax))
+          this.#checkWithoutReplies(id, node, group, one).catch((error: unknown) =>
+            this.#violate(`database ${one.database} of ${id} cannot be read: ${String(error)}`),
+          )
     }
   }
 
+  async #checkWithoutReplies(
+    id: string,
+    node: EntryReader,
+    group: number,
+    { database, bytesMax }: DatabaseStatus,
+  ): Promise<void> {
+    const slot = pinnedDatabases.find(({ number }) => number === database)?.slot
+    if (slot === undefined) throw new Error('it is not a pinned database')
+    const entries = await node.slotEntries(group, slot)
+    if (entries !== null) this.#checkSize(id, `database ${database}`, bytesWithoutReplies(entries), bytesMax)
+  }
+
   #checkSize(node: string, place: string, bytes: number, bytesMax: number): void {
-    if (bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX)
+    if (isTooLarge(bytes, bytesMax))
       this.#violate(`${node} has ${bytes} bytes in ${place}, more than 25% over the limit of ${bytesMax}`)
   }
 

@@ -138,7 +138,7 @@ export class InvariantMonitor {
   /** Starts the periodic checks of the nodes. */
   start(): void {
     const movesSlots = this.#slots.length > 0
-    this.#every(CHECK_INTERVAL_MS, () => this.check(!movesSlots))
+    this.#every(CHECK_INTERVAL_MS, () => this.#check(movesSlots ? 'moving' : 'running'))
     if (movesSlots) this.#every(MOVE_CHECK_INTERVAL_MS, () => this.#checkMoves())
   }
 
@@ -147,8 +147,12 @@ export class InvariantMonitor {
     this.#world.process.schedule(intervalMs, 'observe', () => this.#every(intervalMs, check))
   }
 
-  /** Checks every node. */
-  check(areSlotsSettled: boolean): void {
+  /** Checks every node at the end of the run, when no slot moves and the stored replies have expired. */
+  checkAtEnd(): void {
+    this.#check('ended')
+  }
+
+  #check(phase: 'moving' | 'running' | 'ended'): void {
     const clusters = new Set<string>()
     for (const machine of this.#cluster.machines) {
       const status = machine.status()
@@ -158,7 +162,8 @@ export class InvariantMonitor {
       this.#progress.observe(status, !machine.damaged)
       // Skip the size check while slots move. A shard that gives up slots or receives slots full of data can exceed its size limit until
       // eviction catches up.
-      if (areSlotsSettled) this.#evictions.observe(status)
+      if (phase !== 'moving')
+        this.#evictions.observe(status, phase === 'running' ? machine.responsiveNode : null)
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)
         for (const { group } of status.shards) this.#observe(machine, group, slot)

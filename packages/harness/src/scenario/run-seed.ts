@@ -188,7 +188,7 @@ class SeedRun {
       mix.some(({ workload }) => workload.simulated?.toleratesEviction?.(key)),
     )
     this.#evictions.checkKeys([...clients.histories.values(), tolerated].flat())
-    this.#invariants.check(true)
+    this.#invariants.checkAtEnd()
     if (this.#options.schedule === undefined)
       this.#coverageViolations.push(...this.#checkFloor(), ...clients.lacks())
   }

@@ -1,5 +1,8 @@
+import type { NodeStatus } from '@quorate/node'
+import { ownerKey, pageKey, pinnedDatabases, type StagedEntry } from '@quorate/protocol'
 import type { Removal } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
+import { replyRows } from '../../../node/src/shard/programs/large/stored-reply.ts'
 import { Evictions } from '../../src/check/evictions.ts'
 
 const removal = (
@@ -42,4 +45,29 @@ test('the eviction checker reports the eviction of a key that no client used', (
   evictions.reported(1, [removal('evicted', 'a', 5, 7), removal('evicted', 'b', 6, 8)])
   evictions.checkKeys([{ key: 'a' }])
   expect(evictions.violations).toMatchObject([{ message: 'b was evicted, but no client used that key' }])
+})
+
+const { slot } = pinnedDatabases[0]
+const id = (byte: number) => new Uint8Array(8).fill(byte)
+const row = (key: Uint8Array, length: number) =>
+  ({ key, value: { type: 'bytes', bytes: new Uint8Array(length) }, pinned: true }) as StagedEntry
+const reply = replyRows({ now: 0, slot }, id(1), id(9), new Uint8Array(5_000)) as unknown as StagedEntry[]
+const collection = (length: number) => [row(ownerKey(slot, id(2)), 20), row(pageKey(slot, id(2), 0), length)]
+
+test.each([
+  ['accepts a database that exceeds its quota only by a stored reply', [...reply, ...collection(900)], 0],
+  [
+    'reports a database whose collections exceed its quota, beside a stored reply',
+    [...reply, ...collection(1_300)],
+    1,
+  ],
+  ['reports a database that exceeds its quota when no reply may exist', null, 1],
+])('the eviction checker %s', async (_, entries, violations) => {
+  const evictions = new Evictions(() => 0)
+  const databases = [{ database: 16, bytes: 6_500, bytesMax: 1_000 }]
+  const status = { id: 'n1', shards: [{ group: 1, bytes: 6_500, bytesMax: 2_000, databases }] }
+  const read = Promise.resolve(entries)
+  evictions.observe(status as unknown as NodeStatus, entries && { slotEntries: () => read })
+  await read
+  expect(evictions.violations).toHaveLength(violations)
 })

@@ -19,7 +19,7 @@ export const overloadReasons = {
   },
   slow_client: {
     cause: 'this client is not reading its answers fast enough',
-    advice: "read fewer large values at once, and check the program's network and event loop",
+    advice: "read fewer large values at once, and check the application's network and event loop",
   },
   read_too_large: {
     cause: 'the answer to one read would be too large',
@@ -47,7 +47,7 @@ export const overloadReasons = {
   },
   near_invalidation: {
     cause: 'too many reads are waiting for near caches to confirm an invalidation',
-    advice: 'look for a stalled program with a near cache',
+    advice: 'look for a stalled application with a near cache',
   },
   eviction: {
     cause: 'the shard is at its size limit, and eviction has not freed enough space',

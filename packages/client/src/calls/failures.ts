@@ -20,7 +20,7 @@ export const callAborted: Failure = { code: 'ABORTED', message: 'the operation w
 export const aborted = (signal: AbortSignal): Failure => ({ ...callAborted, cause: signal.reason })
 
 export const REPLACED_HINT: string =
-  'a client never switches to another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
+  'a client never switches to another cluster: if the cluster was rebuilt, restart the application or connect again; otherwise check the addresses'
 
 const invalidValueCodes = ['VALUE_INVALID', 'VALUE_TOO_LARGE'] as const
 

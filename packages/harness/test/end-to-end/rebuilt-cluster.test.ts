@@ -21,7 +21,7 @@ const untilAborted = ({ signal }: { signal: AbortSignal }): Promise<unknown> =>
 const wrongCluster = expect.objectContaining({
   code: 'WRONG_CLUSTER',
   outcome: 'not-done',
-  hint: expect.stringContaining('restart the program or connect again'),
+  hint: expect.stringContaining('restart the application or connect again'),
 })
 
 test('if the cluster is rebuilt, all waiters and calls fail, and the client works again if the old cluster returns', async () => {

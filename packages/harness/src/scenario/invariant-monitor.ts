@@ -58,6 +58,8 @@ export class InvariantMonitor {
   readonly #slots: readonly number[]
   /** Whether the run has membership changes, in which case a group may have been smaller than it is now. */
   readonly #changing: boolean
+  /** Whether the run has large programs, whose replies may be stored in rows. */
+  readonly #storesReplies: boolean
   /** The cached quorum size of each group. */
   readonly #quorums = new Map<number, number>()
 
@@ -78,6 +80,7 @@ export class InvariantMonitor {
         ? []
         : [...new Set([...slotsOf(keysOf(registerShape)), ...cluster.programSlots])]
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
+    this.#storesReplies = plan.largeProgramShare !== undefined
     // Check a restarted node's recovered state before any peer message can update it.
     world.nodeStarted = (name) => {
       this.#progress.started(name)
@@ -154,6 +157,7 @@ export class InvariantMonitor {
 
   #check(phase: 'moving' | 'running' | 'ended'): void {
     const clusters = new Set<string>()
+    const mayHaveReplies = this.#storesReplies && phase !== 'ended'
     for (const machine of this.#cluster.machines) {
       const status = machine.status()
       if (status === null) continue
@@ -162,8 +166,7 @@ export class InvariantMonitor {
       this.#progress.observe(status, !machine.damaged)
       // Skip the size check while slots move. A shard that gives up slots or receives slots full of data can exceed its size limit until
       // eviction catches up.
-      if (phase !== 'moving')
-        this.#evictions.observe(status, phase === 'running' ? machine.responsiveNode : null)
+      if (phase !== 'moving') this.#evictions.observe(status, mayHaveReplies ? machine.responsiveNode : null)
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)
         for (const { group } of status.shards) this.#observe(machine, group, slot)

@@ -8,8 +8,10 @@ import {
   ownerKey,
   pageKey,
   slotOf,
+  valueLength,
   writeCollectionHeader,
 } from '@quorate/protocol'
+import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { bytes, ProgramWorld, put, read } from '../support/program-world.ts'
@@ -258,4 +260,14 @@ it('allkeys-lru evicts keys that a native client has created, once Redis clients
   // These writes take the hand through whole revolutions, in which few of the rows are evictable.
   for (const name of [...names('new', 40), ...keys.slice(0, 40)])
     expect(await write(string(name, false, 5_000))).toBe('OK')
+})
+
+it("the entries that a checker reads from a database's slot add up to its size, pages included", async () => {
+  const { world, write } = await start('noeviction')
+  await write([...string('text', false), ...list('list', 1, 3, false)])
+  const { node } = world.leader
+  const shard = node.status().shards.find(({ databases }) => databases?.length === 1)
+  const entries = await world.wait(node.slotEntries(shard.group, SLOT))
+  const sizes = entries.map(({ key, value }) => key.length + valueLength(value) + ENTRY_OVERHEAD_BYTES)
+  expect([sizes.length, sizes.reduce((sum, size) => sum + size)]).toEqual([6, shard.databases[0].bytes])
 })

@@ -87,7 +87,9 @@ describe('at one node', async () => {
     expect(await port.ask('GET own', 'SET own 1', 'GET own')).toBe('_ +OK >own 1')
     expect(await port.heard()).toBe('')
     // STRLEN runs in the same program. Before a command of the port itself, the connection may yield for longer than an invalidation waits.
-    expect(await port.ask('MULTI', 'INCR own', 'STRLEN own', 'EXEC')).toBe('+OK +QUEUED +QUEUED :2 :1 >own')
+    expect(await port.ask('MULTI', 'INCR own', 'STRLEN {own}x', 'EXEC')).toBe(
+      '+OK +QUEUED +QUEUED :2 :0 >own',
+    )
     await port.ask('GET own')
     expect(await port.ask('FLUSHDB')).toBe('+OK >_')
   })

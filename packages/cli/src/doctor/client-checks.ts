@@ -19,16 +19,16 @@ export const slowNearCaches: Check = ({ nodes }) =>
     .toSorted((one, other) => other.recalls - one.recalls || one.lastMsAgo - other.lastMsAgo)
     .slice(0, LISTED_MAX)
     .map(({ node, address, token, recalls, longestMs, lastMsAgo }): Finding => {
-      const program = describeClient(address, token)
+      const client = describeClient(address, token)
       return {
         level: 'advice',
         node,
-        what: `${program} delayed responses from ${node} by up to ${longestMs} ms`,
+        what: `${client} delayed responses from ${node} by up to ${longestMs} ms`,
         means: `writes wait for its near cache, which was slow to acknowledge ${pluralize(recalls, 'invalidation')}, most recently ${humanDuration(lastMsAgo)} ago`,
         do:
           recalls === 1
-            ? 'if the program was killed or has exited, make it call close() first; otherwise check its event loop and network'
-            : 'check the program for a blocked event loop or a slow network, or turn off its near cache (nearCacheBytes: 0)',
+            ? 'if the application was killed or has exited, make it call close() first; otherwise check its event loop and network'
+            : 'check the application for a blocked event loop or a slow network, or turn off its near cache (nearCacheBytes: 0)',
       }
     })
 

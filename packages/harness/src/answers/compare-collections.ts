@@ -80,6 +80,8 @@ export async function compareRound(
       const actual = await execute(quorate, way, words)
       // A misplaced argument can become an empty or very long key, which only Redis accepts.
       if (actual.includes('-ERR a key must be')) continue
+      // The SORT of Redis 7.0 fails if an earlier command has left ERANGE in `errno`. Parsing a score clears it.
+      if (words[0]?.startsWith('SORT') === true) await send(redis, ['ZADD', 'absent', 'XX', '1.5', 'member'])
       const expected = await execute(redis, way, words)
       if (normalize(words, way, expected) === normalize(words, way, actual)) continue
       const lines = [

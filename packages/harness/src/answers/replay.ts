@@ -55,13 +55,13 @@ export async function replay(sections: readonly Section[], server: Server, way: 
   const answers: [Step, string][] = []
   const sent = sections.filter((section) => stepsSent(section, way).length > 0)
   // Concurrent commands share the node's commits and turns of the event loop, which saves processor time.
-  const waiting = sent.filter(staysInDatabase)
+  const waiting = sent.filter(mayShareServer)
   const work = async (database: number): Promise<void> => {
     for (let section = waiting.shift(); section !== undefined; section = waiting.shift())
       answers.push(...(await replaySection(section, server, way, database)))
   }
   await Promise.all(Array.from({ length: DATABASES }, (_, database) => work(database)))
-  for (const section of sent.filter((one) => !staysInDatabase(one)))
+  for (const section of sent.filter((one) => !mayShareServer(one)))
     answers.push(...(await replaySection(section, server, way, null)))
   return new Map(answers)
 }
@@ -85,6 +85,10 @@ export function wrongAnswers(
 
 const staysInDatabase = ({ steps }: Section): boolean =>
   steps.every((step) => step.client === 1 && (keysOf(step) !== null || commandNameOf(step.argv) === 'eval'))
+
+/** The SORT of Redis 7.0 reads `errno` without clearing it, so it fails after a number such as 1e999 on any other connection. */
+const mayShareServer = (section: Section): boolean =>
+  staysInDatabase(section) && !section.steps.some(({ argv }) => commandNameOf(argv).startsWith('sort'))
 
 /** If `database` is null, the section has the whole server to itself, and begins in database 0. */
 async function replaySection(

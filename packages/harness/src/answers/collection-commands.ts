@@ -114,6 +114,8 @@ export class CommandGenerator {
   next(): string[] {
     const template = this.pick(templates)
     const words = template.split(' ').flatMap((term) => this.#expand(term))
+    // A key of any type may be a set, whose order is unspecified where a list would keep its own.
+    if (/^SORT\S* (?:MIXED|TEXT) BY /.test(words.join(' '))) return this.next()
     if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return words
     // Redis refuses an unknown subcommand before MULTI queues it.
     const first = template.startsWith('XGROUP') ? 2 : 1

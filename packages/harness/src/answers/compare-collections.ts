@@ -37,9 +37,8 @@ const withoutTimes = (name: string, reply: string): string =>
 
 /** Removes what may differ: the order of unordered members, the shape of Redis's radix tree, and the sign of a score of zero. */
 function normalize([name = '']: readonly string[], way: Way, reply: string): string {
-  // Redis 7.0 lets a huge timeout overflow, and then calls it negative. It also repeats a command's name in the caller's case.
+  // Redis 7.0 lets a huge timeout overflow, and then calls it negative.
   const text = withoutTimes(name, reply)
-    .replace('XREADGROUP command is not allowed', 'xreadgroup command is not allowed')
     .replace('timeout is out of range', 'timeout is negative')
     .replaceAll(/("radix-tree-\w+", ):\d+/g, '$1')
     .replaceAll(/(?<=[",])-0(?![.\d])/g, '0')
@@ -72,11 +71,10 @@ export async function compareRound(
       await Promise.all([send(redis, words), send(quorate, words)])
     for (let step = 0; step < ROUND_COMMANDS; step += 1) {
       const words = generator.next()
-      // A blocking command would wait if it were sent alone.
-      const way =
-        words[0]?.startsWith('B') === true
-          ? 'multi'
-          : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
+      // A blocking command would wait if it were sent alone, and Redis 7.0 refuses it in a script.
+      const way = /^(?:B|XREAD.* BLOCK )/.test(words.join(' '))
+        ? 'multi'
+        : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
       const actual = await execute(quorate, way, words)
       // A misplaced argument can become an empty or very long key, which only Redis accepts.
       if (actual.includes('-ERR a key must be')) continue

@@ -84,6 +84,9 @@ const misfits = [
 /** Templates whose arguments are never garbled, because the result could be random or unspecified, or would test a string command. */
 const NEVER_GARBLED = /RAND|SPOP|SORT.* [lM]|LEX|FLOAT|XINFO|key|TEXT/
 
+/** MIXED and TEXT may be sets, whose order is unspecified. Such a key is neither sorted by weights, nor takes the place of one that is. */
+const MAY_SORT_SET = /^(?:SORT\S* (?:MIXED|TEXT) BY|(?:RENAME|RENAMENX|COPY) (?:MIXED|TEXT) [lz]\d)/
+
 export class CommandGenerator {
   readonly #random: Random
   readonly #padding: string
@@ -114,8 +117,7 @@ export class CommandGenerator {
   next(): string[] {
     const template = this.pick(templates)
     const words = template.split(' ').flatMap((term) => this.#expand(term))
-    // A key of any type may be a set, whose order is unspecified where a list would keep its own.
-    if (/^SORT\S* (?:MIXED|TEXT) BY /.test(words.join(' '))) return this.next()
+    if (MAY_SORT_SET.test(words.join(' '))) return this.next()
     if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return words
     // Redis refuses an unknown subcommand before MULTI queues it.
     const first = template.startsWith('XGROUP') ? 2 : 1

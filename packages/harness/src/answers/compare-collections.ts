@@ -12,6 +12,11 @@ type Way = 'alone' | 'multi' | 'script' | 'script with RESP3'
 
 const UNORDERED = /^(?:HKEYS|HVALS|HGETALL|SMEMBERS|SINTER|SUNION|SDIFF|SPOP|.RAND.*)$/
 
+/** A group or a consumer may be named BLOCK too. */
+const mayBlock = ([name = '', ...args]: readonly string[]): boolean =>
+  name.startsWith('B') ||
+  (name.startsWith('XREAD') && args.slice(args[0] === 'GROUP' ? 3 : 0).includes('BLOCK'))
+
 const send = (client: RespClient, words: readonly string[]): Promise<string> =>
   client.request(words.map((word) => Buffer.from(word, 'latin1')))
 
@@ -72,7 +77,7 @@ export async function compareRound(
     for (let step = 0; step < ROUND_COMMANDS; step += 1) {
       const words = generator.next()
       // A blocking command would wait if it were sent alone, and Redis 7.0 refuses it in a script.
-      const way = /^(?:B|XREAD.* BLOCK )/.test(words.join(' '))
+      const way = mayBlock(words)
         ? 'multi'
         : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
       const actual = await execute(quorate, way, words)

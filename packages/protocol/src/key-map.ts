@@ -1,0 +1,143 @@
+// A `Map` and a `Set` for keys, members, channels and other strings whose length a user chooses.
+//
+// V8 hashes a string of 16,384 characters or more only by its length, so an ordinary `Map` compares it with all others of that length.
+// These classes look such a string up by its digest. A shorter one costs a comparison of its length.
+// Code that has bytes, and never reads a key back from its map, uses `mapKeyOf` and an ordinary `Map` instead.
+import { createHash } from 'node:crypto'
+import { UNHASHED_LENGTH } from './map-key.ts'
+
+/** Stands for a long string. It is an object, so that no string of a user can be mistaken for it. */
+class LongKey {
+  readonly text: string
+  readonly digest: string
+
+  constructor(text: string) {
+    this.text = text
+    // UTF-8 would give all lone surrogates the same bytes.
+    this.digest = createHash('sha256').update(text, 'utf16le').digest('base64')
+  }
+}
+
+/** The long keys of one map or set. */
+class LongKeys {
+  readonly #byDigest = new Map<string, LongKey>()
+
+  /** Returns a new object, which is in no map, if the text is unknown. */
+  find(text: string): LongKey {
+    const key = new LongKey(text)
+    return this.#byDigest.get(key.digest) ?? key
+  }
+
+  add(text: string): LongKey {
+    const key = this.find(text)
+    this.#byDigest.set(key.digest, key)
+    return key
+  }
+
+  remove(text: string): LongKey {
+    const key = this.find(text)
+    this.#byDigest.delete(key.digest)
+    return key
+  }
+}
+
+/** Behaves like a `Map`, including its order. Copy it into another `KeyMap`, and send it to no thread or application. */
+export class KeyMap<Key, Value> extends Map<Key, Value> {
+  /** Null until the first long key. Until then, an ordinary lookup of a long key rightly finds nothing. */
+  #long: LongKeys | null = null
+
+  constructor(entries?: Iterable<readonly [Key, Value]>) {
+    super()
+    if (entries !== undefined) for (const [key, value] of entries) this.set(key, value)
+  }
+
+  override get(key: Key): Value | undefined {
+    return super.get(this.#long !== null && isLong(key) ? (this.#long.find(key) as Key) : key)
+  }
+
+  override has(key: Key): boolean {
+    return super.has(this.#long !== null && isLong(key) ? (this.#long.find(key) as Key) : key)
+  }
+
+  override set(key: Key, value: Value): this {
+    if (typeof key !== 'string' || key.length < UNHASHED_LENGTH) return super.set(key, value)
+    return super.set((this.#long ??= new LongKeys()).add(key) as Key, value)
+  }
+
+  override delete(key: Key): boolean {
+    return super.delete(this.#long !== null && isLong(key) ? (this.#long.remove(key) as Key) : key)
+  }
+
+  override clear(): void {
+    this.#long = null
+    super.clear()
+  }
+
+  override *keys(): MapIterator<Key> {
+    for (const key of super.keys()) yield key instanceof LongKey ? (key.text as Key) : key
+  }
+
+  override *entries(): MapIterator<[Key, Value]> {
+    for (const entry of super.entries())
+      yield entry[0] instanceof LongKey ? [entry[0].text as Key, entry[1]] : entry
+  }
+
+  override [Symbol.iterator](): MapIterator<[Key, Value]> {
+    return this.entries()
+  }
+
+  override forEach(visit: (value: Value, key: Key, map: Map<Key, Value>) => void): void {
+    for (const [key, value] of this.entries()) visit(value, key, this)
+  }
+}
+
+/** Behaves like a `Set`, including its order. Copy it into another `KeySet`, and send it to no thread or application. */
+export class KeySet<Key> extends Set<Key> {
+  /** Null until the first long key. Until then, an ordinary lookup of a long key rightly finds nothing. */
+  #long: LongKeys | null = null
+
+  constructor(keys?: Iterable<Key>) {
+    super()
+    if (keys !== undefined) for (const key of keys) this.add(key)
+  }
+
+  override has(key: Key): boolean {
+    return super.has(this.#long !== null && isLong(key) ? (this.#long.find(key) as Key) : key)
+  }
+
+  override add(key: Key): this {
+    if (typeof key !== 'string' || key.length < UNHASHED_LENGTH) return super.add(key)
+    return super.add((this.#long ??= new LongKeys()).add(key) as Key)
+  }
+
+  override delete(key: Key): boolean {
+    return super.delete(this.#long !== null && isLong(key) ? (this.#long.remove(key) as Key) : key)
+  }
+
+  override clear(): void {
+    this.#long = null
+    super.clear()
+  }
+
+  override *values(): SetIterator<Key> {
+    for (const key of super.values()) yield key instanceof LongKey ? (key.text as Key) : key
+  }
+
+  override keys(): SetIterator<Key> {
+    return this.values()
+  }
+
+  override *entries(): SetIterator<[Key, Key]> {
+    for (const key of this.values()) yield [key, key]
+  }
+
+  override [Symbol.iterator](): SetIterator<Key> {
+    return this.values()
+  }
+
+  override forEach(visit: (value: Key, key: Key, set: Set<Key>) => void): void {
+    for (const key of this.values()) visit(key, key, this)
+  }
+}
+
+const isLong = (key: unknown): key is string => typeof key === 'string' && key.length >= UNHASHED_LENGTH

@@ -3,7 +3,7 @@
 # For another node, copy a service and its volume with the next number.
 x-node: &node
   build: .
-  image: quorate:0.6.0-dev
+  image: quorate:0.7.0-dev
   restart: unless-stopped
   # Other machines reach the nodes at this machine's address, without mapped ports.
   network_mode: host

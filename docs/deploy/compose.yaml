@@ -2,7 +2,7 @@
 # Prometheus in that network scrapes n1:7600, n2:7600 and n3:7600. No port is published to the host.
 x-node: &node
   build: .
-  image: quorate:0.6.0-dev
+  image: quorate:0.7.0-dev
   restart: unless-stopped
   # Stopping takes up to ten seconds, and two minutes more while copies are in transit (QUORATE_STOP_TIMEOUT).
   stop_grace_period: 150s

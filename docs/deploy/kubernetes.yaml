@@ -56,7 +56,7 @@ spec:
             matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate:0.6.0-dev
+          image: quorate:0.7.0-dev
           args: [serve]
           env:
             - name: QUORATE_ID

@@ -1,6 +1,6 @@
 // Permission checks for channels. A channel is treated like a key of the same name, and a keyspace notification like the key that it
 // describes.
-import { type ChannelMessage, Glob, startsWith, type TopicKind } from '@quorate/protocol'
+import { type ChannelMessage, DATABASE_PREFIXES, Glob, startsWith, type TopicKind } from '@quorate/protocol'
 import { type Caller, mayRead } from './caller.ts'
 
 /** Common prefix of all keyspace notification channels. */
@@ -9,6 +9,11 @@ const NOTIFICATIONS = Buffer.from('__key')
 const ANY_KEYSPACE = Buffer.from('__keyspace@')
 /** In database 0, the rest of the channel's name is the stored key. */
 const KEYSPACE = Buffer.from('__keyspace@0__:')
+/** For each database, the start of its keyspace channels and of its stored keys. */
+const KEYSPACES = [new Uint8Array(0), ...DATABASE_PREFIXES].map((keyPrefix, database) => ({
+  channelPrefix: Buffer.from(`__keyspace@${database}__:`),
+  keyPrefix,
+}))
 
 /** A channel's name must itself start with one of the caller's prefixes. The exception for auxiliary keys does not apply to channels. */
 const mayUse = ({ rights, prefixes }: Caller, right: 'read' | 'write', channel: Uint8Array): boolean =>
@@ -35,8 +40,12 @@ export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name
  * Returns true if the caller may learn that the channel has subscribers. Keyspace channels are restricted because their names reveal keys.
  */
 export function mayList(caller: Caller, channel: Uint8Array): boolean {
-  if (startsWith(channel, KEYSPACE)) return mayRead(caller, [channel.subarray(KEYSPACE.length)])
-  return mayUse(caller, 'read', channel) && (caller.prefixes === null || !startsWith(channel, ANY_KEYSPACE))
+  if (!startsWith(channel, ANY_KEYSPACE)) return mayUse(caller, 'read', channel)
+  const keyspace = KEYSPACES.find(({ channelPrefix }) => startsWith(channel, channelPrefix))
+  if (keyspace === undefined) return caller.prefixes === null && caller.rights.has('read')
+  return mayRead(caller, [
+    Buffer.concat([keyspace.keyPrefix, channel.subarray(keyspace.channelPrefix.length)]),
+  ])
 }
 
 /** Requires admin rights or write access to all keys, because the notification setting affects the subscribers of every key. */

@@ -246,3 +246,10 @@ test.each<[Partial<EntryChange>, string]>([
   )
   expect(messages.map(({ payload }) => String(payload)).join(' ')).toBe(events)
 })
+
+test('a token may list the keyspace channels of its keys in every database', () => {
+  const caller = { ...anonymousAdmin, prefixes: [Buffer.from('app:')] }
+  const own = [0, 1, 16, 31].map((database) => `__keyspace@${database}__:app:1`)
+  const all = [...own, '__keyspace@16__:secret', '__keyspace@32__:app:1']
+  expect(all.filter((name) => mayList(caller, Buffer.from(name)))).toEqual(own)
+})

@@ -58,6 +58,12 @@ export function mainKeyOf(key: Uint8Array): Uint8Array | null {
   return utf8(keyv.namespace === '' ? `${keyv.prefix}:` : `${keyv.prefix}:${keyv.namespace}:`)
 }
 
+/** Returns `prefix` and the prefixes of its keys' companion keys. Keyv's companion keys are left out, because no prefix describes them. */
+export const withCompanionPrefixes = (prefix: Uint8Array): Uint8Array[] => [
+  prefix,
+  ...COMPANION_PREFIXES.map((head) => Buffer.concat([head, prefix])),
+]
+
 /**
  * For all keys that start with `prefix`, returns a common prefix of their main keys. Returns null if some of the keys might not be
  * companion keys.

@@ -1,7 +1,7 @@
 // Authenticates clients. Depending on the options, admits either all clients or only clients with a token listed in the cluster's plan.
 import { createHmac } from 'node:crypto'
 import type { PlanRecord } from '@quorate/cluster'
-import { type ErrorCode, type Right, rights, tokenHash } from '@quorate/protocol'
+import { type ErrorCode, type Right, rights, tokenHash, withCompanionPrefixes } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { Caller } from './caller.ts'
 import { isLocalConnection } from './local-connection.ts'
@@ -90,10 +90,11 @@ export class AccessControl {
     return caller.rights.has(right) && caller.prefixes === null
   }
 
+  /** See `QuorateNode.readablePrefixes`. A token's prefix applies in every Redis database. */
   readablePrefixes(token: string | undefined): readonly Uint8Array[] {
     const caller = this.callerOf({ remote: '', ...(token !== undefined && { token }) })
     if ('code' in caller || !caller.rights.has('read')) return []
-    return caller.prefixes ?? [new Uint8Array(0)]
+    return caller.prefixes?.flatMap(withCompanionPrefixes) ?? [new Uint8Array(0)]
   }
 
   #callerByToken(token: string): Caller | undefined {

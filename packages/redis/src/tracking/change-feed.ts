@@ -47,7 +47,10 @@ export class ChangeFeed<Listener extends FeedListener> {
   readonly #owner: FeedOwner
   /** Null until the token's client has connected. */
   #client: Pick<RawClient, 'watchKeys'> | null = null
+  /** The prefixes as `readablePrefixes` has returned them. */
   #prefixes: readonly Uint8Array[] = []
+  /** The prefixes of `#watches`. Invariant: they are sorted, and none begins with another. */
+  #watched: readonly Uint8Array[] = []
   #watches: readonly KeyWatch[] = []
   /** True once all of `#watches` have begun. */
   #isReady = false
@@ -66,7 +69,8 @@ export class ChangeFeed<Listener extends FeedListener> {
 
   /** Returns true if a watch reports the changes of this stored key. A token may also read a few keys outside its prefixes. */
   covers(key: Buffer): boolean {
-    return this.#prefixes.some((prefix) => startsWith(key, prefix)) && !isTagStateKey(key)
+    const prefix = lastUpTo(this.#watched, key)
+    return prefix !== undefined && startsWith(key, prefix) && !isTagStateKey(key)
   }
 
   /** Resolves when the watches have begun, or have not for so long that it is an outage. Rejects if the feed ends first. */
@@ -89,7 +93,8 @@ export class ChangeFeed<Listener extends FeedListener> {
   #watch(client: Pick<RawClient, 'watchKeys'>, prefixes: readonly Uint8Array[]): void {
     this.#stopWatches()
     this.#prefixes = prefixes
-    const watches = withoutOverlap(prefixes).map((prefix) => client.watchKeys(prefix))
+    this.#watched = withoutOverlap(prefixes)
+    const watches = this.#watched.map((prefix) => client.watchKeys(prefix))
     this.#watches = watches
     const failed = (error: unknown): void => (this.#watches === watches ? this.#end(error) : undefined)
     // A watch ends by itself only if its client is closed.
@@ -164,4 +169,15 @@ function withoutOverlap(prefixes: readonly Uint8Array[]): Uint8Array[] {
     if (last === undefined || !startsWith(prefix, last)) kept.push(prefix)
   }
   return kept
+}
+
+/** Returns the last prefix that does not sort after the key. It searches by halves, because a token may have over a thousand prefixes. */
+function lastUpTo(sorted: readonly Uint8Array[], key: Buffer): Uint8Array | undefined {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (key.compare(sorted[middle] ?? key) < 0) high = middle
+    else low = middle + 1
+  }
+  return sorted[low - 1]
 }

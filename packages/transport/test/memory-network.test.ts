@@ -33,6 +33,15 @@ networkConformance('the memory network', async () => {
   }
 })
 
+test('the accepting side of the memory network sees the token of the dialling network', async () => {
+  const hub = createMemoryNetwork({ timers: realTimers, random: createSeededRandom(1) })
+  const ignore: ConnectionHandlers = { frame: () => {}, closed: () => {} }
+  const tokens: (string | undefined)[] = []
+  await hub.networkFor('server').listen('server:7', ({ token }) => (tokens.push(token), ignore))
+  for (const token of ['secret', undefined]) hub.networkFor('client', token).dial('server:7', ignore)
+  await expect.poll(() => tokens).toEqual(['secret', undefined])
+})
+
 interface Recorded {
   readonly log: string[]
   readonly connection: () => Connection

@@ -1,7 +1,7 @@
 // Manages the clients of a simulated run: starts the workloads that the seed selected, records their histories, and lets faults kill
 // clients.
 import { judgeHistory } from '../check/judge.ts'
-import type { Violation } from '../check/violation.ts'
+import { type Violation, violationsOf } from '../check/violation.ts'
 import {
   ClientGroup,
   type ClientKind,
@@ -13,13 +13,21 @@ import type { Operation } from '../history/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
 import { isGeneratedKey } from '../history/plan.ts'
 import type { BatchTally } from '../store/port-batches.ts'
-import { type Load, type Tally, tallyOf, withEvictions, type WorkloadContext } from '../workload/workload.ts'
+import { ALL_KEYS_TOKEN, defaultTenant, FOREIGN_KEY, PREFIX_TOKEN } from '../workload/tenant.ts'
+import {
+  type Load,
+  type Tally,
+  tallyOf,
+  type Workload,
+  withEvictions,
+  type WorkloadContext,
+} from '../workload/workload.ts'
 import type { InvariantMonitor } from './invariant-monitor.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { SimulatedPorts } from './simulated-ports.ts'
-import type { DrawnWorkload } from './swarm.ts'
+import type { DrawnWorkload, RunPlan } from './swarm.ts'
 import type { World } from '../simulation/world.ts'
 
 /**
@@ -51,6 +59,10 @@ export class ClientFleet {
   readonly #batches: BatchTally = {}
   #evictions: WorkloadContext['evictions']
   #largeProgramShare = 0
+  #tenant = defaultTenant
+  #workloads: readonly Workload[] = []
+  /** The number of reads outside the prefixes of the token that the nodes have refused. */
+  #refusals = 0
   #started: Promise<unknown> = Promise.resolve()
   #spawned = 0
   #spawnedPinned = 0
@@ -68,7 +80,13 @@ export class ClientFleet {
   }
 
   /** Starts the workloads without waiting for their clients to connect, so that faults also hit clients that are connecting. */
-  start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions'], largeProgramShare = 0): void {
+  start(
+    mix: readonly DrawnWorkload[],
+    evictions: WorkloadContext['evictions'],
+    { largeProgramShare = 0, tenant = defaultTenant }: Pick<RunPlan, 'largeProgramShare' | 'tenant'> = {},
+  ): void {
+    this.#tenant = tenant
+    this.#workloads = mix.map(({ workload }) => workload)
     this.#largeProgramShare = largeProgramShare
     this.#evictions = evictions
     const starts = mix.map(
@@ -85,8 +103,33 @@ export class ClientFleet {
   /** Runs each workload's final reads and checks. */
   async judge(): Promise<void> {
     await Promise.all(
-      [...this.#loads].map(async ([name, load]) => this.#verdicts.set(name, await load.judge())),
+      this.#workloads.map(async (workload) => {
+        const verdict = await this.#loads.get(workload.name)?.judge()
+        if (verdict !== undefined)
+          this.#verdicts.set(workload.name, [...verdict, ...(await this.#checkToken(workload))])
+      }),
     )
+  }
+
+  /** Shows that the clients of the workload are limited to their prefixes. The run would otherwise pass without testing the token. */
+  async #checkToken(workload: Workload): Promise<Violation[]> {
+    if (this.#tokenOf(workload) !== PREFIX_TOKEN) return []
+    const client = await this.#spawn(workload, workload.name, { isLoyal: false, isNear: false }).connect()
+    const read = await client?.execute({ f: 'get', key: FOREIGN_KEY, argument: null, expectedVersion: null })
+    await client?.close()
+    if (read?.error !== 'NOT_ALLOWED')
+      return [
+        violationsOf(workload.name)(
+          `a read outside the token's prefixes ended with ${read?.error ?? read?.type}`,
+        ),
+      ]
+    this.#refusals += 1
+    return []
+  }
+
+  #tokenOf({ simulated }: Workload, needsAllKeys = false): string | undefined {
+    if (!this.#tenant.hasPrefixToken) return undefined
+    return needsAllKeys || simulated?.keyPrefixes === undefined ? ALL_KEYS_TOKEN : PREFIX_TOKEN
   }
 
   /**
@@ -113,7 +156,8 @@ export class ClientFleet {
   }
 
   tally(): Tally {
-    return { ...tallyOf(this.#loads.values()), ...this.#batches }
+    const refusals = this.#refusals > 0 && { 'reads refused to a prefix token': this.#refusals }
+    return { ...tallyOf(this.#loads.values()), ...this.#batches, ...refusals }
   }
 
   /**
@@ -152,7 +196,8 @@ export class ClientFleet {
     const history: Operation[] = []
     this.histories.set(workload.name, history)
     const clientWorld: ClientWorld = {
-      spawn: (name, kind) => this.#spawn(name, kind),
+      spawn: (name, kind) => this.#spawn(workload, name, kind),
+      tenant: this.#tenant,
       near: this.#near,
       largeProgramShare: this.#largeProgramShare,
       record: (operation) => {
@@ -168,6 +213,7 @@ export class ClientFleet {
       slowdown: SLOWDOWN,
       keepsTime: false,
       redisPorts: this.redisPorts,
+      tenant: this.#tenant,
       evictions: this.#evictions,
       hasLargePrograms: this.#largeProgramShare > 0,
       repeat: (name, step, options) => {
@@ -176,7 +222,7 @@ export class ClientFleet {
         return group.start()
       },
       connect: async () => {
-        const client = await this.#spawn(workload.name, plainKind).connect()
+        const client = await this.#spawn(workload, workload.name, plainKind).connect()
         if (client === null) throw new Error(`a client of ${workload.name} could not connect to any node`)
         return client
       },
@@ -187,7 +233,7 @@ export class ClientFleet {
    * Clients are named `c1`, `c2`, ... regardless of workload, because the simulated network and the durability checker rely on that
    * pattern.
    */
-  #spawn(role: string, kind: ClientKind): SimulatedClient {
+  #spawn(workload: Workload, role: string, kind: ClientKind): SimulatedClient {
     const { isLoyal, isNear } = kind
     this.#spawned += 1
     const pinnedNode = isLoyal
@@ -198,6 +244,7 @@ export class ClientFleet {
     return createSimulatedClient(name, this.#world, this.#cluster, pinnedNode, {
       ...kind,
       batches: this.#batches,
+      token: this.#tokenOf(workload, kind.needsAllKeys),
     })
   }
 

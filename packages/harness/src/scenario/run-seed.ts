@@ -26,6 +26,7 @@ import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlo
 import { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { wallMsAt } from '../simulation/simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
+import { setUpTenant } from './tenant-setup.ts'
 import { Trace, type TraceLine } from '../simulation/trace.ts'
 import { VirtualOperator } from '../simulation/virtual-operator.ts'
 import { World } from '../simulation/world.ts'
@@ -135,6 +136,7 @@ class SeedRun {
       removed: this.#evictions.reported,
       relocations: plan.faults.includes('move') || schedule?.some(({ kind }) => kind === 'move') === true,
       shardsChange: plan.slotPauseMsMean !== undefined,
+      requiresTokens: plan.tenant?.hasPrefixToken === true,
     })
     this.#invariants = new InvariantMonitor(world, this.#cluster, plan, this.#evictions, message)
     this.#clients = new ClientFleet(
@@ -166,7 +168,15 @@ class SeedRun {
           new VirtualOperator(cluster).insist(change),
         )
     }
-    clients.start(mix, evictions, plan.largeProgramShare)
+    if (plan.tenant !== undefined) {
+      const keyPrefixes = mix.flatMap(({ workload }) => workload.simulated?.keyPrefixes ?? [])
+      await this.#within(
+        BOOT_BUDGET_MS,
+        'the tokens and the mode',
+        setUpTenant(cluster, plan.tenant, keyPrefixes),
+      )
+    }
+    clients.start(mix, evictions, plan)
     if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs
     this.#nemesis.start()

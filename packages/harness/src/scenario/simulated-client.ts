@@ -35,6 +35,11 @@ export interface SimulatedClient extends Required<ClientProcess> {
   connect(): Promise<QuorateWorkload | null>
 }
 
+interface SimulatedClientOptions extends ClientKind {
+  readonly batches: BatchTally
+  readonly token: string | undefined
+}
+
 /**
  * Creates a client. With `pinnedNode`, the client can only reach that node, which exercises two cases:
  * - querying a leader that does not yet know that it was deposed
@@ -47,12 +52,12 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   pinnedNode?: string,
-  { isNear = false, hasHost = false, batches }: Partial<ClientKind & { batches: BatchTally }> = {},
+  { isNear = false, hasHost = false, batches, token }: Partial<SimulatedClientOptions> = {},
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = withNameResolution(
     cluster,
-    createProcessNetwork(process, world.hub.networkFor(name), world),
+    createProcessNetwork(process, world.hub.networkFor(name, token), world),
   )
   const runtime = {
     clock: process.clock,

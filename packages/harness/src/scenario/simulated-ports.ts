@@ -1,7 +1,7 @@
 // The real Redis port on simulated nodes, with sockets in memory. A node opens its port for the first connection after each start.
 import type { Server, Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { connect } from '@quorate/client'
+import { type Cache, connect } from '@quorate/client'
 import type { QuorateNode } from '@quorate/node'
 import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
 import type { Pause } from '../check/tracking.ts'
@@ -113,15 +113,19 @@ export class SimulatedPorts implements RedisPorts {
   async #open({ name, host, process }: SimulatedMachine, node: QuorateNode): Promise<Server> {
     const world = this.#world
     const ownAddress = clientAddressOf(host)
-    const runtime = {
-      clock: process.clock,
-      timers: process.timers,
-      random: new SeededRandom(world.seed, `${name}/port/${this.#opened}`),
-      network: createProcessNetwork(process, world.hub.networkFor(portHostOf(name)), {
-        conditions: world.conditions,
-        machineAt: world.machineAt,
-        frameArrived: null,
-      }),
+    const random = new SeededRandom(world.seed, `${name}/port/${this.#opened}`)
+    const connectWith = (token: string | null): Promise<Cache> => {
+      const network = createProcessNetwork(
+        process,
+        world.hub.networkFor(portHostOf(name), token ?? undefined),
+        {
+          conditions: world.conditions,
+          machineAt: world.machineAt,
+          frameArrived: null,
+        },
+      )
+      const runtime = { clock: process.clock, timers: process.timers, random, network }
+      return connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
     }
     const servers: Server[] = []
     await openRedisServer({
@@ -133,7 +137,10 @@ export class SimulatedPorts implements RedisPorts {
       shared: createSharedState(node.largeProgramBytes, { link: node.portLink(), runId: `${this.#opened}` }),
       contact: node.portLink(),
       watchSettings: (listener) => node.watchRedisSettings(listener),
-      connect: () => connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime }),
+      readsAllKeys: (token) => node.admits(token ?? undefined, 'read'),
+      readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),
+      allowsAnonymous: () => node.admits(undefined),
+      connect: connectWith,
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (from, resume) => node.openShare(from, resume),
       failed: (error) => world.failWith(`the Redis port of ${name} failed`, error),

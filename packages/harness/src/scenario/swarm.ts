@@ -8,9 +8,11 @@
 // stay the same. After healing, the planner has 40 s, plus 2 s per shard, to finish and stay idle for 3 s. With `--slot-moves`, every slot
 // must end where the last operator wanted it.
 import type { NodeSettings } from '@quorate/node'
+import { pinnedDatabaseOf } from '@quorate/protocol'
 import { swarmFaults } from '../nemesis/faults.ts'
 import { combined } from '../workload/combined.ts'
 import { fills } from '../workload/fills.ts'
+import { drawTenant, nativeKeyOf, type Tenant, type TenantOverrides } from '../workload/tenant.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 import { SeededRandom } from '../seeded-random.ts'
@@ -34,6 +36,8 @@ export interface RunPlan {
   readonly memory?: number
   /** The slots in which programs run. Absent if there are none. */
   readonly programSlots?: readonly number[]
+  /** The token, database and mode of the Redis workloads. Absent if there are none. */
+  readonly tenant?: Tenant
   /** The fraction of programs that are sent as large ones. Absent if there are none. */
   readonly largeProgramShare?: number
   /** The duration of a turn of a node's event loop, in ms. Absent if turns take no time. */
@@ -47,7 +51,7 @@ export interface RunPlan {
 }
 
 /** Settings that override the seed's random choices. */
-export interface RunOverrides {
+export interface RunOverrides extends TenantOverrides {
   /** How long load and faults last, in simulated seconds. */
   readonly seconds?: number | undefined
   /** Overrides the randomly chosen number of shards. */
@@ -227,11 +231,14 @@ function withMemory(plan: RunPlan, seed: number, { cache = false }: RunOverrides
   return { ...plan, memory: Math.ceil(plan.shards * least * (most / least) ** random.next()) }
 }
 
-/** Returns the plan with tiny pages and little memory, if a requested workload runs programs. */
+/** Returns the plan with a tenant, tiny pages and little memory, if a requested workload runs programs. */
 function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): RunPlan {
   const { workloads: requested = [] } = overrides
-  const programSlots = [...new Set(requested.flatMap(({ simulated }) => simulated?.programSlots ?? []))]
-  if (programSlots.length === 0) return plan
+  const ownSlots = requested.flatMap(({ simulated }) => simulated?.programSlots ?? [])
+  if (ownSlots.length === 0) return plan
+  const tenant = drawTenant(new SeededRandom(seed, 'tenant'), overrides)
+  const pinned = pinnedDatabaseOf(Buffer.from(nativeKeyOf(tenant, '')))
+  const programSlots = [...new Set(pinned === undefined ? ownSlots : [...ownSlots, pinned.slot])]
   const random = new SeededRandom(seed, 'programs')
   // Rows leave memory only at a checkpoint.
   const settings = {
@@ -243,7 +250,15 @@ function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): Run
   }
   // Programs run at the leader alone, so more nodes would only slow the run.
   const spares = Math.min(1, plan.spares + plan.nodes - 3)
-  const drawn = { ...plan, nodes: 3, spares, settings, memory: random.pick(MEMORY_BYTES), programSlots }
+  const drawn = {
+    ...plan,
+    nodes: 3,
+    spares,
+    settings,
+    memory: random.pick(MEMORY_BYTES),
+    programSlots,
+    tenant,
+  }
   const isOrdinary = random.chance(ORDINARY_PROBABILITY) && overrides.large !== true
   return isOrdinary ? drawn : withLargePrograms(drawn, random)
 }

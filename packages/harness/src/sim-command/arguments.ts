@@ -1,5 +1,6 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
+import { DATABASES } from '@quorate/commands'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {
@@ -20,7 +21,7 @@ export interface SimArguments {
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large]
-                [--workload W] [--jobs J] [--twice] [--out DIR]
+                [--prefix-token on|off] [--database D] [--standalone on|off] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -37,6 +38,9 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                     (default: a quarter of the runs have near caches)
   --large           the workloads scripts and queues send most programs as large ones, which nodes apply in tiny parts
                     (default: a third of their runs)
+  --prefix-token on|off  the Redis workloads have a token for the prefixes of their keys (default: half of their runs)
+  --database D      the database of the Redis workloads (default: a third of their runs each have 0, 1 to 15, and 16 to 31)
+  --standalone on|off  the Redis port is in standalone mode (default: a quarter of the runs of Redis workloads)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
   --out DIR         directory for the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
@@ -61,6 +65,9 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       'slot-moves': { type: 'boolean', default: false },
       near: { type: 'boolean', default: false },
       large: { type: 'boolean', default: false },
+      'prefix-token': { type: 'string' },
+      database: { type: 'string' },
+      standalone: { type: 'string' },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
@@ -83,6 +90,9 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     slotMoves: values['slot-moves'],
     near: values.near,
     large: values.large,
+    hasPrefixToken: parseSwitch('--prefix-token', values['prefix-token']),
+    database: parseDatabase(values.database),
+    isStandalone: parseSwitch('--standalone', values.standalone),
     workload: values.workload,
   }
   const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
@@ -103,6 +113,9 @@ export function replayCommand(job: SeedJob): string {
     job.slotMoves && '--slot-moves',
     job.near && '--near',
     job.large && '--large',
+    job.hasPrefixToken !== undefined && `--prefix-token ${job.hasPrefixToken ? 'on' : 'off'}`,
+    job.database !== undefined && `--database ${job.database}`,
+    job.isStandalone !== undefined && `--standalone ${job.isStandalone ? 'on' : 'off'}`,
     job.workload !== undefined && `--workload ${job.workload}`,
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
@@ -115,6 +128,19 @@ export function parseSeeds(text: string): number[] {
   const to = Number(match?.[2])
   if (match === null || to < from) throw new Error(`--seeds ${text}: expected a range such as 1..300`)
   return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+}
+
+function parseSwitch(flag: string, text: string | undefined): boolean | undefined {
+  if (text === undefined) return undefined
+  if (text !== 'on' && text !== 'off') throw new Error(`${flag} ${text}: expected on or off`)
+  return text === 'on'
+}
+
+function parseDatabase(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  if (!/^\d+$/.test(text) || Number(text) >= DATABASES)
+    throw new Error(`--database ${text}: expected a number from 0 to ${DATABASES - 1}`)
+  return Number(text)
 }
 
 function positive(flag: string, text: string): number {

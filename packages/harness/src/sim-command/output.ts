@@ -1,8 +1,10 @@
 // Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
+import { isPinnedDatabase } from '@quorate/commands'
 import { describeOperation } from '../check/violation.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
+import { describeTenant, type Tenant } from '../workload/tenant.ts'
 
 const COLUMN_WIDTH = 26
 /** There is one column for `world` and one for each node that a run can have. All clients share one additional column. */
@@ -28,6 +30,7 @@ export function describeResult(result: SeedResult): string[] {
     `seed ${seed}: ${plan.nodes} nodes, ${plan.shards} shards, ${(simulatedMs / 1000).toFixed(1)} simulated s, ${events} events, ` +
       `${counts.ok} ok, ${counts.fail} fail, ${counts.info} unknown`,
     `  workloads ${JSON.stringify(result.workloads)}`,
+    ...(plan.tenant === undefined ? [] : [`  tenant: ${describeTenant(plan.tenant)}`]),
     `  faults ${JSON.stringify(faults)}`,
     ...[...describeNear([result]), ...describeTally([result])].map((line) => `  ${line}`),
     ...violations.flatMap(({ checker, message, operations }) => [
@@ -58,6 +61,7 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
       `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
     `lease reads ${total(({ relaxed }) => relaxed.lease)}, stale reads ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
+    ...describeTenants(results.flatMap(({ plan }) => plan.tenant ?? [])),
     ...describeNear(results),
     ...describeTally(results),
     `by workload: ${sumByName(results.map(({ workloads }) => workloads))}`,
@@ -65,6 +69,18 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
       ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
       : []),
   ]
+}
+
+/** Counts the runs by their token, database and mode. Returns no lines if none of the runs had Redis workloads. */
+function describeTenants(tenants: readonly Tenant[]): string[] {
+  const counts = tenants.map(({ hasPrefixToken, database, isStandalone }) => ({
+    'with a prefix token': Number(hasPrefixToken),
+    'in standalone mode': Number(isStandalone),
+    'in database 0:': Number(database === 0),
+    'in 1 to 15:': Number(database > 0 && !isPinnedDatabase(database)),
+    'in 16 to 31:': Number(isPinnedDatabase(database)),
+  }))
+  return tenants.length === 0 ? [] : [`tenants: ${sumByName(counts)}`]
 }
 
 /** Summarizes near cache usage. Returns no lines if none of the runs had near caches. */

@@ -2,13 +2,14 @@
 import { resolvePlugins } from '../command/resolve-plugin.ts'
 import { parseSchedule } from '../nemesis/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../scenario/run-seed.ts'
+import type { Tenant } from '../workload/tenant.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 
 /** Options that apply to every seed of a command, and override the seed's random choices. */
 export interface CommonSeedOptions extends Pick<
   RunOptions,
-  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near' | 'large'
+  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near' | 'large' | keyof Tenant
 > {
   /** A comma-separated list of workload names and module paths. */
   readonly workload?: string | undefined

@@ -43,6 +43,7 @@ function wrapConnection(connection: Connection, conditions: NetworkConditions): 
   let first = true
   return {
     remote: connection.remote,
+    token: connection.token,
     get bufferedBytes() {
       return connection.bufferedBytes
     },

@@ -13,6 +13,7 @@ export interface ClusterOptions {
   readonly maxBytes: number
   readonly memory?: number
   readonly turnMs?: number
+  readonly requiresTokens?: boolean
   readonly programSlots?: readonly number[]
   readonly removed: NonNullable<NodeOptions['removed']>
   /** Whether nodes may restart at different addresses. */

@@ -71,6 +71,7 @@ export interface MachineOptions {
   readonly maxBytes: number
   readonly memory?: number
   readonly turnMs?: number
+  readonly requiresTokens?: boolean
   readonly removed: NonNullable<NodeOptions['removed']>
 }
 
@@ -245,6 +246,7 @@ export class SimulatedMachine {
       maxBytes: this.#options.maxBytes,
       ...(memory === undefined ? {} : { memory }),
       removed: this.#options.removed,
+      ...(this.#options.requiresTokens === true && { tokens: {} }),
       // The cluster begins like an upgraded one, so that the first long key raises its level.
       settings: { initialLevel: LEVEL_MIN, ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {

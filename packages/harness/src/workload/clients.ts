@@ -6,6 +6,7 @@ import { type BurstOptions, Bursts } from './bursts.ts'
 import type { Operation } from '../history/history.ts'
 import type { NearCacheHosts } from './near-clients.ts'
 import type { PlannedOperation } from '../history/plan.ts'
+import { defaultTenant, type Tenant } from './tenant.ts'
 import type { OperationSpec, Step, Worker, WorkerClock } from './worker.ts'
 import { type Outcome, unanswered, type WorkloadClient } from '../store/client.ts'
 
@@ -47,6 +48,8 @@ export interface ClientWorld {
   readonly near?: NearCacheHosts | undefined
   /** The fraction of programs that are sent as large ones. Default 0. */
   readonly largeProgramShare?: number
+  /** Default: no token, and database 0. */
+  readonly tenant?: Tenant
   record(operation: Operation): void
   /** Called immediately with the error when a step rejects. The step's worker has already stopped. */
   failed(error: unknown): void
@@ -57,10 +60,12 @@ export interface ClientKind {
   readonly isNear: boolean
   /** A client with a near cache always has a host, regardless of this flag. */
   readonly hasHost?: boolean
+  /** If true, the client's token has no prefixes, even if that of its workload has. */
+  readonly needsAllKeys?: boolean
 }
 
-/** The kind of client that makes the final reads. */
-export const plainKind: ClientKind = { isLoyal: false, isNear: false }
+/** The kind of client that makes the final reads, which may scan all keys. */
+export const plainKind: ClientKind = { isLoyal: false, isNear: false, needsAllKeys: true }
 
 export interface ClientProcess {
   readonly name: string
@@ -223,6 +228,7 @@ export class ClientGroup implements Clients {
       client: client.connection,
       isNear: client.process.isNear,
       largeProgramShare: this.#world.largeProgramShare ?? 0,
+      tenant: this.#world.tenant ?? defaultTenant,
       host: client.process.host,
       clock: client.process.clock,
       random: client.process.random,

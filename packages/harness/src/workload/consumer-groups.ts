@@ -140,7 +140,7 @@ export const consumerGroups: Workload = {
   name: 'consumer-groups',
   about: 'a consumer group: no confirmed entry is lost, and no acknowledged one is delivered again',
   needs: ['quorate'],
-  simulated: { ...programsSimulated, extraShardBytes: 6_000 },
+  simulated: { ...programsSimulated, extraShardBytes: 6_000, keyPrefixes: [KEY] },
   start: async (context) => {
     const stream = new ConsumedStream()
     const clients = await context.repeat(

@@ -10,6 +10,7 @@ import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from '../history/history.ts'
 import { clockOn, type NearCacheHosts, optionsOn } from './near-clients.ts'
 import { realClock } from './real-clock.ts'
+import { defaultTenant } from './tenant.ts'
 import type { WorkerClock } from './worker.ts'
 import type { WorkloadClient } from '../store/client.ts'
 import type { WorkloadContext } from './workload.ts'
@@ -78,6 +79,7 @@ export function openContext({
     random: new SeededRandom(seed, 'workloads'),
     slowdown: 1,
     keepsTime: true,
+    tenant: defaultTenant,
     repeat: (name, step, options) =>
       new ClientGroup(world, name, step, { count: clients, ...options }).start(),
     connect,

@@ -1,10 +1,11 @@
 // The evictable collections of the workload `queues`. They end in every way that leaves pages to the garbage collector. A collection of
 // length n holds the numbers 1 to n, so a read shows a page that was freed too early.
 import type { Violation } from '../check/violation.ts'
-import { type Argv, callProgram, evalOf, HOT_TAGS, stringsIn } from './program-calls.ts'
+import { type Argv, callProgram, evalOf, HOT_TAGS, runNatively, stringsIn } from './program-calls.ts'
 import type { Worker } from './worker.ts'
 
-const KEYS_BY_SLOT = HOT_TAGS.map((tag) => [0, 1, 2, 3].map((number) => `{${tag}}collection-${number}`))
+export const DISPOSABLE_PREFIXES: readonly string[] = HOT_TAGS.map((tag) => `{${tag}}collection-`)
+const KEYS_BY_SLOT = DISPOSABLE_PREFIXES.map((prefix) => [0, 1, 2, 3].map((number) => `${prefix}${number}`))
 const KEYS = KEYS_BY_SLOT.flat()
 const PADDING = '.'.repeat(30)
 
@@ -25,7 +26,7 @@ const READ = `local kind = redis.call('TYPE', KEYS[1]).ok
 
 const RENAME = `return redis.call('EXISTS', KEYS[1]) == 1 and redis.call('RENAME', KEYS[1], KEYS[2])`
 
-export const isDisposableKey = (key: string): boolean => KEYS.includes(key)
+export const isDisposableKey = (stored: string): boolean => KEYS.some((key) => stored.endsWith(key))
 
 export class DisposableCollections {
   readonly violations: Violation[] = []
@@ -33,7 +34,7 @@ export class DisposableCollections {
   verified = 0
 
   step(worker: Worker): Promise<unknown> {
-    const { random, run } = worker
+    const { random } = worker
     const keys = random.pick(KEYS_BY_SLOT)
     const key = random.pick(keys)
     const write = (command: Argv): Promise<unknown> =>
@@ -43,9 +44,9 @@ export class DisposableCollections {
     if (random.chance(0.5)) return this.#verify(worker, key)
     const ttl = 1 + random.below(300)
     return random.pick([
-      () => run({ f: 'del', key }),
-      () => run({ f: 'set', key, argument: 1 }),
-      () => run({ f: 'touch', key, ttl }),
+      () => runNatively(worker, { f: 'del', key }),
+      () => runNatively(worker, { f: 'set', key, argument: 1 }),
+      () => runNatively(worker, { f: 'touch', key, ttl }),
       () => write(['DEL', key]),
       () => write(['SET', key, 1]),
       () => write(['PEXPIRE', key, ttl]),
@@ -53,8 +54,8 @@ export class DisposableCollections {
     ])()
   }
 
-  async clear({ run }: Worker): Promise<void> {
-    await Promise.all(KEYS.map((key) => run({ f: 'del', key })))
+  async clear(worker: Worker): Promise<void> {
+    await Promise.all(KEYS.map((key) => runNatively(worker, { f: 'del', key })))
   }
 
   async #verify(worker: Worker, key: string): Promise<void> {

@@ -22,6 +22,7 @@ const DATABASE = 17
 /** The only keys that may be evicted. The simulator reports the eviction of any other key as a violation. */
 const CACHED = 'cached-'
 const LOCK = 'lock-'
+const LASTING = 'lasting-'
 const HOUR_MS = 3_600_000
 const ELEMENT = '.'.repeat(40)
 const ELEMENTS = 8
@@ -43,6 +44,7 @@ export const evictingDatabase: Workload = {
     programSlots: [slotOf(storedKey(DATABASE, ''))],
     extraShardBytes: 6_000,
     planChange,
+    keyPrefixes: [CACHED, LOCK, LASTING],
     toleratesEviction: isCachedKey,
   },
   start: async (context) => {
@@ -80,7 +82,7 @@ class EvictingDatabase {
     const kind = random.pick(['string', 'string', 'list', 'list', 'lock', 'lasting'] as const)
     const name =
       kind === 'lock' || kind === 'lasting'
-        ? `${kind === 'lock' ? LOCK : 'lasting-'}${random.below(LASTING_NAMES)}`
+        ? `${kind === 'lock' ? LOCK : LASTING}${random.below(LASTING_NAMES)}`
         : `${CACHED}${(this.#cachedKeys += 1)}`
     const commands: Argv[] = [
       kind === 'list'

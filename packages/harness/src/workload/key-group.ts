@@ -24,9 +24,9 @@ import { type Load, requireCoverage, type Tally, type WorkloadContext } from './
 const violation = violationsOf('generations')
 
 /** The keys are in a pinned database, so that none of them is evicted. */
-const NAME = 'group-'
-const NAMES = Array.from({ length: 10 }, (_, at) => `${NAME}${at}`)
-const PREFIX = storedKey(PINNED_DATABASE, NAME).toString()
+export const GROUP_PREFIX = 'group-'
+const NAMES = Array.from({ length: 10 }, (_, at) => `${GROUP_PREFIX}${at}`)
+const PREFIX = storedKey(PINNED_DATABASE, GROUP_PREFIX).toString()
 const SLOT = slotOf(Buffer.from(PREFIX))
 const KEYS = NAMES.map((_, at) => `${PREFIX}${at}`)
 /** The key that a program changes last, and the key that it changes first. */
@@ -135,7 +135,7 @@ export class KeyGroup {
   async judge(worker: Worker, history: readonly Operation[]): Promise<Violation[]> {
     await untilAnswered(worker, () => this.#callProgram(worker, 'get'))
     const operations = history
-      .filter(({ key }) => key === NAME || KEYS.includes(key))
+      .filter(({ key }) => key === GROUP_PREFIX || KEYS.includes(key))
       .map((operation) => {
         const value = this.#generations.get(operation)
         return value === undefined ? operation : { ...operation, seen: { value, version: null } }
@@ -162,7 +162,7 @@ export class KeyGroup {
   async #callProgram(worker: Worker, f: 'get' | 'incr'): Promise<number | undefined> {
     const { operation, reply } = await callProgram(
       worker,
-      { f, key: NAME },
+      { f, key: GROUP_PREFIX },
       {
         database: PINNED_DATABASE,
         commands: [evalOf(f === 'get' ? READ : incrementWith(this.#bulk), NAMES)],

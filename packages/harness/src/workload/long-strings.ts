@@ -16,6 +16,7 @@ import {
 import type { Worker } from './worker.ts'
 import { requireCoverage, type Workload } from './workload.ts'
 
+const PREFIX = 'long-string-'
 /** Clients switch to a new string this often, so that no key's history has too many unknown outcomes to check. */
 const ROTATION_MS = 10_000
 /** A string of this length is changed in places. With the tiny rows of a simulated run, it has seven pages and more. */
@@ -59,11 +60,11 @@ export const longStrings: Workload = {
   name: 'long-strings',
   about: 'scripts that change parts of a long string: nobody sees half a change, and each counts once',
   needs: ['quorate'],
-  simulated: { ...programsSimulated, extraShardBytes: 10_000 },
+  simulated: { ...programsSimulated, extraShardBytes: 10_000, keyPrefixes: [PREFIX] },
   start: async (context) => {
     const keys = new Set<string>()
     const keyNow = (): string => {
-      const key = `long-string-${Math.floor(context.clock.nowMs() / ROTATION_MS)}`
+      const key = `${PREFIX}${Math.floor(context.clock.nowMs() / ROTATION_MS)}`
       keys.add(key)
       return key
     }

@@ -1,6 +1,8 @@
 // A connection to a simulated Redis port. It hands out replies and pushes in the order of the socket, as text (`store/resp-client.ts`).
+import type { SeededRandom } from '../seeded-random.ts'
 import { encodeCommands, parseReply } from '../store/resp-client.ts'
 import type { Argv } from './program-calls.ts'
+import { PREFIX_TOKEN, type Tenant } from './tenant.ts'
 import type { PortSocket, RedisPorts } from './workload.ts'
 
 export interface ConnectionListener {
@@ -8,10 +10,31 @@ export interface ConnectionListener {
   closed(): void
 }
 
+/** What a connection tells the port before its first command. */
+export interface Handshake {
+  readonly token: string | null
+  readonly database: number
+  /** If true, the first commands follow in the same write, and the port must not run them if it refuses the handshake. */
+  readonly isPipelined: boolean
+}
+
+/** Returns the handshake of one of the tenant's connections. */
+export function drawHandshake(
+  random: SeededRandom,
+  { hasPrefixToken }: Tenant,
+  database: number,
+  token: string = PREFIX_TOKEN,
+): Handshake {
+  return { token: hasPrefixToken ? token : null, database, isPipelined: random.chance(0.5) }
+}
+
 /** Stands for each reply that was still missing when the connection closed. */
 const CLOSED = '-CLOSED'
 
 export const isError = (reply: string): boolean => reply.startsWith('-')
+
+const encode = (commands: readonly Argv[]): string =>
+  encodeCommands(commands.map((argv) => argv.map((one) => Buffer.from(String(one)))))
 
 export class PortConnection {
   readonly node: string
@@ -19,12 +42,16 @@ export class PortConnection {
   readonly #listener: ConnectionListener | undefined
   readonly #waiting: ((reply: string) => void)[] = []
   #rest = Buffer.alloc(0)
+  /** The encoded commands that have not been written yet. */
+  #unsent = ''
+  #awaitsHandshake = false
   #isOpen = true
 
-  constructor(ports: RedisPorts, node: string, listener?: ConnectionListener) {
+  constructor(ports: RedisPorts, node: string, handshake: Handshake, listener?: ConnectionListener) {
     this.node = node
     this.#listener = listener
     this.#socket = ports.connect(node, { data: (chunk) => this.#receive(chunk), closed: () => this.close() })
+    this.#greet(handshake)
   }
 
   get isOpen(): boolean {
@@ -34,8 +61,8 @@ export class PortConnection {
   /** Sends the commands in one write. `replied` runs before any push that follows the reply, which a promise's callback would not. */
   send(commands: readonly Argv[], replied?: (reply: string, index: number) => void): Promise<string[]> {
     if (!this.#isOpen) return Promise.resolve(commands.map(() => CLOSED))
-    const encoded = encodeCommands(commands.map((argv) => argv.map((one) => Buffer.from(String(one)))))
-    this.#socket.write(Buffer.from(encoded, 'latin1'))
+    this.#unsent += encode(commands)
+    this.#flush()
     const replyTo = (index: number): Promise<string> =>
       new Promise((resolve) => {
         this.#waiting.push((reply) => {
@@ -52,6 +79,26 @@ export class PortConnection {
     this.#socket.close()
     for (const resolve of this.#waiting.splice(0)) resolve(CLOSED)
     this.#listener?.closed()
+  }
+
+  #greet({ token, database, isPipelined }: Handshake): void {
+    const commands = [...(token === null ? [] : [['AUTH', token]]), ['SELECT', database]]
+    this.#unsent = encode(commands)
+    if (isPipelined) return void this.#waiting.push(...commands.map(() => () => {}))
+    this.#flush()
+    this.#awaitsHandshake = true
+    for (const [index] of commands.entries())
+      this.#waiting.push((reply) => {
+        if (isError(reply)) return this.close()
+        this.#awaitsHandshake = index < commands.length - 1
+        this.#flush()
+      })
+  }
+
+  #flush(): void {
+    if (this.#awaitsHandshake || this.#unsent === '') return
+    this.#socket.write(Buffer.from(this.#unsent, 'latin1'))
+    this.#unsent = ''
   }
 
   #receive(chunk: Buffer): void {

@@ -1,16 +1,18 @@
 // Sends Redis commands as programs through the batches of the Redis port, and records them in the history.
-import { decodeProgramReply, encodeProgram, ErrorReply, MapReply, type Reply } from '@quorate/commands'
 import {
-  pinnedDatabases,
-  type Program,
-  type ProgramResult,
-  QuorateError,
-  type RawClient,
-  slotOf,
-} from '@quorate/protocol'
+  decodeProgramReply,
+  defaultSettings,
+  encodeProgram,
+  ErrorReply,
+  MapReply,
+  prefixOf,
+  type Reply,
+} from '@quorate/commands'
+import { type Program, type ProgramResult, QuorateError, type RawClient, slotOf } from '@quorate/protocol'
 import { batcherOf, cacheOf } from './cache-of.ts'
 import type { ClientsOptions } from './clients.ts'
 import type { Operation } from '../history/history.ts'
+import { nativeKeyOf, storedDatabaseOf, type Tenant } from './tenant.ts'
 import type { OperationSpec, Step, Worker } from './worker.ts'
 import { type Outcome, unanswered } from '../store/client.ts'
 import type { SimulatedLoad, WorkloadContext } from './workload.ts'
@@ -20,6 +22,7 @@ export type Argv = readonly (string | number)[]
 export interface ProgramCall {
   /** Several commands form a transaction. */
   readonly commands: readonly Argv[]
+  /** A stored database that the workload needs. By default, the program runs in the tenant's, and is recorded under its native key. */
   readonly database?: number
   readonly isReadOnly?: boolean
   /** If true, the program is always sent as a large one. */
@@ -45,10 +48,7 @@ const FINAL_ATTEMPTS = 10
 const FINAL_RETRY_MS = 200
 
 export const storedKey = (database: number, key: string): Buffer =>
-  Buffer.concat([
-    pinnedDatabases.find(({ number }) => number === database)?.prefix ?? Buffer.alloc(0),
-    Buffer.from(key),
-  ])
+  Buffer.concat([prefixOf(database), Buffer.from(key)])
 
 export const programsSimulated: SimulatedLoad = {
   share: 0,
@@ -84,10 +84,10 @@ export const evalOf = (script: string, keys: Argv, args: Argv = []): Argv => [
  * give.
  */
 export function callProgram(worker: Worker, spec: OperationSpec, call: ProgramCall): Promise<CalledProgram> {
-  const { client, random, largeProgramShare } = worker
+  const { client, random, largeProgramShare, tenant } = worker
   const isLarge = call.isLarge === true || (largeProgramShare > 0 && random.chance(largeProgramShare))
-  const program = programOf(spec.key, call)
-  return recorded(worker, spec, async () => {
+  const program = programOf(tenant, spec.key, call)
+  return recorded(worker, recordedAs(tenant, spec, call), async () => {
     const replies = isLarge ? 'tooLarge' : repliesOf((await batcherOf(client).run([program]))[0])
     if (replies !== 'tooLarge') return replies
     const cache = cacheOf(client) as unknown as RawClient
@@ -101,16 +101,27 @@ export function callInOrder(
   spec: OperationSpec,
   [first, ...others]: readonly [ProgramCall, ...ProgramCall[]],
 ): Promise<CalledProgram[]> {
-  const programs = [programOf(spec.key, first), ...others.map((call) => programOf(spec.key, call))] as const
+  const { tenant } = worker
+  const encode = (call: ProgramCall): Program => programOf(tenant, spec.key, call)
+  const programs = [encode(first), ...others.map((call) => encode(call))] as const
   const ends = batcherOf(worker.client).run(programs)
-  return Promise.all(programs.map((_, at) => recorded(worker, spec, async () => repliesOf((await ends)[at]))))
+  return Promise.all(
+    programs.map((_, at) =>
+      recorded(worker, recordedAs(tenant, spec, first), async () => repliesOf((await ends)[at])),
+    ),
+  )
 }
 
-/** Reads a counter of database 0 as the port's GET does. */
-export function readCounter({ client, run }: Worker, key: string): Promise<Operation> {
+/** Runs an operation of Quorate's client on a key of the tenant's database. */
+export const runNatively = ({ run, tenant }: Worker, spec: OperationSpec): Promise<Operation> =>
+  run({ ...spec, key: nativeKeyOf(tenant, spec.key) })
+
+/** Reads a counter of the tenant's database as the port's GET does. */
+export function readCounter({ client, run, tenant }: Worker, name: string): Promise<Operation> {
+  const key = nativeKeyOf(tenant, name)
   return run({ f: 'get', key }, () =>
     batcherOf(client)
-      .read([storedKey(0, key)])
+      .read([Buffer.from(key)])
       .then(([value]) => {
         if (value === undefined) return unanswered('fail', 'REFUSED')
         if (value?.type === 'bytes') throw new Error(`${key} holds no integer`)
@@ -118,6 +129,10 @@ export function readCounter({ client, run }: Worker, key: string): Promise<Opera
       }, outcomeOfError),
   )
 }
+
+/** Native operations and evictions name the stored key, so the programs that share their keys must do so too. */
+const recordedAs = (tenant: Tenant, spec: OperationSpec, { database }: ProgramCall): OperationSpec =>
+  database === undefined ? { ...spec, key: nativeKeyOf(tenant, spec.key) } : spec
 
 async function recorded(
   { run }: Worker,
@@ -171,13 +186,15 @@ export function stringsIn(reply: Reply): string[] {
 }
 
 function programOf(
+  tenant: Tenant,
   name: string,
-  { commands, database = 0, isReadOnly = false, watchedVersion }: ProgramCall,
+  { commands, database = storedDatabaseOf(tenant), isReadOnly = false, watchedVersion }: ProgramCall,
 ): Program {
   const key = storedKey(database, name)
   const body = encodeProgram({
     commands: commands.map((argv) => ({ database, argv: argv.map((one) => Buffer.from(String(one))) })),
     isTransaction: commands.length > 1,
+    settings: { ...defaultSettings, isStandalone: tenant.isStandalone },
     watched: watchedVersion === undefined ? [] : [{ key, version: watchedVersion }],
   })
   return { key, body, isReadOnly }

@@ -6,7 +6,7 @@
 // - They grow lists, sets and hashes, which are also renamed. Each read must show a whole collection.
 // - They delete all collections at the end. The shards must then hold no more rows than a scan shows. Scans also hide tag state, so this
 //   workload reports a leak if it runs beside `tags`.
-import { DisposableCollections, isDisposableKey } from './disposable-collections.ts'
+import { DISPOSABLE_PREFIXES, DisposableCollections, isDisposableKey } from './disposable-collections.ts'
 import { checkLeaks } from './hidden-rows.ts'
 import { JobQueue, queueTypes } from './job-queue.ts'
 import { inBursts, paceOf, programsSimulated } from './program-calls.ts'
@@ -17,7 +17,12 @@ export const queues: Workload = {
   name: 'queues',
   about: 'lists, sorted sets and streams: each element is popped once, and no page leaks',
   needs: ['quorate'],
-  simulated: { ...programsSimulated, extraShardBytes: 6_000, toleratesEviction: isDisposableKey },
+  simulated: {
+    ...programsSimulated,
+    extraShardBytes: 6_000,
+    toleratesEviction: isDisposableKey,
+    keyPrefixes: ['queue-', 'receipts-', ...DISPOSABLE_PREFIXES],
+  },
   start: async (context) => {
     const jobQueues = queueTypes.map((type) => new JobQueue(type))
     const disposable = new DisposableCollections()

@@ -15,7 +15,7 @@ import { checkLinearizable } from '../check/linearizable.ts'
 import type { Violation } from '../check/violation.ts'
 import { checkLeaks } from './hidden-rows.ts'
 import { groupBy, type Operation } from '../history/history.ts'
-import { KeyGroup, startKeyGroup } from './key-group.ts'
+import { GROUP_PREFIX, KeyGroup, startKeyGroup } from './key-group.ts'
 import {
   callInOrder,
   callProgram,
@@ -27,8 +27,10 @@ import {
   PLANNED_ERROR,
   programsSimulated,
   readCounter,
+  runNatively,
   stringsIn,
 } from './program-calls.ts'
+import { nativeKeyOf } from './tenant.ts'
 import type { Step, Worker } from './worker.ts'
 import { requireCoverage, withEvictions, type Load, type Workload, type WorkloadContext } from './workload.ts'
 
@@ -61,19 +63,26 @@ const LEASE = `if ARGV[1] then redis.call('SET', KEYS[3], 0, 'NX', 'PX', 1e9) en
   end
   return { now, lease or 0, deadline or 0 }`
 
+const COUNTER_PREFIXES = HOT_TAGS.map((tag) => `{${tag}}script-count-`)
+
 const isCounter = ({ key }: Operation): boolean => key.includes('}script-count-')
 
 export const scripts: Workload = {
   name: 'scripts',
   about: 'Lua scripts, WATCH and MULTI beside native writes: linearizable, and exactly once',
   needs: ['quorate'],
-  simulated: { ...programsSimulated, extraShardBytes: 500 },
+  simulated: {
+    ...programsSimulated,
+    extraShardBytes: 500,
+    keyPrefixes: [...COUNTER_PREFIXES, 'lease', GROUP_PREFIX],
+  },
   start: async (context) => {
     const steps = new ScriptWorkloadSteps()
     const keys = (): string[] =>
-      HOT_TAGS.map((tag) => `{${tag}}script-count-${Math.floor(context.clock.nowMs() / ROTATION_MS)}`)
+      COUNTER_PREFIXES.map((prefix) => `${prefix}${Math.floor(context.clock.nowMs() / ROTATION_MS)}`)
+    const bursts = { keys: () => keys().map((key) => nativeKeyOf(context.tenant, key)) }
     const step: Step = (worker) => steps.step(worker, keys())
-    const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts: { keys } })
+    const clients = await context.repeat('scripts', inBursts(step), { ...paceOf(context), bursts })
     const counted = (): Operation[] => clients.history.filter(isCounter)
     const group = context.hasLargePrograms === true ? await startLargePrograms(context) : null
     return {
@@ -116,12 +125,12 @@ class ScriptWorkloadSteps {
   #expiredUpTo = 0
 
   step(worker: Worker, keys: readonly string[]): Promise<unknown> {
-    const { random, run } = worker
+    const { random } = worker
     const key = random.pick(keys)
     const increment = { f: 'incr', key, argument: 1 } as const
     return random.pick<() => Promise<unknown>>([
-      () => run(increment),
-      () => run({ f: 'get', key }),
+      () => runNatively(worker, increment),
+      () => runNatively(worker, { f: 'get', key }),
       () => this.#increment(worker, key),
       () => this.#increment(worker, key),
       () => this.#incrementInOrder(worker, key),
@@ -158,7 +167,7 @@ class ScriptWorkloadSteps {
 
   /** Reads the counter and writes it back plus one. The increment is atomic only if WATCH works. */
   async #transact(worker: Worker, key: string): Promise<void> {
-    const { seen } = await worker.run({ f: 'get', key })
+    const { seen } = await runNatively(worker, { f: 'get', key })
     if (seen?.version == null) return
     const commands = [
       ['SET', key, Number(seen.value)],

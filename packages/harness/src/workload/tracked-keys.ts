@@ -1,9 +1,8 @@
 // The keys of the workload `tracking`, and the commands that read and change them.
 import type { SeededRandom } from '../seeded-random.ts'
 import { type Argv, HOT_TAGS } from './program-calls.ts'
+import type { Tenant } from './tenant.ts'
 
-/** The only database that the workload flushes. */
-export const FLUSHED_DATABASE = 5
 export const PREFIXES = ['one:', 'two:'] as const
 export const TTL_MS_MAX = 500
 
@@ -24,6 +23,10 @@ export interface Write {
   /** False if the command may leave the key as it is. */
   readonly isCertain: boolean
 }
+
+/** Returns the only database that the workload flushes, which is a neighbour of the tenant's. */
+export const flushedDatabaseOf = ({ database }: Tenant): number =>
+  database % 2 === 0 ? database + 1 : database - 1
 
 export const isTrackedKey = (stored: string): boolean => /(one|two):.*tracked-/.test(stored)
 

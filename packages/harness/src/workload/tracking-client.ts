@@ -1,14 +1,24 @@
 // A Redis client with a client-side cache, for the length of one connection. It records what it caches and hears for `check/tracking.ts`.
 import type { Observation, TrackedConnection, TrackingEvent } from '../check/tracking.ts'
 import type { SeededRandom } from '../seeded-random.ts'
-import { isError, PortConnection } from './port-connection.ts'
+import { drawHandshake, isError, PortConnection } from './port-connection.ts'
 import type { Argv } from './program-calls.ts'
-import { pickKey, pickWrite, readOf, scriptOf, type TrackedKey, valueOf } from './tracked-keys.ts'
+import type { Tenant } from './tenant.ts'
+import {
+  flushedDatabaseOf,
+  pickKey,
+  pickWrite,
+  readOf,
+  scriptOf,
+  type TrackedKey,
+  valueOf,
+} from './tracked-keys.ts'
 import type { WorkerClock } from './worker.ts'
 import type { RedisPorts } from './workload.ts'
 
 export interface TrackingMode {
-  readonly database: number
+  /** If true, the client selects the database that is flushed, instead of the tenant's. */
+  readonly isFlushed?: true
   readonly option?: 'OPTIN' | 'OPTOUT' | 'NOLOOP'
   /** Selects `BCAST`. */
   readonly prefix?: string
@@ -18,6 +28,7 @@ export interface TrackingMode {
 
 export interface TrackingClientDeps {
   readonly ports: RedisPorts
+  readonly tenant: Tenant
   readonly clock: WorkerClock
   readonly random: SeededRandom
   readonly observe: (key: TrackedKey, observation: Omit<Observation, 'key' | 'returnMs'>) => void
@@ -41,6 +52,7 @@ export class TrackingClient implements TrackedConnection {
   /** The number of reads that the cache answered. */
   hits = 0
   readonly #mode: TrackingMode
+  readonly #database: number
   readonly #deps: TrackingClientDeps
   readonly #connection: PortConnection
   readonly #receiver: PortConnection | null
@@ -56,9 +68,12 @@ export class TrackingClient implements TrackedConnection {
     this.prefixes = mode.prefix === undefined ? null : [mode.prefix]
     this.#mode = mode
     this.#deps = deps
+    this.#database = mode.isFlushed === true ? flushedDatabaseOf(deps.tenant) : deps.tenant.database
     const listener = { pushed: (text: string) => this.#pushed(text), closed: () => this.close() }
-    this.#connection = new PortConnection(deps.ports, own, listener)
-    this.#receiver = mode.redirect === undefined ? null : new PortConnection(deps.ports, other, listener)
+    const connect = (node: string): PortConnection =>
+      new PortConnection(deps.ports, node, drawHandshake(deps.random, deps.tenant, this.#database), listener)
+    this.#connection = connect(own)
+    this.#receiver = mode.redirect === undefined ? null : connect(other)
   }
 
   get isOpen(): boolean {
@@ -67,7 +82,7 @@ export class TrackingClient implements TrackedConnection {
 
   /** Turns tracking on, or closes the client if the port refuses. */
   async start(): Promise<void> {
-    const { database, option, prefix, redirect } = this.#mode
+    const { option, prefix, redirect } = this.#mode
     const subscribe: Argv[] = redirect === 2 ? [['SUBSCRIBE', CHANNEL]] : [['HELLO', 3]]
     const greeted = (await this.#receiver?.send([['CLIENT', 'ID'], ...subscribe])) ?? []
     if (greeted.some(isError)) return this.close()
@@ -78,7 +93,6 @@ export class TrackingClient implements TrackedConnection {
     ]
     const replies = await this.#connection.send([
       ['HELLO', redirect ?? 3],
-      ['SELECT', database],
       ['CLIENT', 'TRACKING', 'ON', ...options],
     ])
     if (replies.some(isError)) this.close()
@@ -86,8 +100,8 @@ export class TrackingClient implements TrackedConnection {
 
   async step(): Promise<void> {
     const { random, clock } = this.#deps
-    const { database, option, prefix = '' } = this.#mode
-    const key = pickKey(random, clock.nowMs(), database)
+    const { option, prefix = '' } = this.#mode
+    const key = pickKey(random, clock.nowMs(), this.#database)
     if (!key.name.startsWith(prefix)) return
     if (random.chance(PIPELINE_PROBABILITY))
       await Promise.all([0, 1, 2].map(() => (random.chance(0.3) ? this.#write(key) : this.#read(key))))

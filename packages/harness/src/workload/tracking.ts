@@ -17,10 +17,11 @@ import {
   type TrackingHistory,
 } from '../check/tracking.ts'
 import { type Violation, violationsOf } from '../check/violation.ts'
-import { isError, PortConnection } from './port-connection.ts'
-import { type Argv, callProgram, programsSimulated, untilAnswered } from './program-calls.ts'
+import { drawHandshake, isError, PortConnection } from './port-connection.ts'
+import { type Argv, callProgram, programsSimulated, runNatively, untilAnswered } from './program-calls.ts'
+import { ALL_KEYS_TOKEN, FOREIGN_KEY, PREFIX_TOKEN } from './tenant.ts'
 import {
-  FLUSHED_DATABASE,
+  flushedDatabaseOf,
   isTrackedKey,
   pickKey,
   pickWrite,
@@ -42,19 +43,21 @@ import {
 } from './workload.ts'
 
 const modes: Readonly<Record<string, TrackingMode>> = {
-  default: { database: 0 },
-  flushed: { database: FLUSHED_DATABASE },
-  optin: { database: 0, option: 'OPTIN' },
-  optout: { database: 0, option: 'OPTOUT' },
-  noloop: { database: 0, option: 'NOLOOP' },
-  bcast: { database: 0, prefix: PREFIXES[0] },
-  redirect: { database: 0, redirect: 2 },
-  'bcast-redirect': { database: 0, prefix: PREFIXES[1], option: 'NOLOOP', redirect: 3 },
+  default: {},
+  flushed: { isFlushed: true },
+  optin: { option: 'OPTIN' },
+  optout: { option: 'OPTOUT' },
+  noloop: { option: 'NOLOOP' },
+  bcast: { prefix: PREFIXES[0] },
+  redirect: { redirect: 2 },
+  'bcast-redirect': { prefix: PREFIXES[1], option: 'NOLOOP', redirect: 3 },
 }
 
 const OTHER_KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
 const READ_PAUSE_MS_MEAN = 25
-const PORT_PAUSE_MS_MEAN = 60
+const PORT_PAUSE_MS_MEAN = 75
+/** The numbers of writes in a pipeline to choose from. */
+const PIPELINE_LENGTHS = [1, 1, 1, 1, 2, 3]
 const NATIVE_PAUSE_MS_MEAN = 200
 const RECONNECT_MS = 200
 const FLUSH_PROBABILITY = 0.01
@@ -62,6 +65,7 @@ const FLUSH_PROBABILITY = 0.01
 const SETTLE_MS = 3_000
 const CALM_MS = 1_000
 const POLL_MS = 100
+const NO_NODE = '-DOWN'
 const HITS_MIN = 50
 const INVALIDATIONS_MIN = 20
 
@@ -69,7 +73,12 @@ export const tracking: Workload = {
   name: 'tracking',
   about: 'Redis clients with client-side caches, which must get every invalidation; only in the simulator',
   needs: ['simulated-ports'],
-  simulated: { ...programsSimulated, extraShardBytes: 3_000, toleratesEviction: isTrackedKey },
+  simulated: {
+    ...programsSimulated,
+    extraShardBytes: 3_000,
+    toleratesEviction: isTrackedKey,
+    keyPrefixes: PREFIXES,
+  },
   start: async (context) => {
     if (context.redisPorts === undefined) throw new Error('the workload tracking needs the simulator')
     const load = new TrackingLoad(context, context.redisPorts)
@@ -101,9 +110,10 @@ class TrackingLoad {
   #values = 0
   #calmFromMs = Infinity
 
-  constructor({ clock, random }: WorkloadContext, ports: RedisPorts) {
+  constructor({ clock, random, tenant }: WorkloadContext, ports: RedisPorts) {
     this.#deps = {
       ports,
+      tenant,
       clock,
       random,
       nextValue: () => `v${(this.#values += 1)}`,
@@ -136,16 +146,16 @@ class TrackingLoad {
 
   /** Changes a key through Quorate's client, natively or by a program. */
   async changeNatively(worker: Worker): Promise<void> {
-    const { random, clock } = worker
+    const { random, clock, tenant } = worker
     const { observe, nextValue } = this.#deps
-    const key = pickKey(random, clock.nowMs(), 0)
+    const key = pickKey(random, clock.nowMs(), tenant.database)
     const { name, kind } = key
     const { argv, isCertain } = pickWrite(random, key, nextValue())
     const callMs = clock.nowMs()
     if (kind === 'string') {
       const ttl = random.chance(0.3) ? { ttl: TTL_MS_MAX } : {}
       const f = isCertain ? 'set' : 'del'
-      if ((await worker.run({ f, key: name, argument: nextValue(), ...ttl })).applied)
+      if ((await runNatively(worker, { f, key: name, argument: nextValue(), ...ttl })).applied)
         observe(key, { callMs })
       return
     }
@@ -168,6 +178,10 @@ class TrackingLoad {
     await stop()
     await this.#settle(worker, CALM_BOUND_MS)
     const violations = checkTracking(this.#history())
+    const { tenant } = this.#deps
+    const [foreign = ''] = await this.#send(tenant.database, PREFIX_TOKEN, [['GET', FOREIGN_KEY]])
+    if (tenant.hasPrefixToken && !foreign.startsWith('-NOPERM'))
+      violations.push(violationsOf('tracking')(`a read outside the token's prefixes returned ${foreign}`))
     // A port that refused a mode, or kept closing its connections, would lose no invalidation either.
     for (const [name, clients] of this.#clients)
       if (
@@ -224,16 +238,30 @@ class TrackingLoad {
     await Promise.all(changes)
   }
 
-  /** Changes a key, and then reads a key, which shows the effects of expiry, eviction and writes with unknown outcomes. */
+  /** Changes keys in a pipeline that may change its database, and then reads a key, which shows the effects of expiry, eviction and writes with unknown outcomes. */
   async #changeAtPort(): Promise<void> {
-    const { random, clock, observe, nextValue } = this.#deps
+    const { random, clock, tenant, observe, nextValue } = this.#deps
     const callMs = clock.nowMs()
+    const flushed = flushedDatabaseOf(tenant)
     if (callMs < this.#calmFromMs && random.chance(FLUSH_PROBABILITY))
-      return void (await this.#send(FLUSHED_DATABASE, ['FLUSHDB']))
-    const key = pickKey(random, callMs, random.chance(0.3) ? FLUSHED_DATABASE : 0)
-    const { argv, isCertain } = pickWrite(random, key, nextValue())
-    const reply = await this.#send(key.database, random.chance(0.3) ? scriptOf(argv, 'EVAL') : argv)
-    if (isCertain && !isError(reply)) observe(key, { callMs })
+      return void (await this.#send(flushed, ALL_KEYS_TOKEN, [['FLUSHDB']]))
+    const pick = (): TrackedKey => pickKey(random, callMs, random.chance(0.3) ? flushed : tenant.database)
+    const key = pick()
+    const keys = [key, ...Array.from({ length: random.pick(PIPELINE_LENGTHS) - 1 }, pick)]
+    const commands: Argv[] = []
+    const writes = keys.map((one, at) => {
+      const { argv, isCertain } = pickWrite(random, one, nextValue())
+      if (one.database !== (keys[at - 1] ?? one).database) commands.push(['SELECT', one.database])
+      return {
+        key: one,
+        isCertain,
+        index: commands.push(random.chance(0.3) ? scriptOf(argv, 'EVAL') : argv) - 1,
+      }
+    })
+    // The port has a shortcut for the writes of a tracking client's own token.
+    const replies = await this.#send(key.database, random.pick([PREFIX_TOKEN, ALL_KEYS_TOKEN]), commands)
+    for (const write of writes)
+      if (write.isCertain && !isError(replies[write.index] ?? NO_NODE)) observe(write.key, { callMs })
     await this.#observe(random.chance(0.5) ? key : pickKey(random, callMs - TTL_MS_MAX, key.database))
   }
 
@@ -249,23 +277,21 @@ class TrackingLoad {
   /** Resolves with the key's value, or with undefined if the read fails. */
   async #observe(key: TrackedKey): Promise<string | undefined> {
     const callMs = this.#deps.clock.nowMs()
-    const reply = await this.#send(key.database, readOf(key))
+    const [reply = NO_NODE] = await this.#send(key.database, PREFIX_TOKEN, [readOf(key)])
     if (isError(reply)) return undefined
     this.#deps.observe(key, { value: valueOf(reply), callMs })
     return reply
   }
 
-  /** Sends the command on a new connection without tracking, to a random node. */
-  async #send(database: number, argv: Argv): Promise<string> {
-    const { ports, random } = this.#deps
+  /** Sends the commands on a new connection without tracking, to a random node. Resolves with no replies if all nodes are down. */
+  async #send(database: number, token: string, commands: readonly Argv[]): Promise<string[]> {
+    const { ports, random, tenant } = this.#deps
     const [node] = random.shuffle(ports.nodes())
-    if (node === undefined) return '-DOWN'
-    const connection = new PortConnection(ports, node)
-    // The command would otherwise run in database 0.
-    if ((await connection.send([['SELECT', database]])).some(isError)) connection.close()
-    const [reply = ''] = await connection.send([argv])
+    if (node === undefined) return []
+    const connection = new PortConnection(ports, node, drawHandshake(random, tenant, database, token))
+    const replies = await connection.send(commands)
     connection.close()
-    return reply
+    return replies
   }
 
   #history(): Omit<TrackingHistory, 'connections'> & { readonly connections: readonly TrackingClient[] } {

@@ -3,6 +3,7 @@ import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import type { Operation } from '../history/history.ts'
 import type { PlannedOperation } from '../history/plan.ts'
+import type { Tenant } from './tenant.ts'
 import type { Outcome, WorkloadClient } from '../store/client.ts'
 
 /** A clock with a sleep function, either simulated or real. */
@@ -28,6 +29,8 @@ export interface Worker {
   readonly isNear: boolean
   /** The fraction of its programs that the worker sends as large ones. */
   readonly largeProgramShare: number
+  /** Has the database and the mode of the worker's programs. */
+  readonly tenant: Tenant
   /** The host through which client faults are injected. Null unless the client has a near cache or the workload set `hasHosts`. */
   readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */

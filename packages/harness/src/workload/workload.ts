@@ -9,6 +9,7 @@ import type { Feature } from '../store/store.ts'
 import type { GroupLeader, RunEvents } from '../history/run-events.ts'
 import type { Clients, ClientsOptions } from './clients.ts'
 import type { Operation } from '../history/history.ts'
+import type { Tenant } from './tenant.ts'
 import type { Step, WorkerClock } from './worker.ts'
 import type { WorkloadClient } from '../store/client.ts'
 
@@ -47,6 +48,8 @@ export interface SimulatedLoad {
    * pages and little memory, and omits `combined`.
    */
   readonly programSlots?: readonly number[]
+  /** The prefixes of all its keys, in any database. If the run draws a prefix token, its clients get only these. Default: all keys. */
+  readonly keyPrefixes?: readonly string[]
   /** A change that the operator makes before the workload starts. Simulated clients may not administer the cluster. Default: none. */
   readonly planChange?: PlanChange
   /** Identifies its keys that may be evicted although they appear in no recorded operation. Default: none. */
@@ -67,6 +70,8 @@ export interface WorkloadContext {
   readonly evictions?: readonly Operation[] | undefined
   /** True in a simulated run in which most programs are large. Default false. */
   readonly hasLargePrograms?: boolean
+  /** How Redis workloads connect. Only the simulator varies it. */
+  readonly tenant: Tenant
   /** Connects clients, and lets each of them repeat `step` until they are stopped. */
   repeat(name: string, step: Step, options?: ClientsOptions): Promise<Clients>
   /** Connects a client whose operations are not recorded. The caller must close it. */

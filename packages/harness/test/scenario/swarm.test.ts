@@ -1,7 +1,10 @@
 // What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
+import { isPinnedDatabase, prefixOf } from '@quorate/commands'
+import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { drawWorkloads, planRun, type RunOverrides } from '../../src/scenario/swarm.ts'
 import { fills } from '../../src/workload/fills.ts'
+import { tracking } from '../../src/workload/tracking.ts'
 import { transfers } from '../../src/workload/transfers.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
@@ -65,4 +68,26 @@ it('a workload from a module replaces a randomly drawn workload of the same name
   )
   expect(named).toHaveLength(1)
   expect(named[0]?.workload).toBe(copy)
+})
+
+it('seeds of a Redis workload draw every combination of token, kind of database and mode', () => {
+  const kinds = Array.from({ length: 200 }, (_, seed) => {
+    const {
+      hasPrefixToken,
+      database = -1,
+      isStandalone,
+    } = planRun(seed, { workloads: [tracking] }).tenant ?? {}
+    return [hasPrefixToken, database === 0 ? 'shared' : isPinnedDatabase(database), isStandalone].join()
+  })
+  expect(new Set(kinds).size).toBe(12)
+  expect(planRun(1).tenant).toBeUndefined()
+})
+
+it('a flag fixes one part of the tenant, and the faults move the slot of a pinned database', () => {
+  for (const seed of SEEDS) {
+    const { tenant } = planRun(seed, { workloads: [tracking] })
+    const forced = planRun(seed, { workloads: [tracking], database: 3, isStandalone: true })
+    expect(forced.tenant).toEqual({ ...tenant, database: 3, isStandalone: true })
+    expect(forced.programSlots).toContain(slotOf(prefixOf(19)))
+  }
 })

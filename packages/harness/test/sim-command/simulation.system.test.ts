@@ -3,6 +3,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { expect, it, vi } from 'vitest'
 import { formatSchedule } from '../../src/nemesis/schedule.ts'
+import { defaultTenant } from '../../src/workload/tenant.ts'
 import { runBuilt } from '../support/run-built.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 
@@ -17,7 +18,7 @@ const time = ['--time', `${seconds}`]
 /** They begin at seed 2, which draws four workloads. The nightly tier sets SIM_TWICE=3. */
 const seedsRunTwice = Number(process.env['SIM_TWICE'] ?? 1)
 
-const large = { seconds: 4, shards: 2, large: true, workload: 'scripts,queues' }
+const large = { seconds: 4, shards: 2, large: true, workload: 'scripts,queues', ...defaultTenant }
 
 const resultOf = simulateBeforeAll([
   { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },

@@ -1,6 +1,7 @@
 // A short simulated seed of every workload, so that CI judges each of them. The nightly tier draws fresh seeds.
 import { describe, expect, it } from 'vitest'
 import type { SeedJob } from '../../src/sim-command/seed-job.ts'
+import { defaultTenant } from '../../src/workload/tenant.ts'
 import { workloads } from '../../src/workload/workloads.ts'
 import { simulateBeforeAll } from '../support/simulated-seeds.ts'
 
@@ -11,6 +12,7 @@ interface Seed extends SeedJob {
 }
 
 const moving = { shards: 2, slotMoves: true }
+const prefixToken = { hasPrefixToken: true, isStandalone: false }
 
 /** Workloads share a seed where they can, because the start of a cluster costs as much as seconds of load. */
 const groups: Readonly<Record<string, readonly Seed[]>> = {
@@ -26,7 +28,15 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       shards: 2,
       counts: ['tagged entries restored', 'tag state deletions'],
     },
-    { seed: 3, workload: 'evicting-database', seconds: 3, ...moving, cache: true, counts: ['evictions'] },
+    {
+      seed: 3,
+      workload: 'evicting-database',
+      seconds: 3,
+      ...moving,
+      ...prefixToken,
+      cache: true,
+      counts: ['evictions'],
+    },
   ],
   'scripts and streams': [
     {
@@ -34,10 +44,20 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       workload: 'scripts,queues',
       seconds: 3,
       ...moving,
+      ...prefixToken,
+      database: 3,
       cache: true,
-      counts: ['slotsMoved', 'evictions'],
+      counts: ['slotsMoved', 'evictions', 'reads refused to a prefix token'],
     },
-    { seed: 4, workload: 'consumer-groups', seconds: 2, ...moving, counts: ['stream entries acknowledged'] },
+    {
+      seed: 4,
+      workload: 'consumer-groups',
+      seconds: 2,
+      ...moving,
+      ...prefixToken,
+      isStandalone: true,
+      counts: ['stream entries acknowledged'],
+    },
     // This seed has tiny rows, so its string has pages.
     {
       seed: 2,
@@ -52,6 +72,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       workload: 'tracking',
       seconds: 5,
       ...moving,
+      ...defaultTenant,
       // Random faults mostly kill nodes, and a connection that dies has no invalidation to lose.
       schedule: [
         '0.2 slots node=n2 for=200 operation={"do":"change","change":{"shards":{"do":"add"}}}',

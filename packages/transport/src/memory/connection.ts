@@ -17,6 +17,7 @@ export interface Dial {
   readonly scribble: boolean
   readonly address: string
   readonly dialler: Incarnation
+  readonly token: string | undefined
   readonly handlers: ConnectionHandlers
   /** Returns the listener that is currently bound to `address`, if any. */
   readonly find: () => Bound | undefined
@@ -117,6 +118,7 @@ export class MemoryConnection implements Link {
     const { pipe } = far
     far.handlers = bound.accept({
       remote: `${near.owner.host}:0`,
+      token: this.#dial.token,
       get bufferedBytes() {
         return pipe.heldBytes
       },

@@ -25,9 +25,9 @@ export interface MemoryNetworkOptions {
 export interface MemoryHub {
   /**
    * Returns the network for the process `host`. After `disconnect(host)`, the returned object calls no more handlers, and its `listen` and
-   * `dial` never complete. A restarted process must call `networkFor` again.
+   * `dial` never complete. A restarted process must call `networkFor` again. Its dials present `token`.
    */
-  networkFor(host: string): Network
+  networkFor(host: string, token?: string): Network
   /**
    * Applies `fault` to every frame from now on. Null removes the fault.
    * - On links for which `lossy` returns true (default: none), frames can be lost, duplicated and reordered.
@@ -69,7 +69,7 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
     return fresh
   }
 
-  const networkFor = (host: string): Network => {
+  const networkFor = (host: string, token?: string): Network => {
     const owner = current(host)
     return {
       dial: (address, handlers) => {
@@ -80,6 +80,7 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
           scribble: options.scribble ?? true,
           address,
           dialler: owner,
+          token,
           handlers,
           find: () => bound.get(address),
         })

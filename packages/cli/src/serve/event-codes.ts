@@ -34,6 +34,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'warn',
     means: 'the Redis client at `from` left too many messages unread, and was disconnected',
   },
+  redis_client_evicted: {
+    level: 'warn',
+    means:
+      'Redis clients that read no replies held over `bytesMax`; the one at `from` held the most, `bytes`, and was disconnected',
+  },
   redis_command_missing: {
     level: 'info',
     means: 'a Redis client sent an unsupported `command`; logged once per distinct value',

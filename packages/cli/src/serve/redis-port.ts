@@ -122,6 +122,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (from, resume) => node.openShare(from, resume),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
+    evicted: (from, bytes, bytesMax) => log({ code: 'redis_client_evicted', from, bytes, bytesMax }),
     missing,
     exceeded: (where, error) => node.limitExceeded(where, error),
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),

@@ -19,7 +19,7 @@ import type { Job } from './job.ts'
 const IN_FLIGHT_INITIAL = 16
 const IN_FLIGHT_MAX = 256
 /** The budget for the replies to all commands in flight, estimated from the size of the last reply. */
-const ANSWERS_BYTES = 16 * 1_048_576
+export const ANSWERS_BYTES: number = 16 * 1_048_576
 /** The limit on `Job.messageBytes` of all commands in flight. */
 const MESSAGE_BYTES_MAX = 4_194_304
 
@@ -158,6 +158,14 @@ export class Pipeline {
     } else if (key !== null && this.#bySlot.get(key) === job) this.#bySlot.delete(key)
     // Unlink the job. If it was promoted to V8's old space, it would otherwise keep all later jobs in its chain alive.
     job.nextOfKey = null
+  }
+
+  /** Keeps the order of the jobs, but lets none of them share the call of an earlier one. The owner is then asked to start each. */
+  unchain(): void {
+    for (let job = this.#first; job !== null; job = job.next) {
+      if (job.nextOfKey !== null) (job.dependents ??= []).push(job.nextOfKey)
+      job.nextOfKey = null
+    }
   }
 
   #release(job: Job): void {

@@ -7,8 +7,11 @@ import { IDS_PER_NODE, type Peers } from './peers.ts'
 
 const CLIENTS_PER_CHECK = 128
 
-/** Client libraries expect every field, so the fields about the buffers of Redis are 0. A peer leaves them out, so that more lines fit. */
-const CONSTANT_FIELDS = 'qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r'
+/** Client libraries expect every field of Redis, so those about buffers that the port lacks are 0. */
+const bufferFields = (input: number, output: number): string =>
+  `qbuf=${input} qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=${output} tot-mem=${input + output} events=r`
+/** A peer leaves these fields out, so that more lines fit. */
+const EMPTY_BUFFERS = bufferFields(0, 0)
 
 const unblocked = new ErrorReply('UNBLOCKED client unblocked via CLIENT UNBLOCK')
 
@@ -88,11 +91,11 @@ export class ClientDirectory {
     return this.#completed(lines)
   }
 
-  /** Adds the constant fields to the lines. */
+  /** Adds the fields about buffers to the lines that lack them. */
   async #completed(lines: readonly string[]): Promise<string[]> {
     const completed: string[] = []
     await this.#slice.forEach(lines, (line) =>
-      completed.push(line.replace(' cmd=', ` ${CONSTANT_FIELDS} cmd=`)),
+      completed.push(line.includes(' qbuf=') ? line : line.replace(' cmd=', ` ${EMPTY_BUFFERS} cmd=`)),
     )
     return completed
   }
@@ -143,9 +146,11 @@ function lineOf(client: ListedClient, now: number): string {
   const { id, address, localAddress, name, library, version, database, count, queued, command } = client
   const [age, idle] = [client.since, client.activeAt].map((at) => Math.max(0, Math.floor((now - at) / 1_000)))
   const flags = `${isSubscriber(client) ? 'P' : ''}${queued < 0 ? '' : 'x'}${client.unblock === null ? '' : 'b'}${client.tracking?.flags ?? ''}`
+  const { inputBytes, outputBytes } = client
   const fields = [
     `id=${id} addr=${address} laddr=${localAddress} name=${name} age=${age} db=${shownDatabase(database, client.settings)} idle=${idle}`,
     `flags=${flags || 'N'} sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')} multi=${queued}`,
+    ...(inputBytes + outputBytes > 0 ? [bufferFields(inputBytes, outputBytes)] : []),
     `cmd=${command} user=default redir=${client.tracking?.redirect ?? -1} resp=${version} lib-name=${library}`,
   ]
   return `${fields.join(' ')}\n`

@@ -2,6 +2,7 @@
 // closes the connection with the same error message as in Redis.
 import { EMPTY_BUFFER } from '@quorate/commands'
 import { largeProgramLimits } from '@quorate/protocol'
+import { InputBacklog } from './input-backlog.ts'
 import { isBinaryStart, isHttpRequest } from './http-request.ts'
 
 /** A command of more than 4 MiB, including its framing, is *large*: its connection has to reserve memory for it. */
@@ -51,6 +52,8 @@ const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
 const DIGITS_MAX = 7
 /** Up to this many bytes, copying in a loop is faster than calling `Buffer.copy`. */
 const SHORT_BYTES = 48
+/** Beyond this many bytes of commands that wait, input goes into the backlog. */
+const BUFFER_BYTES = 65_536
 /** A skipped command keeps its name up to this length. */
 const NAME_BYTES_MAX = 64
 
@@ -92,6 +95,10 @@ export class CommandReader {
   /** The next argument of a large command, which is filled as its bytes arrive, so that the input buffer never holds a second copy. */
   #partial: Buffer | null = null
   #filled = 0
+  /** The input behind `#to`. Null unless it has bytes. */
+  #backlog: InputBacklog | null = null
+  /** True if `next` has asked for more than the buffer holds. */
+  #isIncomplete = false
 
   constructor(commandBytesMax: number = largeProgramLimits.bodyBytes) {
     this.#commandBytesMax = commandBytesMax
@@ -103,11 +110,24 @@ export class CommandReader {
 
   /** The number of bytes received but not yet parsed. */
   get unreadBytes(): number {
-    return this.#to - this.#from
+    return this.#to - this.#from + (this.#backlog?.bytes ?? 0)
   }
 
   /** Adds received bytes. The caller must not modify the chunk afterwards. */
   push(chunk: Buffer): void {
+    if (this.#backlog !== null || (!this.#isIncomplete && this.#to - this.#from > BUFFER_BYTES))
+      (this.#backlog ??= new InputBacklog()).add(chunk)
+    else this.#append(chunk)
+  }
+
+  /** Drops the unparsed input. No command may be read afterwards. */
+  clear(): void {
+    this.#backlog = this.#arguments = this.#partial = null
+    this.#skip(this.#to - this.#from)
+  }
+
+  #append(chunk: Buffer): void {
+    this.#isIncomplete = false
     if (this.#from === this.#to) {
       this.#bytes = chunk
       this.#isOwn = false
@@ -128,7 +148,15 @@ export class CommandReader {
   next(limits: CommandLimits = defaultLimits): Buffer[] | SkippedCommand | null {
     for (;;) {
       const command = this.#arguments === null ? this.#begin(limits) : this.#continue(limits)
-      if (!Array.isArray(command) || command.length > 0) return command
+      if (command !== null) {
+        if (!Array.isArray(command) || command.length > 0) return command
+      } else if (this.#backlog === null || this.needsRoom) {
+        this.#isIncomplete = this.#backlog === null
+        return null
+      } else {
+        this.#append(this.#backlog.take())
+        if (this.#backlog.bytes === 0) this.#backlog = null
+      }
     }
   }
 
@@ -188,7 +216,7 @@ export class CommandReader {
     const copied = this.#bytes.subarray(this.#from, this.#to).copy(argument, this.#filled)
     this.#filled += copied
     this.#skip(copied)
-    if (this.#filled < length || this.unreadBytes < 2) return null
+    if (this.#filled < length || this.#to - this.#from < 2) return null
     this.#skip(2)
     this.#partial = null
     this.#filled = 0
@@ -201,13 +229,13 @@ export class CommandReader {
       if (this.#length === null) return null
       const isName = this.#left === skipped.arguments && this.#commandBytes <= NAME_BYTES_MAX
       if (isName) {
-        if (this.unreadBytes < this.#length + 2) return null
+        if (this.#to - this.#from < this.#length + 2) return null
         skipped.name = copyOf(this.#bytes, this.#from, this.#length)
       }
-      const dropped = Math.min(this.#length, this.unreadBytes)
+      const dropped = Math.min(this.#length, this.#to - this.#from)
       this.#skip(dropped)
       this.#length -= dropped
-      if (this.#length > 0 || this.unreadBytes < 2) return null
+      if (this.#length > 0 || this.#to - this.#from < 2) return null
       this.#skip(2)
       this.#length = null
       this.#left -= 1

@@ -1,5 +1,6 @@
 // Batches the replies of one event loop turn into a single socket write, because a system call takes longer than an entire command.
 import type { Socket } from 'node:net'
+import type { Backpressure } from './backpressure.ts'
 
 /** Once a connection has produced this many bytes of replies in one event loop turn, it starts no more commands until the next turn. */
 const TURN_BYTES = 65_536
@@ -15,16 +16,26 @@ function endTurn(): void {
 
 export class ReplyWriter {
   readonly #socket: Socket
+  readonly #backpressure: Backpressure
   readonly #onDrain: () => void
   #replies: Buffer[] = []
   #bytes = 0
   #isScheduled = false
 
   /** `onDrain` is called when `isFull` may have become false. */
-  constructor(socket: Socket, onDrain: () => void) {
+  constructor(socket: Socket, backpressure: Backpressure, onDrain: () => void) {
     this.#socket = socket
+    this.#backpressure = backpressure
     this.#onDrain = onDrain
-    socket.on('drain', onDrain)
+    socket.on('drain', () => {
+      backpressure.drained()
+      onDrain()
+    })
+  }
+
+  /** The bytes that the kernel has not taken, including those that other code has written to the socket. */
+  get unsentBytes(): number {
+    return this.#replies.reduce((sum, { length }) => sum + length, this.#socket.writableLength)
   }
 
   get isFull(): boolean {
@@ -48,13 +59,15 @@ export class ReplyWriter {
     const socket = this.#socket
     if (!socket.writable) return void (this.#replies = [])
     this.#replies = []
-    if (replies.length === 1) socket.write(first)
-    else if (this.#bytes < TURN_BYTES) socket.write(Buffer.concat(replies))
+    let hasRoom = false
+    if (replies.length === 1) hasRoom = socket.write(first)
+    else if (this.#bytes < TURN_BYTES) hasRoom = socket.write(Buffer.concat(replies))
     else {
       socket.cork()
       for (const reply of replies) socket.write(reply)
       socket.uncork()
     }
+    if (!hasRoom) this.#backpressure.watch()
   }
 
   /** Resolves when the socket's write buffer has drained or the client has disconnected. */

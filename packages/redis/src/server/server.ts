@@ -6,7 +6,8 @@ import type { ClusterContact } from '@quorate/protocol'
 import { createRealTimers } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { ClientPool, type Connect } from '../state/client-pool.ts'
-import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
+import type { ConnectionReport } from './client-report.ts'
+import { Connection, type ConnectionDeps } from './connection.ts'
 import { Failover } from './failover.ts'
 import { createListener, type ListenerTls } from './listener.ts'
 import { PortSettings, type WatchSettings } from './port-settings.ts'
@@ -72,6 +73,7 @@ export interface RedisServerOptions
   readonly bound?: (server: Server) => void
   /** Called with the command's name whenever a client sends an unsupported command. */
   readonly missing?: (command: string) => void
+  readonly evicted?: ConnectionDeps['evicted']
   readonly exceeded?: ConnectionDeps['exceeded']
   /** Called with internal errors of the Redis server. */
   readonly failed: (error: unknown) => void
@@ -123,6 +125,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     readablePrefixes: options.readablePrefixes,
     tooSlow,
     missing,
+    evicted: options.evicted ?? (() => undefined),
     exceeded: options.exceeded ?? (() => undefined),
     failed,
   }
@@ -130,7 +133,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     const connection = new Connection(socket, clientDirectory.nextId(), deps)
     counters.add(connection, socket)
     connections.add(connection)
-    socket.once('close', () => connections.delete(connection))
+    void connection.ended.then(() => connections.delete(connection))
   })
   const address = await listen(server, options)
   const sampler = setInterval(() => counters.sample(performance.now()), SAMPLE_MS).unref()

@@ -6,6 +6,7 @@ import { Peers } from '../peers/peers.ts'
 import { ScanCursors } from '../peers/scan-cursors.ts'
 import { ScriptFiles, type ScriptFilesOptions } from '../peers/script-files.ts'
 import { SharedScripts } from '../peers/shared-scripts.ts'
+import { CLIENT_MEMORY_UNITS, ClientMemory } from '../state/client-memory.ts'
 import { scriptCache } from '../state/script-cache.ts'
 import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
@@ -13,6 +14,7 @@ import { NodeTracking } from '../tracking/node-tracking.ts'
 
 export interface SharedState {
   readonly largeMemory: LargeMemory
+  readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
@@ -38,8 +40,10 @@ export function createSharedState(
 ): SharedState {
   const peers = new Peers(link)
   const files = scriptFiles === undefined ? null : new ScriptFiles(scriptFiles)
+  const largeMemory = new LargeMemory(commandBytesMax)
   return {
-    largeMemory: new LargeMemory(commandBytesMax),
+    largeMemory,
+    clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),

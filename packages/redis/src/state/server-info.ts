@@ -69,6 +69,10 @@ export interface ListedClient extends KnownClient {
   readonly command: string
   /** The number of commands that it has queued since MULTI, or -1 outside a transaction. */
   readonly queued: number
+  /** The bytes of its commands that the port has received but not parsed. */
+  readonly inputBytes: number
+  /** The bytes of its replies and messages that the kernel has not taken. */
+  readonly outputBytes: number
 }
 
 /** Selects the clients that match all given filters. Nodes send each other queries as JSON. */

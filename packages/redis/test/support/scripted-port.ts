@@ -42,17 +42,22 @@ function nextTurnTimer(run: () => void) {
   return { cancel: () => clearImmediate(immediate) }
 }
 
-export function scriptedPort(cache: Partial<Store & RawClient>, { commandBytesMax = 6_000_000 } = {}) {
+export function scriptedPort(
+  cache: Partial<Store & RawClient>,
+  { commandBytesMax = 6_000_000, allowsAnonymous = true } = {},
+) {
   const shared = createSharedState(commandBytesMax)
   const timers: (() => void)[] = []
   const exceeded: string[] = []
+  /** The bytes that each evicted client held. */
+  const evicted: number[] = []
   const { runProgram = () => expect.unreachable() } = cache
   const client = { close: async () => undefined, ...cache, ...mockLeader(runProgram) }
   const deps = {
     ...shared,
     commandStats: new CommandStats(),
     clientPool: new ClientPool(async () => client as unknown as Cache),
-    allowsAnonymous: () => true,
+    allowsAnonymous: () => allowsAnonymous,
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
       isIsolated: () => false,
@@ -66,16 +71,19 @@ export function scriptedPort(cache: Partial<Store & RawClient>, { commandBytesMa
     openShare: unthrottledFlow,
     missing: () => undefined,
     exceeded: ({ limit }: { limit: string }) => void exceeded.push(limit),
+    evicted: (_: string, bytes: number) => void evicted.push(bytes),
     failed: (error: unknown) => expect.unreachable(String(error)),
   } as unknown as ConnectionDeps
-  /** A client that does not read takes the first write, and never completes it. */
+  /** A client that does not read takes the first write, and completes it only when the test calls `read`. */
   const connect = ({ reads = true } = {}) => {
     let received = ''
+    const unread: (() => void)[] = []
     const socket = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _, written) => {
         received += chunk.toString('latin1')
         if (reads) written()
+        else unread.push(written)
       },
     })
     Object.assign(socket, { setNoDelay: () => socket, remoteAddress: 'app', remotePort: 1 })
@@ -89,11 +97,14 @@ export function scriptedPort(cache: Partial<Store & RawClient>, { commandBytesMa
       received = ''
       return text
     }
-    return { connection, socket, send }
+    const read = (): void => {
+      while (unread.length > 0) unread.shift()?.()
+    }
+    return { connection, socket, send, read }
   }
   const expireTimers = async (): Promise<void> => {
     for (const run of timers.splice(0)) run()
     await settle()
   }
-  return { connect, exceeded, expireTimers }
+  return { connect, exceeded, evicted, expireTimers }
 }

@@ -1,0 +1,132 @@
+// Decides when the port reads a client's socket (docs/internals/backpressure.md, "Redis clients that do not read").
+//
+// The socket is paused while commands wait, so a client that reads its replies cannot get far ahead. A client without an event loop writes
+// a whole pipeline before it reads, and the two sides would then wait for each other. The port therefore reads on while a client is
+// *stalled*: replies wait for it, and it has taken none of them for `STALL_MS`.
+import type { Socket } from 'node:net'
+import type { CommandReader } from '../protocol/command-reader.ts'
+import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
+
+/** The socket is paused once more than this many bytes of commands are waiting to start. */
+export const UNPARSED_BYTES_MAX = 65_536
+/** A client that writes a whole pipeline waits this long once. With less, a client that reads over a slow link would often look stalled. */
+export const STALL_MS = 100
+/** About the memory of a connection without any commands. */
+const CONNECTION_BYTES = 16_384
+
+export interface BackpressureDeps {
+  readonly clientMemory: ClientMemory
+  readonly after: (ms: number, run: () => void) => void
+}
+
+export interface BackpressureOwner extends MemoryHolder {
+  /** False if the client must not make the node hold more input, for example before it has authenticated. */
+  readonly mayReadOn: boolean
+  /** The bytes of the replies that the kernel has not taken, with an estimate for the commands in flight. */
+  readonly heldReplyBytes: number
+}
+
+export class Backpressure {
+  /** True while the connection counts against the node's `ClientMemory`. The owner must then call `count` after each change. */
+  isCounted = false
+  readonly #socket: Socket
+  readonly #reader: CommandReader
+  readonly #deps: BackpressureDeps
+  readonly #owner: BackpressureOwner
+  #isPaused = false
+  #isStalled = false
+  #isWatching = false
+  #isReleased = false
+  /** The lengths of the socket's two write queues at the last look. */
+  #streamBytes = 0
+  #handleBytes = 0
+
+  constructor(socket: Socket, reader: CommandReader, deps: BackpressureDeps, owner: BackpressureOwner) {
+    this.#socket = socket
+    this.#reader = reader
+    this.#deps = deps
+    this.#owner = owner
+  }
+
+  pause(): void {
+    this.#isPaused = true
+    this.#socket.pause()
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return
+    this.#isPaused = false
+    this.#socket.resume()
+  }
+
+  /** Called while more than `UNPARSED_BYTES_MAX` of commands wait. */
+  limitInput(): void {
+    if (this.#isStalled && this.#hasWritten()) this.#isStalled = false
+    if (this.#isStalled && this.#owner.mayReadOn) return this.resume()
+    this.pause()
+    this.watch()
+  }
+
+  /** Called when the socket's buffer may be full. Finds out whether the client is stalled. */
+  watch(): void {
+    if (this.#isWatching || this.#isStalled || this.#isReleased || !this.#isFull) return
+    this.#isWatching = true
+    this.#hasWritten()
+    // After a long turn of the event loop, timers run before the socket has had a chance to write.
+    this.#deps.after(STALL_MS, () => setImmediate(() => this.#check()))
+  }
+
+  drained(): void {
+    this.#isStalled = false
+    // The queues may have the same lengths again by the next look.
+    this.#streamBytes = Infinity
+  }
+
+  /** Counts the connection from now on, until its client has caught up. This may evict the connection. */
+  count(): void {
+    if (this.#isReleased) return
+    const { unreadBytes } = this.#reader
+    const { clientMemory } = this.#deps
+    this.isCounted = this.#isStalled || unreadBytes > UNPARSED_BYTES_MAX || this.#socket.destroyed
+    if (!this.isCounted) return clientMemory.release(this.#owner)
+    clientMemory.update(this.#owner, CONNECTION_BYTES + unreadBytes + this.#owner.heldReplyBytes)
+  }
+
+  /** Called when the connection has ended. */
+  release(): void {
+    this.#isReleased = true
+    this.isCounted = false
+    this.#deps.clientMemory.release(this.#owner)
+  }
+
+  #check(): void {
+    this.#isWatching = false
+    if (!this.#isFull || this.#hasWritten()) return this.watch()
+    this.#isStalled = true
+    if (this.#owner.mayReadOn) this.resume()
+    this.count()
+  }
+
+  /** `writableNeedDrain` would also be true after a long write that the kernel has taken at once, and false after `end`. */
+  get #isFull(): boolean {
+    return this.#socket.writableLength >= this.#socket.writableHighWaterMark
+  }
+
+  /** Returns true if the kernel has taken bytes since the last call. */
+  #hasWritten(): boolean {
+    const [streamBytes, handleBytes] = [this.#socket.writableLength, writeQueueSizeOf(this.#socket)]
+    const hasWritten = streamBytes < this.#streamBytes || handleBytes !== this.#handleBytes
+    this.#streamBytes = streamBytes
+    this.#handleBytes = handleBytes
+    return hasWritten
+  }
+}
+
+/**
+ * Returns what is left of the write in progress. A stream counts a write of many megabytes until its last byte has left, so Node's own idle
+ * timeout looks at this field too. That timeout is of no use here, because input restarts it.
+ */
+function writeQueueSizeOf(socket: Socket): number {
+  const handle = Reflect.get(socket, '_handle') as { readonly writeQueueSize?: number } | null | undefined
+  return handle?.writeQueueSize ?? 0
+}

@@ -1,0 +1,68 @@
+// Turns the input of one connection into requests, and reserves memory for large ones (docs/internals/redis-port.md, "Large calls").
+import type { ClientState, Request } from '../context.ts'
+import { QUEUED_BYTES_MAX, requestOf, requestOfSkipped } from '../dispatch/execute-command.ts'
+import type { Pipeline } from '../dispatch/pipeline.ts'
+import {
+  CommandReader,
+  defaultLimits,
+  LARGE_COMMAND_BYTES,
+  unauthenticatedLimits,
+} from '../protocol/command-reader.ts'
+import type { LargeHolder } from './large-holder.ts'
+
+export class RequestSource {
+  readonly reader: CommandReader
+  /** A command that has been parsed but cannot start yet. */
+  waiting: Request | null = null
+  /** True if the reader has no complete command left. */
+  needsInput = true
+  readonly #commandBytesMax: number
+  readonly #client: Pick<ClientState, 'queue'>
+  readonly #pipeline: Pipeline
+  readonly #large: LargeHolder
+
+  constructor(
+    commandBytesMax: number,
+    client: Pick<ClientState, 'queue'>,
+    pipeline: Pipeline,
+    large: LargeHolder,
+  ) {
+    this.reader = new CommandReader(commandBytesMax)
+    this.#commandBytesMax = commandBytesMax
+    this.#client = client
+    this.#pipeline = pipeline
+    this.#large = large
+  }
+
+  /** True while the rest of a large command or transaction has yet to arrive. */
+  get awaitsLargeInput(): boolean {
+    return (this.#large.lastJob === 0 && this.waiting === null) || this.#client.queue !== null
+  }
+
+  /**
+   * Returns the next request, or null if it is incomplete or waits for memory.
+   * @throws RedisProtocolError
+   */
+  parse(isUnauthenticated: boolean): Request | null {
+    const { reader } = this
+    const { queue } = this.#client
+    // A reservation covers one command, or one transaction with its EXEC.
+    const isCovered = this.#large.hasRoom && (queue !== null || this.#large.lastJob === 0)
+    reader.room = isCovered ? Infinity : LARGE_COMMAND_BYTES - (queue?.bytes ?? 0)
+    const command = reader.next(isUnauthenticated ? unauthenticatedLimits : defaultLimits)
+    if (Array.isArray(command)) return requestOf(command)
+    if (command !== null) return requestOfSkipped(command, this.#commandBytesMax)
+    this.needsInput = !reader.needsRoom
+    // Earlier commands may take long, and the memory would lie idle meanwhile.
+    if (reader.needsRoom && this.#pipeline.inFlight === 0)
+      this.#large.reserveInput(queue === null ? this.#commandBytesMax : QUEUED_BYTES_MAX)
+    return null
+  }
+
+  /** Releases the memory of a large command or transaction, unless it is still running, or still arriving at a connection that goes on. */
+  releaseRoom(hasEnded: boolean): void {
+    const isRunning = this.#pipeline.answered < this.#large.lastJob
+    const isComplete = this.#large.lastJob > 0 && this.#client.queue === null
+    if (!isRunning && (hasEnded || isComplete)) this.#large.releaseInput()
+  }
+}

@@ -1,0 +1,44 @@
+// Bounds the memory that a node holds for clients that take no replies, as Valkey's `maxmemory-clients` does
+// (docs/internals/backpressure.md, "Redis clients that do not read").
+import assert from 'node:assert/strict'
+
+/**
+ * The bound, in units of the largest command that the node accepts, which follows the node's memory. The large replies that `LargeMemory`
+ * admits at once have the same size, so they never exceed the bound by themselves.
+ */
+export const CLIENT_MEMORY_UNITS = 6
+
+export interface MemoryHolder {
+  /** Has to close the connection and drop the `bytes` that it holds. They are no longer counted. */
+  evict(bytes: number): void
+}
+
+export class ClientMemory {
+  readonly bytesMax: number
+  readonly #held = new Map<MemoryHolder, number>()
+  /** The sum of `#held`. Invariant: between two calls it is at most `bytesMax`. */
+  #bytes = 0
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax
+  }
+
+  /** Records what the holder has now. Beyond the bound it evicts the largest holders, which may include this one. */
+  update(holder: MemoryHolder, bytes: number): void {
+    this.#bytes += bytes - (this.#held.get(holder) ?? 0)
+    this.#held.set(holder, bytes)
+    while (this.#bytes > this.bytesMax) this.#evictLargest()
+  }
+
+  release(holder: MemoryHolder): void {
+    this.#bytes -= this.#held.get(holder) ?? 0
+    this.#held.delete(holder)
+    assert(this.#bytes >= 0, 'more bytes were released than held')
+  }
+
+  #evictLargest(): void {
+    const [holder, bytes] = [...this.#held].reduce((most, one) => (one[1] > most[1] ? one : most))
+    this.release(holder)
+    holder.evict(bytes)
+  }
+}

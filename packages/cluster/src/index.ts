@@ -39,7 +39,14 @@ export {
 } from './plan-transfer.ts'
 export { planCancel } from './plan-cancel.ts'
 export { isRoutingEquivalent } from './routes.ts'
-export { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord, planRecord } from './plan-record.ts'
+export {
+  decodePlanRecord,
+  encodePlanRecord,
+  levelOfPlan,
+  noPlan,
+  type PlanRecord,
+  planRecord,
+} from './plan-record.ts'
 export {
   type Reconciliation,
   type ReconciliationReport,

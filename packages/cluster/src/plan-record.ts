@@ -26,6 +26,17 @@ export function planRecord(epoch: number, text: string): PlanRecord {
   }
 }
 
+/** Returns the plan's level, also if the rest of the plan is unreadable. A node must know that it lacks the level of a newer plan. */
+export function levelOfPlan({ plan, isReadable, text }: PlanRecord): number {
+  if (isReadable) return plan.level
+  try {
+    const level: unknown = (JSON.parse(text) as { readonly level?: unknown } | null)?.level
+    return typeof level === 'number' && Number.isSafeInteger(level) ? level : plan.level
+  } catch {
+    return plan.level
+  }
+}
+
 /** The size of the epoch field that precedes the text. */
 const EPOCH_BYTES = 8
 

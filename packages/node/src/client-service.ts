@@ -45,7 +45,7 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       const tokens = withTokens ? tokenUses() : undefined
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
-    hasLevel: (level) => deps.plan.hasLevel(level),
+    hasLevel: deps.level.has,
     *countReceivers(message) {
       return deps.broker.subscribersOf(yield* deps.broker.topics.matching(message), 'cluster')
     },

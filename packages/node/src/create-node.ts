@@ -241,7 +241,7 @@ class Node implements QuorateNode {
   }
 
   hasLevel(level: number): boolean {
-    return this.#deps?.plan.hasLevel(level) === true
+    return this.#deps?.level.has(level) === true
   }
 
   watchRedisSettings(listener: Parameters<QuorateNode['watchRedisSettings']>[0]): void {
@@ -369,6 +369,7 @@ class Node implements QuorateNode {
     })
     deps.map.load()
     deps.plan.load()
+    deps.level.planChanged(deps.plan.record)
     this.#redisPorts.attach(deps)
     deps.copies.load()
     deps.map.onChange(() => this.#clients?.maps.changed())

@@ -213,14 +213,17 @@ export {
 } from './lock.ts'
 export { decodeLimitValue, encodeLimitValue, LIMIT_BUCKETS_MAX, type LimitBucket } from './rate-limit.ts'
 export {
+  clusterLevelFromFeatures,
   directoryFormatOf,
   FIRST_LEVEL,
   LEVEL,
   LEVEL_MIN,
   LONG_KEYS_LEVEL,
   levelFromFeatures,
+  levelsOfFormat,
   peerFeatures,
 } from './levels.ts'
+export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 
 // Functions that copy decoded bytes, for callers that need to retain them.
 export { allocOwned, ownedCopy, transientCopy } from './bytes/allocate.ts'

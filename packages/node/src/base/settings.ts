@@ -48,6 +48,8 @@ export interface NodeSettings {
   readonly largeProgramThread: boolean
   /** The feature level of a cluster that this node forms, if all listed nodes support it. A level below 12 is raised at once. */
   readonly initialLevel: number
+  /** The highest feature level that this node supports. Tests lower it to imitate an older release. */
+  readonly supportedLevel: number
 }
 
 /** The values that a node uses unless `settings` overrides them. */
@@ -73,6 +75,7 @@ export const defaultSettings: NodeSettings = {
   sessionReplyBytes: 256 * 1024,
   largeProgramThread: true,
   initialLevel: LEVEL,
+  supportedLevel: LEVEL,
 }
 
 /** Constants that several files use and that tests do not override. */
@@ -128,11 +131,8 @@ export function completeSettings(partial: Partial<NodeSettings> | undefined): No
     throw new RangeError(`balanceLeadersMs must be between 0 and ${TIMER_MS_MAX}`)
   if (settings.replaceAfterMs < 0 || !Number.isFinite(settings.replaceAfterMs))
     throw new RangeError('replaceAfterMs must be a finite, non-negative number')
-  if (
-    !Number.isInteger(settings.initialLevel) ||
-    settings.initialLevel < FIRST_LEVEL ||
-    settings.initialLevel > LEVEL
-  )
-    throw new RangeError(`initialLevel must be an integer between ${FIRST_LEVEL} and ${LEVEL}`)
+  for (const name of ['initialLevel', 'supportedLevel'] as const)
+    if (!Number.isInteger(settings[name]) || settings[name] < FIRST_LEVEL || settings[name] > LEVEL)
+      throw new RangeError(`${name} must be an integer between ${FIRST_LEVEL} and ${LEVEL}`)
   return settings
 }

@@ -4,9 +4,8 @@
 // A component declares those members with `Pick`, so a test can pass an object with only them. If a cycle or the table of folders
 // (docs/internals/node.md, "Folders") forbids the import, write out the method signatures instead; the compiler checks them here.
 import { ProgramRunner } from '@quorate/commands'
-import { directoryFormatOf, type DirId, type GroupId, type MapNode, type ShardMap } from '@quorate/protocol'
+import type { DirId, GroupId, MapNode, ShardMap } from '@quorate/protocol'
 import {
-  asError,
   type Clock,
   type CpuLoad,
   type Disk,
@@ -44,6 +43,7 @@ import { PeerHandshake } from '../replication/links/handshake.ts'
 import { PeerTransport } from '../replication/links/peer-transport.ts'
 import type { LocalIdentity } from '../replication/links/peer-acceptor.ts'
 import { ReplicationMonitor } from '../control/members/replication-monitor.ts'
+import { ClusterLevel } from '../control/members/cluster-level.ts'
 import { FailureReporter } from '../control/members/failure-reporter.ts'
 import { LeaderBalancer } from '../control/members/leader-balancer.ts'
 import { LevelRaiser } from '../control/members/level-raiser.ts'
@@ -116,6 +116,7 @@ export class NodeDeps implements NodeContext {
   readonly journal: Journal
   readonly memory: MemoryBudget
   readonly plan: PlanHolder
+  readonly level: ClusterLevel
   readonly map: MapHolder
   readonly slotMoves: SlotMovesHolder = new SlotMovesHolder()
   readonly joining: ClusterJoiner
@@ -193,6 +194,7 @@ export class NodeDeps implements NodeContext {
     this.journal = new Journal(storage.log, this.turn)
     this.memory = new MemoryBudget(storage, this.memorySizes)
     this.plan = new PlanHolder(this)
+    this.level = new ClusterLevel(this)
     this.map = new MapHolder(this)
     this.joining = new ClusterJoiner(this, start)
 
@@ -242,6 +244,7 @@ export class NodeDeps implements NodeContext {
   #subscribeToMetadata(): void {
     this.map.onChange((map) => this.applyMap(map))
     this.plan.onChange(() => this.#applyPlan())
+    this.level.onChange(() => this.#applyLevel())
     this.slotMoves.onChange(() => this.#applySlotMoves())
   }
 
@@ -318,19 +321,26 @@ export class NodeDeps implements NodeContext {
     // A starting node must not contact its peers. It applies the newest map at the end of its startup.
     if (!this.handshake.hasStarted) return
     this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
+    // A new member may have connected before it was in the map.
+    for (const { hello } of this.pairs.acceptor.callers())
+      if (this.map.node(hello.dirId) !== null) this.level.helloReceived(hello)
     this.replicas.applyMap(map)
     this.quiet.mapChanged()
     this.pairs.broadcast({ type: 'map', map })
   }
 
   #applyPlan(): void {
-    this.pairs.acceptor.levelChanged()
+    this.level.planChanged(this.plan.record)
     this.planBroadcast.sendPlan()
     this.broker.checkRights()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
     for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
-    const format = directoryFormatOf(this.plan.record.plan.level)
-    this.storage.raiseFormat(format).catch((error: unknown) => this.halt(asError(error)))
+  }
+
+  #applyLevel(): void {
+    this.pairs.levelChanged()
+    this.replicas.stopIfOutdated()
+    for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
   }
 
   #applySlotMoves(): void {
@@ -368,7 +378,7 @@ export class NodeDeps implements NodeContext {
       snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,
       eligibility: this.eligibility,
-      hasLevel: this.plan.hasLevel,
+      hasLevel: this.level.has,
       requireLevel: (level) => this.levelRaiser.requireLevel(level),
       redisSettings: () => this.plan.record.plan.redis,
       now: this.now,

@@ -7,6 +7,7 @@ import { PeerFault } from '../replication/heartbeat/message-validation.ts'
 import type { Replicas } from '../control/hosting/replicas.ts'
 import type { PeerTransport, PeerTransportListener } from '../replication/links/peer-transport.ts'
 import type { InboundPeer } from '../replication/links/peer-acceptor.ts'
+import type { ClusterLevel } from '../control/members/cluster-level.ts'
 import type { LeaderBalancer } from '../control/members/leader-balancer.ts'
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { MetaGroup } from '../control/members/meta-group.ts'
@@ -23,6 +24,7 @@ import type { ClusterJoiner } from './cluster-joiner.ts'
 export interface PeerDispatcherDeps extends Pick<NodeContext, 'event' | 'halt'> {
   readonly map: MapHolder
   readonly plan: PlanHolder
+  readonly level: ClusterLevel
   readonly slotMoves: SlotMovesHolder
   readonly pairs: PeerTransport
   readonly replicas: Replicas
@@ -48,6 +50,7 @@ export class PeerDispatcher implements PeerTransportListener {
     const deps = this.#deps
     const { map } = deps
     const peer = caller.hello.dirId
+    if (deps.level.checksFrames && this.#isMember(peer) && !deps.level.admits(frame)) return
     switch (frame.type) {
       case 'messages':
       case 'snapshotChunk':
@@ -113,7 +116,8 @@ export class PeerDispatcher implements PeerTransportListener {
   }
 
   arrived(caller: InboundPeer): void {
-    const { joining, planBroadcast } = this.#deps
+    const { joining, level, planBroadcast } = this.#deps
+    if (this.#isMember(caller.hello.dirId)) level.helloReceived(caller.hello)
     joining.arrived(caller)
     planBroadcast.peerConnected(caller.hello.dirId)
     this.#deps.broker.linksChanged()

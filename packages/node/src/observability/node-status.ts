@@ -1,5 +1,5 @@
 // Builds the node's status document on demand.
-import { isDefaultRedisSettings, LEVEL, NODE_FEATURES } from '@quorate/protocol'
+import { isDefaultRedisSettings, NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
@@ -135,7 +135,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     id: info.name,
     version: buildVersion,
     features: NODE_FEATURES,
-    level: { cluster: deps.plan.record.plan.level, supported: LEVEL },
+    level: { cluster: deps.plan.record.plan.level, supported: deps.settings.supportedLevel },
     dirId,
     boot,
     clusterId,

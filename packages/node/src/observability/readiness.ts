@@ -54,8 +54,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
     clusterId,
     dirId,
     map,
-    tooOld:
-      map === null || deps.plan.hasLevel(LEVEL_MIN) ? null : deps.levelRaiser.membersBelow(LEVEL_MIN, map),
+    tooOld: map === null || deps.level.has(LEVEL_MIN) ? null : deps.levelRaiser.membersBelow(LEVEL_MIN, map),
     isReachable: (node) => deps.peerHealth.isActive(node),
     replicaOf: (group) => deps.replicas.get(group)?.replica,
     hasCaughtUp: (group) => {

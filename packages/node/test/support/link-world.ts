@@ -86,8 +86,7 @@ export class LinkWorld {
   readonly near: VirtualProcess
   readonly far: VirtualProcess
   acceptor: PeerAcceptor
-  neededLevel = 0
-  readonly hasLevel = (level: number): boolean => level <= this.neededLevel
+  readonly level = { needed: 0, known: 0 }
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()
   readonly received: PeerFrame[] = []
@@ -130,7 +129,7 @@ export class LinkWorld {
           this.members.has(dirId) ? { dirId, name: 'n', peerAddress: '', clientAddress: '' } : null,
         isRemoved: (dirId) => this.removed.has(dirId),
       },
-      plan: this,
+      level: this.level,
       storage: {
         readFile: () => this.met,
         writeFile: async (_name, bytes) => {

@@ -112,7 +112,8 @@ export function commandKeys(bytes: Uint8Array): readonly Uint8Array[] {
   return section.kind === 'commands' ? section.commands.map(({ key }) => key) : []
 }
 
-function headerAt(payload: Uint8Array, offset: number): SectionHeader {
+/** Validates the section at `offset`, and returns its header. */
+export function headerAt(payload: Uint8Array, offset: number): SectionHeader {
   return isCommandSection(payload, offset)
     ? headerOfCommands(payload, offset)
     : headerOfOther(payload, offset)

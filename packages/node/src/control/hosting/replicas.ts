@@ -28,6 +28,7 @@ import { Replica } from '../../replication/group/replica.ts'
 
 export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' | 'boot'> {
   readonly processMemory: ProcessMemory | null
+  readonly level: { readonly outdatedReason: string | null }
   /** Notified when this node starts or stops hosting a replica of the meta group. */
   readonly meta: { hosted(replica: Replica): void; left(): void }
 }
@@ -105,6 +106,12 @@ export class Replicas {
   /** Called at every heartbeat. */
   tick(): void {
     this.#caches.tick()
+  }
+
+  /** Stops all replicas if this release lacks the cluster's level. They would skip the entries that they cannot decode (rule 46). */
+  stopIfOutdated(): void {
+    const reason = this.#deps.level.outdatedReason
+    if (reason !== null) for (const { replica } of this.#hosted.values()) replica.stop(reason)
   }
 
   /** Closes all replicas at shutdown. */
@@ -372,6 +379,7 @@ export class Replicas {
     this.#caches.divide()
     if (group === META_GROUP) this.#deps.meta.hosted(replica)
     this.#deps.host.quiet.stepped(replica)
+    this.stopIfOutdated()
     replica.apply.advance(start.recovered.commitIndex)
     this.#deps.host.leadershipChanged(group)
   }

@@ -7,7 +7,6 @@
 // member that stays away does not, and is refused if it returns too old.
 import {
   type DirId,
-  LEVEL,
   LEVEL_MIN,
   limits,
   type MapNode,
@@ -18,12 +17,15 @@ import {
 import type { NodeContext } from '../../base/context.ts'
 import type { Rejection } from '../../base/overloads.ts'
 import type { PeerAcceptor } from '../../replication/links/peer-acceptor.ts'
+import type { ClusterLevel } from './cluster-level.ts'
 import type { NodeViews } from './node-views.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
 export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
   readonly map: { readonly map: ShardMap | null }
-  readonly plan: Pick<PlanHolder, 'record' | 'hasLevel'>
+  readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
+  readonly plan: Pick<PlanHolder, 'record'>
+  readonly level: Pick<ClusterLevel, 'has'>
   readonly nodes: Pick<NodeViews, 'isActive'>
   readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'>; reaches(peer: DirId): boolean }
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
@@ -56,8 +58,8 @@ export class LevelRaiser {
 
   /** Returns null if a write that needs `level` may enter a log. Otherwise returns its refusal, and raises the level if all members have it. */
   readonly requireLevel = (level: number): Rejection | null => {
-    const { plan, map } = this.#deps
-    if (plan.hasLevel(level)) return null
+    if (this.#deps.level.has(level)) return null
+    const { map } = this.#deps
     if (level > LEVEL_MIN && map.map !== null && this.membersBelow(level, map.map).length > 0)
       return 'MIXED_VERSIONS'
     this.#wanted = Math.max(this.#wanted, level)
@@ -91,8 +93,9 @@ export class LevelRaiser {
 
   /** Checks the members here too, because a leader of 0.5.0 may not reach an older node that this node has refused. */
   #isDue(level: number): boolean {
-    const { plan, map } = this.#deps
-    if (plan.hasLevel(level) || !plan.record.isReadable || map.map === null) return false
+    const { map } = this.#deps
+    const { plan, isReadable } = this.#deps.plan.record
+    if (plan.level >= level || !isReadable || map.map === null) return false
     return this.blocker(level, map.map) === null
   }
 
@@ -108,7 +111,8 @@ export class LevelRaiser {
   }
 
   #levelOf(node: DirId): number | null {
-    return node === this.#deps.self ? LEVEL : this.#deps.pairs.acceptor.levelOf(node)
+    const { self, settings, pairs } = this.#deps
+    return node === self ? settings.supportedLevel : pairs.acceptor.levelOf(node)
   }
 }
 

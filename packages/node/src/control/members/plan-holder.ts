@@ -1,7 +1,7 @@
 // This node's copy of the plan, which the meta group's leader broadcasts. A plan that has tokens or a raised feature level is also
 // persisted in a small file, so that it still applies if the node starts while the meta group has no quorum.
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
-import { BadFrameError, type DirId, LEVEL_MIN, FIRST_LEVEL } from '@quorate/protocol'
+import { BadFrameError, type DirId, FIRST_LEVEL } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
 import { StateFile, type StateFileDeps } from './state-file.ts'
 
@@ -44,14 +44,6 @@ export class PlanHolder {
   get record(): PlanRecord {
     return this.#record
   }
-
-  /** The minimum feature level for peers. A peer below it would skip log entries that the other nodes apply. */
-  get neededLevel(): number {
-    return Math.max(LEVEL_MIN, this.#record.plan.level)
-  }
-
-  /** Returns true once a plan with this feature level has committed. Until then, nothing that requires the level may enter a log. */
-  readonly hasLevel = (level: number): boolean => this.#record.plan.level >= level
 
   /** True if the plan was loaded from disk and has not been confirmed since startup, so a newer plan may exist. */
   get isFromDisk(): boolean {

@@ -255,17 +255,22 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     }
   }
 
-  /**
-   * Stops the replica after applying an entry threw. The replica keeps its log and its vote, but no longer applies entries or serves
-   * requests. If it is the leader, it stays leader only until a successor has caught up (docs/internals/storage.md).
-   */
+  /** Stops the replica after applying an entry threw, and records what led to that. */
   stopApplying(error: Error): void {
+    if (this.condition === 'live') this.#host.flight.recordStateMachineFailure(this, error.message)
+    this.stop(error.message)
+  }
+
+  /**
+   * Stops the replica until the node restarts. The replica keeps its log and its vote, but no longer applies entries or serves requests. If
+   * it is the leader, it stays leader only until a successor has caught up (docs/internals/storage.md).
+   */
+  stop(reason: string): void {
     if (this.condition !== 'live') return
     this.condition = 'stopped'
-    this.reason = error.message
+    this.reason = reason
     this.apply.stop()
-    this.#host.flight.recordStateMachineFailure(this, error.message)
-    this.#host.event({ code: 'replica_stopped', group: this.group, reason: error.message })
+    this.#host.event({ code: 'replica_stopped', group: this.group, reason })
     this.#host.eligibility.resign(this)
     this.#end('REPLICA_STOPPED')
   }

@@ -17,6 +17,8 @@ export interface KnownPeer {
   syncedLog: number
   /** The run id that the peer presented for `boot`. */
   runId: number
+  /** The feature level that the peer supports in `boot`, or 0 if this process has accepted no hello of it. */
+  level: number
   /** The newest link from this boot of the peer (null once closed), and that link's number. */
   link: InboundLink | null
   linkNumber: number
@@ -38,7 +40,7 @@ export class KnownPeers {
     this.#map = deps.map
     this.#runIdFile = new PeerRunIds(deps)
     for (const [dirId, boot, runId] of this.#runIdFile.read())
-      this.#known.set(dirId, { boot, runId, syncedLog: 0, link: null, linkNumber: 0, caller: null })
+      this.#known.set(dirId, { boot, runId, level: 0, syncedLog: 0, link: null, linkNumber: 0, caller: null })
   }
 
   /** Saves each member's boot number and run id to disk, for this node's next start. */
@@ -63,6 +65,7 @@ export class KnownPeers {
       boot,
       syncedLog: 0,
       runId,
+      level: 0,
       link: null,
       linkNumber: 0,
       caller: null,

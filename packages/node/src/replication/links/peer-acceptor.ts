@@ -46,8 +46,8 @@ export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 
     node(dirId: DirId): MapNode | null
     isRemoved(dirId: DirId): boolean
   }
-  /** `neededLevel` is the minimum feature level that a peer must support. */
-  readonly plan: { readonly neededLevel: number; hasLevel(level: number): boolean }
+  /** `needed` is the minimum feature level that a peer must support, and `known` the level that the cluster has had. */
+  readonly level: { readonly needed: number; readonly known: number }
   readonly journal: Pick<Journal, 'whenSynced'>
   identity(): LocalIdentity
 }
@@ -134,6 +134,12 @@ export class PeerAcceptor {
   levelOf(dirId: DirId): number | null {
     const hello = this.helloOf(dirId)
     return this.#tooOld.get(dirId) ?? (hello === undefined ? null : levelFromFeatures(hello.features))
+  }
+
+  /** Returns true if a hello from this boot of the peer has shown that it supports the cluster's level. */
+  supportsLevel(dirId: DirId, boot: number): boolean {
+    const known = this.#known.get(dirId)
+    return known?.boot === boot && known.level >= this.#deps.level.needed
   }
 
   /** Called when the cluster's required feature level changes. Disconnects callers that do not support it. */
@@ -245,14 +251,14 @@ export class PeerAcceptor {
   }
 
   #isTooOld({ features }: PeerHello): boolean {
-    return levelFromFeatures(features) < this.#deps.plan.neededLevel
+    return levelFromFeatures(features) < this.#deps.level.needed
   }
 
   /** Remembers the caller's level, and logs the caller only once, because it dials twice a second. */
   #refusalAsTooOld({ dirId, name, features }: PeerHello): [PeerRefusal, string] {
-    const { map, plan, event } = this.#deps
+    const { map, level, event } = this.#deps
     // Once the cluster has the level, the older node has missed the raise, and only its own upgrade helps.
-    const hint = plan.hasLevel(LEVEL_MIN) ? UPGRADE_NODE : UPGRADE_CLUSTER
+    const hint = level.known >= LEVEL_MIN ? UPGRADE_NODE : UPGRADE_CLUSTER
     if (map.node(dirId) !== null || this.#tooOld.size < NON_MEMBERS_MAX) {
       if (!this.#tooOld.has(dirId)) event({ code: 'peer_too_old', peer: dirId, name, hint })
       this.#tooOld.set(dirId, levelFromFeatures(features))
@@ -277,6 +283,7 @@ export class PeerAcceptor {
     })
     known.boot = hello.boot
     known.runId = hello.runId
+    known.level = levelFromFeatures(hello.features)
     known.link = link
     known.linkNumber = hello.link
     return link

@@ -59,7 +59,7 @@ export interface PeerTransportDeps
   readonly listener: PeerTransportListener
 }
 
-const replicationFrames: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk'])
+const replicationFrames: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk', 'slotAnswer'])
 
 export class PeerTransport {
   readonly acceptor: PeerAcceptor
@@ -125,6 +125,12 @@ export class PeerTransport {
     known.link.send(frame)
   }
 
+  /** Called when the cluster's level rises. Both ends of each link then stop working with a peer that lacks it. */
+  levelChanged(): void {
+    this.acceptor.levelChanged()
+    for (const peer of this.#peers.values()) peer.checkLevel()
+  }
+
   /** Called when another member reports that it reaches the peer at this address. */
   addressHintReceived(peer: DirId, address: string): void {
     this.#peers.get(peer)?.addressHintReceived(address)
@@ -176,10 +182,12 @@ export class PeerTransport {
     else this.#readQuorum.beginFull()
     this.#wasIdle = isLocalIdle
     const idle =
-      isLocalIdle && !forReads && [...this.#peers.values()].every(({ link, isIdle }) => isIdle && link.ready)
+      isLocalIdle &&
+      !forReads &&
+      [...this.#peers.values()].every((peer) => peer.isIdle && peer.takesHeartbeats)
     let isIdleAnnounced = idle
     for (const [dirId, peer] of this.#peers) {
-      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(peer))
+      if (!peer.takesHeartbeats || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(peer))
         continue
       const { answers, answersBoot } = receiver.newest(dirId)
       const { deferredAnswer } = peer
@@ -318,7 +326,7 @@ export class PeerTransport {
     if (awaited === null) return
     for (const [dirId, peer] of this.#peers)
       if (
-        peer.link.ready &&
+        peer.takesHeartbeats &&
         this.#readQuorum.includes(peer) &&
         quiet.heartbeats.answeredRound(dirId) < awaited
       )

@@ -25,6 +25,11 @@ const REFUSALS_MAX = 16
 export class Peer {
   readonly addressBook: PeerAddresses
   readonly link: PeerLink
+  /**
+   * True if the link is ready, and the process at its end supports the cluster's level. Only then does the peer get heartbeats, because an
+   * older release would skip the entries that a heartbeat commits. A welcome has no level, so the peer's own hello must show it.
+   */
+  takesHeartbeats = false
   /** True once the peer has sent a heartbeat since the link opened. Only then may it delay its answers to this node's heartbeats. */
   hasSentHeartbeat = false
   /** True if the peer reports that it is idle. */
@@ -62,7 +67,10 @@ export class Peer {
       readRoundAnswered: (answer) => listener.readRoundAnswered(answer),
       refused: (code, message) => this.#refused(code, message),
       dialFailed: (reason) => this.addressBook.failed(this.link.address, reason),
-      lost: (reason) => deps.event({ code: 'peer_lost', peer: node.dirId, reason }),
+      lost: (reason) => {
+        this.takesHeartbeats = false
+        deps.event({ code: 'peer_lost', peer: node.dirId, reason })
+      },
     })
   }
 
@@ -85,6 +93,13 @@ export class Peer {
     const isNewAddress = this.addressBook.add('peer', peerAddress)
     const { ready, isDialling, boot: linked } = this.link
     if (ready ? (linked ?? 0) < boot : isNewAddress || !isDialling) this.link.redial()
+    this.checkLevel()
+  }
+
+  /** Called when the link, the peer's hello or the cluster's level has changed. */
+  checkLevel(): void {
+    const { boot } = this.link
+    this.takesHeartbeats = boot !== null && this.#acceptor.supportsLevel(this.#node.dirId, boot)
   }
 
   /** Called when another member reports that it reaches the peer at this address. A working link is kept. */
@@ -127,6 +142,7 @@ export class Peer {
     this.isIdle = false
     this.#refusals.clear()
     this.addressBook.reached(this.link.address)
+    this.checkLevel()
   }
 
   /** Logs each distinct refusal only once, because the peer is redialled repeatedly. */

@@ -90,8 +90,8 @@ export class ReadQuorum {
     this.#timer = null
   }
 
-  readonly #isAvailable = ({ link, node }: Peer): boolean =>
-    link.ready && !this.#deps.quiet.heartbeats.lags(node.dirId)
+  readonly #isAvailable = ({ takesHeartbeats, node }: Peer): boolean =>
+    takesHeartbeats && !this.#deps.quiet.heartbeats.lags(node.dirId)
 
   readonly #takesReadRounds = (peer: Peer): boolean =>
     this.#deps.quiet.heartbeats.confirmedSetOf(peer.node.dirId) !== null

@@ -12,7 +12,8 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { LevelRaiser } from '../../../src/control/members/level-raiser.ts'
 import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCluster } from '../../support/cluster.ts'
-import { DATA, type Machine } from '../../support/machine.ts'
+import { formatOf } from '../../support/directory-format.ts'
+import type { Machine } from '../../support/machine.ts'
 import { recoverAll } from '../../support/recovery.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
@@ -78,13 +79,6 @@ class World extends TestCluster {
 const levelOf = (machine: Machine): number | undefined => machine.status()?.level?.cluster
 const failures = ({ node }: Machine): string[] =>
   (node?.readiness() ?? []).flatMap(({ ok, name, detail }) => (ok ? [] : `${name}: ${detail}`))
-
-function formatOf({ disk }: Machine): string | undefined {
-  const file = disk.disk.open(`${DATA}/node.json`)
-  const text = Buffer.from(file.read(0, file.size())).toString()
-  file.close()
-  return /"format":\s*(\d+)/.exec(text)?.[1]
-}
 
 it("the first upgraded node has the level raised, although the meta group's leader does not raise it by itself", async () => {
   const world = await World.formed()
@@ -241,7 +235,7 @@ it('a member that answers this node but has not connected in return blocks the r
   const blockerIf = (reaches: boolean) => {
     const raiser = new LevelRaiser({
       nodes: { isActive: () => false },
-      plan: { hasLevel: () => true },
+      plan: { record: { plan: { level: LEVEL } } },
       pairs: { acceptor: { levelOf: () => null }, reaches: () => reaches },
       map: { map },
     })

@@ -42,7 +42,9 @@ async function changed(
     self,
     nodes,
     map: { map },
-    plan: { record: plan, hasLevel: () => true },
+    settings,
+    plan: { record: { ...plan, plan: { ...plan.plan, level: LEVEL } } },
+    level: { has: () => true },
     pairs: { acceptor: { levelOf }, reaches: () => false },
     router: { operate: () => expect.fail('no raise is due') },
     event: () => {},
@@ -178,14 +180,11 @@ describe("a node's copy of the plan", () => {
     expect(holderOf(file).record.epoch).toBe(0)
   })
 
-  it("a node's plan sets the level that peers need, and is never replaced by an older plan", () => {
+  it("a node's plan is never replaced by an older plan", () => {
     const heard: number[] = []
     const holder = holderOf(noFile(), ({ epoch }) => heard.push(epoch))
-    expect(holder.neededLevel).toBe(LEVEL_MIN)
     for (const epoch of [5, 4, 5, 9]) holder.offer(planOf(epoch, epoch === 9))
-    expect(holder.neededLevel).toBe(LEVEL_MIN)
     holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL + 1 })))
-    expect(holder.neededLevel).toBe(LEVEL + 1)
     expect(heard).toEqual([5, 9, 10])
     expect(holder.record.plan.paused).toBe(true)
   })

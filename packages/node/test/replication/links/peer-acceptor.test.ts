@@ -59,7 +59,7 @@ describe('calling peers', () => {
     const older = await greeted(world, 1, { features: peerFeatures(3) })
     const newer = await greeted(world, 1, { features: peerFeatures(4) }, B.replace('b', 'c'))
     expect(world.acceptor.levelOf(A)).toBe(3)
-    world.neededLevel = 4
+    world.level.needed = 4
     world.acceptor.levelChanged()
     await world.time.run(10)
     const again = await greeted(world, 2, { features: peerFeatures(3) })

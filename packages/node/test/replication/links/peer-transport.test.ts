@@ -26,8 +26,7 @@ import { A, B, helloOf } from '../../support/link-world.ts'
 /** One node's side of the pair: no groups, only heartbeats. */
 class Side {
   rests = true
-  readonly neededLevel: number = LEVEL_MIN
-  readonly hasLevel = (): boolean => true
+  readonly level = { needed: LEVEL_MIN, known: LEVEL_MIN }
   readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
   readonly process: VirtualProcess
   readonly heartbeats: HeartbeatSender
@@ -62,7 +61,7 @@ class Side {
       turn: new Turn(timers, (error) => {
         throw error
       }),
-      plan: this,
+      level: this.level,
       starvation: { graceMs: 0 },
       rounds: this.rounds,
       quiet: this.#quiet(receiver),
@@ -227,6 +226,20 @@ describe('a pair of nodes', () => {
       return world.sent.get(`a ${peerFrameTypes.snapshotChunk}`)
     }
     expect([await sent(LEVEL_MIN), await sent(LEVEL_MIN - 1)]).toEqual([1, undefined])
+  })
+
+  it("a node sends no heartbeat to a peer that accepts its link but lacks the cluster's level", async () => {
+    const world = await pairOf(LEVEL_MIN - 1)
+    expect(world.a.pairs.reaches(B)).toBe(true)
+    expect([...world.sent.keys()]).not.toContain(`a ${peerFrameTypes.heartbeat}`)
+  })
+
+  it("a node stops its heartbeats to a connected peer when the cluster's level rises above the peer's", async () => {
+    const world = await pairOf(LEVEL_MIN)
+    expect((await world.heartbeats())[0]).toBeGreaterThan(0)
+    world.a.level.needed = LEVEL
+    world.a.pairs.levelChanged()
+    expect((await world.heartbeats())[0]).toBe(0)
   })
 
   it('heartbeats to a distant peer are still confirmed when reads request heartbeats very often', async () => {

@@ -1,0 +1,110 @@
+// What this node knows of its cluster's level, and the directory format that follows from it (docs/correctness.md, rule 46).
+//
+// The plan is not the only source, because the meta group's leader may not reach this node. The directory's format, a member's hello, and
+// replicated data of a level each prove that the cluster has had the level.
+import assert from 'node:assert/strict'
+import { levelOfPlan, type PlanRecord } from '@quorate/cluster'
+import {
+  clusterLevelFromFeatures,
+  directoryFormatOf,
+  LEVEL_MIN,
+  levelsOfFormat,
+  type PeerFrame,
+  type PeerHello,
+} from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { Storage } from '@quorate/storage'
+import type { NodeContext } from '../../base/context.ts'
+import { levelOfFrame } from './frame-level.ts'
+
+export interface ClusterLevelDeps extends Pick<NodeContext, 'halt'> {
+  readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
+  readonly storage: Pick<Storage, 'identity' | 'raiseFormat'>
+}
+
+export class ClusterLevel {
+  /** True while peers may send data that the directory's format does not allow. Only then do their frames need `admits`. */
+  checksFrames: boolean
+  readonly #deps: ClusterLevelDeps
+  readonly #listeners: (() => void)[] = []
+  /** The highest level that the cluster is known to have had. Invariant: it never decreases, not even if a recovery brings an older plan. */
+  #known: number
+  /** The highest level that the durable format of the directory allows. Invariant: it never decreases. */
+  #stored: number
+  #planned = 0
+
+  constructor(deps: ClusterLevelDeps) {
+    this.#deps = deps
+    const [proved, allowed] = levelsOfFormat(deps.storage.identity.format)
+    this.#known = proved > LEVEL_MIN ? proved : 0
+    this.#stored = allowed
+    this.checksFrames = allowed < deps.settings.supportedLevel
+  }
+
+  /** The listener is called when the known level or the directory's format has risen. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
+  get known(): number {
+    return this.#known
+  }
+
+  /** The lowest level that a peer must support. A peer below it would skip log entries that the other nodes apply. */
+  get needed(): number {
+    return Math.max(LEVEL_MIN, this.#known)
+  }
+
+  /** Why this node must apply nothing, or null if its release supports the cluster's level. */
+  get outdatedReason(): string | null {
+    const { supportedLevel } = this.#deps.settings
+    if (this.#known <= supportedLevel) return null
+    return `the cluster has level ${this.#known}, but this release supports only ${supportedLevel}: upgrade this node`
+  }
+
+  /** Returns true if this node may propose what needs the level: a plan with the level has committed, and the directory has its format. */
+  readonly has = (level: number): boolean => level <= this.#planned && level <= this.#stored
+
+  planChanged(record: PlanRecord): void {
+    this.#planned = record.plan.level
+    this.#learn(levelOfPlan(record))
+  }
+
+  /** Called with the hello of a member, before any other frame of its link. */
+  helloReceived({ features }: PeerHello): void {
+    this.#learn(clusterLevelFromFeatures(features))
+  }
+
+  /** Returns false if a member's frame must not reach the disk yet, and then raises the format. The member sends the data again. */
+  admits(frame: PeerFrame): boolean {
+    const level = levelOfFrame(frame)
+    this.#learn(level)
+    return level <= this.#stored
+  }
+
+  #learn(level: number): void {
+    if (level <= this.#known) return
+    this.#known = level
+    const { settings, storage, halt } = this.#deps
+    // An outdated node keeps a format that its own release opens.
+    const format = directoryFormatOf(Math.min(level, settings.supportedLevel))
+    storage
+      .raiseFormat(format)
+      .then(() => this.#formatRaised())
+      .catch((error: unknown) => halt(asError(error)))
+    this.#notify()
+  }
+
+  #formatRaised(): void {
+    const [, allowed] = levelsOfFormat(this.#deps.storage.identity.format)
+    assert(allowed >= this.#stored, `the directory's level fell from ${this.#stored} to ${allowed}`)
+    if (allowed === this.#stored) return
+    this.#stored = allowed
+    this.checksFrames = allowed < this.#deps.settings.supportedLevel
+    this.#notify()
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener()
+  }
+}

@@ -1,0 +1,23 @@
+// Finds the level that the contents of a peer's frame need on disk.
+import { levelOfKeys, levelOfPayload, META_GROUP, type PeerFrame, type SlotAnswer } from '@quorate/protocol'
+import { levelOfRow } from '@quorate/state-machine'
+
+/** Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. */
+export function levelOfFrame(frame: PeerFrame): number {
+  if (frame.type === 'slotAnswer') return levelOfMoved(frame.answer)
+  let level = 0
+  // The meta group's log must take the plan that raises the level, and every release can store any plan.
+  if (frame.type === 'snapshotChunk' && frame.group !== META_GROUP)
+    for (const row of frame.rows) level = Math.max(level, levelOfRow(row))
+  if (frame.type === 'messages')
+    for (const { group, payloads } of frame.messages)
+      for (const { type, payload } of payloads)
+        if (type === 'commands' && group !== META_GROUP) level = Math.max(level, levelOfPayload(payload))
+  return level
+}
+
+function levelOfMoved(answer: SlotAnswer): number {
+  if (!('entries' in answer)) return 0
+  const keys = answer.entries.map(({ key }) => key)
+  return levelOfKeys(answer.type === 'changes' ? [...keys, ...answer.absent] : keys)
+}

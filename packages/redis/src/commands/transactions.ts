@@ -1,16 +1,14 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
 import { CommandError, ErrorReply, OK, type Reply } from '@quorate/commands'
-import { VACANT } from '@quorate/protocol'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
-import { nameOf, readKey } from '../keyspace/key-read.ts'
-import type { Store, Watched, WatchedKey } from '../state/store.ts'
+import { nameOf } from '../keyspace/key-read.ts'
+import type { Watched } from '../state/store.ts'
 import { executeMulti } from '../multi/execute.ts'
+import { deletePlaceholder, watchKey } from '../multi/placeholders.ts'
 import type { PortReply } from '../protocol/reply.ts'
 
 const noWatchedKeys: Watched = new Map()
 
-/** How long a missing key can be watched. After this time its placeholder expires and the transaction aborts. */
-const PLACEHOLDER_TTL_MS = 60_000
 /** The maximum number of watched keys per connection. They are all read concurrently, and each missing key costs two writes. */
 const WATCHED_MAX = 10_000
 /** 10 MiB of keys. */
@@ -29,35 +27,21 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   if (all.reduce((bytes, key) => bytes + key.length, 0) > WATCHED_BYTES_MAX)
     throw new CommandError(`ERR a connection can watch at most ${WATCHED_BYTES_MAX} bytes of keys`)
   const seen = await Promise.all(
-    added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),
+    added.map(async ([name, key]) => [name, await watchKey(cache, key)] as const),
   )
   client.watched = new Map([...watched, ...seen])
   return OK
 }
 
 /**
- * Returns the key with its current version. If the key is missing, writes a placeholder, which has a version but is invisible to reads.
- * Without it, WATCH could not detect that the key was created and deleted again.
+ * Resolves once the connection's placeholders are deleted. A later deletion would abort the client's next transaction on the key, which may
+ * come through another connection or node. Failures are ignored, because placeholders expire anyway.
  */
-async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
-  const { version } = await readKey(cache, key)
-  if (version > 0) return { key, version, hasPlaceholder: false }
-  const mark = await cache.set(key, VACANT, { ifAbsent: true, ttl: PLACEHOLDER_TTL_MS })
-  return { key, version: mark.version, hasPlaceholder: mark.applied }
-}
-
-/** Placeholders are deleted in the background. Failures are ignored, because placeholders expire anyway. */
-function unwatch({ cache, client }: Context): void {
-  for (const { key, version, hasPlaceholder } of client.watched.values())
-    if (hasPlaceholder) void deletePlaceholder(cache, key, version).catch(() => undefined)
+async function unwatch({ cache, client }: Context): Promise<Reply> {
+  const written = [...client.watched.values()].filter(({ hasPlaceholder }) => hasPlaceholder)
   client.watched = noWatchedKeys
-}
-
-async function deletePlaceholder(cache: Store, key: Buffer, ifVersion: number): Promise<void> {
-  if ((await cache.del(key, { ifVersion })).applied) return
-  // An EXPIRE may have changed the placeholder's version and extended its ttl by years, so retry with the current version.
-  const { entry, version } = await readKey(cache, key)
-  if (entry === undefined && version > 0) await cache.del(key, { ifVersion: version })
+  await Promise.allSettled(written.map((watched) => deletePlaceholder(cache, watched)))
+  return OK
 }
 
 async function exec(context: Context, executor: CommandExecutor): Promise<PortReply> {
@@ -68,7 +52,7 @@ async function exec(context: Context, executor: CommandExecutor): Promise<PortRe
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
     return await executeMulti(queue.commands, context, executor)
   } finally {
-    unwatch(context)
+    if (context.client.watched.size > 0) await unwatch(context)
   }
 }
 
@@ -91,16 +75,9 @@ export const transactionCommands = (executor: CommandExecutor): Commands => ({
       const { client } = context
       if (client.queue === null) throw new CommandError('ERR DISCARD without MULTI')
       client.queue = null
-      unwatch(context)
-      return OK
+      return unwatch(context)
     },
   },
   watch: { arguments: [1, Infinity], inMulti: 'runs', run: watch },
-  unwatch: {
-    arguments: [0, 0],
-    run: (_, context) => {
-      unwatch(context)
-      return OK
-    },
-  },
+  unwatch: { arguments: [0, 0], run: (_, context) => unwatch(context) },
 })

@@ -33,7 +33,7 @@ const YEAR = 365 * 86_400 * SECOND
 
 const released = path.join(import.meta.dirname, '../released')
 const releases = readdirSync(released, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && readdirSync(path.join(released, entry.name)).includes('data'))
+  .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
 
 test('the stored data and files of the releases name no path of the machine that made them', () => {
@@ -124,7 +124,7 @@ describe.each(releases)('data directories of release %s', (release) => {
       await checkFeatures(cluster, cache, contents)
       await expect
         .poll(() => cluster.nodes.map((node) => node.status().level?.cluster), { timeout: 30_000 })
-        .toEqual(cluster.nodes.map(() => LEVEL_MIN))
+        .toEqual(cluster.nodes.map(() => contents.level ?? LEVEL_MIN))
     },
   )
 

@@ -74,6 +74,8 @@ export interface Contents {
     readonly prefixes: readonly string[]
     check(clients: { cache: Cache; redis: Redis }): Promise<void>
   }
+  /** From c4ab187b on: the cluster's level, which opening the data must not raise. */
+  readonly level?: number
 }
 
 /** The nodes of a cluster, which go on where they were killed, at a later time of their wall clocks. */

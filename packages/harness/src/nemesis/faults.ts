@@ -30,6 +30,7 @@ import { plan } from './plan.ts'
 import { relocate } from './relocate.ts'
 import { slots, slotsAndBack } from './slots.ts'
 import { starve } from './starve.ts'
+import { raiseLevel, rollback } from './upgrades.ts'
 
 /** Seeds draw their faults in this order, so adding a fault without `isOnRequest` changes the run that each seed produces. */
 export const faults: readonly Fault[] = [
@@ -42,6 +43,8 @@ export const faults: readonly Fault[] = [
   crashAtStep,
   crashDuringApply,
   relocate,
+  rollback,
+  raiseLevel,
   away,
   pause,
   starve,

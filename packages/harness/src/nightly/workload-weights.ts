@@ -39,7 +39,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },
-  'long-keys': { weight: 2, flagSets: brief },
+  'long-keys': { weight: 10, flagSets: dense.map((flags) => [...flags, '--upgrade']) },
   // These two need real processes, so they have flags of `quorate-harness run`.
   'large-calls': { weight: 1, flagSets: [['--nemesis', 'crash,partition,members,slots', '--near']] },
   overload: {

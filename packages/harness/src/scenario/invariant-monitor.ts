@@ -13,11 +13,14 @@
 //   clock moves the log clock an hour ahead. Replicas agree on evictions, and a shard holds no more than its leader may admit.
 // - Fills. A key has at most one fill lease, and none while it has a value. A load is stored only under its own lease, and a failed loader
 //   releases the lease.
+// - Levels. With `--upgrade`, a release that lacks a level meets no data of it, and no format rises before the level does.
 // - Placement. Only one cluster forms, and each epoch of a slot has one owner. A move completes or gives the slot back. The replicas of a
 //   healed cluster are where the plan wants them.
+import { LEVEL } from '@quorate/protocol'
 import { DurableQuorumChecker } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'
+import { LevelChecker } from '../check/levels.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
 import { StateHashChecker } from '../check/state-hashes.ts'
@@ -45,6 +48,7 @@ const MOVE_CHECK_INTERVAL_MS = 20
 
 export class InvariantMonitor {
   readonly barrierWaits: BarrierWaitCounter = new BarrierWaitCounter()
+  readonly levels: LevelChecker = new LevelChecker()
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashChecker()
@@ -87,12 +91,21 @@ export class InvariantMonitor {
       const machine = cluster.machine(name)
       const status = machine.status()
       if (status === null) return
-      this.#progress.observe(status, !machine.damaged)
+      this.#progress.observe(status, !mayStop(machine))
       this.barrierWaits.observe(status)
     }
-    world.logSynced = (machine, bytes) => this.#durable.synced(machine, bytes)
+    world.nodeOpening = (name) => {
+      const machine = cluster.machine(name)
+      const formats = new Map(cluster.machines.map((one) => [one.name, one.directoryFormat]))
+      this.levels.opened(name, machine.supportedLevel, () => machine.storedBytes(), formats)
+    }
+    world.logSynced = (name, bytes) => {
+      this.#durable.synced(name, bytes)
+      if (plan.raiseAtMs !== undefined) this.levels.synced(name, bytes, cluster.machine(name).directoryFormat)
+    }
     world.frameArrived = (from, to, bytes) => {
       if (!isNode(from) || !isNode(to)) return
+      this.levels.frameArrived(from, to, bytes)
       const frame = readPeerFrame(bytes, message === undefined ? 'messages' : 'all')
       if (frame === null) return
       if (frame.type === 'messages') for (const one of frame.messages) this.#wire.observe(one)
@@ -112,8 +125,8 @@ export class InvariantMonitor {
   }
 
   get violations(): Violation[] {
-    return [this.#hashes, this.#progress, this.#wire, this.#durable, this.#owners].flatMap(({ violations }) =>
-      violations.slice(0, SHOWN_MAX),
+    return [this.#hashes, this.#progress, this.#wire, this.#durable, this.#owners, this.levels].flatMap(
+      ({ violations }) => violations.slice(0, SHOWN_MAX),
     )
   }
 
@@ -163,7 +176,7 @@ export class InvariantMonitor {
       if (status === null) continue
       this.#hashes.observe(status)
       this.barrierWaits.observe(status)
-      this.#progress.observe(status, !machine.damaged)
+      this.#progress.observe(status, !mayStop(machine))
       // Skip the size check while slots move. A shard that gives up slots or receives slots full of data can exceed its size limit until
       // eviction catches up.
       if (phase !== 'moving') this.#evictions.observe(status, mayHaveReplies ? machine.responsiveNode : null)
@@ -186,6 +199,9 @@ export class InvariantMonitor {
     if (owner !== null) this.#owners.observe(group, slot, owner)
   }
 }
+
+/** A replica may stop if its data is damaged, or if its release lacks the cluster's level. */
+const mayStop = ({ damaged, supportedLevel }: SimulatedMachine): boolean => damaged || supportedLevel < LEVEL
 
 function isNode(host: string): boolean {
   return host.startsWith('n')

@@ -20,6 +20,11 @@ const ACTIVE_MAX = 2
 const STEP_PAUSE_MS_MEAN = 5_000
 /** Mean time between two attempts to kill a node that has partly applied a log entry. */
 const PARTS_PAUSE_MS_MEAN = 1_200
+/** Rollbacks are rarer than other faults, because each keeps crashes from starting. */
+const ROLLBACK_PAUSE_FACTOR = 3
+/** The raise is tried again while the meta group has no leader. */
+const RAISE_ATTEMPTS = 10
+const RAISE_PAUSE_MS = 100
 
 /**
  * The minimum gap between two clock faults. A leader keeps using a node's last clock reading for an election timeout, even if the node has
@@ -113,6 +118,7 @@ export class Nemesis {
   #attempts(): Attempt[] {
     const { faults, faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean, clientFaultPauseMsMean } =
       this.#plan
+    const { raiseAtMs } = this.#plan
     const attempts = this.#drawAttempts('nemesis', faults, faultPauseMsMean)
     if (operatorPauseMsMean !== undefined)
       attempts.push(...this.#drawAttempts('operators', ['plan'], operatorPauseMsMean))
@@ -125,6 +131,14 @@ export class Nemesis {
       attempts.push(...this.#drawAttempts('clients', CLIENT_FAULT_KINDS, clientFaultPauseMsMean))
     if (this.#plan.largeProgramShare !== undefined)
       attempts.push(...this.#drawAttempts('parts', ['crash-during-apply'], PARTS_PAUSE_MS_MEAN))
+    if (raiseAtMs !== undefined)
+      attempts.push(
+        ...this.#drawAttempts('rollbacks', ['rollback'], ROLLBACK_PAUSE_FACTOR * faultPauseMsMean),
+        ...Array.from({ length: RAISE_ATTEMPTS }, (_, at) => ({
+          atMs: raiseAtMs + at * RAISE_PAUSE_MS,
+          kind: 'raise-level',
+        })),
+      )
     // An attempt's position selects its random stream, so those that only an extended run reaches come last.
     const isExtra = ({ atMs }: Attempt): number => Number(atMs >= this.#plan.durationMs)
     return attempts.toSorted((one, other) => isExtra(one) - isExtra(other))
@@ -199,4 +213,4 @@ export class Nemesis {
 
 /** Operator actions and near cache client faults do not stall the cluster, so they are exempt from the limit on concurrent faults. */
 const isBackgroundFault = (kind: string): boolean =>
-  kind === 'plan' || kind === 'slots' || CLIENT_FAULT_KINDS.includes(kind)
+  kind === 'plan' || kind === 'slots' || kind === 'raise-level' || CLIENT_FAULT_KINDS.includes(kind)

@@ -26,6 +26,8 @@ import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlo
 import { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { wallMsAt } from '../simulation/simulated-process.ts'
 import { drawWorkloads, EXTENDED_MS, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
+import { withDelayedLongKeys } from './upgrade.ts'
+import { longKeys } from '../workload/long-keys.ts'
 import { setUpTenant } from './tenant-setup.ts'
 import { Trace, type TraceLine } from '../simulation/trace.ts'
 import { VirtualOperator } from '../simulation/virtual-operator.ts'
@@ -97,7 +99,8 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
   const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
   process.on('unhandledRejection', onRejection)
-  const run = new SeedRun(world, options)
+  const workloads = [...(options.workloads ?? []), ...(options.upgrade === true ? [longKeys] : [])]
+  const run = new SeedRun(world, { ...options, workloads })
   try {
     await run.execute()
   } catch (error) {
@@ -176,7 +179,12 @@ class SeedRun {
         setUpTenant(cluster, plan.tenant, keyPrefixes),
       )
     }
-    clients.start(mix, evictions, plan)
+    const { raiseAtMs } = plan
+    clients.start(
+      raiseAtMs === undefined ? mix : withDelayedLongKeys(mix, cluster, raiseAtMs),
+      evictions,
+      plan,
+    )
     if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs
     this.#nemesis.start()
@@ -261,6 +269,7 @@ class SeedRun {
       ...this.#clients.lacks(),
       ...this.#checkNearFloor(),
       ...this.#checkLargeProgramFloor(),
+      ...this.#checkUpgradeFloor(),
     ]
     return this.#nemesis.total > 0 && shortfalls.length === 0
   }
@@ -281,6 +290,17 @@ class SeedRun {
     return this.#plan.largeProgramShare === undefined
       ? []
       : checkLargeProgramFloor(this.#duringPartialApply('turns'))
+  }
+
+  #checkUpgradeFloor(): Violation[] {
+    if (this.#plan.raiseAtMs === undefined || this.#invariants.levels.longKeySyncs > 0) return []
+    return [
+      {
+        checker: 'floor',
+        message: 'no long key was logged, so the run shows nothing about levels',
+        operations: [],
+      },
+    ]
   }
 
   #checkNearFloor(): Violation[] {
@@ -314,6 +334,7 @@ class SeedRun {
       ...checkFloor(size, histories.has(combined.name) ? floor : { ...floor, durableWrites: 0 }),
       ...this.#checkNearFloor(),
       ...this.#checkLargeProgramFloor(),
+      ...this.#checkUpgradeFloor(),
     ]
   }
 }

@@ -48,6 +48,8 @@ export interface RunPlan {
   readonly slotPauseMsMean?: number
   /** The mean time between faults on near cache clients, in ms. Absent if no client has a near cache. */
   readonly clientFaultPauseMsMean?: number
+  /** The time after the start of the load from which the level is raised, in ms. Absent if the run has no upgrade. */
+  readonly raiseAtMs?: number
 }
 
 /** Settings that override the seed's random choices. */
@@ -68,6 +70,8 @@ export interface RunOverrides extends TenantOverrides {
   readonly near?: boolean | undefined
   /** If true, most programs are large. It has no effect without a workload that runs programs. */
   readonly large?: boolean | undefined
+  /** If true, nodes restart as older releases, and the level rises amid the faults. The caller adds the workload `long-keys`. */
+  readonly upgrade?: boolean | undefined
   /**
    * Workloads to run in addition to the randomly chosen ones. Eviction is only enabled if all of them can check histories with evictions.
    */
@@ -111,6 +115,9 @@ const OPERATOR_PAUSE_MS_MEAN = [1_000, 6_000] as const
 const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
 /** The delay before a shard is retired, which is longer than any write of a simulated client may take. */
 const RETIRE_MS = 12_000
+
+/** The part of a run that passes before its level is raised. */
+const RAISE_AT_SHARE = [0.05, 0.5] as const
 
 const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
@@ -157,7 +164,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
   const complete = isNear
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
-  return overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
+  const timed = overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
+  if (overrides.upgrade !== true) return timed
+  const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
+  return { ...timed, raiseAtMs: Math.round(share * timed.durationMs) }
 }
 
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */

@@ -20,7 +20,7 @@ export interface SimArguments {
 }
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
-                [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large]
+                [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
                 [--prefix-token on|off] [--database D] [--standalone on|off] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
@@ -38,6 +38,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                     (default: a quarter of the runs have near caches)
   --large           the workloads scripts and queues send most programs as large ones, which nodes apply in tiny parts
                     (default: a third of their runs)
+  --upgrade         nodes restart as older releases, the level rises under a partition, and long keys follow (default: off)
   --prefix-token on|off  the Redis workloads have a token for the prefixes of their keys (default: half of their runs)
   --database D      the database of the Redis workloads (default: a third of their runs each have 0, 1 to 15, and 16 to 31)
   --standalone on|off  the Redis port is in standalone mode (default: a quarter of the runs of Redis workloads)
@@ -65,6 +66,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       'slot-moves': { type: 'boolean', default: false },
       near: { type: 'boolean', default: false },
       large: { type: 'boolean', default: false },
+      upgrade: { type: 'boolean', default: false },
       'prefix-token': { type: 'string' },
       database: { type: 'string' },
       standalone: { type: 'string' },
@@ -90,6 +92,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     slotMoves: values['slot-moves'],
     near: values.near,
     large: values.large,
+    upgrade: values.upgrade,
     hasPrefixToken: parseSwitch('--prefix-token', values['prefix-token']),
     database: parseDatabase(values.database),
     isStandalone: parseSwitch('--standalone', values.standalone),
@@ -113,6 +116,7 @@ export function replayCommand(job: SeedJob): string {
     job.slotMoves && '--slot-moves',
     job.near && '--near',
     job.large && '--large',
+    job.upgrade && '--upgrade',
     job.hasPrefixToken !== undefined && `--prefix-token ${job.hasPrefixToken ? 'on' : 'off'}`,
     job.database !== undefined && `--database ${job.database}`,
     job.isStandalone !== undefined && `--standalone ${job.isStandalone ? 'on' : 'off'}`,

@@ -9,7 +9,16 @@ import { workloads } from '../workload/workloads.ts'
 /** Options that apply to every seed of a command, and override the seed's random choices. */
 export interface CommonSeedOptions extends Pick<
   RunOptions,
-  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near' | 'large' | keyof Tenant
+  | 'seconds'
+  | 'shards'
+  | 'cache'
+  | 'relocations'
+  | 'plans'
+  | 'slotMoves'
+  | 'near'
+  | 'large'
+  | 'upgrade'
+  | keyof Tenant
 > {
   /** A comma-separated list of workload names and module paths. */
   readonly workload?: string | undefined

@@ -14,6 +14,8 @@ import {
   type Operation,
   type OperationAnswer,
   type SlotMove,
+  directoryFormatOf,
+  LEVEL,
   LEVEL_MIN,
 } from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
@@ -28,6 +30,7 @@ const CLIENT_PORT = 7400
 const PEER_PORT = 7500
 const DATA_DIRECTORY = '/data'
 const STATE_DIRECTORY = `${DATA_DIRECTORY}/state`
+const IDENTITY_FILE = `${DATA_DIRECTORY}/node.json`
 const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
@@ -83,6 +86,8 @@ export class SimulatedMachine {
   readonly name: string
   /** The host on which the node listens at its next start. Initially it is the machine's own name. */
   host: string
+  /** The level of the release that the node runs from its next start on. */
+  supportedLevel: number = LEVEL
   /** Hooks that are called just before each disk operation takes effect. */
   readonly hooks: Set<BoundaryHook> = new Set()
   /** The processes that halted because of a disk fault. */
@@ -148,6 +153,23 @@ export class SimulatedMachine {
   /** The total number of syncs, across restarts. */
   get syncs(): number {
     return this.#syncs
+  }
+
+  /** The format of the data directory, or 0 if the directory is empty or `node.json` is unreadable. */
+  get directoryFormat(): number {
+    if (!this.#disk.paths().includes(IDENTITY_FILE)) return 0
+    return Number(
+      /"format": (\d+)/.exec(Buffer.from(this.#disk.readFile(IDENTITY_FILE)).toString())?.[1] ?? 0,
+    )
+  }
+
+  /** Returns the files of the log, and the keys of the rows. */
+  storedBytes(): Uint8Array[] {
+    const files = this.#disk.paths().filter((path) => path.startsWith(LOG_DIRECTORY))
+    return [
+      ...files.map((path) => this.#disk.readFile(path)),
+      ...this.#states.rows(STATE_DIRECTORY).map(([key]) => key),
+    ]
   }
 
   /** Sets the disk's latency range. Without arguments, it restores the normal latency. */
@@ -230,8 +252,11 @@ export class SimulatedMachine {
 
   start(): void {
     if (this.running) throw new Error(`${this.name} is already running`)
-    const { name } = this
+    const { name, supportedLevel } = this
     const world = this.#world
+    if (supportedLevel < LEVEL && this.directoryFormat > directoryFormatOf(supportedLevel))
+      return world.note(name, `a release of level ${supportedLevel} refuses the directory`)
+    world.nodeOpening?.(name)
     const process = new SimulatedProcess(name, world.time, this.#options.turnMs)
     this.#process = process
     this.#runId += 1
@@ -248,7 +273,7 @@ export class SimulatedMachine {
       removed: this.#options.removed,
       ...(this.#options.requiresTokens === true && { tokens: {} }),
       // The cluster begins like an upgraded one, so that the first long key raises its level.
-      settings: { initialLevel: LEVEL_MIN, ...settings, shardBytesMin: SHARD_BYTES_MIN },
+      settings: { initialLevel: LEVEL_MIN, ...settings, supportedLevel, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
         timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),

@@ -27,6 +27,8 @@ export class World {
   frameArrived: ((from: string, to: string, bytes: Uint8Array) => void) | null = null
   /** Returns the machine that is currently at the given host. Until a machine relocates, its host is the same as its name. */
   machineAt: (host: string) => string = (host) => host
+  /** Called just before a node opens its data directory. */
+  nodeOpening: ((machine: string) => void) | null = null
   /** Called as soon as a node has recovered, when its status reflects exactly the contents of its data directory. */
   nodeStarted: ((machine: string) => void) | null = null
   /** Called just before a machine's process exits, regardless of the cause. */

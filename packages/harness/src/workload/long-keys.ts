@@ -1,5 +1,5 @@
 // Keys that only the newest level allows. The first write raises the cluster's level, whatever fault is under way.
-import { limits } from '@quorate/protocol'
+import { LONG_KEY_SUFFIX } from '../check/levels.ts'
 import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from '../history/plan.ts'
 import { joinScanners } from './scan.ts'
@@ -11,7 +11,7 @@ const shape: WorkloadShape = {
   briefKeys: 4,
   thinkMsMean: 10,
   weights: { get: 4, set: 4, cas: 1, incr: 2, del: 1 },
-  suffix: '.'.repeat(limits.shortKeyBytes),
+  suffix: LONG_KEY_SUFFIX,
 }
 
 export const longKeys: Workload = {

@@ -20,7 +20,21 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     { seed: 11, workload: 'register,cas,counter,deadlines,mixed', seconds: 4, shards: 2 },
     { seed: 12, workload: 'combined,readers,scan,large', seconds: 4, shards: 2 },
     { seed: 13, workload: 'windows,limits,fills,locks', seconds: 6, shards: 2 },
-    { seed: 14, workload: 'set,transfers,watch,long-keys', seconds: 4, shards: 2 },
+    { seed: 14, workload: 'set,transfers,watch', seconds: 4, shards: 2 },
+    {
+      seed: 15,
+      workload: 'long-keys',
+      seconds: 3,
+      shards: 2,
+      upgrade: true,
+      // n2 gets long keys before the plan, so the second rollback finds a directory of the new format.
+      schedule: [
+        '0.1 rollback node=n2 level=12 power=no for=300',
+        '1 raise-level node=n2 to=13 for=1500',
+        '2 rollback node=n2 level=12 power=yes for=500',
+      ].join('\n'),
+      counts: ['raise-level', 'rollback'],
+    },
     {
       seed: 1,
       workload: 'tags',
@@ -103,8 +117,8 @@ describe.each(Object.entries(groups))('%s', (_, seeds) => {
   it.each(seeds)(
     '$workload: every guarantee holds under the faults of seed $seed',
     ({ seed, workload, counts = [] }) => {
-      const { workloads: operations, tally, slotsMoved, evictions } = resultOf(seed)
-      const counted: Record<string, number> = { ...operations, ...tally, slotsMoved, evictions }
+      const { workloads: operations, tally, faults, slotsMoved, evictions } = resultOf(seed)
+      const counted: Record<string, number> = { ...operations, ...tally, ...faults, slotsMoved, evictions }
       for (const name of [...workload.split(','), ...counts]) expect(counted[name], name).toBeGreaterThan(0)
     },
   )

@@ -164,7 +164,7 @@ export class NodeDeps implements NodeContext {
   readonly copies: ReplicationMonitor
   readonly slotMover: SlotMover
 
-  readonly #announcer: AddressAnnouncer
+  readonly #announcer = new AddressAnnouncer(this)
   readonly #idleGc: IdleGc
   readonly transfers: TransferTracker = new TransferTracker(() => this.now())
   readonly #leaderChangeLogger: LeaderChangeLogger
@@ -235,7 +235,6 @@ export class NodeDeps implements NodeContext {
     this.copies = new ReplicationMonitor(this)
     this.slotMover = new SlotMover(this)
 
-    this.#announcer = new AddressAnnouncer(this)
     this.#idleGc = new IdleGc(this)
     this.#leaderChangeLogger = new LeaderChangeLogger(this.map, this.event)
     this.#subscribeToMetadata()

@@ -87,7 +87,17 @@ const NEVER_GARBLED = /RAND|SPOP|SORT.* [lM]|LEX|FLOAT|XINFO|key|TEXT/
 /** MIXED and TEXT may be sets, whose order is unspecified. Such a key is neither sorted by weights, nor takes the place of one that is. */
 const MAY_SORT_SET = /^(?:SORT\S* (?:MIXED|TEXT) BY|(?:RENAME|RENAMENX|COPY) (?:MIXED|TEXT) [lz]\d)/
 
+/** The keys and the patterns of SORT that the templates spell out. */
+const LITERAL_KEY = /^(?:TEXT|MIXED|LEX|IDS|[WH][\d*].*)$/
+
+export interface GeneratedCommand {
+  readonly words: readonly string[]
+  /** If true, any argument may be in the place of a key. */
+  readonly isGarbled: boolean
+}
+
 export class CommandGenerator {
+  readonly #keyPrefix: string
   readonly #random: Random
   readonly #padding: string
   readonly #names: number
@@ -107,22 +117,24 @@ export class CommandGenerator {
   }
 
   /** Each generator has its own number and length of names. Long names make trees of several levels from few members. */
-  constructor(random: Random) {
+  constructor(random: Random, keyPrefix: string) {
+    this.#keyPrefix = keyPrefix
     this.#random = random
     this.#padding = 'p'.repeat(this.pick([0, 40, 400, 2100]))
     this.#names = this.pick([8, 60, 400])
   }
 
   /** One command in eight has a wrong, missing or surplus argument. */
-  next(): string[] {
+  next(): GeneratedCommand {
     const template = this.pick(templates)
     const words = template.split(' ').flatMap((term) => this.#expand(term))
-    if (MAY_SORT_SET.test(words.join(' '))) return this.next()
-    if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return words
+    if (MAY_SORT_SET.test(words.join(' ').replaceAll(this.#keyPrefix, ''))) return this.next()
+    if (this.#below(8) > 0 || NEVER_GARBLED.test(template)) return { words, isGarbled: false }
     // Redis refuses an unknown subcommand before MULTI queues it.
     const first = template.startsWith('XGROUP') ? 2 : 1
     const added = this.#below(3) === 0 ? [] : [this.pick(misfits)]
-    return words.toSpliced(first + this.#below(words.length + 1 - first), this.#below(2), ...added)
+    const at = first + this.#below(words.length + 1 - first)
+    return { words: words.toSpliced(at, this.#below(2), ...added), isGarbled: true }
   }
 
   pick<Option>(options: readonly Option[]): Option {
@@ -139,7 +151,11 @@ export class CommandGenerator {
         const choice = choices[word]
         if (choice !== undefined) return this.#expand(choice)
         if (/^[hslzx]$/.test(word))
-          return this.#below(30) === 0 ? this.pick(['TEXT', 'MIXED']) : `${word}${this.#below(2)}`
+          return (
+            this.#keyPrefix +
+            (this.#below(30) === 0 ? this.pick(['TEXT', 'MIXED']) : `${word}${this.#below(2)}`)
+          )
+        if (LITERAL_KEY.test(word)) return this.#keyPrefix + word
         return this.#rules[word]?.() ?? word
       })
   }

@@ -1,14 +1,21 @@
-// Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, and compares the replies.
+// Sends the same generated commands to redis-server and to Quorate, alone, in MULTI and from scripts, in pipelines of all lengths, and
+// compares the replies.
 import { SeededRandom } from '../seeded-random.ts'
-import { CommandGenerator } from './collection-commands.ts'
-import { RespClient } from '../store/resp-client.ts'
+import { CommandGenerator, type GeneratedCommand } from './collection-commands.ts'
+import { type ComparedConnections, pipeline, type Words } from './compared-connections.ts'
+import type { RespClient } from '../store/resp-client.ts'
 
 export const ROUND_COMMANDS = 1000
-/** In this database all keys share a slot. */
-const PINNED_DATABASE = '16'
+const PIPELINE_LENGTHS = [1, 1, 1, 1, 2, 3, 8, 30]
+/** A misplaced argument can become a key that only Redis accepts: empty, very long, in another slot, or outside the token's prefix. */
+const REFUSED_KEY = /-ERR a key must be|CROSSSLOT|NOPERM/
 const SHOWN_CHARACTERS = 400
 
 type Way = 'alone' | 'multi' | 'script' | 'script with RESP3'
+
+interface Step extends GeneratedCommand {
+  readonly way: Way
+}
 
 const UNORDERED = /^(?:HKEYS|HVALS|HGETALL|SMEMBERS|SINTER|SUNION|SDIFF|SPOP|.RAND.*)$/
 
@@ -17,19 +24,43 @@ const mayBlock = ([name = '', ...args]: readonly string[]): boolean =>
   name.startsWith('B') ||
   (name.startsWith('XREAD') && args.slice(args[0] === 'GROUP' ? 3 : 0).includes('BLOCK'))
 
-const send = (client: RespClient, words: readonly string[]): Promise<string> =>
-  client.request(words.map((word) => Buffer.from(word, 'latin1')))
+function commandsOf({ words, way }: Step): Words[] {
+  if (way === 'alone') return [words]
+  if (way === 'multi') return [['MULTI'], words, ['EXEC']]
+  return [
+    ['EVAL', `redis.setresp(${way === 'script' ? 2 : 3}) return redis.pcall(unpack(ARGV))`, '0', ...words],
+  ]
+}
 
-async function execute(client: RespClient, way: Way, words: readonly string[]): Promise<string> {
-  if (way === 'alone') return send(client, words)
-  if (way === 'multi')
-    return [await send(client, ['MULTI']), await send(client, words), await send(client, ['EXEC'])].join(' ')
-  return send(client, [
-    'EVAL',
-    `redis.setresp(${way === 'script' ? 2 : 3}) return redis.pcall(unpack(ARGV))`,
-    '0',
-    ...words,
-  ])
+/** Sends all steps in one pipeline, and resolves with the replies of each. `before` gives commands whose replies are dropped. */
+async function execute(
+  client: RespClient,
+  steps: readonly Step[],
+  before: (step: Step) => Words[] = () => [],
+): Promise<Map<Step, string>> {
+  const replies = await pipeline(
+    client,
+    steps.flatMap((step) => [...before(step), ...commandsOf(step)]),
+  )
+  return new Map(
+    steps.map((step) => {
+      replies.splice(0, before(step).length)
+      return [step, replies.splice(0, commandsOf(step).length).join(' ')]
+    }),
+  )
+}
+
+/** The SORT of Redis 7.0 fails if an earlier command has left ERANGE in `errno`. Parsing a score clears it. */
+const clearErrno = ({ words: [name = ''] }: Step): Words[] =>
+  name.startsWith('SORT') ? [['ZADD', 'absent', 'XX', '1.5', 'member']] : []
+
+function nextStep(generator: CommandGenerator): Step {
+  const command = generator.next()
+  // A blocking command would wait if it were sent alone, and Redis 7.0 refuses it in a script.
+  const way = mayBlock(command.words)
+    ? 'multi'
+    : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
+  return { ...command, way }
 }
 
 /** Removes the idle times and the times of deliveries, which come before the count at the end of a pending entry. */
@@ -62,41 +93,31 @@ function normalize([name = '']: readonly string[], way: Way, reply: string): str
 const abridge = (text: string): string => text.replaceAll(/p{40,}/g, 'p…').slice(0, SHOWN_CHARACTERS)
 
 /** Runs one round on empty databases. Resolves with the first difference, after which the data may differ too, or with null. */
-export async function compareRound(
+export async function compareCollections(
   seed: number,
-  redisPort: number,
-  quoratePort: number,
+  { redis, quorate, keyPrefix }: ComparedConnections,
 ): Promise<string | null> {
-  const generator = new CommandGenerator(new SeededRandom(seed, 'commands'))
-  const [redis, quorate] = await Promise.all([RespClient.open(redisPort), RespClient.open(quoratePort)])
+  const generator = new CommandGenerator(new SeededRandom(seed, 'commands'), keyPrefix)
   const resp = generator.pick(['2', '3'])
-  try {
-    await send(quorate, ['SELECT', PINNED_DATABASE])
-    for (const words of [['HELLO', resp], ['FLUSHDB']])
-      await Promise.all([send(redis, words), send(quorate, words)])
-    for (let step = 0; step < ROUND_COMMANDS; step += 1) {
-      const words = generator.next()
-      // A blocking command would wait if it were sent alone, and Redis 7.0 refuses it in a script.
-      const way = mayBlock(words)
-        ? 'multi'
-        : generator.pick<Way>(['alone', 'alone', 'alone', 'multi', 'script', 'script with RESP3'])
-      const actual = await execute(quorate, way, words)
-      // A misplaced argument can become an empty or very long key, which only Redis accepts.
-      if (actual.includes('-ERR a key must be')) continue
-      // The SORT of Redis 7.0 fails if an earlier command has left ERANGE in `errno`. Parsing a score clears it.
-      if (words[0]?.startsWith('SORT') === true) await send(redis, ['ZADD', 'absent', 'XX', '1.5', 'member'])
-      const expected = await execute(redis, way, words)
+  await Promise.all([redis, quorate].map((client) => pipeline(client, [['HELLO', resp]])))
+  for (let sent = 0; sent < ROUND_COMMANDS;) {
+    const length = Math.min(generator.pick(PIPELINE_LENGTHS), ROUND_COMMANDS - sent)
+    const steps = Array.from({ length }, () => nextStep(generator))
+    const actuals = await execute(quorate, steps)
+    const accepted = steps.filter((step) => !(step.isGarbled && REFUSED_KEY.test(actuals.get(step) ?? '')))
+    for (const [step, expected] of await execute(redis, accepted, clearErrno)) {
+      const { words, way } = step
+      const actual = actuals.get(step) ?? ''
       if (normalize(words, way, expected) === normalize(words, way, actual)) continue
+      const place = `step ${sent + steps.indexOf(step)} in the pipeline of steps ${sent} to ${sent + length - 1}`
       const lines = [
-        `seed ${seed}, step ${step}, RESP${resp}, ${way}: ${JSON.stringify(words)}`,
+        `${place}, RESP${resp}, ${way}: ${JSON.stringify(words)}`,
         `Redis:   ${expected}`,
         `Quorate: ${actual}`,
       ]
       return lines.map(abridge).join('\n  ')
     }
-    return null
-  } finally {
-    redis.close()
-    quorate.close()
+    sent += length
   }
+  return null
 }

@@ -1,17 +1,13 @@
 // Sends the same generated commands on HyperLogLogs to redis-server and to Quorate, and compares the replies and the stored bytes.
 import { SeededRandom } from '../seeded-random.ts'
-import { RespClient, splitArgs } from '../store/resp-client.ts'
+import { splitArgs } from '../store/resp-client.ts'
+import { type ComparedConnections, pipeline, TOKEN_PREFIX, type Words } from './compared-connections.ts'
 
 const STEPS = 40
-const KEYS = ['{h}1', '{h}2', '{h}3']
+const KEYS = [1, 2, 3].map((number) => `${TOKEN_PREFIX}{h}${number}`)
 /** Redis's PFCOUNT stores the count in the header, and Quorate's does not. So each server counts a copy. */
-const COPY = '{h}copy'
+const COPY = `${TOKEN_PREFIX}{h}copy`
 const SHOWN_CHARACTERS = 400
-
-type Words = readonly (string | Uint8Array)[]
-
-const send = (client: RespClient, words: Words): Promise<string> =>
-  client.request(words.map((word) => Buffer.from(word)))
 
 /** Redis keeps the first elements of a PFADD that meets a corrupt opcode later, so a corrupted value gets one element at a time. */
 function nextCommands(random: SeededRandom, key: string): Words[] {
@@ -39,47 +35,41 @@ function nextCommands(random: SeededRandom, key: string): Words[] {
   ]
 }
 
-/** Runs one round on empty databases. Resolves with the first difference, or with null. */
+/** Runs one round on empty databases, with each step as a pipeline. Resolves with the first difference, or with null. */
 export async function compareHyperLogLogs(
   seed: number,
-  redisPort: number,
-  quoratePort: number,
+  { redis, quorate }: ComparedConnections,
 ): Promise<string | null> {
   const random = new SeededRandom(seed, 'hyperloglogs')
-  const [redis, quorate] = await Promise.all([RespClient.open(redisPort), RespClient.open(quoratePort)])
-  const sendBoth = (words: Words): Promise<[string, string]> =>
-    Promise.all([send(redis, words), send(quorate, words)])
-  try {
-    await sendBoth(['DEL', COPY, ...KEYS])
-    for (let step = 0; step < STEPS; step += 1) {
-      const key = random.pick(KEYS)
-      for (const words of [...nextCommands(random, key), ['GET', key]]) {
-        const [expected, actual] = await sendBoth(words)
-        if (expected === actual) continue
-        return [
-          `seed ${seed}, step ${step}: ${String(words[0])}`,
-          `Redis:   ${expected}`,
-          `Quorate: ${actual}`,
-        ]
-          .map((line) => line.slice(0, SHOWN_CHARACTERS))
-          .join('\n  ')
-      }
-    }
-    // A value moves in either direction, here with the count that Redis has stored in it.
-    for (const [key, from, to] of KEYS.flatMap((one) => [
-      [one, quorate, redis] as const,
-      [one, redis, quorate] as const,
-    ])) {
-      const count = await send(from, ['PFCOUNT', key])
-      const value = await send(from, ['GET', key])
-      if (value === 'nil') continue
-      await send(to, ['SET', COPY, ...splitArgs(value)])
-      const moved = await send(to, ['PFCOUNT', COPY])
-      if (moved !== count) return `seed ${seed}: ${key} counts ${count}, but ${moved} in the other server`
-    }
-    return null
-  } finally {
-    redis.close()
-    quorate.close()
+  for (let step = 0; step < STEPS; step += 1) {
+    const key = random.pick(KEYS)
+    const commands = [...nextCommands(random, key), ['GET', key]]
+    const [expected, actual] = await Promise.all([pipeline(redis, commands), pipeline(quorate, commands)])
+    const at = expected.findIndex((reply, index) => reply !== actual[index])
+    if (at === -1) continue
+    return [
+      `step ${step}: ${String(commands[at]?.[0])}`,
+      `Redis:   ${expected[at]}`,
+      `Quorate: ${actual[at]}`,
+    ]
+      .map((line) => line.slice(0, SHOWN_CHARACTERS))
+      .join('\n  ')
   }
+  // A value moves in either direction, here with the count that Redis has stored in it.
+  for (const [key, from, to] of KEYS.flatMap((one) => [
+    [one, quorate, redis] as const,
+    [one, redis, quorate] as const,
+  ])) {
+    const [count, value = 'nil'] = await pipeline(from, [
+      ['PFCOUNT', key],
+      ['GET', key],
+    ])
+    if (value === 'nil') continue
+    const [, moved] = await pipeline(to, [
+      ['SET', COPY, ...splitArgs(value)],
+      ['PFCOUNT', COPY],
+    ])
+    if (moved !== count) return `${key} counts ${count}, but ${moved} in the other server`
+  }
+  return null
 }

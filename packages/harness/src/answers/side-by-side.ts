@@ -6,6 +6,8 @@ import { startRedisServer } from './redis-server.ts'
 export interface ComparedPorts {
   readonly quorate: number
   readonly redis: number
+  /** The node's address for Quorate's client. */
+  readonly clientAddress: string
 }
 
 /** Starts both servers on loopback, and stops them when `compare` has ended. */
@@ -16,7 +18,12 @@ export async function sideBySide<Result>(
   const cluster = await startWithRedisPorts({ nodes: 1, shards: 1, directory })
   const redis = await startRedisServer()
   try {
-    return await compare({ quorate: portOf(cluster.machine('n1'), 'redis').port, redis: redis.port })
+    const node = cluster.machine('n1')
+    return await compare({
+      quorate: portOf(node, 'redis').port,
+      redis: redis.port,
+      clientAddress: node.address('client').listen,
+    })
   } finally {
     await Promise.all([cluster.stop(), redis.stop()])
   }

@@ -43,6 +43,13 @@ export function toggle(about: string, fallback: boolean = false): Flag<boolean> 
   return { about, placeholder: null, parse: () => true, fallback }
 }
 
+/** Parses the value of a flag that is `on`, `off` or absent. */
+export function parseSwitch(flag: string, given: string | undefined): boolean | undefined {
+  if (given === undefined) return undefined
+  if (given !== 'on' && given !== 'off') throw new Error(`${flag} ${given}: expected on or off`)
+  return given === 'on'
+}
+
 /** Makes a flag optional by removing its default value. */
 export function optional<Value>(flag: Flag<Value>): Flag<Value | undefined> {
   return { ...flag, fallback: undefined }

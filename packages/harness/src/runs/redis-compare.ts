@@ -1,10 +1,10 @@
 // Compares a node with redis-server on generated commands of the five types of collections, and of HyperLogLogs.
-import { compareRound, ROUND_COMMANDS } from '../answers/compare-collections.ts'
-import { compareHyperLogLogs } from '../answers/compare-hyperloglogs.ts'
+import { DATABASES } from '@quorate/commands'
+import { ROUND_COMMANDS } from '../answers/compare-collections.ts'
+import { compareRounds } from '../answers/compare-rounds.ts'
 import { redisPackage } from '../answers/redis-server.ts'
-import { sideBySide } from '../answers/side-by-side.ts'
 import { checkRun } from '../command/check-run.ts'
-import { count } from '../command/flags.ts'
+import { count, optional, parseSwitch, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { printLine } from '../process/report.ts'
 
@@ -15,18 +15,23 @@ export const redisCompare: NamedRun = checkRun({
   flags: {
     seed: count('the seed of the first round', 1),
     rounds: count(`rounds, each with ${ROUND_COMMANDS} commands on collections`, 50),
+    prefixToken: optional(
+      text('on or off: use a token for the prefix of the keys (default: half of the rounds)'),
+    ),
+    database: optional(
+      count('the database at the node (default: each round draws one)', 0, 0, DATABASES - 1),
+    ),
+    standalone: optional(text('on or off: standalone mode (default: a quarter of the rounds)')),
   },
   packages: redisPackage,
-  check: async ({ seed, rounds }, directory) => {
-    const differences: string[] = []
-    await sideBySide(directory, async ({ redis, quorate }) => {
-      for (let round = 0; round < rounds; round += 1) {
-        const difference =
-          (await compareRound(seed + round, redis, quorate)) ??
-          (await compareHyperLogLogs(seed + round, redis, quorate))
-        if (difference !== null) differences.push(difference)
-      }
-    })
+  check: async ({ seed, rounds, prefixToken, database, standalone }, directory) => {
+    const overrides = {
+      hasPrefixToken: parseSwitch('--prefix-token', prefixToken),
+      database,
+      isStandalone: parseSwitch('--standalone', standalone),
+    }
+    const planned = Array.from({ length: rounds }, (_, round) => ({ seed: seed + round, ...overrides }))
+    const differences = await compareRounds(directory, planned, printLine)
     printLine(`${rounds - differences.length} of ${rounds} rounds had no difference`)
     return differences
   },

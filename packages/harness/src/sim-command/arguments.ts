@@ -1,6 +1,7 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
 import { DATABASES } from '@quorate/commands'
+import { parseSwitch } from '../command/flags.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {
@@ -132,12 +133,6 @@ export function parseSeeds(text: string): number[] {
   const to = Number(match?.[2])
   if (match === null || to < from) throw new Error(`--seeds ${text}: expected a range such as 1..300`)
   return Array.from({ length: to - from + 1 }, (_, index) => from + index)
-}
-
-function parseSwitch(flag: string, text: string | undefined): boolean | undefined {
-  if (text === undefined) return undefined
-  if (text !== 'on' && text !== 'off') throw new Error(`${flag} ${text}: expected on or off`)
-  return text === 'on'
 }
 
 function parseDatabase(text: string | undefined): number | undefined {

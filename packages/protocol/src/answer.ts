@@ -47,6 +47,7 @@ const PLACEHOLDER_DELETED = 36
 const PLACEHOLDER_TOUCHED = 37
 const KEYS = 38
 const COUNTS = 39
+const PROGRAM_WITH_VERSIONS = 40
 /** Tags 16 to 31 are refusals, encoded as 16 plus an index into `refusalCodes`. Tags 32 to 63 are for further results. */
 const REFUSED = 16
 /** Refusal codes by number. Only append to this list, because the numbers are persisted. */
@@ -144,7 +145,12 @@ export function writeAnswer(writer: ByteWriter, answer: Answer, previous: Positi
   if (!sameEpoch) writer.natural(position.epoch, 'epoch')
   writer.natural(position.version, 'position version')
   if (!sameT) writer.natural(position.t, 't')
-  if (answer.type === 'applied') writeResult(writer, answer.result)
+  if (answer.type !== 'applied') return
+  const { result } = answer
+  writeResult(writer, result)
+  if (result.type !== 'program' || result.versions === undefined) return
+  writer.natural(result.versions.after, 'versions after')
+  writer.natural(result.versions.upTo, 'versions up to')
 }
 
 export function readAnswer(reader: ByteReader, previous: Position): Answer {
@@ -201,7 +207,7 @@ function resultCodeOf(result: Result) {
     case 'touched':
       return result.isPlaceholder ? PLACEHOLDER_TOUCHED : TOUCHED
     case 'program':
-      return PROGRAM
+      return result.versions === undefined ? PROGRAM : PROGRAM_WITH_VERSIONS
     case 'page':
       return PAGE
     case 'keys':
@@ -333,6 +339,8 @@ function readResult(reader: ByteReader, type: ResultCode): Result {
       return { type: 'unchanged', version: reader.natural() }
     case PROGRAM:
       return readProgramResult(reader)
+    case PROGRAM_WITH_VERSIONS:
+      return { ...readProgramResult(reader), versions: { after: reader.natural(), upTo: reader.natural() } }
     case PAGE:
       return { type: 'page', ...readPage(reader) }
     case KEYS:

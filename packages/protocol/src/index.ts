@@ -198,6 +198,7 @@ export {
   PROTOCOL_VERSION_MIN,
   FEATURE_LARGE_PROGRAMS,
   FEATURE_HEADER_READS,
+  FEATURE_CLIENT_TRACKING,
   FEATURE_LONG_KEYS,
 } from './version.ts'
 export {
@@ -268,6 +269,7 @@ export type {
   ProgramAttempt,
   ProgramEntry,
   ProgramResult,
+  VersionRange,
   ProgramSection,
   ProgramStatus,
 } from './program.ts'

@@ -12,6 +12,8 @@ export interface Program {
   readonly isReadOnly: boolean
   /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/large-programs.md). */
   readonly isLarge?: boolean
+  /** Asks for `ProgramResult.versions`. It has no effect on a bundle, or on a program that is large or read-only. */
+  readonly reportsVersions?: boolean | undefined
   /**
    * Asked at the deadline of a writing program whose outcome is still open. While it returns true, the client keeps sending the program
    * under the same name, for as long as a session can last. Set it if the reply is the only copy of something.
@@ -92,6 +94,17 @@ export interface ProgramResult {
   readonly type: 'program'
   readonly status: ProgramStatus
   readonly reply: Uint8Array
+  /**
+   * The shard's changes with these versions are exactly those of this program. It is neither logged nor stored, so the answer to a retry
+   * lacks it, as does that of a node without `FEATURE_CLIENT_TRACKING`.
+   */
+  readonly versions?: VersionRange
+}
+
+/** The versions above `after`, up to and including `upTo`. It is empty if the two are equal. */
+export interface VersionRange {
+  readonly after: number
+  readonly upTo: number
 }
 
 /** An entry as a program reads it. */
@@ -129,6 +142,8 @@ export interface ProgramSection extends Pick<Program, 'key' | 'body'> {
   /** Null for a read-only program. */
   readonly attempt: ProgramAttempt | null
   readonly isLarge?: boolean
+  /** Requires a node with `FEATURE_CLIENT_TRACKING`. */
+  readonly reportsVersions?: boolean
 }
 
 export type LoggedEffect =

@@ -116,6 +116,11 @@ export const FEATURE_HEADER_READS = 134_217_728
  * @sender both
  */
 export const FEATURE_LONG_KEYS = 268_435_456
+/**
+ * The node accepts `keysOnly` in a watch, and `reportsVersions` in a program.
+ * @sender node
+ */
+export const FEATURE_CLIENT_TRACKING = 536_870_912
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =
@@ -136,6 +141,7 @@ export const NODE_FEATURES: number =
   FEATURE_PROGRAMS |
   FEATURE_LARGE_PROGRAMS |
   FEATURE_HEADER_READS |
+  FEATURE_CLIENT_TRACKING |
   FEATURE_LONG_KEYS
 
 /**

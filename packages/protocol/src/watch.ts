@@ -28,6 +28,11 @@ export interface WatchFilter {
   readonly isPrefix: boolean
   /** Whether to also report changes that only extend a ttl. */
   readonly renewals: boolean
+  /**
+   * Reports every change as `deleted`, and so without its value. A frame may then end within a transaction. It requires a node with
+   * `FEATURE_CLIENT_TRACKING`.
+   */
+  readonly keysOnly?: boolean
 }
 
 /** Returns the single slot of all keys that match the filter, or null if they may be in any slot. */
@@ -95,7 +100,7 @@ export type WatchNotice =
       /** A bitmap of the slots that the shard serves at `head`. Present only if the stream covers all slots and its origin is `now`. */
       readonly served: Uint8Array | null
     }
-  /** The stream's new records, up to `upTo`. A `transact` is never split across frames. `t` is the leader's log clock. */
+  /** The stream's new records, up to `upTo`. Only `keysOnly` splits a `transact` across frames. `t` is the leader's log clock. */
   | {
       readonly type: 'changes'
       readonly stream: number

@@ -86,6 +86,29 @@ it('a program and its answer survive encoding and decoding', () => {
   )
 })
 
+it('a program that reports its versions, and its answer, survive encoding and decoding', () => {
+  const sections = fc.record({ group, raisesLevel: fc.boolean(), attempt, key, body: bytes(50) })
+  fc.assert(
+    fc.property(
+      sections,
+      result,
+      fc.record({ after: natural, upTo: natural }),
+      (section, given, versions) => {
+        const requests = [{ type: 'program', requestId: 1, section: { ...section, reportsVersions: true } }]
+        expect(
+          decodeClientFrame(encodeClientFrame({ type: 'requests', mapEpoch: 0, requests })).requests,
+        ).toEqual(requests)
+        const answer = {
+          type: 'applied',
+          position: { epoch: 1, version: 2, t: 3 },
+          result: { ...given, versions },
+        }
+        expect(decodeAnswer(encodeAnswer(answer))).toEqual(answer)
+      },
+    ),
+  )
+})
+
 it('the pages and owner records of every slot hash to that slot, whatever their id', () => {
   const id = Buffer.from('}{x}{}}{')
   const wrong = Array.from({ length: limits.slots }, (_, slot) => slot).filter((slot) =>

@@ -95,6 +95,7 @@ export class ProgramSender {
       laterBody,
       isAborted,
       onOutage,
+      reportsVersions,
       isLarge = false,
       isShared = false,
     } = given
@@ -113,6 +114,7 @@ export class ProgramSender {
       laterBody,
       isAborted,
       onOutage,
+      reportsVersions,
     })
     if ('answer' in ended) {
       const { result } = ended.answer

@@ -1,5 +1,6 @@
 // Packs the requests queued for one node into as few frames as possible.
 import {
+  FEATURE_CLIENT_TRACKING,
   FEATURE_HEADER_READS,
   FEATURE_KEY_SCANS,
   KNOWN_VERSION_BYTES,
@@ -69,6 +70,8 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     const { sequence } = first
     const { key, isReadOnly, isLarge = false } = first.program
     const raisesLevel = !isReadOnly
+    const reportsVersions =
+      first.program.reportsVersions === true && (features & FEATURE_CLIENT_TRACKING) !== 0
     const attempt = session && {
       session: session.id,
       sequence,
@@ -76,7 +79,15 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
       notAfter: notAfter(first),
       settles: isMarked,
     }
-    frame.program(requestId, { group, attempt, key, body: first.framedBody, raisesLevel, isLarge })
+    frame.program(requestId, {
+      group,
+      attempt,
+      key,
+      body: first.framedBody,
+      raisesLevel,
+      isLarge,
+      reportsVersions,
+    })
   } else if (session !== null) {
     const { id, ackedUpTo } = session
     const header = { requestId, group, session: id, ackedUpTo, draftBytes, settles: isMarked }

@@ -6,6 +6,7 @@
 import {
   encodeClientFrame,
   type ErrorCode,
+  FEATURE_CLIENT_TRACKING,
   FEATURE_WATCHES,
   type GroupId,
   limits,
@@ -111,7 +112,11 @@ export class WatchLink {
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
     }
-    this.#owner.send(encodeClientFrame({ type: 'watch', stream, ...spec }))
+    // An older node sends the values too, which the watch ignores.
+    const keysOnly = spec.filter.keysOnly === true && ((this.#features ?? 0) & FEATURE_CLIENT_TRACKING) !== 0
+    this.#owner.send(
+      encodeClientFrame({ type: 'watch', stream, ...spec, filter: { ...spec.filter, keysOnly } }),
+    )
   }
 
   #progress(shards: readonly (WatchProgress & { readonly group: GroupId })[]): void {

@@ -30,12 +30,17 @@ export class WatchRegistry {
   }
 
   /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
-  open(target: WatchTarget<Key>, options: WatchOptions, entries: WatchSpec['entries']): WatchRun {
+  open(
+    target: WatchTarget<Key>,
+    options: WatchOptions,
+    entries: WatchSpec['entries'],
+    keysOnly = false,
+  ): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
     if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
       throw argumentInvalid('current and renewals must be true or false')
-    const filter = { key: isPrefix ? prefixBytes(name) : keyBytes(name), isPrefix, renewals }
+    const filter = { key: isPrefix ? prefixBytes(name) : keyBytes(name), isPrefix, renewals, keysOnly }
     const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
     const { operations, events } = this.#deps
@@ -72,6 +77,7 @@ export class WatchRegistry {
       { prefix },
       { renewals: true },
       { valueOf: () => null, isVisible: () => true },
+      true,
     ) as KeyWatch
   }
 

@@ -43,6 +43,8 @@ export interface ProgramRequest extends ClientProgram {
   readonly key: Uint8Array
   /** The programs in the body, if it is a bundle. */
   readonly bundle?: readonly ProgramOfBundle[] | undefined
+  /** True if the answer should name the versions of the program's changes. Never true for a bundle. */
+  readonly reportsVersions?: boolean
   /** The keys that a read-only program has read. They are set just before its answer, which must wait for their invalidations. */
   usedKeys: readonly Uint8Array[]
   /** For a read-only program that has waited for a change, the monotonic time in ms at which it stops waiting. */

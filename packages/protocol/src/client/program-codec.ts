@@ -8,17 +8,23 @@ import { readKey, writeKey } from '../section/key-codec.ts'
 
 const RAISES_LEVEL = 1
 const LARGE = 2
+const REPORTS_VERSIONS = 4
 
 export const programSectionBytes = ({ attempt, key, body }: ProgramSection): number =>
   11 + attemptBytes(attempt) + key.length + body.length
 
 export function writeProgramSection(
   writer: ByteWriter,
-  { group, raisesLevel, isLarge, attempt, key, body }: ProgramSection,
+  { group, raisesLevel, isLarge, reportsVersions, attempt, key, body }: ProgramSection,
 ): void {
   if (body.length > programLimits.bodyBytes) assert.fail(`program too large: ${body.length} bytes`)
   writer.u32(group, 'group')
-  writer.u8((raisesLevel ? RAISES_LEVEL : 0) | (isLarge === true ? LARGE : 0), 'flags')
+  writer.u8(
+    (raisesLevel ? RAISES_LEVEL : 0) |
+      (isLarge === true ? LARGE : 0) |
+      (reportsVersions === true ? REPORTS_VERSIONS : 0),
+    'flags',
+  )
   writeAttempt(writer, attempt)
   writeKey(writer, key)
   writer.u32(body.length, 'program length')
@@ -28,7 +34,7 @@ export function writeProgramSection(
 /** The key and the body are copies, because a program always outlives its frame. */
 export function readProgramSection(reader: ByteReader): ProgramSection {
   const group = reader.u32()
-  const flags = reader.flags(RAISES_LEVEL | LARGE)
+  const flags = reader.flags(RAISES_LEVEL | LARGE | REPORTS_VERSIONS)
   const attempt = readAttempt(reader)
   const key = readKey(reader).slice()
   const length = reader.u32()
@@ -40,5 +46,6 @@ export function readProgramSection(reader: ByteReader): ProgramSection {
     key,
     body: reader.pooledCopy(length),
   }
-  return (flags & LARGE) === 0 ? section : { ...section, isLarge: true }
+  const sized = (flags & LARGE) === 0 ? section : { ...section, isLarge: true }
+  return (flags & REPORTS_VERSIONS) === 0 ? sized : { ...sized, reportsVersions: true }
 }

@@ -25,6 +25,7 @@ const recordKinds = ['set', 'deleted', 'expired', 'evicted', 'arrived', 'left'] 
 const streamEnds: readonly StreamEnd[] = ['more', 'gap', 'full', ...errorCodes]
 const IS_PREFIX = 1
 const RENEWALS = 2
+const KEYS_ONLY = 4
 /** An upper bound on the size of the fixed fields of any frame or record in this file. */
 const FIELDS_BYTES = 64
 /** `type u8 | stream f64`. */
@@ -43,7 +44,12 @@ export function encodeWatchRequest(request: WatchRequest): Uint8Array {
   const { group, filter, origin, credit } = request
   writer.u32(group, 'group')
   writer.positive(credit, 'credit')
-  writer.u8((filter.isPrefix ? IS_PREFIX : 0) | (filter.renewals ? RENEWALS : 0), 'flags')
+  writer.u8(
+    (filter.isPrefix ? IS_PREFIX : 0) |
+      (filter.renewals ? RENEWALS : 0) |
+      (filter.keysOnly === true ? KEYS_ONLY : 0),
+    'flags',
+  )
   writeKey(writer, filter.key)
   writer.u8(origins.indexOf(origin.type), 'origin')
   if (origin.type === 'arrival') writer.positive(origin.move, 'move')
@@ -66,9 +72,14 @@ export function decodeWatchRequest(bytes: Uint8Array): WatchRequest {
 function readWatch(reader: ByteReader, stream: number): WatchRequest {
   const group = reader.u32()
   const credit = reader.positive()
-  const flags = reader.flags(IS_PREFIX | RENEWALS)
+  const flags = reader.flags(IS_PREFIX | RENEWALS | KEYS_ONLY)
   const isPrefix = (flags & IS_PREFIX) !== 0
-  const filter = { key: readKey(reader, isPrefix ? 0 : 1), isPrefix, renewals: (flags & RENEWALS) !== 0 }
+  const filter = {
+    key: readKey(reader, isPrefix ? 0 : 1),
+    isPrefix,
+    renewals: (flags & RENEWALS) !== 0,
+    ...((flags & KEYS_ONLY) !== 0 && { keysOnly: true }),
+  }
   return { type: 'watch', stream, group, filter, origin: readOrigin(reader), credit }
 }
 

@@ -13,7 +13,10 @@ export const watchRequest: fc.Arbitrary<WatchRequest> = fc.oneof(
     stream: natural,
     group,
     credit: positive,
-    filter: fc.record({ key, isPrefix: fc.boolean(), renewals: fc.boolean() }),
+    filter: fc.record(
+      { key, isPrefix: fc.boolean(), renewals: fc.boolean(), keysOnly: fc.constant(true) },
+      { requiredKeys: ['key', 'isPrefix', 'renewals'] },
+    ),
     origin: fc.oneof(
       fc.record({ type: fc.constantFrom('now' as const, 'birth' as const) }),
       fc.record({ type: fc.constant('after' as const), ...position }),

@@ -58,6 +58,7 @@ export function beginProgram(
       followsPrevious: one.followsPrevious,
       isSkipped: one.isSkipped,
     })),
+    reportsVersions: given.section.reportsVersions === true && bundle === null,
     usedKeys: [],
     blockedUntil: null,
   }

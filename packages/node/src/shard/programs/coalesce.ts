@@ -22,6 +22,8 @@ export interface LoggedRun {
   readonly logged: LoggedProgram
   /** The effects of `logged` in the same order, with whole values instead of splices. */
   readonly changes: readonly KeyChange[]
+  /** True if the answer names the versions of the changes. Each of them must then be this program's alone. */
+  readonly reportsVersions?: boolean
 }
 
 /** Consecutive rewrites of one key. */
@@ -56,12 +58,12 @@ export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
 function chainsOf(runs: readonly LoggedRun[]): Map<Effect, Chain> {
   const chains = new Map<Effect, Chain>()
   const open = new Map<string, Chain>()
-  for (const { changes } of runs) {
+  for (const { changes, reportsVersions = false } of runs) {
     // A watcher must see all keys of a transaction together.
     const isSingleKey = changes.filter(({ effect }) => !isCollectionKey(effect.key)).length === 1
     for (const { effect, name, before } of changes) {
       const chain = open.get(name)
-      if (before === null || !isRewrite(effect, before, isSingleKey)) open.delete(name)
+      if (reportsVersions || before === null || !isRewrite(effect, before, isSingleKey)) open.delete(name)
       else if (chain === undefined) open.set(name, { before, last: effect })
       else {
         chains.set(chain.last, chain).set(effect, chain)

@@ -210,6 +210,7 @@ export class ProgramBatch {
 
   *#runAlone(program: SessionProgram, policy: MissPolicy): Steps<ProgramRun | null> {
     const { attempt, request } = program
+    const { reportsVersions = false } = request
     const view = this.#viewFor(request, request.caller, policy)
     const outcome = yield* this.#runBody(request.body, view)
     const changes = yield* this.#changesOf(view, outcome, policy)
@@ -222,7 +223,10 @@ export class ProgramBatch {
       return this.#withoutEffects(program, null, [view])
     const admission = this.#admit(view.slot, changes, outcome)
     if (typeof admission === 'function')
-      return { logged: [this.#record({ logged, changes, release: admission })], views: [view] }
+      return {
+        logged: [this.#record({ logged, changes, release: admission, reportsVersions })],
+        views: [view],
+      }
     if (isFullQuota(admission)) return this.#withoutEffects(program, withoutReply(admission), [view])
     return { logged: admission, views: [view] }
   }

@@ -22,6 +22,7 @@ import {
 } from './program-batch.ts'
 import { type ProgramExecutor, SLICE_WORK } from './program-executor.ts'
 import type { ProgramWrites } from './program-growth.ts'
+import { withVersions } from './program-versions.ts'
 import type { ProgramSettings } from './program-view.ts'
 
 /** 16 MiB of programs may wait in one shard, each counted with its overhead in memory. */
@@ -233,28 +234,32 @@ export class ProgramQueue {
     const isEmpty = runs.every(({ logged }) => typeof logged === 'string' || logged.every(isIdle))
     const accepted: AdmittedRun[] = []
     const requesters = new Map<number, Requester>()
+    let reportsVersions = false
     for (const [at, { requester }] of this.#take(runs.length).entries()) {
       const { logged, views } = runs[at] ?? assert.fail('a program has no run')
       if (typeof logged === 'string') requester.refused(logged)
       else if (isEmpty) requester.answers([])
       else {
         accepted.push(...logged)
+        reportsVersions ||= logged[0]?.reportsVersions === true
         const keys = views.length === 0 ? null : views.map((view) => view.keys)
         requesters.set(accepted.length - 1, barrier.program(keys, requester))
       }
     }
     const programs = coalesce(accepted)
-    if (programs.length > 0)
+    if (programs.length > 0) {
+      const requester = combine(requesters, () => {
+        for (const { release } of accepted) release()
+        blocked.applied(programs)
+      })
       replica.proposals.prepend({
         bytes: encodeSection({ kind: 'effects', group: replica.group, base, programs }),
-        requester: combine(requesters, () => {
-          for (const { release } of accepted) release()
-          blocked.applied(programs)
-        }),
+        requester: reportsVersions ? withVersions(requester, accepted, replica.state.lastVersion) : requester,
         stamp,
         // A write that arrived during the batch must not get the batch's stamp, or its time to live would end early.
         needsOwnEntry: wasSuspended,
       })
+    }
     // Propose everything that was held now, so that a stream of programs cannot starve other writes.
     replica.proposeAll()
     this.maybeStart()

@@ -158,8 +158,10 @@ export class Feed {
     this.#delivered = head
     if (this.#watcherGroups.isEmpty) return
     if (window.hasAllAfter(from))
-      for (const [{ watchers }, records] of this.#watcherGroups.matchAll(window.between(from, head)))
-        this.#send(watchers, records, head)
+      for (const [{ watchers, keysOnly }, records] of this.#watcherGroups.matchAll(
+        window.between(from, head),
+      ))
+        this.#send(watchers, keysOnly, records, head)
     else
       for (const { watchers } of this.#watcherGroups.all()) for (const watcher of watchers) watcher.end('gap')
   }
@@ -183,6 +185,7 @@ export class Feed {
    */
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
     const watcherGroup = new WatcherGroup(watcher)
+    const { keysOnly } = watcherGroup
     const records: HistoryRecord[] = []
     let [scanned, bytes] = [0, 0]
     let last: HistoryRecord | undefined
@@ -191,7 +194,7 @@ export class Feed {
       if (
         last !== undefined &&
         (scanned >= REPLAY_STEPS || bytes >= watcher.credit) &&
-        !isSameTransact(last, kept)
+        (keysOnly || !isSameTransact(last, kept))
       ) {
         upTo = last
         break
@@ -200,16 +203,21 @@ export class Feed {
       scanned += 1
       if (!watcherGroup.matches(kept)) continue
       records.push(kept)
-      if (kept.type === 'change') bytes += kept.bytes
+      if (kept.type === 'change') bytes += keysOnly ? kept.name().length : kept.bytes
     }
-    this.#send([watcher], records, upTo)
+    this.#send([watcher], keysOnly, records, upTo)
     if (upTo !== head) watcher.end('more')
     if (!watcher.hasEnded) this.#watcherGroups.add(watcher)
     return scanned + bytes / STEP_BYTES
   }
 
-  #send(watchers: Iterable<Watcher>, records: readonly HistoryRecord[], upTo: WatchProgress): void {
-    const batches = batchesOf(records, upTo, this.deps.replica.leaderTime(), this.#encode)
+  #send(
+    watchers: Iterable<Watcher>,
+    keysOnly: boolean,
+    records: readonly HistoryRecord[],
+    upTo: WatchProgress,
+  ): void {
+    const batches = batchesOf(records, upTo, this.deps.replica.leaderTime(), this.#encode, keysOnly)
     for (const watcher of watchers)
       if (batches === null) watcher.end('gap')
       else for (const batch of batches) watcher.deliver(batch)

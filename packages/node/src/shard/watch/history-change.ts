@@ -1,6 +1,6 @@
 // A change of one entry, as stored in a history window. Most changes are never sent, but all are retained long enough to burden the garbage
 // collector. Each change is therefore one small object, and its key and record stay encoded in a buffer (a chunk) until needed.
-import { changeBytes, ChangeChunk, type TaggedChange } from '@quorate/protocol'
+import { changeBytes, ChangeChunk, encodeWatchRecord, type TaggedChange } from '@quorate/protocol'
 
 /** Small records share chunks of this size, and larger ones have a chunk of their own. */
 const CHUNK_BYTES = 16_384
@@ -57,6 +57,18 @@ export class HistoryChange implements ChangeInfo {
 
   encoded(): Uint8Array {
     return this.#chunk.record(this.#start, this.bytes)
+  }
+
+  /** Returns the record for a watcher with `keysOnly`. */
+  encodedKey(): Uint8Array {
+    const { version, index } = this
+    return encodeWatchRecord({
+      type: 'gone',
+      version,
+      index,
+      key: Buffer.from(this.name(), 'latin1'),
+      why: 'deleted',
+    })
   }
 }
 

@@ -1,5 +1,5 @@
 // The watchers of one shard, grouped and indexed by filter, so that a change is matched without scanning unrelated groups.
-import { slotOfFilter, type WatchFilter, limits } from '@quorate/protocol'
+import { KeyMap, slotOfFilter, type WatchFilter, limits } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'
 import type { HistoryRecord } from './history-window.ts'
@@ -10,6 +10,7 @@ export class WatcherGroup {
   /** The key or prefix as a string with one character per byte. */
   readonly name: string
   readonly slot: number | null
+  readonly keysOnly: boolean
   readonly #filter: WatchFilter
   readonly #readsLongKeys: boolean
 
@@ -17,6 +18,7 @@ export class WatcherGroup {
     this.#readsLongKeys = readsLongKeys
     this.name = keyName(filter.key)
     this.slot = slotOfFilter(filter)
+    this.keysOnly = filter.keysOnly === true
     this.#filter = filter
   }
 
@@ -28,10 +30,11 @@ export class WatcherGroup {
     return this.#filter.isPrefix ? name.startsWith(this.name) : name === this.name
   }
 
-  has({ filter: { isPrefix, renewals }, readsLongKeys }: Watcher): boolean {
+  has({ filter: { isPrefix, renewals, keysOnly = false }, readsLongKeys }: Watcher): boolean {
     return (
       isPrefix === this.#filter.isPrefix &&
       renewals === this.#filter.renewals &&
+      keysOnly === this.keysOnly &&
       readsLongKeys === this.#readsLongKeys
     )
   }
@@ -47,7 +50,7 @@ export class WatcherGroups {
 
   add(watcher: Watcher): void {
     const name = keyName(watcher.filter.key)
-    const named = this.#byLength.get(name.length) ?? new Map<string, WatcherGroup[]>()
+    const named = this.#byLength.get(name.length) ?? new KeyMap<string, WatcherGroup[]>()
     const groups = named.get(name) ?? []
     const group = groups.find((one) => one.has(watcher)) ?? new WatcherGroup(watcher)
     if (group.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...groups, group]))

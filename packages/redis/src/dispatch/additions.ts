@@ -1,6 +1,7 @@
 // Groups the commands with which several connections add to one collection in the same batch. They share a program, so the leader reads
 // and encodes the collection's head once (decision 65).
 import assert from 'node:assert/strict'
+import { KeyMap } from '@quorate/protocol'
 import type { Batcher } from '../batch/batcher.ts'
 import type { Context } from '../context.ts'
 import { programOf } from '../programs/prepare.ts'
@@ -30,7 +31,7 @@ export function startAddition(part: Part, context: Context, owner: JobOwner): vo
 
 /** The groups are sent just before the batch leaves, so their programs join that batch. */
 function beginGroups(batcher: Batcher): Map<string, Addition[]> {
-  const groups = new Map<string, Addition[]>()
+  const groups = new KeyMap<string, Addition[]>()
   waiting.set(batcher, groups)
   batcher.beforeNextWrites(() => {
     waiting.delete(batcher)

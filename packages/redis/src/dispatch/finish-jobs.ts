@@ -53,7 +53,7 @@ export function complete(
 
 function answer(
   jobs: Part['jobs'],
-  { replies, messages }: ProgramReplies,
+  { replies, messages, versions }: ProgramReplies,
   context: Context,
   owner: JobOwner,
 ): void {
@@ -61,6 +61,7 @@ function answer(
   if (replies.length < jobs.length) postpone(jobs.splice(replies.length))
   for (const [at, job] of jobs.entries()) {
     const reply = isTransaction ? execReplyOf(job, replies) : (replies[at] ?? null)
+    if (versions !== undefined) context.tracking.tracker?.wrote(job.number, versions)
     const own =
       isTransaction || messages.length === 0
         ? messages

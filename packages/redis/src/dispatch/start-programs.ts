@@ -21,6 +21,9 @@ export function startPrograms(first: Job, context: Context, owner: JobOwner): vo
       job.isStarted = true
       job.startedAt = startedAt
     }
+  // NOLOOP needs the versions of the connection's changes, so its program is shared with no other connection.
+  if (parts.length === 1 && context.tracking.tracker?.options.noLoop === true)
+    return complete({ ...part, program: { ...part.program, reportsVersions: true } }, null, context, owner)
   if (parts.length === 1)
     return isAddition(part) ? startAddition(part, context, owner) : complete(part, null, context, owner)
   const programs = parts.map(({ program }) => program) as [PortProgram, ...PortProgram[]]

@@ -13,7 +13,7 @@ import {
   programLimitError,
   type ProgramReply,
 } from '@quorate/commands'
-import { largeProgramLimits, limits, type Program, programLimits } from '@quorate/protocol'
+import { KeySet, largeProgramLimits, limits, type Program, programLimits } from '@quorate/protocol'
 import { nodeTooOld, type ProgramEnd } from '../batch/bundles.ts'
 import type { Context } from '../context.ts'
 import { onlyReads, type PortProgram, type PreparedCommand, withScripts } from './prepare.ts'
@@ -45,10 +45,12 @@ export async function runAtLeader(
     return { type: 'tooLarge', error: programLimitError('keys') }
   const request = requestOf(context, program, options, body)
   // A bundle can neither wait at the leader nor end for only one of its programs, and an older node's refusal of a long key would fail all of them.
+  // Nor does its answer say which versions belong to which program.
   const travelsAlone =
     isLarge ||
     body.blocksIfEmpty === true ||
     program.isAborted !== undefined ||
+    (program.reportsVersions === true && !options.isReadOnly) ||
     request.key.length > limits.shortKeyBytes
   const end = travelsAlone
     ? await context.cache.runProgram(request)
@@ -72,7 +74,7 @@ export async function runAllAtLeader(
 
 function requestOf(
   context: Context,
-  { key, commands, isAborted }: PortProgram,
+  { key, commands, isAborted, reportsVersions }: PortProgram,
   { isReadOnly, isLarge = false, onOutage }: SendOptions,
   body: ProgramBody,
 ): Program {
@@ -85,6 +87,7 @@ function requestOf(
     awaitsReply: commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined,
     isAborted,
     onOutage,
+    reportsVersions,
   }
 }
 
@@ -102,6 +105,7 @@ function replyOf(
   if (end.reply.length >= TRANSCODED_BYTES_MIN)
     return transcodeProgramReply(end.reply, program.commands, context.client)
   const reply = decodeProgramReply(end.reply)
+  if (reply.type === 'ran' && end.versions !== undefined) return { ...reply, versions: end.versions }
   if (reply.type !== 'scriptMissing') return reply
   assert(body.scripts === undefined, 'the leader lacks a script that the program carries')
   return runAtLeader(context, program, options, withScripts(program))
@@ -134,7 +138,7 @@ export const tooManyArgumentBytes = (bytes: number, bodyBytes: number): ErrorRep
 /** The leader would find this out only after the whole command, which cannot yield and may take longer than the election timeout. */
 function setsTooManyKeys({ argv, keys }: PreparedCommand): boolean {
   if (keys.length <= programLimits.keys || argv[0]?.toString('latin1').toLowerCase() !== 'mset') return false
-  const distinct = new Set<string>()
+  const distinct = new KeySet<string>()
   return keys.some((key) => distinct.add(key.toString('latin1')).size > programLimits.keys)
 }
 

@@ -43,6 +43,8 @@ export interface PortProgram extends Omit<ProgramBody, 'scripts'> {
   readonly earlierAnswered?: (() => Promise<void>) | undefined
   /** Set for the pop of a blocking command. The client asks before each attempt, so a worker that leaves during any wait takes nothing. */
   readonly isAborted?: (() => boolean) | undefined
+  /** Asks the leader for `ProgramReplies.versions`. Set it only if all commands are of one connection. */
+  readonly reportsVersions?: boolean
 }
 
 export const newSeed = (): number => Math.floor(Math.random() * 2 ** 30)

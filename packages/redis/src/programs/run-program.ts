@@ -72,7 +72,9 @@ export async function runProgram(
     if (reply.type === 'watchFailed') return null
     assert(reply.type === 'otherSlot', 'a script is missing although the program carries it')
     changes += 1
-    program = { ...firstOnly(program), key: reply.key, mayChangeSlot: changes < SLOT_CHANGES_MAX }
+    const mayChangeSlot = changes < SLOT_CHANGES_MAX
+    // The versions of another shard say nothing about the declared keys.
+    program = { ...firstOnly(program), key: reply.key, mayChangeSlot, reportsVersions: false }
   }
 }
 

@@ -8,6 +8,7 @@ import {
   type PublishedMessage,
   ReplyCursor,
 } from '@quorate/commands'
+import type { VersionRange } from '@quorate/protocol'
 import type { ClientState } from '../context.ts'
 import { ChunkWriter } from '../protocol/chunk-writer.ts'
 import { type CommandReply, encodeReply, type RespVersion, TranscodedReply } from '../protocol/reply.ts'
@@ -17,6 +18,8 @@ export interface ProgramReplies {
   readonly type: 'ran'
   readonly replies: readonly CommandReply[]
   readonly messages: readonly PublishedMessage[]
+  /** See `ProgramResult.versions`. */
+  readonly versions?: VersionRange
 }
 
 export type PortProgramReply = ProgramReplies | Exclude<ProgramReply, { type: 'ran' }>

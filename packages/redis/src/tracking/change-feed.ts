@@ -5,6 +5,7 @@ import { QuorateError } from '@quorate/client'
 import { bufferOf } from '@quorate/commands'
 import { isTagStateKey, type KeyWatch, type RawClient, startsWith } from '@quorate/protocol'
 import type { ClientPool } from '../state/client-pool.ts'
+import type { ChangedKeys } from './changed-keys.ts'
 import { SeenChanges } from './seen-changes.ts'
 
 const TICK_MS = 250
@@ -42,6 +43,8 @@ export class ChangeFeed<Listener extends FeedListener> {
   readonly listeners: Set<Listener> = new Set()
   /** The changes that the listeners have heard of, either from a watch or from the result of a write. */
   readonly reported: SeenChanges = new SeenChanges()
+  /** Each notes the changes during one large command. */
+  readonly recordings: Set<ChangedKeys> = new Set()
   readonly #token: string | null
   readonly #deps: FeedDeps
   readonly #owner: FeedOwner
@@ -120,6 +123,7 @@ export class ChangeFeed<Listener extends FeedListener> {
 
   #missedChanges(): void {
     this.reported.clear()
+    for (const changed of this.recordings) changed.addAll()
     for (const listener of this.listeners) listener.missedChanges()
   }
 

@@ -1,7 +1,4 @@
 // The tracking state of one connection, and the subcommands of CLIENT that read and change it (docs/guide/client-tracking.md).
-//
-// A key within ten bytes of the limit of 16 KiB may be invalidated right after each read. Its stored key is so long that V8 hashes it only
-// by its length, which would make the tracking table slow.
 import { CommandError, keywordOf, MapReply, OK, type Reply, SetReply, syntaxError } from '@quorate/commands'
 import type { Timers } from '@quorate/runtime'
 import type { PortReply } from '../protocol/reply.ts'
@@ -12,6 +9,7 @@ import { keyUsesOf, type TrackedRequest } from './key-uses.ts'
 import type { NodeTracking } from './node-tracking.ts'
 import { noSuchClient, parseTracking, type TrackingOptions } from './options.ts'
 import type { Invalidation, Recipient, Sender, Target } from './redirects.ts'
+import { KEY_COST_BYTES } from './slice-queue.ts'
 import { Tracker } from './tracker.ts'
 
 export interface TrackingDeps extends FeedDeps {
@@ -28,7 +26,7 @@ export interface TrackingOwner {
 }
 
 const CHANNEL = '__redis__:invalidate'
-/** Tracking more keys in one step would delay heartbeats (rule 20), so a larger command is followed by the invalidation of all keys. */
+/** Tracking more keys in one step would delay heartbeats (rule 20), so a larger command is tracked in slices. */
 const COMMAND_KEYS_MAX = 10_000
 /** The same for a command with over 1 MiB of keys. */
 const COMMAND_KEY_BYTES_MAX = 1_048_576
@@ -104,6 +102,7 @@ export class ClientTracking implements Recipient, Sender {
       feed: this.node.feedOf(this.token, this.#deps),
       table: this.node.table,
       prefixes: this.node.prefixes,
+      slices: this.node.slices,
       settings: client.settings,
       send: (names) => this.#send(names),
       endOfTurn: (run) => this.#deps.timers.endOfTurn(run),
@@ -130,7 +129,7 @@ export class ClientTracking implements Recipient, Sender {
     if (tracker === null || this.token === this.#trackedToken) return
     // `stop` clears the prefixes.
     const { options } = tracker
-    tracker.invalidateAll()
+    tracker.invalidateAllNow()
     tracker.stop()
     this.#start(options)
     if (this.#target === null) return
@@ -185,17 +184,16 @@ export class ClientTracking implements Recipient, Sender {
     if (requests.some((one) => one.name === 'client')) this.#execNumber = number
     const tracksReads = number === this.#execNumber || this.#isCaching === (mode === 'optin')
     this.#isCaching = false
-    if (requests.reduce((sum, { keys }) => sum + keys.length, 0) > COMMAND_KEYS_MAX)
-      return tracker.addedUntracked(number)
     const uses = keyUsesOf(requests, { database, settings, isTransaction: queue !== null, tracksReads })
-    if (uses.reduce((sum, { key }) => sum + key.length, 0) > COMMAND_KEY_BYTES_MAX)
-      return tracker.addedUntracked(number)
-    tracker.added(number, uses, requests.some(isFlush))
+    const flushes = requests.some(isFlush)
+    if (!isLarge(requests)) return tracker.added(number, uses, flushes)
+    const bytes = requests.reduce((sum, one) => sum + one.bytes + one.args.length * KEY_COST_BYTES, 0)
+    tracker.addedLarge(number, uses, bytes, flushes)
   }
 
   /** Call this with the result of each native write while `node.isInUse`. */
   wrote(number: number, key: Buffer, version: number): void {
-    this.tracker?.wrote(number, version)
+    this.tracker?.wrote(number, { after: version - 1, upTo: version })
     this.node.wrote(this.token, key, version)
   }
 
@@ -243,3 +241,10 @@ export class ClientTracking implements Recipient, Sender {
 const bytesOf = (name: string): Buffer => Buffer.from(name, 'latin1')
 
 const isFlush = ({ name }: TrackedRequest): boolean => name === 'flushdb' || name === 'flushall'
+
+function isLarge(requests: readonly TrackedRequest[]): boolean {
+  if (requests.reduce((sum, { keys }) => sum + keys.length, 0) > COMMAND_KEYS_MAX) return true
+  let bytes = 0
+  for (const { keys } of requests) for (const { length } of keys) bytes += length
+  return bytes > COMMAND_KEY_BYTES_MAX
+}

@@ -1,12 +1,15 @@
 // Lists the keys that a command or a transaction reads and writes.
-import { CommandError, type CommandSettings, parseDatabase, storedKey } from '@quorate/commands'
+import { CommandError, type CommandSettings, ErrorReply, parseDatabase, storedKey } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
+import type { PortReply } from '../protocol/reply.ts'
 
 /** The parts of a request that tracking looks at. */
 export interface TrackedRequest {
   readonly name: string
   readonly args: readonly Buffer[]
   readonly keys: readonly Buffer[]
+  /** The size of all arguments. */
+  readonly bytes: number
   readonly definition:
     | { readonly isReadOnly?: boolean | undefined; readonly script?: string | undefined }
     | undefined
@@ -28,9 +31,8 @@ export interface UseSetting {
   readonly tracksReads: boolean
 }
 
-/** Returns the uses in their order. As in Redis 7.0, a script counts as reading the keys that it declares. */
-export function keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetting): KeyUse[] {
-  const uses: KeyUse[] = []
+/** Yields the uses in their order. As in Redis 7.0, a script counts as reading the keys that it declares. */
+export function* keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetting): Iterable<KeyUse> {
   let { database } = setting
   for (const [at, { name, args, keys, definition }] of requests.entries()) {
     if (name === 'select') database = selected(args[0], setting.settings) ?? database
@@ -40,11 +42,16 @@ export function keyUsesOf(requests: readonly TrackedRequest[], setting: UseSetti
     for (const given of keys) {
       if (given.length === 0 || given.length > limits.keyBytes) continue
       const key = storedKey(database, given)
-      if (writes) uses.push({ key, database, isWrite: true, commandIndex })
-      if (reads) uses.push({ key, database, isWrite: false, commandIndex })
+      if (writes) yield { key, database, isWrite: true, commandIndex }
+      if (reads) yield { key, database, isWrite: false, commandIndex }
     }
   }
-  return uses
+}
+
+/** Returns the error in the reply of a command, or of one command of a transaction. */
+export function errorIn(reply: PortReply, commandIndex: KeyUse['commandIndex']): ErrorReply | null {
+  const own: unknown = commandIndex !== null && Array.isArray(reply) ? reply[commandIndex] : reply
+  return own instanceof ErrorReply ? own : null
 }
 
 function selected(number: Buffer | undefined, settings: CommandSettings): number | null {

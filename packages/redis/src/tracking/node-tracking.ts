@@ -2,8 +2,10 @@
 import type { Peers } from '../peers/peers.ts'
 import { ChangeFeed, type FeedDeps } from './change-feed.ts'
 import { Redirects } from './redirects.ts'
+import { SliceQueue } from './slice-queue.ts'
+import { nameOfStored } from './stored-keys.ts'
 import { PrefixTable, TrackingTable } from './table.ts'
-import { evicted, nameOfStored, type Tracker } from './tracker.ts'
+import { evicted, type Tracker } from './tracker.ts'
 
 export interface TrackingStats {
   readonly clients: number
@@ -15,6 +17,7 @@ export interface TrackingStats {
 export class NodeTracking {
   readonly table: TrackingTable<Tracker> = new TrackingTable()
   readonly prefixes: PrefixTable<Tracker> = new PrefixTable()
+  readonly slices: SliceQueue = new SliceQueue()
   readonly redirects: Redirects
   readonly #feeds = new Map<string | null, ChangeFeed<Tracker>>()
 
@@ -51,7 +54,7 @@ export class NodeTracking {
 
   /** Invalidates all keys of the token's connections at this node, as Redis does after a flush. All others hear of each deleted key. */
   flushed(token: string | null): void {
-    for (const tracker of this.#feeds.get(token)?.listeners ?? []) tracker.invalidateAll()
+    for (const tracker of this.#feeds.get(token)?.listeners ?? []) tracker.flushed()
   }
 
   /** Called with the result of a native write through this node, before its reply is sent. */
@@ -62,6 +65,7 @@ export class NodeTracking {
 
   #changed(feed: ChangeFeed<Tracker>, key: string, version: number): void {
     if (feed.reported.take(key, version)) return
+    for (const changed of feed.recordings) changed.add(key)
     const readers = [...this.table.readersOf(key), ...this.prefixes.readersOf(nameOfStored(key))]
     // A connection hears only from the feed of its own token, whose watches the shards have allowed.
     const trackers = readers.filter((tracker) => tracker.feed === feed)

@@ -176,9 +176,8 @@ class RemoteTarget {
 
   #add(names: Invalidation): void {
     if (this.#hasEnded) return
-    for (const name of names ?? []) this.#backlogLength += name.length + NAME_OVERHEAD
-    if (names === null || this.#backlogLength > BACKLOG_LENGTH_MAX)
-      [this.#backlog, this.#backlogLength] = [[null], 0]
+    for (const name of names ?? ['']) this.#backlogLength += name.length + NAME_OVERHEAD
+    if (this.#backlogLength > BACKLOG_LENGTH_MAX) [this.#backlog, this.#backlogLength] = [[null], 0]
     else this.#backlog.push(names)
     void this.#send()
   }

@@ -1,12 +1,13 @@
 // Remembers changes that will be reported a second time, by a write's result and by the watch. Forgetting one is safe, because it only
 // causes a needless invalidation.
+import { KeySet } from '@quorate/protocol'
 
 const CHANGES_MAX = 1_024
 const BYTES_MAX = 65_536
 
 export class SeenChanges {
   /** Each is a version and a key. The oldest comes first. */
-  readonly #changes = new Set<string>()
+  readonly #changes = new KeySet<string>()
   #bytes = 0
 
   add(key: string, version: number): void {

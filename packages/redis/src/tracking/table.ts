@@ -1,5 +1,6 @@
 // Records which connections have read which keys, and which prefixes they follow in BCAST mode. Keys and prefixes are strings with one
 // character per byte.
+import { KeyMap } from '@quorate/protocol'
 
 /** 64 MiB for all connections of a node. */
 const BYTES_MAX = 67_108_864
@@ -22,7 +23,7 @@ export class TrackingTable<Reader> {
   keysMax: number = KEYS_MAX
   readonly #bytesMax: number
   /** In the order of the first read. Invariant: no row lacks readers, and `#byReader` has the same pairs. */
-  readonly #rows = new Map<string, Row<Reader>>()
+  readonly #rows = new KeyMap<string, Row<Reader>>()
   readonly #byReader = new Map<Reader, Set<Row<Reader>>>()
   #items = 0
   #bytes = 0
@@ -50,6 +51,11 @@ export class TrackingTable<Reader> {
 
   hasReader(reader: Reader): boolean {
     return this.#byReader.has(reader)
+  }
+
+  /** In the order in which the reader read them. */
+  keysOf(reader: Reader): string[] {
+    return Array.from(this.#byReader.get(reader) ?? [], ({ key }) => key)
   }
 
   readersOf(key: string): Iterable<Reader> {
@@ -114,7 +120,7 @@ export class TrackingTable<Reader> {
 
 export class PrefixTable<Reader> {
   /** Indexed by length, so that a key takes one lookup for each length in use. Invariant: no nested map or set is empty. */
-  readonly #byLength = new Map<number, Map<string, Set<Reader>>>()
+  readonly #byLength = new Map<number, KeyMap<string, Set<Reader>>>()
 
   get size(): number {
     let size = 0
@@ -123,7 +129,7 @@ export class PrefixTable<Reader> {
   }
 
   add(prefix: string, reader: Reader): void {
-    const prefixes = this.#byLength.get(prefix.length) ?? new Map<string, Set<Reader>>()
+    const prefixes = this.#byLength.get(prefix.length) ?? new KeyMap<string, Set<Reader>>()
     this.#byLength.set(prefix.length, prefixes.set(prefix, (prefixes.get(prefix) ?? new Set()).add(reader)))
   }
 

@@ -1,4 +1,5 @@
 // Connections of the port to a cluster of real nodes in virtual time.
+import { decodeServerFrame, encodeServerFrame } from '@quorate/protocol'
 import { createSeededRandom, type Network } from '@quorate/runtime'
 import { expect, onTestFinished } from 'vitest'
 import type { NodeOptions } from '../../../node/src/index.ts'
@@ -23,6 +24,28 @@ function presentTokens(hub: TestCluster['hub']): Map<string, string | undefined>
   return tokens
 }
 
+/** A client on the returned network does not see these feature bits, and so treats the nodes as older ones. */
+function hideFeatures(network: Network, hidden: number): Network {
+  return {
+    listen: (address, accept) => network.listen(address, accept),
+    dial: (address, handlers) => {
+      let isWelcomed = false
+      const frame = (bytes: Uint8Array): void => {
+        const first = isWelcomed ? null : decodeServerFrame(bytes)
+        isWelcomed = true
+        if (first?.type !== 'welcome') handlers.frame(bytes)
+        else handlers.frame(encodeServerFrame({ ...first, features: first.features & ~hidden }))
+      }
+      return network.dial(address, { ...handlers, frame })
+    },
+  }
+}
+
+export interface NodePortOptions extends FakePortOptions {
+  readonly token?: string
+  readonly hiddenFeatures?: number
+}
+
 export async function startNodes(names: readonly string[], shards = 1, options: Partial<NodeOptions> = {}) {
   const cluster = new TestCluster({ names, shards })
   const tokens = presentTokens(cluster.hub)
@@ -30,11 +53,12 @@ export async function startNodes(names: readonly string[], shards = 1, options: 
   const { time, hub } = cluster
   let ports = 0
   /** Without `cache`, a connection has a client of its own, as if it went to another node's port. */
-  const open = async ({ token, ...deps }: FakePortOptions & { readonly token?: string } = {}) => {
+  const open = async ({ token, hiddenFeatures, ...deps }: NodePortOptions = {}) => {
     ports += 1
     const host = `client-port${ports}`
     tokens.set(host, token)
-    const network = hub.networkFor(host)
+    const plain = hub.networkFor(host)
+    const network = hiddenFeatures === undefined ? plain : hideFeatures(plain, hiddenFeatures)
     const runtime = { clock: time.clock, timers: time.timers, random: createSeededRandom(ports), network }
     const port = await connectFake(
       { time, runtime, addresses: names.map(clientAddress) },

@@ -1,11 +1,10 @@
 // Connections whose replies and pushes a test reads as one line of words, at a cluster of real nodes in virtual time.
 import { expect } from 'vitest'
-import type { FakePortOptions } from './fake-port.ts'
-import { startNodes } from './node-ports.ts'
+import { type NodePortOptions, startNodes } from './node-ports.ts'
 
 export async function startTrackingNodes(...args: Parameters<typeof startNodes>) {
   const { cluster, open: openPort } = await startNodes(...args)
-  const open = async (options: FakePortOptions & { readonly token?: string } = {}) => {
+  const open = async (options: NodePortOptions = {}) => {
     const port = await openPort(options)
     /** Leaves out the lengths of lists, and the name of the invalidation push. `>` marks a push, and `_` is null. */
     const ask = async (...commands: string[]): Promise<string> =>

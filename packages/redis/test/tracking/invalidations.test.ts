@@ -47,13 +47,12 @@ describe('at one node', async () => {
     expect(await reader.heard()).toBe('>rotated')
   })
 
-  it('a long key is tracked, and the longest is invalidated right after its reply', async () => {
+  it.each([16_383, 16_384])('a key of %i bytes is tracked', async (length) => {
     const [reader, writer] = [await track(), await open()]
-    const [long, longest] = ['l'.repeat(16_383), 'l'.repeat(16_384)]
-    expect(await reader.ask(`GET ${long}`)).not.toContain('>')
-    await writer.ask(`SET ${long} 1`)
-    expect(await reader.heard()).toBe(`>${long}`)
-    expect((await reader.ask(`GET ${longest}`)) + (await reader.heard())).toContain(`>${longest}`)
+    const key = 'l'.repeat(length)
+    expect(await reader.ask(`GET ${key}`)).toBe('_')
+    await writer.ask(`SET ${key} 1`)
+    expect(await reader.heard()).toBe(`>${key}`)
   })
 
   it('a transaction tracks its reads in the databases that it selects', async () => {
@@ -162,12 +161,6 @@ describe('at one node', async () => {
     await reader.ask('MULTI', 'CLIENT CACHING NO', 'EXEC', 'GET later')
     await writer.ask('SET later x')
     expect(await reader.heard()).toBe('>later')
-  })
-
-  it('a command with very many keys is followed by the invalidation of all keys', async () => {
-    const words = ['EXISTS', ...Array.from({ length: 10_001 }, () => 'm')]
-    const command = [`*${words.length}`, ...words.flatMap((word) => [`$${word.length}`, word])].join('\r\n')
-    expect(await (await track()).ask(command)).toBe(':0 >_')
   })
 
   it('BCAST reports the keys of its prefixes, in the databases that the client can select', async () => {
@@ -281,7 +274,7 @@ describe('under faults', () => {
     const [reader, all] = [await track(), await track('BCAST')]
     await reader.ask('GET a')
     cluster.hub.partition(() => true)
-    expect(await reader.heard(8_000)).toBe('>_')
+    expect(await reader.heard(8_000)).toBe('>a >_')
     expect(await all.heard()).toMatch(/^>_( >_)+$/)
   })
 
@@ -298,7 +291,7 @@ describe('under faults', () => {
     expect(await reader.ask('GET a')).toBe('_')
     begin?.()
     await cluster.run(10)
-    expect(await reader.heard(10)).toBe('>_')
+    expect(await reader.heard(10)).toBe('>a >_')
   })
 
   it('a gap in the watch invalidates all keys', async () => {
@@ -310,6 +303,6 @@ describe('under faults', () => {
     // A stream calls this method when its leader no longer has the changes since its position.
     watchKeys.mock.results[0]?.value.lost()
     await cluster.run(100)
-    expect(await reader.heard()).toBe('>_')
+    expect(await reader.heard()).toBe('>a >_')
   })
 })

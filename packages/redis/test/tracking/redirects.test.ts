@@ -51,11 +51,11 @@ describe.each([1, 2] as const)('a target at node %i', (node) => {
     expect(await stranger.ask('AUTH other', `CLIENT TRACKING ON REDIRECT ${id}`)).toMatch(/does not exist$/)
   })
 
-  it('hears no key after the tracking connection has changed its token', async () => {
+  it('hears no new key after the tracking connection has changed its token', async () => {
     const { target, reader, writer } = await redirectTo(node)
     expect(await reader.ask('AUTH other', 'GET c')).toContain('tracking-redir-broken')
     await writer.ask('SET c 1', 'DEL c')
-    expect(await target.heard()).toBe('message __redis__:invalidate $-1')
+    expect(await target.heard()).toBe('message __redis__:invalidate a b message __redis__:invalidate $-1')
   })
 })
 

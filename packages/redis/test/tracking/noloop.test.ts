@@ -1,0 +1,115 @@
+// NOLOOP spares a change only if it is known to be the connection's own (docs/correctness.md, rule 45).
+import { FEATURE_CLIENT_TRACKING, type RawClient } from '@quorate/protocol'
+import { describe, expect, it, vi } from 'vitest'
+import { startTrackingNodes } from '../support/tracking-ports.ts'
+
+const { cluster, open, track } = await startTrackingNodes(['n1'], 2)
+
+const RENEW = `EVAL "if redis.call('get', KEYS[1]) ~= 'me' then return 0 end return redis.call('pexpire', KEYS[1], 30000)" 1`
+
+/** Holds back the result of the client's next call of this method, until the returned function is called. */
+function delayNext(cache: unknown, method: 'writeInOrder' | 'runProgram'): () => void {
+  const raw = cache as Record<typeof method, (...args: unknown[]) => Promise<unknown>>
+  const call = raw[method].bind(raw)
+  let release: (() => void) | undefined
+  const delay = new Promise<void>((resolve) => void (release = resolve))
+  vi.spyOn(raw, method).mockImplementationOnce(
+    async (...args) => (await Promise.all([call(...args), delay]))[0],
+  )
+  return () => release?.()
+}
+
+describe.each(['BCAST', 'OPTOUT'])('with %s', (mode) => {
+  it.each([
+    ['writeInOrder', 'SET late mine'],
+    ['runProgram', `EVAL "return redis.call('set', KEYS[1], 'mine')" 1 late`],
+  ] as const)(
+    'another invalidation follows a reply that an invalidation has overtaken: %s',
+    async (method, write) => {
+      const [port, writer] = [await track(`NOLOOP ${mode}`), await open()]
+      await port.ask('STRLEN late')
+      const release = delayNext(port.cache, method)
+      port.send([write])
+      await cluster.run(50)
+      await writer.ask('SET late theirs')
+      await cluster.run(1_000)
+      release()
+      expect(await port.heard()).toMatch(/^>late \+OK( >late)+$/)
+    },
+  )
+
+  it.each([0, 16])(
+    "the connection's scripts, transactions and other commands are spared in database %i",
+    async (database) => {
+      const writer = await open()
+      await writer.ask(`SELECT ${database}`, 'SET lock me', 'DEL {lock}h')
+      const port = await track(`NOLOOP ${mode}`)
+      await port.ask(`SELECT ${database}`, 'HLEN {lock}h')
+      await port.heard()
+      expect(await port.ask(`${RENEW} lock`)).toBe(':1')
+      expect(await port.ask('HSET {lock}h f 1')).toBe(':1')
+      expect(await port.ask('MULTI', 'HDEL {lock}h f', 'PERSIST lock', 'EXEC')).toMatch(/:1 :1$/)
+      expect(await port.heard(1_000)).toBe('')
+      await writer.ask('SET lock thief')
+      expect(await port.heard()).toBe('>lock')
+    },
+  )
+})
+
+it("a script that changes nothing does not hide another connection's change just before it", async () => {
+  const [port, writer] = [await track('NOLOOP'), await open()]
+  for (const write of ['SET stolen thief', 'APPEND stolen x']) {
+    await port.ask('GET stolen')
+    writer.send([write])
+    expect(`${await port.ask(`${RENEW} stolen`)} ${await port.heard()}`).toContain('>stolen')
+    await writer.ask()
+  }
+})
+
+it.each(['before', 'after'])(
+  "an HSET does not hide another connection's HSET directly %s it",
+  async (order) => {
+    const port = await track('NOLOOP')
+    const other = await open({ cache: port.cache })
+    await other.ask(`HSET ${order} old 1`)
+    await port.heard()
+    await port.ask(`HLEN ${order}`)
+    // One batch of the leader runs both, and would log only the second change.
+    const raw = port.cache as unknown as RawClient
+    const run = raw.runProgram.bind(raw)
+    const waiting: [isOwn: boolean, start: () => void][] = []
+    const spy = vi
+      .spyOn(raw, 'runProgram')
+      .mockImplementation(
+        (program) =>
+          new Promise((resolve) =>
+            waiting.push([Buffer.from(program.body).includes('mine'), () => resolve(run(program))]),
+          ),
+      )
+    port.send([`HSET ${order} mine 1`])
+    other.send([`HSET ${order} theirs 1`])
+    await cluster.until('both programs wait', () => waiting.length === 2)
+    spy.mockRestore()
+    for (const isOwn of order === 'before' ? [false, true] : [true, false])
+      waiting.find((one) => one[0] === isOwn)?.[1]()
+    expect(await port.heard()).toContain(`>${order}`)
+  },
+)
+
+it('a script that has run in another slot than that of its declared key is not spared', async () => {
+  const port = await track('NOLOOP')
+  await port.ask('GET declared')
+  expect(await port.ask(`EVAL "return redis.call('incr', 'elsewhere')" 1 declared`)).toBe(':1 >declared')
+})
+
+it('a script is not spared if its leader is of an earlier release', async () => {
+  const [port, writer] = [await track('NOLOOP', { hiddenFeatures: FEATURE_CLIENT_TRACKING }), await open()]
+  await writer.ask('SET old me')
+  await port.heard()
+  await port.ask('GET old')
+  expect(await port.ask(`${RENEW} old`)).toBe(':1 >old')
+  await port.heard()
+  await port.ask('GET old')
+  await writer.ask('SET old thief')
+  expect(await port.heard()).toBe('>old')
+})

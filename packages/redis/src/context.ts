@@ -38,6 +38,8 @@ export interface ClientState extends KnownClient {
   queue: MultiQueue | null
   /** The keys under WATCH, on which the next transaction depends. */
   watched: Watched
+  /** True if a WATCH has failed, so that the next transaction must not run: its client may have sent it before it saw the error. */
+  hasFailedWatch: boolean
   /**
    * Set when a write has failed with an unknown outcome and may still be applied. The connection clears the flag once it has handled it.
    */
@@ -70,6 +72,7 @@ export const newClient = (
   settings,
   queue: null,
   watched: new Map(),
+  hasFailedWatch: false,
   hasIndeterminateWrite: false,
   unblock: null,
   isPopping: false,
@@ -140,6 +143,12 @@ export type CommandHandler = (
   request: Request,
 ) => Promise<PortReply> | PortReply
 
+/** What the order of a command may depend on. `server` is undefined until the connection has reached the cluster. */
+export interface OrderSetting {
+  readonly client: Pick<ClientState, 'database' | 'settings'>
+  readonly server: Pick<ServerInfo, 'isIsolated'> | undefined
+}
+
 /** The definition of a command at the port. */
 export interface Command extends CommandSpec {
   /** Set if the package `commands` implements the command, so that it can be a part of a program. */
@@ -154,8 +163,8 @@ export interface Command extends CommandSpec {
   readonly crossesDatabases?: true
   /** For a command without keys that need not be a barrier in its pipeline. See `Order`. */
   readonly order?: 'atOnce' | 'inTurn'
-  /** The same for a command whose order depends on its subcommand. */
-  readonly orderOf?: (args: readonly Buffer[]) => 'atOnce' | undefined
+  /** The same for a command whose order depends on its arguments, its connection or the node. */
+  readonly orderOf?: (args: readonly Buffer[], setting: OrderSetting) => Command['order']
   /** Set if the command is not queued between MULTI and EXEC. */
   readonly inMulti?: 'runs' | 'commits'
   /** Set if a RESP2 subscriber may send the command, although it changes no subscription. */

@@ -3,8 +3,8 @@
 // Client libraries reload the slot map only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would
 // never learn that a node is back, and would omit its keys from KEYS and SCAN forever.
 //
-// A command inside MULTI is never redirected. A client that sent hardly any keys during an outage can miss the returned node's keys, and
-// must reload the slots or reconnect before it lists keys.
+// WATCH and the commands inside MULTI are never redirected, and EXEC only behind a redirected command on its slot. A client that sent
+// hardly any keys during an outage can miss the returned node's keys, and must reload the slots or reconnect before it lists keys.
 import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
 import { hasSlot, type SlotRange, slotsIn, type Topology } from './topology.ts'
@@ -47,7 +47,12 @@ export class ClusterClient {
   #borrowed: readonly SlotRange[] | null = null
   /** When the client's recent run of commands for other nodes' slots began (`since`), and when the latest such command arrived (`at`). */
   #foreign: { readonly since: number; readonly at: number; readonly topology: Topology } | null = null
-  #redirected: { readonly slot: number; readonly at: number; readonly topology: Topology } | null = null
+  #redirected: {
+    readonly slot: number
+    readonly at: number
+    readonly topology: Topology
+    readonly reply: ErrorReply
+  } | null = null
 
   /** Returns the slots whose keys the client expects this node to list. When in doubt, it is better to list a key twice than to miss it. */
   listedRanges(topology: Topology): readonly SlotRange[] {
@@ -62,7 +67,8 @@ export class ClusterClient {
 
   /** Records a command for this slot. Returns the MOVED error to reply with, or null if the command should run. */
   redirect(slot: number, topology: Topology, now: number): ErrorReply | null {
-    if (topology.own === undefined) return null
+    const again = this.#redirected === null ? null : this.redirectAgain(slot, now)
+    if (again !== null || topology.own === undefined) return again
     if (hasSlot(topology.own.ranges, slot)) {
       this.#usedOwnSlot(slot, topology)
       return null
@@ -71,9 +77,17 @@ export class ClusterClient {
     if (this.#kind === 'unknown') this.#kind = this.#borrowed === null ? 'plain' : 'routing'
     if (this.#kind === 'plain') return null
     const owner = topology.endpoints.find(({ ranges }) => hasSlot(ranges, slot))
-    if (owner === undefined || !this.#mayRedirect(slot, topology, now)) return null
+    if (owner === undefined || !this.#mayRedirect(topology, now)) return null
     this.#borrowed = null
-    return new ErrorReply(`MOVED ${slot} ${owner.host}:${owner.port}`)
+    const reply = new ErrorReply(`MOVED ${slot} ${owner.host}:${owner.port}`)
+    this.#redirected = { slot, at: now, topology, reply }
+    return reply
+  }
+
+  /** Returns MOVED if a command or transaction on this slot would overtake a redirected command, which the client sends again. */
+  redirectAgain(slot: number, now: number): ErrorReply | null {
+    const last = this.#redirected
+    return last?.slot === slot && now - last.at < REDIRECT_MS ? last.reply : null
   }
 
   #usedOwnSlot(slot: number, topology: Topology): void {
@@ -91,16 +105,13 @@ export class ClusterClient {
    * Rate-limits redirects. One MOVED makes a library reload the whole slot map, and more would only fail the pipelines that it has sent
    * meanwhile.
    */
-  #mayRedirect(slot: number, topology: Topology, now: number): boolean {
+  #mayRedirect(topology: Topology, now: number): boolean {
     const earlier = this.#foreign
     const since = earlier?.topology === topology && now - earlier.at < PAUSE_MS ? earlier.since : now
     this.#foreign = { since, at: now, topology }
     const last = this.#redirected
-    if (last?.topology === topology && now - last.at < PAUSE_MS)
-      return slot === last.slot && now - last.at < REDIRECT_MS
-    if (this.#borrowed === null && now - since < GRACE_MS) return false
-    this.#redirected = { slot, at: now, topology }
-    return true
+    if (last?.topology === topology && now - last.at < PAUSE_MS) return false
+    return this.#borrowed !== null || now - since >= GRACE_MS
   }
 }
 

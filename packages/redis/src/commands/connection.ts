@@ -132,7 +132,13 @@ function ping([text]: readonly Buffer[], { subscriber, server }: Context): Reply
 }
 
 export const connectionCommands: Commands = {
-  ping: { arguments: [0, 1], order: 'inTurn', servesSubscribers: true, run: ping },
+  ping: {
+    arguments: [0, 1],
+    // No write may start behind a CLUSTERDOWN, because go-redis would send it again.
+    orderOf: (_, { server }) => (server?.isIsolated() === true ? undefined : 'inTurn'),
+    servesSubscribers: true,
+    run: ping,
+  },
   echo: { arguments: [1, 1], order: 'inTurn', run: ([text = null]) => text },
   hello: { arguments: [0, Infinity], tokenIn: tokenInHello, run: hello },
   // The dispatcher has already verified the token and switched to it. A wrong token never reaches this handler.

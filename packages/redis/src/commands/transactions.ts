@@ -1,5 +1,5 @@
 // MULTI, EXEC and WATCH. Commands are queued, and then executed together.
-import { CommandError, ErrorReply, OK, type Reply } from '@quorate/commands'
+import { CommandError, ErrorReply, NULL_ARRAY, OK, type Reply } from '@quorate/commands'
 import { type CommandExecutor, type Commands, type Context, keyOf } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Watched } from '../state/store.ts'
@@ -40,6 +40,7 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
 async function unwatch({ cache, client }: Context): Promise<Reply> {
   const written = [...client.watched.values()].filter(({ hasPlaceholder }) => hasPlaceholder)
   client.watched = noWatchedKeys
+  client.hasFailedWatch = false
   await Promise.allSettled(written.map((watched) => deletePlaceholder(cache, watched)))
   return OK
 }
@@ -50,9 +51,10 @@ async function exec(context: Context, executor: CommandExecutor): Promise<PortRe
   context.client.queue = null
   try {
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
+    if (context.client.hasFailedWatch) return NULL_ARRAY
     return await executeMulti(queue.commands, context, executor)
   } finally {
-    if (context.client.watched.size > 0) await unwatch(context)
+    if (context.client.watched.size > 0 || context.client.hasFailedWatch) await unwatch(context)
   }
 }
 

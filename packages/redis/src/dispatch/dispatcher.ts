@@ -13,8 +13,8 @@ import type { Timers } from '@quorate/runtime'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
-import type { ClientState, Context, Request } from '../context.ts'
-import { errorReplyOf, failureOf, isIndeterminate } from '../protocol/failure-of.ts'
+import type { Context, Request } from '../context.ts'
+import { errorReplyOf, failureOf, internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
 import type { ClientPool } from '../state/client-pool.ts'
@@ -26,6 +26,7 @@ import { withoutCrossSlot } from './cross-database.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
 import type { JobOwner } from './finish-jobs.ts'
 import { commandOf, type Job, jobOf, preparedOf } from './job.ts'
+import { type GuardedConnection, needsNoCluster, NO_TOKEN, RefusalGuard } from './refusal-guard.ts'
 import { startNative } from './start-native.ts'
 import { startPrograms } from './start-programs.ts'
 
@@ -48,8 +49,8 @@ export interface DispatcherDeps extends Pick<Context, 'cursors' | 'scripts' | 'l
   readonly failed: (error: unknown) => void
 }
 
-export interface DispatcherOwner extends Pick<JobOwner, 'finish' | 'proceed' | 'earlierAnswered'> {
-  readonly client: ClientState
+export interface DispatcherOwner
+  extends Pick<JobOwner, 'finish' | 'proceed' | 'earlierAnswered'>, GuardedConnection {
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking
   readonly isEnding: boolean
@@ -63,7 +64,6 @@ type PooledCache = Cache & RawClient
 
 const batchers = new WeakMap<PooledCache, Batcher>()
 
-const NO_TOKEN = new ErrorReply('NOAUTH Authentication required.')
 const MODE_CHANGED = new ErrorReply(
   'ERR standalone mode was turned on or off; connect again; nothing was done',
 )
@@ -91,6 +91,7 @@ const sanitize = (word: Buffer): string =>
 export class Dispatcher implements JobOwner {
   readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
+  readonly #guard: RefusalGuard
   #token: string | null = null
   #hasAcquired = false
   /** The context with the pooled client. It is reused across commands, because most connections never switch clients. */
@@ -99,12 +100,15 @@ export class Dispatcher implements JobOwner {
   #isCurrent = false
   /** The number of jobs that are waiting for the pooled client. While it is non-zero, later jobs wait too, to preserve their order. */
   #acquiring = 0
+  /** True once the connection has waited for the cluster in vain. Commands that need no cluster do not wait again. */
+  #hasTimedOut = false
   /** Set once the connection's databases are no longer those of the cluster's settings. */
   isOutdated = false
 
   constructor(deps: DispatcherDeps, owner: DispatcherOwner) {
     this.#deps = deps
     this.#owner = owner
+    this.#guard = new RefusalGuard(owner)
   }
 
   /** Null until the client has sent a token. */
@@ -126,14 +130,21 @@ export class Dispatcher implements JobOwner {
   }
 
   /** Decides what the command has to wait for, if it is the next that the pipeline takes. */
-  jobOf(request: Request, holdsLargeMemory: boolean): Job {
+  jobOf(given: Request, holdsLargeMemory: boolean): Job {
     const { client, subscriber } = this.#owner
+    const request = this.#guard.isActive ? this.#admit(given) : given
     const servesAllCommands = !subscriber.isInSubscriberMode && !this.isUnauthenticated
     return jobOf(request, {
       client,
       servesAllCommands,
+      server: this.#context?.server,
       mayRunEarly: this.#currentContext !== null && !holdsLargeMemory,
     })
+  }
+
+  #admit(request: Request): Request {
+    const isAnonymous = this.#token === null && !this.isUnauthenticated
+    return this.#guard.admit(request, { server: this.#context?.server, isAnonymous })
   }
 
   /** Does the part of a job that later commands depend on, because they are parsed before it starts. */
@@ -143,7 +154,9 @@ export class Dispatcher implements JobOwner {
     if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     // A barrier may be CLIENT REPLY ON, so only its end shows whether replies are off.
     job.isSilent = replies === 'skip' || (replies === 'off' && job.order !== 'barrier')
-    job.mayRedirect = replies === 'on' && client.queue === null && client.watched.size === 0
+    // The transaction behind a redirected WATCH would still arrive here.
+    const isPlain = client.queue === null ? job.request.name !== 'watch' : job.transaction !== null
+    job.mayRedirect = replies === 'on' && isPlain && client.watched.size === 0
     if (replies === 'skip') client.replies = 'on'
     // Preparing an EVAL caches its script, which a later EVALSHA in another slot may need first.
     if (job.transaction !== null) {
@@ -161,8 +174,17 @@ export class Dispatcher implements JobOwner {
     // Refuse without consulting the node. Libraries send a few setup commands first, and checking each with the node would take a second.
     if (this.isUnauthenticated) return this.finish(job, NO_TOKEN)
     const context = this.#currentContext
-    if (context === null) void this.#acquire(job, token, before)
-    else this.#dispatch(job, context)
+    if (context !== null) this.#dispatch(job, context)
+    else if (!this.#runsWithoutCluster(job)) void this.#acquire(job, token, before)
+  }
+
+  /** Runs a command such as MULTI or SELECT although the cluster is out of reach. Returns false if the command needs the cluster. */
+  #runsWithoutCluster(job: Job): boolean {
+    const { client, subscriber, tracking } = this.#owner
+    if (!this.#hasTimedOut || this.#context !== null || !needsNoCluster(job.request, client)) return false
+    // The cast is safe: these commands use the cluster only for watched keys, and the connection has none yet.
+    this.#dispatch(job, { client, subscriber, tracking } as Context)
+    return true
   }
 
   #dispatch(job: Job, context: Context): void {
@@ -209,9 +231,12 @@ export class Dispatcher implements JobOwner {
       })
   }
 
-  finish(job: Job, reply: PortReply): void {
+  finish(job: Job, given: PortReply): void {
     const { request, transaction } = job
     const { commandStats } = this.#deps
+    let reply = given
+    if (reply instanceof ErrorReply) reply = this.#guard.failed(job, reply, this.#context?.server)
+    else if (!this.#guard.mayHaveWritten && (job.writes || job.key === null)) this.#guard.succeeded(job)
     if (job.startedAt !== null) this.stopClock(job)
     if (reply instanceof ErrorReply) this.#failed(job, reply)
     else if (transaction !== null && Array.isArray(reply))
@@ -247,7 +272,7 @@ export class Dispatcher implements JobOwner {
   errorReply(error: unknown): ErrorReply {
     if (error instanceof QuorateError || error instanceof CommandError) return errorReplyOf(error)
     this.#deps.failed(error)
-    return new ErrorReply('ERR internal error; see the node log for details')
+    return internalError
   }
 
   /** Returns the client to the pool. The next command acquires a client for the token `next`. */
@@ -276,7 +301,9 @@ export class Dispatcher implements JobOwner {
       this.#isCurrent = this.#hasAcquired
       this.#dispatch(job, this.#context)
     } catch (error) {
-      this.finish(job, this.#refusal(error, before))
+      const refusal = this.#refusal(error, before)
+      this.#hasTimedOut ||= isOutage(refusal)
+      if (!this.#runsWithoutCluster(job)) this.finish(job, refusal)
     }
     this.#acquiring -= 1
     this.proceed()
@@ -324,9 +351,11 @@ export class Dispatcher implements JobOwner {
 
 /** Returns MOVED if the client's slot map is outdated. */
 function redirection(
-  { request, mayRedirect }: Job,
+  { request, mayRedirect, transaction, key: slot }: Job,
   { clusterClient, topology, now }: Context,
 ): ErrorReply | null {
-  const key = clusterClient === undefined || !mayRedirect ? undefined : request.keys[0]
-  return key === undefined ? null : (clusterClient?.redirect(slotOf(key), topology(), now()) ?? null)
+  if (clusterClient === undefined || !mayRedirect) return null
+  if (transaction !== null) return typeof slot === 'number' ? clusterClient.redirectAgain(slot, now()) : null
+  const [key] = request.keys
+  return key === undefined ? null : clusterClient.redirect(slotOf(key), topology(), now())
 }

@@ -3,7 +3,7 @@ import { EMPTY_BUFFER, type ErrorReply, isPinnedDatabase, prefixOf, storedKey } 
 import { limits, slotOf } from '@quorate/protocol'
 import { commonSlotOf } from '../cluster/slots.ts'
 import { mayTakeSteps } from '../commands/pubsub.ts'
-import type { ClientState, MultiQueue, Request } from '../context.ts'
+import type { ClientState, MultiQueue, OrderSetting, Request } from '../context.ts'
 import { storedKeysOf } from '../keyspace/split.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'
 import type { PortReply } from '../protocol/reply.ts'
@@ -52,7 +52,7 @@ export class Job {
   mayBeNative = true
   /** True if CLIENT REPLY suppresses the reply. */
   isSilent = false
-  /** False if the client could not repeat the command at another node. */
+  /** False if the client could not repeat the command at another node without changing the meaning of the commands around it. */
   mayRedirect = false
   /** Undefined until the job has finished. */
   reply: PortReply | undefined = undefined
@@ -105,8 +105,8 @@ export function preparedOf(job: Job): readonly (PreparedCommand | ErrorReply)[] 
   return job.commands
 }
 
-export interface JobSetting {
-  readonly client: Pick<ClientState, 'queue' | 'database' | 'watched'>
+export interface JobSetting extends OrderSetting {
+  readonly client: Pick<ClientState, 'queue' | 'database' | 'watched' | 'hasFailedWatch' | 'settings'>
   /** False while the connection lacks a token or is in subscriber mode, where most commands only get an error. */
   readonly servesAllCommands: boolean
   /**
@@ -116,7 +116,8 @@ export interface JobSetting {
   readonly mayRunEarly: boolean
 }
 
-export function jobOf(request: Request, { client, servesAllCommands, mayRunEarly }: JobSetting): Job {
+export function jobOf(request: Request, setting: JobSetting): Job {
+  const { client, servesAllCommands, mayRunEarly } = setting
   const { queue, database, watched } = client
   const { definition, args, argv } = request
   if (definition === undefined || definition.tokenIn !== undefined)
@@ -124,7 +125,8 @@ export function jobOf(request: Request, { client, servesAllCommands, mayRunEarly
   if (queue !== null) {
     if (definition.inMulti === undefined)
       return new Job(request, mayRunEarly ? 'atOnce' : 'barrier', database)
-    const isPlain = definition.inMulti === 'commits' && args.length === 0 && watched.size === 0
+    const isPlain =
+      definition.inMulti === 'commits' && args.length === 0 && watched.size === 0 && !client.hasFailedWatch
     return (
       (isPlain && servesAllCommands ? transactionJobOf(request, queue, database) : null) ??
       new Job(request, 'barrier', database)
@@ -139,7 +141,7 @@ export function jobOf(request: Request, { client, servesAllCommands, mayRunEarly
   }
   if (!servesAllCommands) return new Job(request, 'barrier', database)
   if (definition.fitsProgram) return keyJobOf(request, database) ?? new Job(request, 'barrier', database)
-  const order = definition.order ?? definition.orderOf?.(args)
+  const order = definition.order ?? definition.orderOf?.(args, setting)
   return new Job(request, (mayRunEarly ? order : undefined) ?? 'barrier', database)
 }
 

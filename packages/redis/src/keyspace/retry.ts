@@ -6,7 +6,10 @@ const TIMEOUT_MS = 5_000
 /** Returned by an attempt that changed nothing and must be retried. */
 export const CONFLICT: unique symbol = Symbol('conflict')
 
-export const tryAgain: ErrorReply = new ErrorReply('TRYAGAIN too many conflicting writes to the keys')
+/** The code is ERR, because go-redis repeats a whole pipeline after TRYAGAIN. */
+export const tryAgain: ErrorReply = new ErrorReply(
+  'ERR TRYAGAIN: too many conflicting writes to the keys; nothing was done',
+)
 
 /**
  * Resolves with the first result other than `CONFLICT`. The timeout starts at the first conflict, because the first attempt may be slow if

@@ -31,6 +31,12 @@ export function errorReplyOf(error: unknown): ErrorReply {
   throw error
 }
 
+export const internalError: ErrorReply = new ErrorReply('ERR internal error; see the node log for details')
+
+/** Returns true if the node or the cluster failed the command, as opposed to an error that Redis would give too. */
+export const isOutage = (reply: PortReply): boolean =>
+  reply === internalError || (reply instanceof OperationFailure && !reply.reason.startsWith('NOPERM'))
+
 /** Returns true for the failure of a write that may yet be applied. */
 export const isIndeterminate = (reply: PortReply): boolean =>
   reply instanceof OperationFailure && reply.outcome !== 'not-done'
@@ -54,9 +60,12 @@ export function failureOfSome(failed: readonly ErrorReply[], all: number): Error
   return isNothingDone ? first : partialFailure(first)
 }
 
+/**
+ * The code is never CLUSTERDOWN, TRYAGAIN or another that invites a retry: go-redis would send the whole pipeline again, including the
+ * writes that succeeded (docs/internals/redis-replies.md).
+ */
 function errorTextOf({ code, message, hint }: QuorateError): string {
   if (code === 'NOT_ALLOWED') return `NOPERM ${message}`
   if (code === 'OVERLOADED' && hint !== undefined) return `ERR ${code}: ${message}; ${hint}`
-  const isDown = code === 'NO_LEADER' || code === 'CANNOT_CONNECT'
-  return `${isDown ? 'CLUSTERDOWN' : 'ERR'} ${code}: ${message}`
+  return `ERR ${code}: ${message}`
 }

@@ -136,6 +136,10 @@ export class Connection
     return this.#dispatcher.token
   }
 
+  get needsInput(): boolean {
+    return this.#source.needsInput
+  }
+
   get isEnding(): boolean {
     return this.#closer.isClosing || this.hasLeft
   }

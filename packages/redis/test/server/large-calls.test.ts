@@ -113,7 +113,7 @@ describe('beside a shard that has lost its majority', async () => {
     await cluster.run(100)
     expect(await timeOfHealthyCall()).toBeLessThan(5_000)
     for (const { answers } of writing)
-      expect(await answers()).toEqual([expect.stringMatching(/^-CLUSTERDOWN .*nothing was done$/)])
+      expect(await answers()).toEqual([expect.stringMatching(/^-ERR NO_LEADER: .*nothing was done$/)])
   })
 
   it('large writes with an open outcome go on waiting, but without their room', async () => {

@@ -1,0 +1,150 @@
+// Keeps a connection from running commands whose meaning an earlier refusal has changed, or that its client is going to send again
+// (docs/internals/redis-replies.md). The port cannot see where a pipeline ends, so any later command may have been sent before the client
+// saw the refusal.
+import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf } from '@quorate/commands'
+import { isolated, ISOLATION_REASON } from '../cluster/failure-detector.ts'
+import type { ClientState, Command, Request } from '../context.ts'
+import { internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
+import { NO_REPLY, type PortReply } from '../protocol/reply.ts'
+import type { ServerInfo } from '../state/server-info.ts'
+import type { Job } from './job.ts'
+
+export interface GuardedConnection {
+  readonly client: ClientState
+  /** True if no further command has arrived. */
+  readonly needsInput: boolean
+}
+
+/** What the guard needs to know when a command arrives. `server` is undefined until the connection has reached the cluster. */
+export interface Arrival {
+  readonly server: Pick<ServerInfo, 'isIsolated'> | undefined
+  /** True if the command would run without a token. */
+  readonly isAnonymous: boolean
+}
+
+export const NO_TOKEN: ErrorReply = new ErrorReply('NOAUTH Authentication required.')
+const isolatedFailure = new ErrorReply(`ERR NO_LEADER: ${ISOLATION_REASON}; nothing was done`)
+
+/** The cluster clients of these libraries keep a node in their slot map until it says CLUSTERDOWN or a command loses its connection. */
+const KEEPS_SLOT_MAP = /^(?:redis-py|rueidis)/
+
+export class RefusalGuard {
+  /** While this is false, `admit` would change nothing, and the dispatcher does not call it. */
+  isActive = false
+  /** Invariant: while this is false, the client can send all its commands again without repeating a change. */
+  mayHaveWritten = false
+  readonly #connection: GuardedConnection
+  /** Never cleared. go-redis sends a whole pipeline again if its first reply is CLUSTERDOWN, so the connection must not write any more. */
+  #hasSaidClusterDown = false
+  /** True if a command on keys has failed at the isolated node, and the client needs a lost connection to look for another node. */
+  #shouldFailOver = false
+  /** True once NOAUTH has refused a MULTI or SELECT. */
+  #hasLostState = false
+
+  constructor(connection: GuardedConnection) {
+    this.#connection = connection
+  }
+
+  /** Returns the request, or a stand-in that refuses it or closes the connection. */
+  admit(request: Request, { server, isAnonymous }: Arrival): Request {
+    if (this.#hasLostState && isAnonymous && request.definition?.tokenIn === undefined)
+      return standIn(request, closing)
+    const isIsolated = server?.isIsolated() === true
+    this.#shouldFailOver &&= isIsolated
+    if (this.#shouldFailOver && !this.mayHaveWritten && request.keys.length > 0)
+      return standIn(request, closing)
+    if (!this.#hasSaidClusterDown || !mayWrite(request)) return request
+    // Once the node serves again, a refusal would last for ever. A new connection can write.
+    return standIn(request, isIsolated ? refusing : closing)
+  }
+
+  /** Call this for each reply that is no error, until `mayHaveWritten` is true. */
+  succeeded(job: Job): void {
+    this.mayHaveWritten ||= mayHaveEffect(job)
+  }
+
+  /** Call this for each error, before any later command starts. Returns the error to send. */
+  failed(job: Job, error: ErrorReply, server?: Pick<ServerInfo, 'isCluster' | 'isIsolated'>): ErrorReply {
+    const { client, needsInput } = this.#connection
+    const { request } = job
+    const isRefusal = isOutage(error) || error === isolatedFailure
+    if (error === isolated) return this.#clusterDown(job)
+    if (isIndeterminate(error) || error === internalError) this.succeeded(job)
+    // A command that was too large to read has its name only in `argv`.
+    if (lowerCaseOf(request.argv[0] ?? EMPTY_BUFFER) === 'watch')
+      client.hasFailedWatch ||= client.queue === null
+    else if (isRefusal || error === NO_TOKEN) this.#refused(request, error)
+    const needsLostConnection = server?.isCluster === true || KEEPS_SLOT_MAP.test(client.library)
+    if (isRefusal && needsInput && needsLostConnection && server?.isIsolated() === true)
+      this.isActive = this.#shouldFailOver = true
+    return error
+  }
+
+  /** The commands behind a job that is no barrier may have started, so such a job must not invite the client to repeat them. */
+  #clusterDown({ order }: Job): ErrorReply {
+    if (order !== 'barrier') return isolatedFailure
+    this.isActive = this.#hasSaidClusterDown = true
+    return isolated
+  }
+
+  /** Handles a valid command that the node has refused. After a mistake such as `SELECT 99`, the connection goes on as in Redis. */
+  #refused(request: Request, error: ErrorReply): void {
+    const { client } = this.#connection
+    const { name, definition } = request
+    if (name === 'exec' && client.queue !== null) {
+      client.queue = null
+      client.hasFailedWatch = false
+    } else if (client.queue !== null && definition?.inMulti === undefined) client.queue.isDirty = true
+    if (error === NO_TOKEN) {
+      // Libraries try their first commands without a token, so the connection stays. NOAUTH refuses the later commands too.
+      if (name === 'multi' || name === 'select') this.isActive = this.#hasLostState = true
+    } else if (changesLaterCommands(request)) client.end(true)
+  }
+}
+
+const LOCAL_COMMANDS = new Set(['multi', 'discard', 'unwatch', 'select', 'reset'])
+
+/** Returns true if the command only changes the state of a connection that has never reached the cluster. */
+export function needsNoCluster({ name, definition, args }: Request, { queue }: ClientState): boolean {
+  if (definition?.tokenIn?.(args) !== undefined) return false
+  if (queue !== null && definition?.inMulti === undefined) return true
+  return LOCAL_COMMANDS.has(name) || (name === 'client' && keywordOf(args[0]) === 'REPLY')
+}
+
+const changesLaterCommands = ({ name, definition, args }: Request): boolean =>
+  LOCAL_COMMANDS.has(name) ||
+  definition?.tokenIn !== undefined ||
+  (name === 'client' && ['REPLY', 'TRACKING', 'CACHING'].includes(keywordOf(args[0])))
+
+const mayWrite = ({ name, definition, keys }: Request): boolean =>
+  definition !== undefined &&
+  definition.isReadOnly !== true &&
+  definition.pubsub === undefined &&
+  name !== 'watch' &&
+  (keys.length > 0 || definition.script !== undefined || definition.databaseWide !== undefined)
+
+const mayHaveEffect = ({ request, transaction }: Job): boolean =>
+  transaction !== null || request.definition?.pubsub === 'publish' || mayWrite(request)
+
+/** As any invalid command does, it makes the EXEC of an open transaction abort. */
+const refusing: Command = { arguments: [0, 0], refusal: isolatedFailure, run: () => isolatedFailure }
+
+/** It is a barrier, so all earlier commands have their replies, and no later one starts. */
+const closing: Command = {
+  arguments: [0, 0],
+  inMulti: 'runs',
+  servesSubscribers: true,
+  run: (_, { client }): PortReply => {
+    client.end(true)
+    return NO_REPLY
+  },
+}
+
+const standIn = ({ argv }: Request, definition: Command): Request => ({
+  argv,
+  name: '',
+  definition,
+  args: [],
+  keys: [],
+  bytes: 0,
+})

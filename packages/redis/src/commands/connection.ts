@@ -8,12 +8,13 @@ import {
   OK,
   parseDatabase,
   type Reply,
+  shownDatabase,
   StatusReply,
   syntaxError,
   timeReply,
   unsupported,
 } from '@quorate/commands'
-import { type Commands, type Context, newClient } from '../context.ts'
+import { type Commands, type Context, newClient, type OrderSetting } from '../context.ts'
 import { describeClient, killClients, listClients, unblockClient } from './clients.ts'
 import { isolated } from '../cluster/failure-detector.ts'
 import { help } from './help.ts'
@@ -131,6 +132,14 @@ function ping([text]: readonly Buffer[], { subscriber, server }: Context): Reply
   return text ?? new StatusReply('PONG')
 }
 
+/** Standalone mode keeps the order of a pipeline. Each database is a slot of its own, so a change of database must be a barrier. */
+function orderOfSelect([given]: readonly Buffer[], { client }: OrderSetting): 'atOnce' | undefined {
+  const { database, settings } = client
+  return !settings.isStandalone || given?.toString('latin1') === String(shownDatabase(database, settings))
+    ? 'atOnce'
+    : undefined
+}
+
 export const connectionCommands: Commands = {
   ping: {
     arguments: [0, 1],
@@ -149,7 +158,7 @@ export const connectionCommands: Commands = {
   },
   select: {
     arguments: [1, 1],
-    order: 'atOnce',
+    orderOf: orderOfSelect,
     run: ([args], { client }) => {
       client.database = parseDatabase(args, client.settings)
       return OK

@@ -110,7 +110,8 @@ class Execution {
   }
 
   async #runStep({ transactions, wide }: Step, trial: Transaction | null): Promise<void> {
-    for (const wave of wavesOf(transactions.filter((one) => one !== trial)))
+    const others = transactions.filter((one) => one !== trial)
+    for (const wave of wavesOf(others, this.#context.client.settings))
       await inBatches(wave, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
     if (wide !== null) await this.#runAlone(wide, this.#wideContext(wide))
   }
@@ -130,7 +131,7 @@ class Execution {
   }
 
   /**
-   * Commits a MULTI that consists of a single transaction. A failure fails the whole EXEC, except for TRYAGAIN, which becomes each
+   * Commits a MULTI that consists of a single transaction. A failure fails the whole EXEC, except for `tryAgain`, which becomes each
    * command's reply.
    */
   async #commitWhole(transaction: Transaction): Promise<boolean> {

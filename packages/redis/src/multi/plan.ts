@@ -124,9 +124,14 @@ function trialOf(steps: readonly Step[]): Transaction | null {
 
 /**
  * Groups transactions into waves, which commit one after the other. As in a pipeline, a push comes after the writes of a lower rank. Of two
- * slots with equal pushes, one that also has such writes comes first.
+ * slots with equal pushes, one that also has such writes comes first. In standalone mode, the databases commit in the order of their
+ * commands, unless the MULTI returns to a database.
  */
-export function wavesOf(transactions: readonly Transaction[]): Transaction[][] {
+export function wavesOf(
+  transactions: readonly Transaction[],
+  { isStandalone }: CommandSettings = defaultSettings,
+): Transaction[][] {
+  if (isStandalone && areConsecutive(transactions)) return transactions.map((one) => [one])
   const waves: Transaction[][] = []
   for (const transaction of transactions) {
     const ranks = new Set<number>()
@@ -139,6 +144,14 @@ export function wavesOf(transactions: readonly Transaction[]): Transaction[][] {
     waves[wave].push(transaction)
   }
   return Object.values(waves)
+}
+
+/** Returns true if each transaction's commands on keys all come before those of the next transaction. */
+function areConsecutive(transactions: readonly Transaction[]): boolean {
+  const indexes = transactions.flatMap(({ parts }) =>
+    parts.filter(({ keys }) => keys.length > 0).map(({ commandIndex }) => commandIndex),
+  )
+  return indexes.every((index, at) => index >= (indexes[at - 1] ?? 0))
 }
 
 class MultiPlanner {

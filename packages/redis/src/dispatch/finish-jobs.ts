@@ -8,6 +8,7 @@ import type { PortProgramReply, ProgramReplies } from '../programs/transcode.ts'
 import { failureOfSome } from '../protocol/failure-of.ts'
 import type { CommandReply, PortReply } from '../protocol/reply.ts'
 import { type Job, preparedOf } from './job.ts'
+import { countSharedHits } from './shared-hits.ts'
 
 export interface JobOwner {
   finish(job: Job, reply: PortReply): void
@@ -59,6 +60,7 @@ function answer(
 ): void {
   const isTransaction = jobs[0].transaction !== null
   if (replies.length < jobs.length) postpone(jobs.splice(replies.length))
+  if (jobs.length > 1) countSharedHits(jobs, replies, context.server)
   for (const [at, job] of jobs.entries()) {
     const reply = isTransaction ? execReplyOf(job, replies) : (replies[at] ?? null)
     if (versions !== undefined) context.tracking.tracker?.wrote(job.number, versions)

@@ -78,6 +78,8 @@ function wasRead(jobs: readonly Job[], values: ReadValues, context: Context, own
     }
     owner.finish(jobs[at] ?? assert.fail('a value has no job'), reply)
   }
+  if (jobs.length > values.length)
+    context.server.commandStats.countReads(jobs.length - values.length, reply !== null)
   owner.proceed()
 }
 

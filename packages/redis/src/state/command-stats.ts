@@ -40,6 +40,9 @@ export class CommandCounter {
 }
 
 export class CommandStats {
+  /** The hits and misses of reads that shared a call with other commands, and that its leader has therefore not counted. */
+  sharedHits = 0
+  sharedMisses = 0
   readonly #counters = new Map<string, CommandCounter>()
   /** All unknown commands share this counter, because their names could be secrets. INFO leaves it out. */
   readonly #unknown = new CommandCounter('NULL')
@@ -61,6 +64,11 @@ export class CommandStats {
   count(counter: CommandCounter, reply: PortReply): void {
     if (reply instanceof ErrorReply) this.#countError(counter, reply)
     else counter.calls += 1
+  }
+
+  countReads(count: number, isHit: boolean): void {
+    if (isHit) this.sharedHits += count
+    else this.sharedMisses += count
   }
 
   #countError(counter: CommandCounter, { text }: ErrorReply): void {
@@ -101,5 +109,6 @@ export class CommandStats {
     this.#callsBeforeReset += this.calls
     for (const counter of this.used) Object.assign(counter, { calls: 0, rejected: 0, failed: 0 })
     this.#errors.clear()
+    this.sharedHits = this.sharedMisses = 0
   }
 }

@@ -115,7 +115,7 @@ export interface ServerInfo {
   readonly slowLog: SlowLogView
   /** Covers the clients of all tokens. */
   readonly activity: () => PortActivity
-  readonly commandStats: Pick<CommandStats, 'calls' | 'errors' | 'used'>
+  readonly commandStats: Pick<CommandStats, 'calls' | 'countReads' | 'errors' | 'used'>
   /** Resets the statistics of the port. Returns false if the caller's token may not. */
   readonly resetStats: () => boolean
   readonly writesAllKeys: () => boolean

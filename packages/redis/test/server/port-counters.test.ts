@@ -56,3 +56,12 @@ it('a port with many connections adds them up only once for each sample', () => 
   counters.sample(1_000)
   expect(counters.activity).toMatchObject({ connected: 1_001, inputBytes: 1_001 })
 })
+
+it('the hits and misses include the reads that shared a call, until a reset', () => {
+  const counters = new PortCounters(() => ({ ...emptyStats, hits: 1 }))
+  counters.commands.countReads(5, true)
+  counters.commands.countReads(2, false)
+  expect(counters.numbers).toMatchObject({ hits: 6, misses: 2 })
+  counters.reset()
+  expect(counters.numbers).toMatchObject({ hits: 0, misses: 0 })
+})

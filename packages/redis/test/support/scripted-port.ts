@@ -53,14 +53,16 @@ export function scriptedPort(
   const evicted: number[] = []
   const { runProgram = () => expect.unreachable() } = cache
   const client = { close: async () => undefined, ...cache, ...mockLeader(runProgram) }
+  const commandStats = new CommandStats()
   const deps = {
     ...shared,
-    commandStats: new CommandStats(),
+    commandStats,
     clientPool: new ClientPool(async () => client as unknown as Cache),
     allowsAnonymous: () => allowsAnonymous,
     serverInfoFor: (token: string | null) => ({
       isCluster: false,
       isIsolated: () => false,
+      commandStats,
       slowLog: shared.slowLog.viewFor(token, () => token === 'reader'),
     }),
     timers: { endOfTurn: setImmediate, after: (_: number, run: () => void) => nextTurnTimer(run) },

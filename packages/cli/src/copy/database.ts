@@ -62,6 +62,7 @@ export class Database {
   readonly #bySlot: RedisConnection[] = []
   #infos: readonly Info[] = []
   #slotPrefix = ''
+  #isSharded = false
 
   private constructor(url: RedisUrl, number: number, call: CallOptions) {
     this.number = number
@@ -96,14 +97,15 @@ export class Database {
     if (mode === 'cluster') {
       await this.#connectPrimaries(listOf(await seed.send(['CLUSTER', 'SLOTS'])), url, call)
       this.#primaries.shift()?.close()
-      this.#infos = await Promise.all(this.#primaries.map(readInfo))
+      this.#infos = await Promise.all(this.#primaries.map((primary) => readInfo(primary)))
     }
-    if (this.number === 0) return
-    await this.sendToAll(['SELECT', String(this.number)])
+    // In another database than 0, Quorate does not say that it is a cluster.
+    this.#isSharded = this.field('cluster_enabled') === '1'
+    if (this.number !== 0) await this.sendToAll(['SELECT', String(this.number)])
     if (!this.isQuorate) return
-    this.#slotPrefix = prefixOf(this.number).toString('latin1')
-    // Quorate gives the limit and the eviction policy of the selected database.
-    this.#infos = await Promise.all(this.#primaries.map(readInfo))
+    if (this.number !== 0) this.#slotPrefix = prefixOf(this.number).toString('latin1')
+    // Quorate gives the limit and the eviction policy of the selected database. Without a section, its figures can be a second old.
+    this.#infos = await Promise.all(this.#primaries.map((primary) => readInfo(primary, ['default'])))
   }
 
   /** Opens the further connections that a pass over all keys needs. */
@@ -151,7 +153,7 @@ export class Database {
 
   /** True for a cluster, and for Quorate unless it is set to behave as a standalone Redis. */
   get isSharded(): boolean {
-    return this.field('cluster_enabled') === '1'
+    return this.#isSharded
   }
 
   /** Release 0.4.0 gives no name, but no other server claims to be both standalone and a cluster. */

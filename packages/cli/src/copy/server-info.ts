@@ -14,8 +14,8 @@ export const wasRefused = (info: Info): boolean => info.has(REFUSED)
  * The result always has `redis_mode` and `cluster_enabled`. A cluster that passed for a single server would be copied only in part.
  * INFO belongs to `@dangerous`, which many ACLs exclude. HELLO needs no permission, and tells the version, the mode and the role.
  */
-export async function readInfo(server: RedisConnection): Promise<Info> {
-  const reply = await server.send(['INFO']).catch(nullForKeyError)
+export async function readInfo(server: RedisConnection, sections: readonly string[] = []): Promise<Info> {
+  const reply = await server.send(['INFO', ...sections]).catch(nullForKeyError)
   const info = new Map(reply === null ? [[REFUSED, '1']] : parseInfo(reply))
   const fill = (name: string, value: Reply | undefined): void => {
     if (!info.has(name) && typeof value === 'string') info.set(name, value)

@@ -4,13 +4,14 @@
 // `used_memory_peak` is the highest value that INFO has seen at this port, and `mem_fragmentation_ratio` divides `used_memory_rss` by the
 // node's heap and buffers. `avg_ttl` and `usec` are always 0. The statistics of commands and errors cover one port, without the commands
 // that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old.
+// In a plain INFO, so can the memory, the keyspace and the counts of hits, evictions and expiries.
 import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'
 import { CommandError, isPinnedDatabase, shownDatabase, storedDatabase } from '@quorate/commands'
 import { ownSlotFraction } from '../keyspace/own-slots.ts'
 import type { Context } from '../context.ts'
-import { countAllDatabases } from '../keyspace/count-keys.ts'
+import { Measurement, sharedMeasurement } from '../keyspace/measurement.ts'
 import { databaseQuotaOf, maxMemoryOf, memoryMeasureOf, usedMemoryOf } from '../keyspace/memory-use.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 
@@ -19,12 +20,13 @@ export const REDIS_VERSION = '7.0.15'
 
 const RUN_ID = randomBytes(20).toString('hex')
 const ARCH_BITS = ['arm', 'ia32', 'mips', 'mipsel', 'ppc', 's390'].includes(process.arch) ? 32 : 64
+const OS = `${os.type()} ${os.release()} ${os.machine()}`
 const DAY_SECONDS = 86_400
 
 type Lines = Readonly<Record<string, string | number>>
 
-/** `isNamed` is false if the client has not asked for this section in particular. `hasNames` is false for the plain INFO of libraries. */
-type Section = (context: Context, asked: { isNamed: boolean; hasNames: boolean }) => Lines | Promise<Lines>
+/** `hasNames` is false for the plain INFO of libraries. */
+type Section = (context: Context, measured: Measurement, hasNames: boolean) => Lines | Promise<Lines>
 
 export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
@@ -46,7 +48,7 @@ const sections: Readonly<Record<string, Section>> = {
   Server: ({ server, now }) => ({
     redis_version: REDIS_VERSION,
     redis_mode: modeOf(server),
-    os: `${os.type()} ${os.release()} ${os.machine()}`,
+    os: OS,
     arch_bits: ARCH_BITS,
     // Valkey has the same field. `quorate copy` reads it.
     server_name: 'quorate',
@@ -68,15 +70,15 @@ const sections: Readonly<Record<string, Section>> = {
       pubsub_clients: subscribers,
     }
   },
-  Memory: async (context, { hasNames }) => {
+  Memory: async (context, { numbers, memory }, hasNames) => {
     const { server } = context
-    const used = await usedMemoryOf(context, hasNames)
-    const { rss, heapUsed, external } = process.memoryUsage()
+    const used = await usedMemoryOf(context, numbers, hasNames)
+    const { rss, heapUsed, external } = memory
     return {
       ...sizeLines('used_memory', used),
       ...sizeLines('used_memory_rss', rss),
       ...sizeLines('used_memory_peak', server.peakOf(used, memoryMeasureOf(context))),
-      ...sizeLines('total_system_memory', os.totalmem()),
+      ...sizeLines('total_system_memory', memory.total),
       ...sizeLines('maxmemory', maxMemoryOf(context)),
       // Redis has no such field. `quorate copy` reads it.
       database_maxmemory: databaseQuotaOf(context),
@@ -92,9 +94,9 @@ const sections: Readonly<Record<string, Section>> = {
     aof_enabled: 1,
     aof_rewrite_in_progress: 0,
   }),
-  Stats: ({ server, tracking }) => {
+  Stats: ({ server, tracking }, { numbers }) => {
     const { keys, items, prefixes } = tracking.node.stats
-    const { hits, misses, evictions, expiries } = server.numbers()
+    const { hits, misses, evictions, expiries } = numbers
     const { accepted, callsPerSecond, inputBytes, outputBytes } = server.activity()
     const { calls, errors } = server.commandStats
     return {
@@ -136,17 +138,20 @@ const sections: Readonly<Record<string, Section>> = {
       [...server.commandStats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
     ),
   // Outside standalone mode, the plain port serves cluster clients too, and some of them check this field (decision 76).
-  Cluster: ({ client }) => ({ cluster_enabled: Number(!client.settings.isStandalone) }),
-  Keyspace: (context, { isNamed }) => keyspaceLines(context, isNamed),
+  // A cluster client knows only database 0, so a tool that has selected another one must not turn into one.
+  Cluster: ({ client }) => ({
+    cluster_enabled: Number(!client.settings.isStandalone && client.database === 0),
+  }),
+  Keyspace: keyspaceLines,
 }
 
 /** If the shards cannot tell their counts, the section has this node's estimate for all databases together. */
-async function keyspaceLines(context: Context, isNamed: boolean): Promise<Lines> {
+async function keyspaceLines(context: Context, measured: Measurement): Promise<Lines> {
   const { settings } = context.client
-  const counts = (await countAllDatabases(context, isNamed)) ?? [
+  const counts = (await measured.counts) ?? [
     {
       database: storedDatabase(0, settings),
-      keys: Math.round(context.server.numbers().keys * ownSlotFraction(context)),
+      keys: Math.round(measured.numbers.keys * ownSlotFraction(context)),
       expiring: 0,
     },
   ]
@@ -173,11 +178,12 @@ export async function info(args: readonly Buffer[], context: Context): Promise<s
   const wantsDefault = wanted.size === 0 || wanted.has('default')
   const isWanted = (name: string): boolean =>
     wantsAll || wanted.has(name.toLowerCase()) || (wantsDefault && name !== 'Commandstats')
+  const hasNames = wanted.size > 0
+  const measured = hasNames ? new Measurement(context, wanted.has('keyspace')) : sharedMeasurement(context)
   const texts = Object.entries(sections)
     .filter(([name]) => isWanted(name))
     .map(async ([name, linesOf]) => {
-      const asked = { isNamed: wanted.has(name.toLowerCase()), hasNames: wanted.size > 0 }
-      const fields = await linesOf(context, asked)
+      const fields = await linesOf(context, measured, hasNames)
       const lines = Object.entries(fields).map(([key, value]) => `${key}:${value}\r\n`)
       return `# ${name}\r\n${lines.join('')}`
     })

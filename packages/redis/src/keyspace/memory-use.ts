@@ -6,7 +6,7 @@
 import { isPinnedDatabase } from '@quorate/commands'
 import { META_GROUP, PINNED_DATABASE_FRACTION } from '@quorate/protocol'
 import type { Context } from '../context.ts'
-import type { MemoryMeasure } from '../state/server-info.ts'
+import type { KeyspaceStats, MemoryMeasure } from '../state/server-info.ts'
 import { shardStatuses } from './shard-statuses.ts'
 import type { Store } from '../state/store.ts'
 
@@ -51,9 +51,12 @@ const lastReports = new WeakMap<Store, { readonly bytes: number; readonly at: nu
  * Resolves with the bytes that count against `maxMemoryOf`. Among the databases 16 to 31 these are the bytes of the largest, because an
  * exporter connects to only one. A node that lacks some shards has to ask the other nodes.
  */
-export async function usedMemoryOf(context: Context, isPatient: boolean): Promise<number> {
-  const { cache, server } = context
-  const { bytes, largestDatabaseBytes } = server.numbers()
+export async function usedMemoryOf(
+  context: Context,
+  { bytes, largestDatabaseBytes }: KeyspaceStats,
+  isPatient: boolean,
+): Promise<number> {
+  const { cache } = context
   if (memoryMeasureOf(context) === 'cluster') return bytes
   if (largestDatabaseBytes !== null) return largestDatabaseBytes
   const asked = askForLargestDatabase(cache)

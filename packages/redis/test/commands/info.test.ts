@@ -1,0 +1,53 @@
+// What INFO costs, and whether its figures are true, on real nodes in virtual time.
+import process from 'node:process'
+import type { RawClient } from '@quorate/protocol'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { CommandStats } from '../../src/state/command-stats.ts'
+import { startNodes } from '../support/node-ports.ts'
+
+it('plain INFOs share one measurement for up to a second, while INFO keyspace and DBSIZE stay exact', async () => {
+  const { cluster, open } = await startNodes(['n1'], 2)
+  const first = await open()
+  const others = [await open({ cache: first.cache }), await open({ cache: first.cache })]
+  const countKeys = vi.spyOn(first.cache as unknown as RawClient, 'countKeys')
+  const memoryUsage = vi.spyOn(process, 'memoryUsage')
+  onTestFinished(() => memoryUsage.mockRestore())
+  await first.ask('SET a 1')
+  for (const { send } of others) send(['INFO', 'INFO'])
+  await first.ask('INFO')
+  for (const { answers } of others) expect(await answers()).toContain('db0:keys=1,expires=0,avg_ttl=0')
+  expect([countKeys.mock.calls.length, memoryUsage.mock.calls.length]).toEqual([1, 1])
+
+  const exact = await first.ask('SET b 1', 'DBSIZE', 'INFO keyspace')
+  expect(exact).toEqual(['+OK', ':2', '# Keyspace', 'db0:keys=2,expires=0,avg_ttl=0'])
+  await cluster.run(1_000)
+  expect(await first.ask('INFO')).toContain('db0:keys=2,expires=0,avg_ttl=0')
+})
+
+it('INFO says cluster_enabled:0 while another database than 0 is selected', async () => {
+  const { ask } = await (await startNodes(['n1'])).open()
+  const replies = await ask('INFO', 'SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster', 'SELECT 0', 'INFO')
+  const values = replies.flatMap((line) => /^cluster_enabled:(.)/.exec(line)?.[1] ?? [])
+  expect(values).toEqual(['1', '0', '0', '1'])
+})
+
+it.each([
+  { setUp: 'SET k 1', pipeline: ['GET k'], hits: 100, misses: 0 },
+  { setUp: 'SET k 1', pipeline: ['GET k', 'GET absent'], hits: 100, misses: 100 },
+  { setUp: 'HSET h f 1', pipeline: ['HGET h f', 'HGETALL absent'], hits: 100, misses: 100 },
+  { setUp: 'SELECT 16', pipeline: ['SET k 1', 'GET k', 'GET absent'], hits: 100, misses: 100 },
+])(
+  'each read of 100 times $pipeline counts as a hit or a miss',
+  async ({ setUp, pipeline, hits, misses }) => {
+    const { cluster, open } = await startNodes(['n1'])
+    const commandStats = new CommandStats()
+    const { ask } = await open({ commandStats })
+    await ask(setUp)
+    await ask(...Array.from({ length: 100 }, () => pipeline).flat())
+    const shard = cluster.machine('n1').shard(1) ?? expect.unreachable()
+    expect([shard.hits + commandStats.sharedHits, shard.misses + commandStats.sharedMisses]).toEqual([
+      hits,
+      misses,
+    ])
+  },
+)

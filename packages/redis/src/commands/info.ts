@@ -4,7 +4,7 @@
 // `used_memory_peak` is the highest value that INFO has seen at this port, and `mem_fragmentation_ratio` divides `used_memory_rss` by the
 // node's heap and buffers. `avg_ttl` and `usec` are always 0. The statistics of commands and errors cover one port, without the commands
 // that scripts call. With more than 256 clients, `blocked_clients`, `pubsub_clients` and the network bytes can be a second old.
-// In a plain INFO, so can the memory, the keyspace and the counts of hits, evictions and expiries.
+// In a plain INFO, so can all sections but `CURRENT_SECTIONS`.
 import { randomBytes } from 'node:crypto'
 import os from 'node:os'
 import process from 'node:process'
@@ -172,20 +172,48 @@ const NAMES_MAX = 1_000
 
 /** Returns the named sections (case-insensitive), or the default sections if no name is given. */
 export async function info(args: readonly Buffer[], context: Context): Promise<string> {
+  if (args.length === 0) return plainInfo(context)
   if (args.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
   const wanted = new Set(args.map((name) => name.toString('latin1').toLowerCase()))
   const wantsAll = wanted.has('all') || wanted.has('everything')
-  const wantsDefault = wanted.size === 0 || wanted.has('default')
-  const isWanted = (name: string): boolean =>
-    wantsAll || wanted.has(name.toLowerCase()) || (wantsDefault && name !== 'Commandstats')
-  const hasNames = wanted.size > 0
-  const measured = hasNames ? new Measurement(context, wanted.has('keyspace')) : sharedMeasurement(context)
+  const measured = new Measurement(context, wanted.has('keyspace'))
   const texts = Object.entries(sections)
-    .filter(([name]) => isWanted(name))
-    .map(async ([name, linesOf]) => {
-      const fields = await linesOf(context, measured, hasNames)
-      const lines = Object.entries(fields).map(([key, value]) => `${key}:${value}\r\n`)
-      return `# ${name}\r\n${lines.join('')}`
-    })
+    .filter(
+      ([name]) => wantsAll || wanted.has(name.toLowerCase()) || (wanted.has('default') && isDefault(name)),
+    )
+    .map(async ([name, linesOf]) => textOf(name, await linesOf(context, measured, true)))
   return (await Promise.all(texts)).join('\r\n')
+}
+
+const isDefault = (name: string): boolean => name !== 'Commandstats'
+const defaultSections = Object.entries(sections).filter(([name]) => isDefault(name))
+/** Clients decide by these sections how to use the node, so even a plain INFO has them up to date. */
+const CURRENT_SECTIONS = new Set(['Server', 'Clients', 'Replication', 'Cluster'])
+
+/** For each shared measurement, the texts by the client's mode and database. A current section is null. */
+const sharedTexts = new WeakMap<Measurement, Map<string, Promise<readonly (string | null)[]>>>()
+
+async function plainInfo(context: Context): Promise<string> {
+  const measured = sharedMeasurement(context)
+  const byClient = sharedTexts.get(measured) ?? new Map<string, Promise<readonly (string | null)[]>>()
+  const key = `${context.client.settings.isStandalone} ${context.client.database}`
+  const shared =
+    byClient.get(key) ??
+    Promise.all(
+      defaultSections.map(async ([name, linesOf]) =>
+        CURRENT_SECTIONS.has(name) ? null : textOf(name, await linesOf(context, measured, false)),
+      ),
+    )
+  sharedTexts.set(measured, byClient.set(key, shared))
+  const known = await shared
+  const texts: string[] = []
+  for (const [at, [name, linesOf]] of defaultSections.entries())
+    texts.push(known[at] ?? textOf(name, await linesOf(context, measured, false)))
+  return texts.join('\r\n')
+}
+
+function textOf(name: string, lines: Lines): string {
+  let text = `# ${name}\r\n`
+  for (const [field, value] of Object.entries(lines)) text += `${field}:${value}\r\n`
+  return text
 }

@@ -14,6 +14,7 @@ import {
 import { help } from '../commands/help.ts'
 import type { Commands } from '../context.ts'
 import { matcherOf } from '../keyspace/glob.ts'
+import { encodeReply, type RespVersion, TranscodedReply } from '../protocol/reply.ts'
 import { type Definition, definitionsOf, describeAll, type Description } from './descriptions.ts'
 
 /** Limits the reply size of COMMAND INFO: a description has up to a few hundred values, and names may be repeated. */
@@ -24,21 +25,36 @@ const lowerOf = (word: Buffer): string => word.toString('latin1').toLowerCase()
 export function introspectionCommands(known: () => Commands): Commands {
   let table: CommandTable | undefined
   return {
-    command: { arguments: [0, Infinity], run: (args) => (table ??= new CommandTable(known())).answer(args) },
+    command: {
+      arguments: [0, Infinity],
+      run: (args, { client }) => {
+        table ??= new CommandTable(known())
+        return args.length === 0 ? table.encoded(client.version) : table.answer(args)
+      },
+    },
   }
 }
 
 class CommandTable {
   readonly #definitions: ReadonlyMap<string, Definition>
   readonly #descriptions: ReadonlyMap<string, Description>
+  readonly #encoded: Partial<Record<RespVersion, TranscodedReply>> = {}
 
   constructor(commands: Commands) {
     this.#definitions = definitionsOf(commands)
     this.#descriptions = describeAll(this.#definitions)
   }
 
+  /** Returns all descriptions. Cluster clients ask for them when they connect, and encoding them takes milliseconds. */
+  encoded(version: RespVersion): TranscodedReply {
+    const known = this.#encoded[version]
+    if (known !== undefined) return known
+    const bytes = encodeReply(this.#info([]), version)
+    return (this.#encoded[version] = new TranscodedReply([bytes], bytes.length))
+  }
+
   answer([subcommand, ...args]: readonly Buffer[]): Reply {
-    switch (subcommand === undefined ? 'INFO' : keywordOf(subcommand)) {
+    switch (keywordOf(subcommand)) {
       case 'INFO':
         return this.#info(args)
       case 'COUNT':

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 
 /**
- * The bound, in units of the largest command that the node accepts, which follows the node's memory. The large replies that `LargeMemory`
- * admits at once have the same size, so they never exceed the bound by themselves.
+ * The bound, in units of the largest command that the node accepts, which follows the node's memory. That makes 3/16 of the memory, up to
+ * 384 MiB, and leaves room for the largest reply.
  */
-export const CLIENT_MEMORY_UNITS = 6
+export const CLIENT_MEMORY_UNITS = 16
 
 export interface MemoryHolder {
   /** Has to close the connection and drop the `bytes` that it holds. They are no longer counted. */

@@ -44,10 +44,21 @@ it.each([
     const { ask } = await open({ commandStats })
     await ask(setUp)
     await ask(...Array.from({ length: 100 }, () => pipeline).flat())
-    const shard = cluster.machine('n1').shard(1) ?? expect.unreachable()
+    const shard = cluster.machine('n1').shard(1) ?? { hits: NaN, misses: NaN }
     expect([shard.hits + commandStats.sharedHits, shard.misses + commandStats.sharedMisses]).toEqual([
       hits,
       misses,
     ])
   },
 )
+
+it('COMMAND is encoded once for each protocol, and equals COMMAND INFO', async () => {
+  const { ask, socket, writes } = await (await startNodes(['n1'])).open()
+  const write = vi.spyOn(socket, 'write')
+  for (const version of [2, 3]) {
+    await ask(`HELLO ${version}`)
+    for (const command of ['COMMAND INFO', 'COMMAND', 'COMMAND']) await ask(command)
+    expect(writes.at(-1)).toBe(writes.at(-3))
+    expect(write.mock.calls.at(-1)?.[0] === write.mock.calls.at(-2)?.[0]).toBe(true)
+  }
+})

@@ -117,7 +117,7 @@ describe('INFO', () => {
 
 it('COMMAND reports the key positions of each command', async () => {
   const context = contextOf()
-  const all = await executeCommand(requestOf([Buffer.from('COMMAND')]), context)
+  const all = await executeCommand(requestOf([Buffer.from('COMMAND'), Buffer.from('INFO')]), context)
   const places = new Map(
     (all as unknown[][]).map(([name, arity, , ...rest]) => [name, [arity, ...rest.slice(0, 3)]]),
   )

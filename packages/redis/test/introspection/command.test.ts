@@ -50,7 +50,7 @@ function linesOf([name, arity, flags, first, last, step, categories, tips, specs
 const nameIn = (line: string): string => line.slice(0, line.indexOf(' '))
 
 const { send } = modelClient(new ModelStore())
-const all = await commands['command']?.run([], {} as Context, requestOf([]))
+const all = await commands['command']?.run([Buffer.from('INFO')], {} as Context, requestOf([]))
 const ours = (jsonOf(all) as Info[]).flatMap(linesOf).toSorted()
 const names = ours.map(nameIn)
 

@@ -24,7 +24,7 @@ it('a client that writes a pipeline of 30 MB before it reads gets all replies in
 it('at the bound, a client that never reads is disconnected, and its waiting commands do not run', async () => {
   const evictions: number[][] = []
   const { server, leader, connect } = await openSocketPort({
-    shared: createSharedState(4_194_304),
+    shared: createSharedState(1_572_864),
     evicted: (_, bytes, bytesMax) => void evictions.push([bytes, bytesMax]),
   })
   const [{ socket, atPort }, other] = [await connect(), await connect()]
@@ -39,7 +39,7 @@ it('at the bound, a client that never reads is disconnected, and its waiting com
 function openScripted(replyBytes = 1) {
   return scriptedPort(
     { runProgram: async () => replied(Buffer.alloc(replyBytes)) },
-    { commandBytesMax: 1_000_000 },
+    { commandBytesMax: 375_000 },
   )
 }
 
@@ -113,7 +113,7 @@ it('a client that has caught up no longer counts', async () => {
 it('the waiting commands of clients that have left count against the bound', async () => {
   const { connect, evicted } = scriptedPort(
     { runProgram: () => new Promise(() => undefined) },
-    { commandBytesMax: 200_000 },
+    { commandBytesMax: 75_000 },
   )
   for (const { socket, send } of [connect(), connect()]) {
     await send('hget h f\r\nwait 0 0\r\n', ...echoes(7))
@@ -124,7 +124,7 @@ it('the waiting commands of clients that have left count against the bound', asy
 })
 
 it('the commands behind a blocking command count against the bound', async () => {
-  const { connect } = await openSocketPort({ shared: createSharedState(200_000) })
+  const { connect } = await openSocketPort({ shared: createSharedState(75_000) })
   const [worker, other] = [await connect(), await connect()]
   worker.socket.write('blpop q 0\r\n')
   await until(() => other.ask('info clients')).toContain('blocked_clients:1')

@@ -3,7 +3,9 @@
 // The cluster's level is stored in the plan. Nodes refuse a peer below that level, because the peer would skip log entries that they apply.
 
 /** The highest level that this release supports. */
-export const LEVEL: number = 13
+export const LEVEL: number = 14
+/** A splice with several ranges needs this level. No write asks for it: until the upgrade is finalized, a leader logs one range. */
+export const SPLICE_RANGES_LEVEL: number = 14
 /** Keys above `limits.shortKeyBytes` need this level. The first write of one raises the cluster to it. */
 export const LONG_KEYS_LEVEL: number = 13
 /** The level of release 0.5.0. Nodes refuse a peer below it, and raise their cluster to it without being asked. */
@@ -15,7 +17,7 @@ export const FIRST_LEVEL = 1
  * The data directory format that each level requires, from level 0. A level that adds anything to logs needs a new format, so that a
  * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46).
  */
-const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8] as const
+const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9] as const
 
 export const directoryFormatOf = (level: number): (typeof formatsByLevel)[number] =>
   formatsByLevel[Math.min(level, LEVEL)] ?? 1

@@ -146,17 +146,23 @@ export interface ProgramSection extends Pick<Program, 'key' | 'body'> {
   readonly reportsVersions?: boolean
 }
 
+/** Replaces `removed` bytes at `offset` of the old value by `inserted`. */
+export interface SpliceRange {
+  readonly offset: number
+  readonly removed: number
+  readonly inserted: Uint8Array
+}
+
 export type LoggedEffect =
   | Effect
-  /** A put whose value is the entry's bytes with `removed` bytes at `offset` replaced by `inserted`. */
+  /** A put whose value is the entry's bytes with some ranges replaced. */
   | {
       readonly op: 'splice'
       readonly key: Uint8Array
       readonly expiresAt: number
       readonly pinned: boolean
-      readonly offset: number
-      readonly removed: number
-      readonly inserted: Uint8Array
+      /** Invariant: at least one, in ascending order and without overlaps. More than one need `SPLICE_RANGES_LEVEL`. */
+      readonly ranges: readonly SpliceRange[]
     }
 
 export interface LoggedProgram {

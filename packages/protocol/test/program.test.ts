@@ -40,9 +40,9 @@ const effect = fc.oneof(
   fc.record({
     op: fc.constant('splice'),
     ...stored,
-    offset: fc.nat(),
-    removed: fc.nat(),
-    inserted: bytes(20),
+    ranges: fc
+      .array(fc.record({ removed: fc.nat(1_000), inserted: bytes(20) }), { minLength: 1, maxLength: 3 })
+      .map((ranges) => ranges.map((range, at) => ({ offset: 1_000 * at, ...range }))),
   }),
   fc.record({ op: fc.constant('expire'), key, expiresAt: natural }),
   fc.record({ op: fc.constant('delete'), key }),

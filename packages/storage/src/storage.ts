@@ -4,7 +4,7 @@ import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
 /** The formats of a data directory that this program can open. */
-export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8] as const
+export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8, 9] as const
 export type DirectoryFormat = (typeof directoryFormats)[number]
 
 /** The identity of a data directory, stored in `node.json`. The file is written atomically, before any other file. */

@@ -5,8 +5,7 @@
 // the chunks that it touches, and a program copies the row once. A string with pages is changed in the same way in each page, and its
 // head is written too.
 //
-// The log holds one splice for each row, from its first changed byte to its last. A string begins with its length, so an `APPEND` to a
-// string of one row logs that row.
+// The leader compares each written row with the stored one, and logs the ranges that differ.
 import { limits } from '@quorate/protocol'
 import { EMPTY_BUFFER } from '../arguments.ts'
 import type { CommandContext } from '../command.ts'

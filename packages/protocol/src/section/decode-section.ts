@@ -11,6 +11,7 @@ import { CommandCursor, isCommandSection } from './command-cursor.ts'
 import { readEffects } from './effects-section.ts'
 import { readLock } from './lock-section.ts'
 import {
+  EFFECTS_WITH_RANGES,
   EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
@@ -227,14 +228,19 @@ function decodeOther(payload: Uint8Array, offset: number): Decoded<OtherSection>
   const bytes = reader.u32()
   if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes) reader.fail('section length out of range')
   if (reader.u16() !== 1) reader.fail('section count out of range')
-  const section = readBody(reader, kind, group)
+  const section = readBody(reader, kind, group, payload[offset] === EFFECTS_WITH_RANGES)
   if (reader.offset !== offset + bytes) reader.fail('section length does not match its header')
   if (section.kind === 'evict' && payload[offset] === EVICT_IN_DATABASES)
     return { section: { ...section, inDatabases: true }, end: reader.offset }
   return { section, end: reader.offset }
 }
 
-function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number): OtherSection {
+function readBody(
+  reader: ByteReader,
+  kind: OtherSection['kind'],
+  group: number,
+  hasRanges: boolean,
+): OtherSection {
   switch (kind) {
     case 'openSession':
       return { kind, group, notAfter: reader.natural() }
@@ -259,7 +265,7 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
     case 'lock':
       return { kind, group, ...readLock(reader) }
     case 'effects':
-      return { kind, group, ...readEffects(reader) }
+      return { kind, group, ...readEffects(reader, hasRanges) }
     case 'watched':
       return { kind, group, isWatched: reader.flag() }
     case 'mark':
@@ -297,6 +303,7 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
     case sectionKinds.watched:
       return 'watched'
     case sectionKinds.effects:
+    case EFFECTS_WITH_RANGES:
       return 'effects'
     case sectionKinds.mark:
       return 'mark'

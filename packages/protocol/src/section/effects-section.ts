@@ -11,6 +11,7 @@ import {
   programLimits,
   type ProgramResult,
   programStatuses,
+  type SpliceRange,
 } from '../program.ts'
 import { readValue, valueLength, writeValue } from '../value.ts'
 import { readKey, writeKey } from './key-codec.ts'
@@ -22,19 +23,34 @@ export const EFFECTS_HEADER_BYTES: number = SECTION_HEADER_BYTES + 10
 export const attemptBytes = (attempt: ProgramAttempt | null): number => (attempt === null ? 1 : 38)
 
 const effectCodes = { put: 1, expire: 2, delete: 3, splice: 4 } as const
+/** The code of a splice with several ranges, which a u16 counts. Only a section with the code `EFFECTS_WITH_RANGES` may have one. */
+const SPLICE_RANGES = 5
+/** `offset u32 | removed u32 | inserted u32` */
+const RANGE_HEADER_BYTES = 12
 
 /** Returns the number of bytes that a program adds to an `effects` section. */
 export function loggedProgramBytes({ attempt, result, effects }: LoggedProgram): number {
   const head = attemptBytes(attempt) + 3
   if (result === null) return head
-  return effects.reduce((sum, effect) => sum + effectBytes(effect), head + 7 + result.reply.length)
+  let bytes = head + 7 + result.reply.length
+  for (const effect of effects) bytes += effectBytes(effect)
+  return bytes
+}
+
+/** Returns true if the section needs `SPLICE_RANGES_LEVEL`. */
+export function hasSpliceRanges({ programs }: EffectsSection): boolean {
+  for (const { effects } of programs)
+    for (const effect of effects) if (effect.op === 'splice' && effect.ranges.length > 1) return true
+  return false
 }
 
 function effectBytes(effect: LoggedEffect): number {
   const head = 3 + effect.key.length
   if (effect.op === 'put') return head + 13 + valueLength(effect.value)
-  if (effect.op === 'splice') return head + 21 + effect.inserted.length
-  return effect.op === 'expire' ? head + 8 : head
+  if (effect.op !== 'splice') return effect.op === 'expire' ? head + 8 : head
+  let bytes = head + (effect.ranges.length > 1 ? 11 : 9)
+  for (const { inserted } of effect.ranges) bytes += RANGE_HEADER_BYTES + inserted.length
+  return bytes
 }
 
 export function writeEffects(writer: ByteWriter, { base, programs }: EffectsSection): void {
@@ -53,7 +69,7 @@ export function writeEffects(writer: ByteWriter, { base, programs }: EffectsSect
 }
 
 /** Keys and values are views of the reader's bytes. Replies are copies, because sessions retain them. */
-export function readEffects(reader: ByteReader): Omit<EffectsSection, 'kind' | 'group'> {
+export function readEffects(reader: ByteReader, hasRanges: boolean): Omit<EffectsSection, 'kind' | 'group'> {
   const base = reader.natural()
   const count = reader.u16()
   if (count === 0 || count > limits.sectionCommands) reader.fail('program count out of range')
@@ -64,14 +80,16 @@ export function readEffects(reader: ByteReader): Omit<EffectsSection, 'kind' | '
     if (slot >= limits.slots) reader.fail('slot out of range')
     const result = reader.flag() ? readProgramResult(reader) : null
     const effects: LoggedEffect[] = []
-    for (let left = result === null ? 0 : reader.u16(); left > 0; left -= 1) effects.push(readEffect(reader))
+    for (let left = result === null ? 0 : reader.u16(); left > 0; left -= 1)
+      effects.push(readEffect(reader, hasRanges))
     programs.push({ attempt, slot, result, effects })
   }
   return { base, programs }
 }
 
 function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
-  writer.u8(effectCodes[effect.op], 'effect')
+  const hasRanges = effect.op === 'splice' && effect.ranges.length > 1
+  writer.u8(hasRanges ? SPLICE_RANGES : effectCodes[effect.op], 'effect')
   writeKey(writer, effect.key)
   if (effect.op === 'delete') return
   writer.natural(effect.expiresAt, 'expiresAt')
@@ -81,25 +99,35 @@ function writeEffect(writer: ByteWriter, effect: LoggedEffect): void {
     writer.u32(valueLength(effect.value), 'value length')
     return writeValue(writer, effect.value)
   }
-  writer.u32(effect.offset, 'offset')
-  writer.u32(effect.removed, 'removed')
-  writer.u32(effect.inserted.length, 'inserted')
-  writer.raw(effect.inserted)
+  if (hasRanges) writer.u16(effect.ranges.length, 'ranges')
+  for (const { offset, removed, inserted } of effect.ranges) {
+    writer.u32(offset, 'offset')
+    writer.u32(removed, 'removed')
+    writer.u32(inserted.length, 'inserted')
+    writer.raw(inserted)
+  }
 }
 
-function readEffect(reader: ByteReader): LoggedEffect {
+function readEffect(reader: ByteReader, hasRanges: boolean): LoggedEffect {
   const code = reader.u8()
   const key = readKey(reader)
   if (code === effectCodes.delete) return { op: 'delete', key }
   const expiresAt = reader.natural()
   if (code === effectCodes.expire) return { op: 'expire', key, expiresAt }
   const pinned = reader.flag()
-  if (code === effectCodes.splice) {
+  if (code === effectCodes.put)
+    return { op: 'put', key, expiresAt, pinned, value: readValue(reader, reader.u32(), 'view') }
+  if (code !== effectCodes.splice && (code !== SPLICE_RANGES || !hasRanges)) reader.fail('unknown effect')
+  const count = code === SPLICE_RANGES ? reader.u16() : 1
+  if (code === SPLICE_RANGES && count < 2) reader.fail('range count out of range')
+  const ranges: SpliceRange[] = []
+  for (let end = 0; ranges.length < count;) {
     const [offset, removed] = [reader.u32(), reader.u32()]
-    return { op: 'splice', key, expiresAt, pinned, offset, removed, inserted: reader.view(reader.u32()) }
+    if (offset < end) reader.fail('ranges overlap')
+    ranges.push({ offset, removed, inserted: reader.view(reader.u32()) })
+    end = offset + removed
   }
-  if (code !== effectCodes.put) reader.fail('unknown effect')
-  return { op: 'put', key, expiresAt, pinned, value: readValue(reader, reader.u32(), 'view') }
+  return { op: 'splice', key, expiresAt, pinned, ranges }
 }
 
 export function writeAttempt(writer: ByteWriter, attempt: ProgramAttempt | null): void {

@@ -4,10 +4,11 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandSection, EvictSection, Section } from '../command.ts'
 import { limits } from '../limits.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
-import { EFFECTS_HEADER_BYTES, loggedProgramBytes, writeEffects } from './effects-section.ts'
+import { EFFECTS_HEADER_BYTES, hasSpliceRanges, loggedProgramBytes, writeEffects } from './effects-section.ts'
 import { lockBodyBytes, writeLock } from './lock-section.ts'
 import {
   COMMANDS_HEADER_BYTES,
+  EFFECTS_WITH_RANGES,
   EVICT_IN_DATABASES,
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
@@ -73,8 +74,10 @@ export function encodeSection(section: Section): Uint8Array {
   const length = sectionBytes(section)
   if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
   const writer = new ByteWriter(length)
-  const inDatabases = section.kind === 'evict' && section.inDatabases === true
-  writer.u8(inDatabases ? EVICT_IN_DATABASES : sectionKinds[section.kind], 'section kind')
+  let code: number = sectionKinds[section.kind]
+  if (section.kind === 'evict' && section.inDatabases === true) code = EVICT_IN_DATABASES
+  if (section.kind === 'effects' && hasSpliceRanges(section)) code = EFFECTS_WITH_RANGES
+  writer.u8(code, 'section kind')
   writer.u8(SECTION_VERSION, 'section version')
   writer.u32(section.group, 'group')
   writer.u32(length, 'section length')

@@ -4,17 +4,21 @@
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { Section } from '../command.ts'
 import { isLongKey } from '../key.ts'
-import { LEVEL_MIN, LONG_KEYS_LEVEL } from '../levels.ts'
+import { LEVEL_MIN, LONG_KEYS_LEVEL, SPLICE_RANGES_LEVEL } from '../levels.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 import { isCommandSection } from './command-cursor.ts'
 import { decodeSection, headerAt } from './decode-section.ts'
-import { FIRST_PART_AT, isWellFramed, partAt } from './entry-parts.ts'
+import { hasSpliceRanges } from './effects-section.ts'
+import { FIRST_PART_AT, isWellFramed, LENGTH_AT, partAt } from './entry-parts.ts'
+import { EFFECTS_WITH_RANGES, SECTION_HEADER_BYTES } from './section-kind.ts'
 
-/** Returns the level that the payload of a shard's log entry needs. */
-export function levelOfPayload(payload: Uint8Array): number {
-  if (payload.length <= limits.shortKeyBytes) return 0
-  if (!isWellFramed(payload)) return levelOfSections(payload)
+/** Returns the level that the payload of a shard's log entry needs. A level up to `allowed` may count as 0, which saves the decoding. */
+export function levelOfPayload(payload: Uint8Array, allowed: number = 0): number {
+  const hasParts = isWellFramed(payload)
+  const mayHaveLongKeys = allowed < LONG_KEYS_LEVEL && payload.length > limits.shortKeyBytes
+  if (!mayHaveLongKeys && !announcesRanges(payload, hasParts ? FIRST_PART_AT : 0)) return 0
+  if (!hasParts) return levelOfSections(payload)
   let level = 0
   for (let at = FIRST_PART_AT; at < payload.length;) {
     const part = partAt(payload, at)
@@ -22,6 +26,16 @@ export function levelOfPayload(payload: Uint8Array): number {
     at += part.length
   }
   return level
+}
+
+/** Reads only the headers of the sections, which need not be valid. */
+function announcesRanges(payload: Uint8Array, from: number): boolean {
+  const view = new DataView(payload.buffer, payload.byteOffset, payload.length)
+  for (let at = from; at + SECTION_HEADER_BYTES <= payload.length;) {
+    if (payload[at] === EFFECTS_WITH_RANGES) return true
+    at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + LENGTH_AT, true))
+  }
+  return false
 }
 
 /** Returns the level that entries with these keys need. */
@@ -55,6 +69,7 @@ function levelOfSections(bytes: Uint8Array): number {
 function levelOfSection(section: Section): number {
   switch (section.kind) {
     case 'effects':
+      if (hasSpliceRanges(section)) return SPLICE_RANGES_LEVEL
       return section.programs.reduce((level, { effects }) => Math.max(level, levelOfEntries(effects)), 0)
     case 'evict':
       return levelOfEntries(section.victims)

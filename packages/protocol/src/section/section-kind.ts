@@ -34,6 +34,8 @@ export const sectionKinds = {
 } as const
 /** The wire code of an `evict` section with `inDatabases`. An older node must fail to decode it, or its state would diverge. */
 export const EVICT_IN_DATABASES = 16
+/** The wire code of an `effects` section in which a splice has several ranges. A follower sees the level of such a section in its header. */
+export const EFFECTS_WITH_RANGES = 17
 
 /** A summary of a section for the leader, which validates and copies the body without decoding it. */
 export interface SectionHeader {

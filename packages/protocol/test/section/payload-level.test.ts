@@ -52,7 +52,13 @@ const effectsOn = (key: Uint8Array): Section => ({
 })
 
 test('a new level teaches `levelOfPayload`, `levelOfRow` and `levelOfFrame` what needs it, and then this test', () => {
-  expect(levelOfPayload(payloadOf([effectsOn(longKey)]))).toBe(LEVEL)
+  const range = { offset: 0, removed: 0, inserted: new Uint8Array(1) }
+  const splice = { op: 'splice', key: Buffer.from('k'), expiresAt: 0, pinned: false, ranges: [range, range] }
+  const result = { type: 'program', status: 'replied', reply: new Uint8Array(0) }
+  const programs = [{ attempt: null, slot: 0, result, effects: [splice] }]
+  const sections = [effectsOn(Buffer.from('k')), { kind: 'effects', group: 1, base: 1, programs }]
+  for (const payload of [payloadOf(sections), joinParts(sections.map((one) => payloadOf([one])))])
+    for (const allowed of [0, LEVEL - 1]) expect(levelOfPayload(payload, allowed)).toBe(LEVEL)
 })
 
 test('an entry needs the level of long keys if and only if one of its keys is long', () => {

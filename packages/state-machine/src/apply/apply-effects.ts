@@ -14,6 +14,7 @@ import { type ApplyContext, getEntry, putEntry } from './apply-context.ts'
 import { checkAttempt, positionOf, refused } from './check-attempt.ts'
 import { reportChange } from './entry-change.ts'
 
+const noValue = new Uint8Array(0)
 const effectKinds = { put: 'set', splice: 'set', expire: 'redated', delete: 'deleted' } as const
 
 /**
@@ -71,12 +72,17 @@ function entryAfter(effect: LoggedEffect, before: MaybeEntry, version: number): 
   if (effect.op === 'put')
     return makeEntry(key, encodeValue(effect.value), version, effect.expiresAt, effect.pinned)
   if (effect.op === 'splice') {
-    // The offset does not count the value's tag.
-    const from = 1 + effect.offset
-    const to = from + effect.removed
-    assert(before?.value[0] === TAG_BYTES && to <= before.value.length, 'a splice does not fit its entry')
-    const value = Buffer.concat([before.value.subarray(0, from), effect.inserted, before.value.subarray(to)])
-    return makeEntry(key, value, version, effect.expiresAt, effect.pinned)
+    const parts: Uint8Array[] = []
+    const old = before?.value ?? noValue
+    let end = 0
+    for (const { offset, removed, inserted } of effect.ranges) {
+      // The offset does not count the value's tag.
+      parts.push(old.subarray(end, 1 + offset), inserted)
+      end = 1 + offset + removed
+    }
+    assert(old[0] === TAG_BYTES && end <= old.length, 'a splice does not fit its entry')
+    parts.push(old.subarray(end))
+    return makeEntry(key, Buffer.concat(parts), version, effect.expiresAt, effect.pinned)
   }
   if (effect.op === 'delete' || before === null) return null
   return makeEntry(key, before.value, version, effect.expiresAt, before.pinned)

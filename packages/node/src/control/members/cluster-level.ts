@@ -77,7 +77,7 @@ export class ClusterLevel {
 
   /** Returns false if a member's frame must not reach the disk yet, and then raises the format. The member sends the data again. */
   admits(frame: PeerFrame): boolean {
-    const level = levelOfFrame(frame)
+    const level = levelOfFrame(frame, this.#stored)
     this.#learn(level)
     return level <= this.#stored
   }

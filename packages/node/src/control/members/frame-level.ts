@@ -2,8 +2,11 @@
 import { levelOfKeys, levelOfPayload, META_GROUP, type PeerFrame, type SlotAnswer } from '@quorate/protocol'
 import { levelOfRow } from '@quorate/state-machine'
 
-/** Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. */
-export function levelOfFrame(frame: PeerFrame): number {
+/**
+ * Returns the highest level of the frame's log entries, snapshot rows or moved entries, or 0 if every supported release reads them. A level
+ * up to `allowed` may count as 0 too.
+ */
+export function levelOfFrame(frame: PeerFrame, allowed: number): number {
   if (frame.type === 'slotAnswer') return levelOfMoved(frame.answer)
   let level = 0
   // The meta group's log must take the plan that raises the level, and every release can store any plan.
@@ -12,7 +15,8 @@ export function levelOfFrame(frame: PeerFrame): number {
   if (frame.type === 'messages')
     for (const { group, payloads } of frame.messages)
       for (const { type, payload } of payloads)
-        if (type === 'commands' && group !== META_GROUP) level = Math.max(level, levelOfPayload(payload))
+        if (type === 'commands' && group !== META_GROUP)
+          level = Math.max(level, levelOfPayload(payload, allowed))
   return level
 }
 

@@ -16,7 +16,7 @@ import {
   type ProgramEntry,
 } from '@quorate/protocol'
 import type { KeyChange } from './program-growth.ts'
-import { spliced } from './splice.ts'
+import { type ClusterLevel, spliced } from './splice.ts'
 
 export interface LoggedRun {
   readonly logged: LoggedProgram
@@ -34,7 +34,7 @@ interface Chain {
 }
 
 /** Returns the programs of an `effects` section that leaves the same entries as the runs, apart from their versions. */
-export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
+export function coalesce(runs: readonly LoggedRun[], cluster: ClusterLevel): LoggedProgram[] {
   const whole = runs.map(({ logged }) => logged)
   // A program has at most one effect for each key.
   if (runs.length < 2) return whole
@@ -45,11 +45,11 @@ export function coalesce(runs: readonly LoggedRun[]): LoggedProgram[] {
     for (const [at, { effect }] of changes.entries()) {
       const chain = chains.get(effect)
       if (chain === undefined) kept.push(logged.effects[at] ?? effect)
-      else if (chain.last === effect) kept.push(spliced(effect, chain.before))
+      else if (chain.last === effect) kept.push(spliced(effect, chain.before, cluster))
     }
     return { attempt: logged.attempt, slot: logged.slot, result: logged.result, effects: kept }
   })
-  // One splice for two distant edits also holds all bytes between them.
+  // One splice for two distant edits may also hold all bytes between them.
   const bytes = programs.reduce((sum, program) => sum + loggedProgramBytes(program), EFFECTS_HEADER_BYTES)
   return bytes <= limits.sectionBytes ? programs : whole
 }

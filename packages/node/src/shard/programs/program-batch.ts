@@ -32,7 +32,7 @@ import { type BatchEffort, givesUp, mayWait, type MissPolicy, missPolicyOf } fro
 import { SLICE_WORK } from './program-executor.ts'
 import { changesOf, type KeyChange, type ProgramWrites, writesOf } from './program-growth.ts'
 import { type ProgramSettings, ProgramView, tooLarge, type ViewSource, withoutReply } from './program-view.ts'
-import { spliced } from './splice.ts'
+import { type ClusterLevel, spliced } from './splice.ts'
 
 /** No further program begins once this many bytes of values are rewritten (4 MiB). Apply copies and hashes them all, even for a splice. */
 const REWRITTEN_BYTES = 4_194_304
@@ -65,6 +65,7 @@ export interface ProgramBatchDeps {
   readonly state: ShardState
   readonly runner: Pick<ProgramRunner, 'run'>
   readonly settings: ProgramSettings
+  readonly cluster: ClusterLevel
   /** Called for each program that stores a value. */
   readonly admit: (writes: ProgramWrites) => ProgramAdmission
 }
@@ -202,7 +203,7 @@ export class ProgramBatch {
     const view = this.#viewFor(program, leaderRights, policy)
     const outcome = program.run(view)
     const changes = yield* this.#changesOf(view, outcome, policy)
-    const logged = loggedOf(null, view.slot, replied(outcome.reply), changes)
+    const logged = this.#loggedOf(null, view.slot, replied(outcome.reply), changes)
     if (excessOf(view, logged) !== null) return this.#withoutEffects(program, null, [view])
     if (!this.#fits(loggedProgramBytes(logged))) return null
     return { logged: [this.#record({ logged, changes, release: nothingReserved })], views: [view] }
@@ -214,7 +215,7 @@ export class ProgramBatch {
     const view = this.#viewFor(request, request.caller, policy)
     const outcome = yield* this.#runBody(request.body, view)
     const changes = yield* this.#changesOf(view, outcome, policy)
-    const logged = loggedOf(attempt, view.slot, replied(outcome.reply), changes)
+    const logged = this.#loggedOf(attempt, view.slot, replied(outcome.reply), changes)
     const excess = excessOf(view, logged)
     if (excess !== null) return this.#withoutEffects(program, excess, [view])
     if (!this.#fits(loggedProgramBytes(logged))) return null
@@ -244,7 +245,7 @@ export class ProgramBatch {
     const results = new BundleProgress(bundle, this.#deps.state)
     const views: ProgramView[] = []
     const from = this.#logged.length
-    const lastBytes = loggedProgramBytes(loggedOf(attempt, slot, replied(noBytes), []))
+    const lastBytes = loggedProgramBytes(this.#loggedOf(attempt, slot, replied(noBytes), []))
     if (!this.#fits(lastBytes + results.replyBytes)) return null
     // After a wrong guess, the undone work does not count. The bundle then runs as far as before, but no further, so that the guesses end.
     const reached = this.#reached.get(program)
@@ -255,7 +256,7 @@ export class ProgramBatch {
       views.push(view)
       const outcome = yield* this.#runBody(one.body, view)
       const changes = yield* this.#changesOf(view, outcome, policy)
-      const logged = loggedOf(null, one.slot, replied(noBytes), changes)
+      const logged = this.#loggedOf(null, one.slot, replied(noBytes), changes)
       // A program that is too large for the bundle runs again alone, and learns there whether it exceeds a limit.
       const replyBytes = results.replyBytes + outcome.reply.length
       const fits =
@@ -302,6 +303,16 @@ export class ProgramBatch {
       // If the batch is abandoned, this frees the script's memory.
       run.return?.()
     }
+  }
+
+  #loggedOf(
+    attempt: ProgramAttempt | null,
+    slot: number,
+    result: ProgramResult,
+    changes: readonly KeyChange[],
+  ): LoggedProgram {
+    const effects = changes.map(({ effect, before }) => spliced(effect, before, this.#deps.cluster))
+    return { attempt, slot, result, effects }
   }
 
   get #hasSpace(): boolean {
@@ -360,18 +371,6 @@ const replied = (reply: Uint8Array): ProgramResult => ({ type: 'program', status
 
 const isFullQuota = (admission: ProgramAdmission | null): admission is 'pinnedFull' | 'databaseFull' =>
   admission === 'pinnedFull' || admission === 'databaseFull'
-
-const loggedOf = (
-  attempt: ProgramAttempt | null,
-  slot: number,
-  result: ProgramResult,
-  changes: readonly KeyChange[],
-): LoggedProgram => ({
-  attempt,
-  slot,
-  result,
-  effects: changes.map(({ effect, before }) => spliced(effect, before)),
-})
 
 /** Returns the result of a run that exceeds a limit even in a batch of its own, and otherwise null. */
 function excessOf({ exceeded }: ProgramView, logged: LoggedProgram): ProgramResult | null {

@@ -36,7 +36,7 @@ const MOVE_GROWTH_MAX = 4_096
 export interface ProgramQueueDeps {
   readonly host: Pick<
     ReplicaHost,
-    'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility' | 'requireLevel'
+    'store' | 'turn' | 'timers' | 'memory' | 'reserve' | 'eligibility' | 'hasLevel' | 'requireLevel'
   >
   readonly replica: Replica<ShardState>
   readonly executor: ProgramExecutor
@@ -149,11 +149,17 @@ export class ProgramQueue {
       return 0
     }
     this.#isBatchDue = false
-    const { replica, executor } = this.#deps
+    const { host, replica, executor } = this.#deps
     const { state } = replica
     const stamp = replica.nextStamp()
     const programs = this.#waiting.slice(0, this.#runsAlone ? 1 : limits.sectionCommands)
-    const deps = { state, runner: executor.runner, settings: this.#deps.settings(), admit: this.#admit }
+    const deps = {
+      state,
+      runner: executor.runner,
+      settings: this.#deps.settings(),
+      cluster: host,
+      admit: this.#admit,
+    }
     const batch = new ProgramBatch(deps, programs, stamp)
     this.#running = { batch, steps: batch.run(), base: state.appliedIndex, stamp, wasSuspended: false }
     return this.#advance(this.#running)
@@ -246,7 +252,7 @@ export class ProgramQueue {
         requesters.set(accepted.length - 1, barrier.program(keys, requester))
       }
     }
-    const programs = coalesce(accepted)
+    const programs = coalesce(accepted, this.#deps.host)
     if (programs.length > 0) {
       const requester = combine(requesters, () => {
         for (const { release } of accepted) release()

@@ -15,6 +15,8 @@ import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
 import { bytes, increment, type Part, put, read } from '../../support/program-world.ts'
 
+const cluster = { hasLevel: () => true }
+
 const group = 1
 const never = 2 ** 50
 /** The shard serves only the slots of these hash tags. The last two refuse a program that grows them by `GROWTH_MAX`. */
@@ -86,7 +88,11 @@ class Shard {
         isAbsent: (name) => absent.has(name),
       }),
     }
-    const batch = new ProgramBatch({ state: seen, runner, settings: {}, admit: this.#admit }, programs, 1)
+    const batch = new ProgramBatch(
+      { state: seen, runner, cluster, settings: {}, admit: this.#admit },
+      programs,
+      1,
+    )
     const fetch = (key: Uint8Array): void => {
       this.fetches += 1
       fetched.add(keyName(key))
@@ -100,7 +106,12 @@ class Shard {
     const { batch, fetch } = this.begin(requests, attempt)
     for (const keys of batch.run()) for (const key of keys) fetch(key)
     const accepted = batch.runs.flatMap(({ logged }) => (typeof logged === 'string' ? [] : logged))
-    const section = { kind: 'effects', group, base: this.state.appliedIndex, programs: coalesce(accepted) }
+    const section = {
+      kind: 'effects',
+      group,
+      base: this.state.appliedIndex,
+      programs: coalesce(accepted, cluster),
+    }
     const answers = accepted.length === 0 ? [] : this.#apply(section)[0]
     for (const { release } of accepted) release()
     return batch.runs.map(({ logged }, at) => {

@@ -17,11 +17,13 @@ import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 import { ProgramExecutor, SLICE_WORK } from '../../../src/shard/programs/program-executor.ts'
 import { bytes, increment, put, read } from '../../support/program-world.ts'
 
+const cluster = { hasLevel: () => false }
+
 const group = 1
 const never = 2 ** 50
 
 /** A shard that serves only the slot of `n`, with the sessions 1 and 2. */
-function shard(programsOf = coalesce) {
+function shard(programsOf = (runs) => coalesce(runs, cluster)) {
   const state = createShardState(group)
   const apply = (stamp: number, ...sections: Section[]) => {
     const payload = new Uint8Array(Buffer.concat(sections.map(encodeSection)))
@@ -58,7 +60,11 @@ function shard(programsOf = coalesce) {
         ...attempt,
       },
     }))
-    const batch = new ProgramBatch({ state, runner, settings: {}, admit: () => () => {} }, batched, stamp)
+    const batch = new ProgramBatch(
+      { state, runner, cluster, settings: {}, admit: () => () => {} },
+      batched,
+      stamp,
+    )
     expect([...batch.run()].flat()).toEqual([])
     return {
       kind: 'effects',

@@ -7,6 +7,8 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { bytes, MemoryHost, shown } from '../../../../commands/test/memory-host.ts'
 import { ProgramBatch } from '../../../src/shard/programs/program-batch.ts'
 
+const cluster = { hasLevel: () => true }
+
 const runner = new ProgramRunner()
 const range = (length: number): string[] => Array.from({ length }, (_, at) => String(at))
 
@@ -33,7 +35,11 @@ function finishBatch(disk: MemoryHost, transactions: string[][][], isInMemory: (
     })
     return { slot: disk.slot, attempt: {}, request: { slot: disk.slot, body, caller: source } }
   })
-  const batch = new ProgramBatch({ state, runner, settings, admit: () => () => {} }, programs, disk.now)
+  const batch = new ProgramBatch(
+    { state, runner, cluster, settings, admit: () => () => {} },
+    programs,
+    disk.now,
+  )
   let fetches = 0
   for (const keys of batch.run()) {
     checksByStep.push(0)

@@ -13,6 +13,7 @@ import {
   limits,
   type ProgramAttempt,
   type ProgramResult,
+  SPLICE_RANGES_LEVEL,
 } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import { isServed, type ShardState } from '@quorate/state-machine'
@@ -146,6 +147,7 @@ export class LargeProgram {
       limits: large.limits,
       collectionBytesMax: settings().collectionBytesMax,
       mayUseAllKeys: caller.mayUseAllKeys === true,
+      hasSpliceRanges: host.hasLevel(SPLICE_RANGES_LEVEL),
       pageBytes,
       rowBytes,
       entryPartEffects,

@@ -30,6 +30,8 @@ export interface LargeJob extends Pick<
   readonly collectionBytesMax: number
   /** If true, the worker need not ask for the caller's rights. */
   readonly mayUseAllKeys: boolean
+  /** True if the cluster has `SPLICE_RANGES_LEVEL`. */
+  readonly hasSpliceRanges: boolean
 }
 
 export type Access = 'read' | 'write'

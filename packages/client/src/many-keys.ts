@@ -1,5 +1,5 @@
 // Implements `getMany` and `delMany`, which run one operation per key within one timeout.
-import { QuorateError } from '@quorate/protocol'
+import { KeyMap, KeySet, QuorateError } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyBytes } from './api/key.ts'
 import { checkedTimeout, type GetManyOptions, type Key, type OperationOptions } from './api/options.ts'
@@ -8,13 +8,18 @@ import type { QuorateCacheOptions } from './cache-options.ts'
 import { failureOfKey, runMany } from './dispatch/run-many.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 
+/** The last value of a key wins, and takes the position of the first. */
+export const distinctEntries = <K>(entries: Iterable<readonly [K, unknown]>): [K, unknown][] => [
+  ...new KeyMap(entries),
+]
+
 export async function getMany<V, K extends Key>(
   operations: UserOperations,
   keys: Iterable<K>,
   options: GetManyOptions<Duration>,
   get: (key: K) => Promise<V | undefined>,
 ): Promise<Map<K, V>> {
-  const wanted = [...new Set(keys)]
+  const wanted = [...new KeySet(keys)]
   const onUnreadable = checkedOnUnreadable(options)
   // Validate all keys before starting any read.
   for (const key of wanted) keyBytes(key)
@@ -46,7 +51,7 @@ export async function delMany<K extends Key>(
     ...(signal === undefined ? {} : { signal }),
     ...(observer === undefined ? {} : { observer }),
   }
-  const results = await runMany<K, [K, boolean | QuorateError]>(operations, [...new Set(keys)], {
+  const results = await runMany<K, [K, boolean | QuorateError]>(operations, [...new KeySet(keys)], {
     start: async (key) => [key, await del(key, each)],
     recover: (error, key) => [key, failureOfKey(error)],
   })

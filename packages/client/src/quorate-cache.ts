@@ -78,7 +78,7 @@ import type { AnswerMapper } from './dispatch/user-call.ts'
 import { ProgramSender } from './dispatch/program-sender.ts'
 import { RawOperations } from './dispatch/raw-operations.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
-import { delMany, getMany } from './many-keys.ts'
+import { delMany, distinctEntries, getMany } from './many-keys.ts'
 import { healthOf } from './observe/health.ts'
 import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
@@ -279,7 +279,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient, Pag
   ): Promise<Map<K, Written | QuorateError>> {
     // An invalid ttl is not specific to one key, so it rejects the whole call.
     ttlOf(options)
-    const wanted = [...new Map(entries)]
+    const wanted = distinctEntries(entries)
     if (this.#tagged.applyTo(options)) return this.#tagged.setMany(wanted, options)
     return writeMany(this.#operations, wanted, (key, value) => this.set(key, value, options))
   }

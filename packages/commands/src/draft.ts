@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import type { WorkBudget } from '@quorate/lua'
 import {
+  asKeyMap,
   type ChannelMessage,
   type Effect,
   isCollectionKey,
@@ -82,6 +83,8 @@ const USED_KEYS_PER_ENTRY = 4
 const ROW_BYTES_MAX = 1 + limits.valueBytes
 const ACCESS_WORK = 0.5
 const NEW_ROW_WORK = 1.5
+/** A key of 16 KiB is looked up by its digest. */
+const DIGEST_WORK = 64
 const WRITTEN_BYTES_PER_WORK = 2_048
 
 export const publishedBytesOf = ({ channel, payload }: ChannelMessage): number =>
@@ -93,10 +96,10 @@ export class Draft {
   accesses = 0
   /** How many more bytes of pages the program may delete together with their heads. It is 0 at the port, which reads no pages. */
   freeableBytes = 0
-  readonly #listings = new Map<string, KeyListing>()
+  #listings = new Map<string, KeyListing>()
   readonly #host: ProgramHost
   readonly #budget: WorkBudget
-  readonly #rows = new Map<string, Row>()
+  #rows = new Map<string, Row>()
   /** Invariant: exactly the rows whose `written` is defined, in the order of their first writes. */
   readonly #changed: Row[] = []
   readonly #savepoints: Savepoint[] = []
@@ -145,6 +148,7 @@ export class Draft {
   }
 
   keepListing(prefix: string, listing: KeyListing): void {
+    if (prefix.length >= UNHASHED_LENGTH) this.#listings = asKeyMap(this.#listings)
     this.#listings.set(prefix, listing)
     this.#attempt?.newListings.push(prefix)
     this.#listedKeys += listing.keys.length
@@ -355,8 +359,10 @@ export class Draft {
     if (key.length === 0 || (key.length > limits.keyBytes && exceedsKeyLimit(key)))
       throw new CommandError(wrongKeyLength)
     const name = key.toString('latin1')
-    // A lookup here and at the host may compare such a name with each earlier one.
-    if (name.length >= UNHASHED_LENGTH) this.#budget.charge(this.#rows.size)
+    if (name.length >= UNHASHED_LENGTH) {
+      this.#rows = asKeyMap(this.#rows)
+      this.#budget.charge(DIGEST_WORK)
+    }
     let row = this.#rows.get(name)
     if (row === undefined) {
       if (slotOf(key) !== this.#host.slot) throw new CrossSlotError(key)

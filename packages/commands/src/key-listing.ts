@@ -3,7 +3,7 @@
 // A large program asks its host once for each literal prefix, and sorts the keys by their CRC-32, which is the cursor. Each step looks up
 // the program's own writes for the keys that it visits. Keys that the program has created join the listing when a scan begins.
 import { crc32 } from 'node:zlib'
-import type { ScannedKey } from '@quorate/protocol'
+import { KeySet, type ScannedKey } from '@quorate/protocol'
 import { bufferOf } from './values.ts'
 
 export type KeyKind = ScannedKey['kind']
@@ -22,7 +22,7 @@ export interface ListedKey {
 export class KeyListing {
   /** In the order of their hashes, which no other key affects. A cursor is a hash, so it stays valid whatever is deleted. */
   readonly keys: ListedKey[] = []
-  readonly #names = new Set<string>()
+  readonly #names = new KeySet<string>()
 
   /** Returns the number of keys that were new. */
   add(keys: readonly { readonly key: Uint8Array; readonly kind: KeyKind | null }[]): number {

@@ -1,6 +1,7 @@
 // The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/tags.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cache, Entry, Moment, Tagging } from '@quorate/client'
+import { KeySet } from '@quorate/protocol'
 import { isBuilding } from './build.ts'
 import { CacheCircuitBreaker } from './cache-circuit-breaker.ts'
 import { ChunkedStore, type Condition, type Stored } from './chunked-store.ts'
@@ -149,7 +150,7 @@ export class HandlerStore {
   async #mayServeStale(id: EntryId, tags: readonly string[], moment: Moment | undefined): Promise<boolean> {
     // The pages of a build count as fresh at its start, so they must not contain stale data.
     if (isBuilding()) return false
-    const allowed = this.#run('cannot read', id, () => this.#deadlines.allow([...new Set(tags)], moment))
+    const allowed = this.#run('cannot read', id, () => this.#deadlines.allow([...new KeySet(tags)], moment))
     return (await this.#breaker.read(allowed)) === true
   }
 

@@ -4,6 +4,7 @@
 // as newer than any other; otherwise the clocks decide. The rules for moments rely on behaviour that Next.js does not document. For
 // example, a render that joins an older call gets the same array of tags as the handler.
 import type { Moment } from '@quorate/client'
+import { KeyMap } from '@quorate/protocol'
 import type { Application } from './application.ts'
 import { readBuildPage } from './build-pages.ts'
 import type { Build } from './build.ts'
@@ -44,11 +45,11 @@ export class QuorateIncrementalHandler implements IncrementalCacheHandler {
   /** When the request's first read ended. A later read does not count, because the render may have loaded data by then. */
   #firstReadAtMs: number | undefined
   /** Maps each key that the request has read to a time before its load. */
-  readonly #loadStartsMs = new Map<string, number>()
+  readonly #loadStartsMs = new KeyMap<string, number>()
   /** The version that the request's first read of each page has found. A later read can find a page that is newer than the render. */
-  readonly #readVersions = new Map<string, number | undefined>()
+  readonly #readVersions = new KeyMap<string, number | undefined>()
   /** The stale data that the request has read and not yet replaced, by key. */
-  readonly #staleReads = new Map<string, StaleRead>()
+  readonly #staleReads = new KeyMap<string, StaleRead>()
 
   constructor(store: HandlerStore, application: Application, { _requestHeaders: headers }: HandlerContext) {
     this.#store = store

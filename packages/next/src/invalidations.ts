@@ -1,5 +1,6 @@
 // Sends Next.js's invalidations. The client keeps, obeys and repeats those that fail, because the scope has `retryInvalidations`.
 import { QuorateError, type Tagging } from '@quorate/client'
+import { KeySet } from '@quorate/protocol'
 import type { Reporter } from './reporter.ts'
 
 /** The client does not repeat an invalidation that fails with one of these codes. */
@@ -25,7 +26,7 @@ export class Invalidations {
   add(added: readonly string[], staleMs: number): Promise<void> {
     let batch = this.#batches.get(staleMs)
     if (batch === undefined) {
-      const tags = new Set<string>()
+      const tags = new KeySet<string>()
       const attempt = Promise.resolve().then(() => {
         this.#batches.delete(staleMs)
         return this.#send([...tags], staleMs)

@@ -1,5 +1,6 @@
 // The handler of `'use cache'`, which Next.js's option `cacheHandlers` names.
 import { buffer } from 'node:stream/consumers'
+import { KeyMap } from '@quorate/protocol'
 import type { HandlerStore } from './handler-store.ts'
 import type { UseCacheEntry, UseCacheHandler } from './next-types.ts'
 import { momentTag, oldestMoment, withoutMoments } from './tags.ts'
@@ -8,7 +9,7 @@ type Stored = Omit<UseCacheEntry, 'value'> & { readonly value: Uint8Array }
 
 export function createUseCacheHandler(store: HandlerStore): UseCacheHandler {
   /** The writes in flight, by key. Next.js requires a read to wait for a pending write of the same key. */
-  const writes = new Map<string, Promise<void>>()
+  const writes = new KeyMap<string, Promise<void>>()
   return {
     get: async (key, softTags) => {
       await writes.get(key)

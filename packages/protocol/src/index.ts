@@ -22,7 +22,7 @@ export { BadFrameError } from './bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
 export { assertKey, borrowKey, encodeKey, exceedsKeyLimit, isLongKey, quotedKey } from './key.ts'
-export { KeyMap, KeySet } from './key-map.ts'
+export { asKeyMap, KeyMap, KeySet } from './key-map.ts'
 export { mapKeyOf, UNHASHED_LENGTH } from './map-key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export * from './companion-keys.ts'

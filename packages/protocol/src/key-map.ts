@@ -18,14 +18,17 @@ class LongKey {
   }
 }
 
+/** Callers use one key several times in a row, and comparing it is much faster than a new digest. */
+let last: LongKey | null = null
+
 /** The long keys of one map or set. */
 class LongKeys {
   readonly #byDigest = new Map<string, LongKey>()
 
-  /** Returns a new object, which is in no map, if the text is unknown. */
+  /** If the text is unknown, the result is not in this map or set. */
   find(text: string): LongKey {
-    const key = new LongKey(text)
-    return this.#byDigest.get(key.digest) ?? key
+    if (last?.text !== text) last = new LongKey(text)
+    return this.#byDigest.get(last.digest) ?? last
   }
 
   add(text: string): LongKey {
@@ -139,5 +142,9 @@ export class KeySet<Key> extends Set<Key> {
     for (const key of this.values()) visit(key, key, this)
   }
 }
+
+/** For paths on which every call counts: they keep an ordinary `Map`, and replace it before they add the first long key. */
+export const asKeyMap = <Key, Value>(map: Map<Key, Value>): Map<Key, Value> =>
+  map instanceof KeyMap ? map : new KeyMap(map)
 
 const isLong = (key: unknown): key is string => typeof key === 'string' && key.length >= UNHASHED_LENGTH

@@ -5,6 +5,7 @@ import {
   ENDED_SESSION_PREFIX,
   exceedsKeyLimit,
   isLongKey,
+  KeyMap,
   keyvCompanionOf,
   QuorateError,
   startsWith,
@@ -93,7 +94,7 @@ async function generationsOf(
   prefixStrings: readonly string[],
   call: CallOptions,
 ): Promise<ScannedKey[]> {
-  const found = new Map<string, ScannedKey>()
+  const found = new KeyMap<string, ScannedKey>()
   for (const [prefix, rest] of prefixStrings.flatMap(splitsOf)) {
     const longer = Buffer.from(generationKeyOf({ prefix, namespace: rest }))
     for await (const entry of scanCompanions(cache, longer, call))

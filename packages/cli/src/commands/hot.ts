@@ -1,6 +1,7 @@
 // `quorate hot`
 import type { HotReport } from '@quorate/page'
 import { Option } from 'commander'
+import { KeyMap } from '@quorate/protocol'
 import { integerBetween } from '../arguments.ts'
 import { useStdoutColor, reportFailure } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
@@ -103,7 +104,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
 function summed(
   counts: readonly (readonly [name: string, count: number])[],
 ): [name: string, count: number][] {
-  const sums = new Map<string, number>()
+  const sums = new KeyMap<string, number>()
   for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count)
   return [...sums].toSorted(([, one], [, other]) => other - one).slice(0, rowsMax)
 }

@@ -4,7 +4,7 @@
 // discarded, although the source has built it. A key is skipped if its smallest reply exceeds 64 MiB, or if its length changes while it is
 // read. The comparison allows deadlines to differ by 2 s, and the delivery times of pending entries by 10 s. Redis 6 has no place for a
 // stream's `entries-added` and `entries-read`.
-import { limits, mapKeyOf } from '@quorate/protocol'
+import { KeySet, limits, mapKeyOf } from '@quorate/protocol'
 import { kindOfKey } from './client-lock.ts'
 import type { Database } from './database.ts'
 import { KeyFilter } from './key-filter.ts'
@@ -218,7 +218,7 @@ export class Passes {
 
   /** A key that fails is not equal, and fails again when it is written. */
   async #findEqual(pair: DatabasePair, keys: readonly string[]): Promise<Set<string>> {
-    const equal = new Set<string>()
+    const equal = new KeySet<string>()
     const add = (described: SourceKey): void => {
       equal.add(described.key)
       this.#noteQueue(pair, described)

@@ -1,5 +1,5 @@
 // Implements a keyspace on top of a cache: adds the prefix to the keys in requests, and strips it from the keys in results.
-import { type QuorateError, encodeKey } from '@quorate/protocol'
+import { KeyMap, KeySet, type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import { type CommandRunner, CountingCache } from './counting.ts'
@@ -121,7 +121,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
     entries: Iterable<readonly [K, Value]>,
     options: SetManyOptions<Duration> = {},
   ): Promise<Map<K, Written | QuorateError>> {
-    const wanted = new Map(entries)
+    const wanted = new KeyMap(entries)
     const named = this.#named(wanted.keys())
     const prefixed = [...named].map(([full, key]) => [full, wanted.get(key)] as const)
     return this.#byCallerKey(named, await this.#cache.setMany<Key>(prefixed, this.#withTtl(options)))
@@ -252,7 +252,7 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
 
   /** Maps each prefixed key to the caller's original key. */
   #named<K extends Key>(keys: Iterable<K>): Map<Key, K> {
-    return new Map([...new Set(keys)].map((key) => [this.#key(key), key]))
+    return new KeyMap([...new KeySet(keys)].map((key) => [this.#key(key), key]))
   }
 
   /** Re-keys the results by the caller's original keys. */

@@ -1,4 +1,5 @@
 // Serializes a client's updates of the same key. If they ran concurrently, all but one would conflict and have to retry.
+import { KeyMap } from '@quorate/protocol'
 import { UPDATE_GAPS } from '../limits.ts'
 import type { DeadlineScope } from './deadline-scope.ts'
 
@@ -12,7 +13,7 @@ interface KeyQueue {
 }
 
 export class UpdateQueue {
-  readonly #queues = new Map<string, KeyQueue>()
+  readonly #queues = new KeyMap<string, KeyQueue>()
 
   /** Resolves when all earlier updates of the key have released their tickets. @throws QuorateError if the scope ends first. */
   async take(name: string, scope: DeadlineScope): Promise<UpdateTicket> {

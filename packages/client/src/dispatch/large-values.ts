@@ -10,6 +10,7 @@ import {
   encodeLargeRead,
   encodeLargeWrite,
   type GroupId,
+  KeyMap,
   type LargeValueReply,
   largeWriteOutcomes,
   limits,
@@ -58,7 +59,7 @@ export class LargeValues {
    * The programs in flight, by the version and the key of the head that their readers found. A program may be older than its reader,
    * but it returns that version or a later state, which was current after the reader had found the head.
    */
-  readonly #reads = new Map<string, SharedRead>()
+  readonly #reads = new KeyMap<string, SharedRead>()
 
   constructor(calls: CallDispatcher, timers: ClientRuntime['timers']) {
     this.#calls = calls

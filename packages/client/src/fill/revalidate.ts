@@ -1,6 +1,6 @@
 // Reloads a value in the background while the old value is still served. The fill lease is stored under a separate key, so readers do not
 // see it.
-import { FILL_LEASE_PREFIX, limits, QuorateError, isLongKey } from '@quorate/protocol'
+import { FILL_LEASE_PREFIX, KeySet, limits, QuorateError, isLongKey } from '@quorate/protocol'
 import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
 import { isUncacheable } from '../calls/failures.ts'
@@ -45,7 +45,7 @@ export class Revalidations {
   readonly #scopes: DeadlineScopes
   readonly #events: Events
   readonly #waiters: Waiters
-  readonly #keys = new Set<string>()
+  readonly #keys = new KeySet<string>()
 
   constructor(scopes: DeadlineScopes, events: Events, waiters: Waiters) {
     this.#scopes = scopes

@@ -4,7 +4,7 @@
 // A load without a lease serves only the calls that began before it. A later caller cannot know how long that load will take, so it
 // starts its own after a tenth of its timeout. Starting at once would run a loader for every call during an outage. Waiting for the end
 // would fail every late caller of a loader that needs over half of the timeout. Waiters in other clients poll every 20-60 ms.
-import { QuorateError } from '@quorate/protocol'
+import { KeyMap, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '../api/key.ts'
 import { FILL_LOADS_MAX, FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN, FILL_SLOWDOWN } from '../limits.ts'
@@ -50,7 +50,7 @@ export class Waiters {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
   /** Whether a loader has added a tag when none was expected. From then on, every load of this client takes a moment first. */
   hasUnexpectedTags = false
-  readonly #keys = new Map<string, WaitedKey>()
+  readonly #keys = new KeyMap<string, WaitedKey>()
   /** The number of loads that this client has started. A call may use the outcome of a load only if that load started after the call. */
   #loads = 0
   /** The number of tasks that hold, are acquiring or are releasing a fill lease. */

@@ -13,12 +13,14 @@
 // lets invalidations in.
 import { isUtf8 } from 'node:buffer'
 import {
+  asKeyMap,
   decodeTaggedValue,
   type GroupId,
   isPlaceholder,
   isTagStateKey,
   ownedCopy,
   type TaggedValue,
+  UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
 import type { NearReadOptions } from '../calls/call.ts'
@@ -122,7 +124,7 @@ export class NearCache {
   /** How many of `unreportedReads` were reads of tag state. */
   unreportedStateReads = 0
   /** Keyed by `nearName`, in eviction order: the first entries are evicted next unless they were recently used. */
-  readonly #cached = new Map<string, NearCacheEntry>()
+  #cached = new Map<string, NearCacheEntry>()
   readonly #clock: ClientRuntime['clock']
   readonly #bytesMax: number
   readonly #heapSizes = new HeapSizeEstimator()
@@ -177,6 +179,7 @@ export class NearCache {
     const cached = new NearCacheEntry(this, name, { ...fetched, nearLease }, bytes)
     cached.pauseMs = before?.pauseMs ?? 0
     cached.pausedUntil = before?.pausedUntil ?? -Infinity
+    if (name.length >= UNHASHED_LENGTH) this.#cached = asKeyMap(this.#cached)
     this.#cached.set(name, cached)
     this.#bytes += bytes
   }

@@ -3,7 +3,7 @@
 // A refill writes a placeholder if the key is absent, reads the parent linearizably, and writes the parent's number if the placeholder
 // still has its version. A client that cannot write uses the parent's number. A client that finds that a key would expire before its
 // entry extends it to twice the entry's time to live, and at least ten minutes.
-import { limits } from '@quorate/protocol'
+import { KeyMap, limits } from '@quorate/protocol'
 import type { ReadBody } from '../calls/operation-body.ts'
 import { runMany } from '../dispatch/run-many.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
@@ -38,7 +38,7 @@ export class StateLookups {
   readonly #store: StateStore
   readonly #operations: UserOperations
   /** Invariant: none of these lookups has started. A caller that joined a running lookup could miss an invalidation. */
-  readonly #queued = new Map<string, QueuedLookup>()
+  readonly #queued = new KeyMap<string, QueuedLookup>()
 
   constructor(store: StateStore, operations: UserOperations) {
     this.#store = store

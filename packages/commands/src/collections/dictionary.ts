@@ -1,5 +1,6 @@
 // Members that are found by name: a hash, a set, or the index of a sorted set (docs/internals/collections.md, "The five types"). A small
 // dictionary keeps the order of insertion, as in Redis. A larger one starts each key with a hash of the name.
+import { mapKeyOf } from '@quorate/protocol'
 import type { Collection } from './collection.ts'
 import type { Edit } from './tree/edit.ts'
 import { readAll } from './tree/page-store.ts'
@@ -124,7 +125,7 @@ export function distinct<Member>(
 ): readonly Member[] {
   if (members.length <= FEW_MEMBERS && !hasRepeats(members.map(nameOf))) return members
   const byName = new Map<string, Member>()
-  for (const member of members) byName.set(nameOf(member).toString('latin1'), member)
+  for (const member of members) byName.set(mapKeyOf(nameOf(member)), member)
   return [...byName.values()]
 }
 

@@ -1,5 +1,5 @@
 // Tracks which keys of an outgoing slot change while its rows are copied (docs/internals/shards.md, "Large slots").
-import { limits } from '@quorate/protocol'
+import { KeyMap, limits } from '@quorate/protocol'
 import { keyFromName, keyName, type ShardState } from '@quorate/state-machine'
 
 /** Tracking ends if the keys take more memory than this (64 MiB). The target then compares the whole slot. */
@@ -58,7 +58,7 @@ export class DirtyKeys {
         move,
         slot,
         state,
-        keys: new Map(),
+        keys: new KeyMap(),
         floor: state.lastVersion,
         rowBytes: 0,
         memoryBytes: 0,

@@ -2,6 +2,7 @@
 // key has elements, so that one push does not cause a log entry for each idle worker.
 import { setTimeout as pause } from 'node:timers/promises'
 import { CommandError, ErrorReply } from '@quorate/commands'
+import { KeyMap } from '@quorate/protocol'
 import type { Context } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Store } from '../state/store.ts'
@@ -22,7 +23,7 @@ const queuesByClient = new WeakMap<Store, Map<string, Set<PopWaiter>>>()
 
 /** `length` is the command that counts the key's elements. Returns the function that leaves the queue. */
 export function joinQueue(context: Context, length: PreparedCommand, waiter: PopWaiter): () => void {
-  const queues = queuesByClient.get(context.cache) ?? new Map<string, Set<PopWaiter>>()
+  const queues = queuesByClient.get(context.cache) ?? new KeyMap<string, Set<PopWaiter>>()
   queuesByClient.set(context.cache, queues)
   const name = JSON.stringify([length.database, ...length.argv.map(nameOf)])
   const queue = queues.get(name) ?? new Set<PopWaiter>()

@@ -1,7 +1,7 @@
 // Groups the commands with which several connections add to one collection in the same batch. They share a program, so the leader reads
 // and encodes the collection's head once (decision 65).
 import assert from 'node:assert/strict'
-import { KeyMap } from '@quorate/protocol'
+import { mapKeyOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { Batcher } from '../batch/batcher.ts'
 import type { Context } from '../context.ts'
 import { programOf } from '../programs/prepare.ts'
@@ -22,7 +22,8 @@ export const isAddition = ({ jobs: [{ request }, second] }: Part): boolean =>
   second === undefined && request.definition?.onlyAdds === true
 
 export function startAddition(part: Part, context: Context, owner: JobOwner): void {
-  const name = (part.program.key ?? assert.fail('an addition has no key')).toString('latin1')
+  const key = part.program.key ?? assert.fail('an addition has no key')
+  const name = key.length < UNHASHED_LENGTH ? key.toString('latin1') : mapKeyOf(key)
   const groups = waiting.get(context.batcher) ?? beginGroups(context.batcher)
   const group = groups.get(name)
   if (group === undefined) groups.set(name, [{ part, context, owner }])
@@ -31,7 +32,7 @@ export function startAddition(part: Part, context: Context, owner: JobOwner): vo
 
 /** The groups are sent just before the batch leaves, so their programs join that batch. */
 function beginGroups(batcher: Batcher): Map<string, Addition[]> {
-  const groups = new KeyMap<string, Addition[]>()
+  const groups = new Map<string, Addition[]>()
   waiting.set(batcher, groups)
   batcher.beforeNextWrites(() => {
     waiting.delete(batcher)

@@ -11,7 +11,7 @@
 // BLMOVE, RPOPLPUSH, BRPOPLPUSH and XADD wait for all writes but each other. ZADD and ZINCRBY wait for all writes but each other and those
 // pushes.
 import { EMPTY_BUFFER, storedKey } from '@quorate/commands'
-import { slotOf } from '@quorate/protocol'
+import { asKeyMap, slotOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Job } from './job.ts'
 
@@ -36,7 +36,7 @@ export class Pipeline {
   isPaused = false
   readonly #owner: PipelineOwner
   /** The most recent unfinished job for each key, unless a later job has taken the key's slot. */
-  readonly #byKey = new Map<string, Job>()
+  #byKey = new Map<string, Job>()
   /** The most recent unfinished job that takes each slot. */
   readonly #bySlot = new Map<number, Job>()
   /** The jobs that are ready to start. */
@@ -105,6 +105,7 @@ export class Pipeline {
 
   #addToKey(job: Job, key: string): void {
     const before = this.#byKey.get(key)
+    if (key.length >= UNHASHED_LENGTH) this.#byKey = asKeyMap(this.#byKey)
     this.#byKey.set(key, job)
     if (before !== undefined) {
       chain(before, job)

@@ -1,5 +1,5 @@
 // A log entry that has been validated and had its keys looked up. `prefetch` creates it, and `apply` consumes it.
-import type { EffectsSection, Section } from '@quorate/protocol'
+import { type EffectsSection, KeyMap, KeySet, type Section } from '@quorate/protocol'
 import {
   BadFrameError,
   type CommandCursor,
@@ -100,7 +100,7 @@ export function prepareEntry(entry: AppliedEntry, state: PrepareContext): Prepar
     scan = expired === null ? state.deadlines.scan() : null
   }
   const missing = isValid ? walk.missing : noneMissing
-  const fetched = missing.length + walk.absent.length === 0 ? noneFetched : new Map<string, MaybeEntry>()
+  const fetched = missing.length + walk.absent.length === 0 ? noneFetched : new KeyMap<string, MaybeEntry>()
   if (isValid) for (const name of walk.absent) fetched.set(name, null)
   return { index, term, cursor, sections: isValid ? sections : null, keys, missing, fetched, expiring, scan }
 }
@@ -217,7 +217,7 @@ class PayloadScanner {
     if (!known.mayBeCold(hash) || known.locate(bytes, at, length, hash).ref !== 0) return
     const key = bytes.subarray(at, at + length)
     const name = keyName(key)
-    this.#missing ??= new Map()
+    this.#missing ??= new KeyMap()
     if (!this.#missing.has(name))
       this.#missing.set(name, { name, key, hash, slot: slotAt(bytes, at, length) })
   }
@@ -245,7 +245,7 @@ function expiredFor(
   clock: number,
   { group, deadlines }: PrepareContext,
 ): ReturnType<DeadlineIndex['expired']> {
-  const touched = new Set<string>()
+  const touched = new KeySet<string>()
   for (const section of sections) {
     if (section.group !== group) continue
     if (section.kind === 'evict') for (const { key } of section.victims) touched.add(keyName(key))

@@ -13,6 +13,7 @@
  * Until the next checkpoint, swept deadlines wait in one sorted buffer outside the JavaScript heap. A deadline that is set and removed
  * between two checkpoints never reaches the disk.
  */
+import { asKeyMap, KeySet, UNHASHED_LENGTH } from '@quorate/protocol'
 import { assert, failInvariant } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import {
@@ -45,7 +46,7 @@ const rowValue = Uint8Array.of(DEADLINE_FORMAT)
 /** The changes to the index between two checkpoints. */
 interface Changes {
   /** Maps a sort key to true if it was added to the index, or false if it was removed. These changes are newer than `swept`. */
-  readonly members: Map<string, boolean>
+  members: Map<string, boolean>
   /** Sort keys that were removed from the front of the index. They are kept apart because there may be millions. */
   readonly swept: SortedStrings
   /** Added sort keys that lie beyond the in-memory window (at or above its horizon). Some may have been removed again. */
@@ -171,7 +172,7 @@ export class DeadlineIndex {
       this.#suspendedWeight -= totalWeight(suspended ?? [])
       this.#suspended.set(slot, null)
     } else if (suspended === undefined) {
-      this.#suspended.set(slot, new Set([text]))
+      this.#suspended.set(slot, new KeySet([text]))
       this.#suspendedWeight += weightOf(text)
     } else if (!suspended.has(text)) {
       suspended.add(text)
@@ -291,6 +292,7 @@ export class DeadlineIndex {
       // The buffer of `swept` may be half empty.
       active.bytes += 2 * text.length
     } else {
+      if (text.length >= UNHASHED_LENGTH) active.members = asKeyMap(active.members)
       active.members.set(text, isMember)
       active.bytes += text.length + ENTRY_OVERHEAD_BYTES
     }

@@ -1,6 +1,7 @@
 // The keys that a database's policy may evict, for a hand that would otherwise read many other keys to find them
 // (docs/internals/eviction.md, "Databases with a policy"). Once it uses the list, the hand reads the whole database again only after an
 // overflow, or under a new leader or plan.
+import { KeySet } from '@quorate/protocol'
 import { keyFromName, keyName } from '../entries/key-name.ts'
 
 /** The size limit of one list (2 MiB), in which a key counts with `NAME_OVERHEAD_BYTES` more than its length. */
@@ -15,7 +16,7 @@ export class CandidateList {
    * `inUse` it has every evictable key, and while `dropped` none.
    */
   #phase: 'collecting' | 'inUse' | 'dropped' = 'collecting'
-  readonly #names = new Set<string>()
+  readonly #names = new KeySet<string>()
   #bytes = 0
   /** The names as of the start of the revolution. A key that was added later waits for the next one. */
   #sorted: readonly string[] = []

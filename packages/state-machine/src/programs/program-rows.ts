@@ -1,5 +1,5 @@
 // Synchronous reads of the applied state for programs, whose keys are not known in advance (docs/internals/programs.md, "Rows on disk").
-import { type ProgramEntry, slotOf, type Value } from '@quorate/protocol'
+import { asKeyMap, type ProgramEntry, slotOf, UNHASHED_LENGTH, type Value } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, entryValue, type MaybeEntry } from '../entries/entry.ts'
 import type { InMemoryEntries } from '../entries/in-memory-entries.ts'
@@ -26,7 +26,7 @@ export class ProgramRows {
   readonly #appliedIndex: number
   readonly #releases: number
   /** Fetched entries by key name. They are kept here because the cache of clean entries may drop them before the program runs again. */
-  readonly #fetched = new Map<string, MaybeEntry>()
+  #fetched = new Map<string, MaybeEntry>()
 
   constructor(state: Progress, known: InMemoryEntries, policy: S3Fifo) {
     this.#policy = policy
@@ -113,6 +113,7 @@ export class ProgramRows {
       const row = rows[at]
       const entry = row === undefined ? null : decodeEntryRow(key, row)
       this.fetchedBytes += row?.length ?? 0
+      if (key.length >= UNHASHED_LENGTH) this.#fetched = asKeyMap(this.#fetched)
       this.#fetched.set(keyName(key), entry)
       this.#known.cacheRow(key, hash, entry)
     }

@@ -1,5 +1,5 @@
 // Reads individual keys from memory or from the store (rule 27). shard-read.ts describes how the host drives a read.
-import type { Answer, Position } from '@quorate/protocol'
+import { type Answer, KeyMap, type Position } from '@quorate/protocol'
 import { hasTagStateMark, isPlaceholder, limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
 import { decodeEntryRow, isExpired } from '../entries/entry.ts'
@@ -97,7 +97,7 @@ export class PointReads {
         lookups.map(({ key }) => key),
         t,
       )
-    const fetched = new Map<string, ReadResult>()
+    const fetched = new KeyMap<string, ReadResult>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
       const row = rows[at]
       // Ignore the fetched row if the key was written during the fetch. No checkpoint has finished since the fetch began, so any such write

@@ -1,5 +1,5 @@
 // A simulated directory for the in-memory state store. It holds the rows across crashes, and the faults scheduled for them.
-import { OrderedRows } from './ordered-rows.ts'
+import { OrderedRows, rowIdOf } from './ordered-rows.ts'
 import type { RawRow } from './row-engine.ts'
 
 /** One operation of a batch; a null value deletes. */
@@ -35,10 +35,10 @@ export class MemoryDirectory {
     const inFlight = this.#inFlight
     if (inFlight === null) return
     inFlight.undo = this.#before(inFlight.operations)
-    for (const operation of inFlight.operations) this.#holes.delete(text(operation[0]))
+    for (const operation of inFlight.operations) this.#holes.delete(idOf(operation[0]))
     if (this.skipNextBatch) {
       this.skipNextBatch = false
-      for (const before of inFlight.undo) this.#holes.set(text(before[0]), before)
+      for (const before of inFlight.undo) this.#holes.set(idOf(before[0]), before)
     }
     this.#apply(inFlight.operations)
   }
@@ -97,6 +97,6 @@ export class MemoryDirectory {
   }
 }
 
-function text(key: Uint8Array): string {
-  return Buffer.from(key).toString('latin1')
+function idOf(key: Uint8Array): string {
+  return rowIdOf(Buffer.from(key).toString('latin1'))
 }

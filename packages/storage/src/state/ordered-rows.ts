@@ -1,34 +1,41 @@
 // An ordered map with byte keys, for the in-memory store. Writes are cheap because keys are sorted only when a view is opened.
+import { createHash } from 'node:crypto'
 
 /** Bytes as a string of one character per byte, so that strings sort as the bytes do. */
 type KeyText = string
 
+/** V8 hashes a string of 16,384 characters or more only by its length, so a map has the digest of such a key. */
+export const rowIdOf = (text: KeyText): string =>
+  text.length < 16_384 ? text : `\u0100${createHash('sha256').update(text, 'latin1').digest('base64')}`
+
 export class OrderedRows {
-  readonly #values = new Map<KeyText, Uint8Array>()
+  /** This and the other collections are keyed by `rowIdOf`. */
+  readonly #values = new Map<string, Uint8Array>()
   #sorted: KeyText[] = []
   /** Keys in `#values` and not in `#sorted`. */
-  #added = new Set<KeyText>()
+  #added = new Map<string, KeyText>()
   /** Keys in `#sorted` and no longer in `#values`. */
-  #removed = new Set<KeyText>()
+  #removed = new Set<string>()
 
   get size(): number {
     return this.#values.size
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    return this.#values.get(keyText(key))
+    return this.#values.get(rowIdOf(keyText(key)))
   }
 
   /** Stores the value without copying it, so the caller must not modify it afterwards. */
   set(key: Uint8Array, value: Uint8Array): void {
     const text = keyText(key)
-    if (!this.#values.has(text) && !this.#removed.delete(text)) this.#added.add(text)
-    this.#values.set(text, value)
+    const id = rowIdOf(text)
+    if (!this.#values.has(id) && !this.#removed.delete(id)) this.#added.set(id, text)
+    this.#values.set(id, value)
   }
 
   delete(key: Uint8Array): void {
-    const text = keyText(key)
-    if (this.#values.delete(text) && !this.#added.delete(text)) this.#removed.add(text)
+    const id = rowIdOf(keyText(key))
+    if (this.#values.delete(id) && !this.#added.delete(id)) this.#removed.add(id)
   }
 
   /** Returns the rows from `from` (inclusive) to `to` (exclusive), in key order. Later writes do not affect the result. */
@@ -40,15 +47,17 @@ export class OrderedRows {
   }
 
   #value(text: KeyText): Uint8Array {
-    return this.#values.get(text) ?? new Uint8Array(0)
+    return this.#values.get(rowIdOf(text)) ?? new Uint8Array(0)
   }
 
   #sort(): void {
     if (this.#added.size === 0 && this.#removed.size === 0) return
     const kept =
-      this.#removed.size === 0 ? this.#sorted : this.#sorted.filter((text) => !this.#removed.has(text))
-    this.#sorted = merge(kept, [...this.#added].toSorted(compare))
-    this.#added = new Set()
+      this.#removed.size === 0
+        ? this.#sorted
+        : this.#sorted.filter((text) => !this.#removed.has(rowIdOf(text)))
+    this.#sorted = merge(kept, [...this.#added.values()].toSorted(compare))
+    this.#added = new Map()
     this.#removed = new Set()
   }
 }

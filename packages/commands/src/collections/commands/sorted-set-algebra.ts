@@ -1,4 +1,5 @@
 // Unions, intersections and differences of sorted sets. A plain set counts as a sorted set whose scores are 1.
+import { mapKeyOf } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
 import { Collection } from '../collection.ts'
@@ -82,7 +83,7 @@ const union: Combine = (query, host) => {
   readAll(smallestFirst(query), ({ source, weight }) => {
     host.charge(source.length * MERGE_WORK)
     for (const { name, score } of source.slice(0, source.length)) {
-      const text = name.toString('latin1')
+      const text = mapKeyOf(name)
       const known = members.get(text)
       const weighted = orZero(score * weight)
       members.set(text, {

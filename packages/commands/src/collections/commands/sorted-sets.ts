@@ -1,4 +1,5 @@
 // The commands that add, find and pop members of a sorted set. A blocking command tries once here; the Redis port does the waiting.
+import { mapKeyOf } from '@quorate/protocol'
 import { keywordOf, syntaxError } from '../../arguments.ts'
 import { countedKeys, type KeyCommands } from '../../command.ts'
 import { NULL_ARRAY } from '../../reply.ts'
@@ -56,7 +57,7 @@ const add =
     let counted = 0
     let score: number | null = null
     for (const [index, { name, score: given }] of members.entries()) {
-      const text = name.toString('latin1')
+      const text = mapKeyOf(name)
       const previous = stored[index] ?? null
       const current = changes.get(text)?.score ?? previous
       score = nextScore(flags, current, given)

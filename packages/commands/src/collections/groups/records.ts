@@ -1,4 +1,5 @@
 // A tree as a map from keys to values during one command. Changes wait until `flush`, which applies them in one pass.
+import { mapKeyOf } from '@quorate/protocol'
 import { readAll } from '../tree/page-store.ts'
 import { compareEdits, type Position, type Tree } from '../tree/tree.ts'
 
@@ -14,13 +15,13 @@ export class Records {
   }
 
   get(key: Buffer): Buffer | null {
-    const name = key.toString('latin1')
+    const name = mapKeyOf(key)
     return (this.#changes.get(name) ?? this.#seek(name, key)).value
   }
 
   /** Null deletes the record. */
   set(key: Buffer, value: Buffer | null): void {
-    this.#changes.set(key.toString('latin1'), { key, value })
+    this.#changes.set(mapKeyOf(key), { key, value })
   }
 
   /** Returns false if nothing has changed. */

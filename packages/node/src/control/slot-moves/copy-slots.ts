@@ -1,5 +1,5 @@
 // Synchronizes the rows of moving slots from the source shard to the target shard (docs/internals/shards.md, "Moving slots").
-import { slotOf, type StagedEntry } from '@quorate/protocol'
+import { KeyMap, slotOf, type StagedEntry } from '@quorate/protocol'
 import {
   type MovingShard,
   type RowCursor,
@@ -136,7 +136,7 @@ async function versionsUpTo(
   range: Omit<RowRange, 'limit'>,
   end: RowCursor | null,
 ): Promise<Map<string, RowVersion> | null> {
-  const rows = new Map<string, RowVersion>()
+  const rows = new KeyMap<string, RowVersion>()
   const isWithin = (slot: number, key: Uint8Array): boolean =>
     end === null || slot < end.slot || (slot === end.slot && Buffer.compare(key, end.after) <= 0)
   for (let from: Omit<RowRange, 'limit'> | null = range; from !== null;) {

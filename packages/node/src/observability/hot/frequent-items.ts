@@ -1,5 +1,5 @@
 // Finds the heaviest items of an unbounded stream in bounded memory (Misra and Gries 1982, with batches as in Anderson et al. 2017).
-import { mapKeyOf, UNHASHED_LENGTH } from '@quorate/protocol'
+import { asKeyMap, UNHASHED_LENGTH } from '@quorate/protocol'
 
 /**
  * When the table holds more than twice this many items, it shrinks back to this size. Shrinking may underestimate an item's weight by up to
@@ -13,9 +13,7 @@ export interface WeightedItem {
 }
 
 export class FrequentItems {
-  readonly #weights = new Map<string, number>()
-  /** The longer names by their digests, which stand for them in `#weights`. */
-  readonly #longNames = new Map<string, string>()
+  #weights = new Map<string, number>()
   #total = 0
 
   get total(): number {
@@ -24,23 +22,17 @@ export class FrequentItems {
 
   add(name: string, weight: number = 1): void {
     this.#total += weight
-    const id = name.length >= UNHASHED_LENGTH ? this.#digestOf(name) : name
-    this.#weights.set(id, (this.#weights.get(id) ?? 0) + weight)
+    if (name.length >= UNHASHED_LENGTH) this.#weights = asKeyMap(this.#weights)
+    this.#weights.set(name, (this.#weights.get(name) ?? 0) + weight)
     if (this.#weights.size > 2 * CAPACITY) this.#shrink()
   }
 
   /** Returns the `count` heaviest items, heaviest first. */
   top(count: number): WeightedItem[] {
     return [...this.#weights]
-      .map(([id, weight]) => ({ name: this.#longNames.get(id) ?? id, weight }))
+      .map(([name, weight]) => ({ name, weight }))
       .toSorted((one, other) => other.weight - one.weight)
       .slice(0, count)
-  }
-
-  #digestOf(name: string): string {
-    const digest = mapKeyOf(Buffer.from(name, 'latin1'))
-    this.#longNames.set(digest, name)
-    return digest
   }
 
   /**
@@ -53,6 +45,5 @@ export class FrequentItems {
     for (const [name, weight] of this.#weights)
       if (weight > loss) this.#weights.set(name, weight - loss)
       else this.#weights.delete(name)
-    for (const id of this.#longNames.keys()) if (!this.#weights.has(id)) this.#longNames.delete(id)
   }
 }

@@ -4,7 +4,7 @@
 // A `lease` read gets no grant if its answer has to wait, or a write of the key is in flight; if the tracking flag is not set yet, or
 // leadership or a slot is being transferred; if the client has too much unread, or has let an invalidation time out without confirming it;
 // if the token's right to read has changed since the read arrived; or if the cluster's level is below 12.
-import { type ScanSection, slotOf } from '@quorate/protocol'
+import { asKeyMap, type ScanSection, slotOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'
 import type { Invalidation } from './invalidation.ts'
@@ -35,7 +35,7 @@ const bytesOf = ({ name, holders }: TrackedKey): number =>
 
 export class TrackingTable {
   /** Tracked keys by name, oldest first. */
-  readonly #keys = new Map<string, TrackedKey>()
+  #keys = new Map<string, TrackedKey>()
   /** The keys that have open invalidations. */
   readonly #invalidating = new Set<TrackedKey>()
   /** For each slot, the open invalidations that block every answer about a key in that slot. */
@@ -59,6 +59,7 @@ export class TrackingTable {
     let known = this.#keys.get(name)
     if (known === undefined) {
       known = { name, slot: slotOf(key), holders: new Set(), expiresAt, invalidations: new Set(), writes: 0 }
+      if (name.length >= UNHASHED_LENGTH) this.#keys = asKeyMap(this.#keys)
       this.#keys.set(name, known)
     }
     if (known.writes > 0) return false

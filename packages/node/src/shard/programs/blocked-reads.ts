@@ -1,7 +1,7 @@
 // The read-only programs that wait for a change of their keys, on behalf of blocking commands (docs/internals/programs.md, "Blocking").
 //
 // A read-only program that blocks needs no new frame, and the node need not understand lengths or stream ids.
-import type { LoggedProgram } from '@quorate/protocol'
+import { KeyMap, type LoggedProgram } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName } from '@quorate/state-machine'
 import type { ReplicaHost } from '../../replication/group/host.ts'
@@ -14,7 +14,7 @@ interface BlockedRead {
 
 export class BlockedReads {
   readonly #host: Pick<ReplicaHost, 'timers' | 'turn'>
-  readonly #byKey = new Map<string, Set<BlockedRead>>()
+  readonly #byKey = new KeyMap<string, Set<BlockedRead>>()
 
   constructor(host: Pick<ReplicaHost, 'timers' | 'turn'>) {
     this.#host = host

@@ -3,6 +3,7 @@
 //
 // A head is not coalesced if a program changes its deadline or another key too.
 import {
+  asKeyMap,
   type Effect,
   EFFECTS_HEADER_BYTES,
   isCollectionHead,
@@ -14,6 +15,7 @@ import {
   type LoggedProgram,
   loggedProgramBytes,
   type ProgramEntry,
+  UNHASHED_LENGTH,
 } from '@quorate/protocol'
 import type { KeyChange } from './program-growth.ts'
 import { type ClusterLevel, spliced } from './splice.ts'
@@ -57,11 +59,12 @@ export function coalesce(runs: readonly LoggedRun[], cluster: ClusterLevel): Log
 /** Maps each effect in a chain of at least two to that chain. */
 function chainsOf(runs: readonly LoggedRun[]): Map<Effect, Chain> {
   const chains = new Map<Effect, Chain>()
-  const open = new Map<string, Chain>()
+  let open = new Map<string, Chain>()
   for (const { changes, reportsVersions = false } of runs) {
     // A watcher must see all keys of a transaction together.
     const isSingleKey = changes.filter(({ effect }) => !isCollectionKey(effect.key)).length === 1
     for (const { effect, name, before } of changes) {
+      if (name.length >= UNHASHED_LENGTH) open = asKeyMap(open)
       const chain = open.get(name)
       if (reportsVersions || before === null || !isRewrite(effect, before, isSingleKey)) open.delete(name)
       else if (chain === undefined) open.set(name, { before, last: effect })

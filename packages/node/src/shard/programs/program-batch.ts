@@ -5,14 +5,17 @@
 import assert from 'node:assert/strict'
 import type { ProgramHost, ProgramOutcome, ProgramRunner } from '@quorate/commands'
 import {
+  asKeyMap,
   EFFECTS_HEADER_BYTES,
   limits,
   type LoggedProgram,
   loggedProgramBytes,
+  mapKeyOf,
   type ProgramAttempt,
   type ProgramEntry,
   programLimits,
   type ProgramResult,
+  UNHASHED_LENGTH,
   valueLength,
 } from '@quorate/protocol'
 import {
@@ -98,7 +101,7 @@ export class ProgramBatch {
   readonly #deps: ProgramBatchDeps
   readonly #programs: readonly BatchedProgram[]
   readonly #stamp: number
-  readonly #source: ViewSource
+  #source: ViewSource
   /** The random numbers of each program that has begun. */
   readonly #draws = new Map<object, number[]>()
   /** How many programs of each bundle have run. */
@@ -107,7 +110,7 @@ export class ProgramBatch {
   #waits = 0
   /** The logged programs of `runs`, and then those of an unfinished bundle. The next four fields summarize them. */
   readonly #logged: AdmittedRun[] = []
-  readonly #pending = new Map<string, ProgramEntry | null>()
+  #pending = new Map<string, ProgramEntry | null>()
   #sessions: ProgramSessions
   #bytes = EFFECTS_HEADER_BYTES
   #rewrittenBytes = 0
@@ -135,7 +138,7 @@ export class ProgramBatch {
       yield* this.#runMore(policy)
       const guessed = new Map<string, Uint8Array>()
       yield* this.#visitGuesses(confirmed, (key) => {
-        guessed.set(keyName(key), key)
+        guessed.set(mapKeyOf(key), key)
         return true
       })
       if (guessed.size === 0) return
@@ -361,6 +364,10 @@ export class ProgramBatch {
         effect.op === 'delete' || !isExpired(effect.expiresAt, this.#source.now),
         'an effect has already expired',
       )
+      if (name.length >= UNHASHED_LENGTH) {
+        this.#pending = asKeyMap(this.#pending)
+        this.#source = { ...this.#source, pending: this.#pending }
+      }
       this.#pending.set(name, after)
     }
     return one

@@ -9,6 +9,7 @@ import {
   type RowWaits,
 } from '@quorate/commands'
 import {
+  asKeyMap,
   type ChannelMessage,
   limits,
   isCollectionKey,
@@ -18,6 +19,7 @@ import {
   type ProgramResult,
   type ProgramStatus,
   slotOf,
+  UNHASHED_LENGTH,
   valueLength,
 } from '@quorate/protocol'
 import { isExpired, keyName, type ProgramRows } from '@quorate/state-machine'
@@ -80,7 +82,7 @@ export class ProgramView implements ProgramHost {
   /** Each key that the run used, once. */
   readonly keys: Uint8Array[] = []
   /** The entries of `keys` before the run, by key name. They include expired entries, which still take space. */
-  readonly entries: Map<string, ProgramEntry | null> = new Map()
+  entries: Map<string, ProgramEntry | null> = new Map()
   /** The keys that were not in memory, and were presented as absent. The run counts only if the store confirms that. */
   readonly guessed: Uint8Array[] = []
   /** Set when the run exceeds a limit. Later reads find nothing, so its outcome must be discarded. */
@@ -145,6 +147,7 @@ export class ProgramView implements ProgramHost {
       this.#readBytes += valueLength(entry.value)
     }
     this.keys.push(key)
+    if (name.length >= UNHASHED_LENGTH) this.entries = asKeyMap(this.entries)
     this.entries.set(name, entry ?? null)
     return entry ?? null
   }

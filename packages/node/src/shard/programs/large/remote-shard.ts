@@ -5,7 +5,14 @@
 // leader's event loop.
 import assert from 'node:assert/strict'
 import { rowsOfSmallCollection } from '@quorate/commands'
-import { type ChannelMessage, type ProgramEntry, programLimits, type ScannedKey } from '@quorate/protocol'
+import {
+  type ChannelMessage,
+  KeyMap,
+  KeySet,
+  type ProgramEntry,
+  programLimits,
+  type ScannedKey,
+} from '@quorate/protocol'
 import { isExpired, keyFromName, keyName } from '@quorate/state-machine'
 import type { ProgramCaller } from '../../../base/requests.ts'
 import { READ_AHEAD_KEYS_MIN } from '../../fetch-rows.ts'
@@ -24,13 +31,13 @@ export class RemoteShard implements ProgramCaller {
   /** Set once the worker holds more than the program may read. Nothing further is fetched. */
   exceeded: 'keys' | 'read_bytes' | null = null
   readonly #job: LargeJob
-  readonly #rows = new Map<string, ProgramEntry | null>()
-  readonly #lists = new Map<string, readonly ListedKey[]>()
-  readonly #rights: Record<Access, Map<string, boolean>> = { read: new Map(), write: new Map() }
-  readonly #receivers = new Map<string, Receivers>()
-  readonly #guessedLists = new Set<string>()
-  readonly #guessedRights: Record<Access, Set<string>> = { read: new Set(), write: new Set() }
-  readonly #guessedChannels = new Map<string, ChannelMessage>()
+  readonly #rows = new KeyMap<string, ProgramEntry | null>()
+  readonly #lists = new KeyMap<string, readonly ListedKey[]>()
+  readonly #rights: Record<Access, Map<string, boolean>> = { read: new KeyMap(), write: new KeyMap() }
+  readonly #receivers = new KeyMap<string, Receivers>()
+  readonly #guessedLists = new KeySet<string>()
+  readonly #guessedRights: Record<Access, Set<string>> = { read: new KeySet(), write: new KeySet() }
+  readonly #guessedChannels = new KeyMap<string, ChannelMessage>()
   #bytes = 0
   #listedKeys = 0
   #listedBytes = 0

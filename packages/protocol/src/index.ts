@@ -29,7 +29,7 @@ export * from './companion-keys.ts'
 export * from './tags.ts'
 export { valueHeaderOf } from './value-header.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, withoutPlaceholderFlag } from './placeholder.ts'
-export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength } from './value.ts'
+export { decodeValue, encodeValue, TAG_BYTES, type Value, valueLength, writeValue } from './value.ts'
 export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 

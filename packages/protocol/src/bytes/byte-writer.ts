@@ -125,13 +125,16 @@ export class ByteWriter {
     this.raw(bytesOfHex(id))
   }
 
-  /** Returns a copy of the written bytes. The writer must not be used afterwards. */
+  /** Returns the written bytes, in memory that no other writer uses. The writer must not be used afterwards. */
   finish(): Uint8Array {
     const length = this.#offset
+    this.#offset = Number.POSITIVE_INFINITY
+    // A buffer that is too large for the pool and nearly full would be copied only to be dropped.
+    if (length > SCRATCH_BYTES_KEPT_MAX && this.#bytes.length - length <= SPARE_BYTES)
+      return this.#bytes.subarray(0, length)
     const own = allocTransient(length)
     own.set(this.#bytes.subarray(0, length))
     releaseScratch(this.#scratch)
-    this.#offset = Number.POSITIVE_INFINITY
     return own
   }
 
@@ -149,7 +152,8 @@ export class ByteWriter {
 
   #grow(): void {
     if (this.#offset === Number.POSITIVE_INFINITY) assert.fail('ByteWriter used after finish()')
-    const grown = makeScratch(Math.max(this.#offset, this.#bytes.length * 2))
+    // Without spare room, the short field after a large value would double the buffer, and copy that value again.
+    const grown = makeScratch(Math.max(this.#offset + SPARE_BYTES, this.#bytes.length * 2))
     grown.bytes.set(this.#bytes)
     this.#scratch = grown
     this.#bytes = grown.bytes
@@ -170,6 +174,7 @@ interface Scratch {
  */
 const free: Scratch[] = []
 const SCRATCH_BYTES_MIN = 65_536
+const SPARE_BYTES = 256
 /** Larger buffers are rare and not worth keeping. */
 const SCRATCH_BYTES_KEPT_MAX = 8_388_608
 const SCRATCHES_KEPT_MAX = 4

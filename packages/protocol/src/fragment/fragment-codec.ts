@@ -1,4 +1,5 @@
 // The `fragment` frame, which carries part of a payload that is too large for one frame (packages/protocol/README.md#fragments).
+import { allocTransient } from '../bytes/allocate.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { checkedFrame, frameTypeOf } from '../frame-length.ts'
@@ -22,15 +23,18 @@ export interface Fragment {
 
 export function encodeFragment(frameType: number, fragment: Fragment): Uint8Array {
   const { head, bytes } = fragment
-  const writer = new ByteWriter(HEADER_BYTES + head.length + bytes.length)
+  const writer = new ByteWriter(HEADER_BYTES + head.length)
   writer.u8(frameType, 'frame type')
   writer.positive(fragment.transfer, 'transfer')
   writer.u32(fragment.totalBytes, 'total length')
   writer.u32(fragment.offset, 'offset')
   writer.u16(head.length, 'head length')
   writer.raw(head)
-  writer.raw(bytes)
-  return checkedFrame(writer.finish())
+  // The writer would copy the payload twice.
+  const frame = allocTransient(writer.length + bytes.length)
+  frame.set(bytes, writer.length)
+  frame.set(writer.finish())
+  return checkedFrame(frame)
 }
 
 /** Returns views of `frame`. Throws BadFrameError for a fragment that no correct sender would send. */

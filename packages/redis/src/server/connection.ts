@@ -1,6 +1,6 @@
 // One Redis client connection: reads commands and sends their replies in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandSettings, ErrorReply, OK } from '@quorate/commands'
+import { type CommandSettings, ErrorReply, OK, STRING_BYTES_MAX } from '@quorate/commands'
 import { limits, type OpenFlow } from '@quorate/protocol'
 import { type ClientState, newClient, type Request } from '../context.ts'
 import { Dispatcher, type DispatcherDeps, type DispatcherOwner } from '../dispatch/dispatcher.ts'
@@ -357,7 +357,10 @@ export class Connection
 
   #encoded(reply: PortReply): Buffer | Buffer[] {
     try {
-      const mayBeLong = Array.isArray(reply) || reply instanceof TranscodedReply
+      const mayBeLong =
+        Array.isArray(reply) ||
+        reply instanceof TranscodedReply ||
+        (reply instanceof Buffer && reply.length > STRING_BYTES_MAX)
       return (mayBeLong ? encodeInParts : encodeReply)(reply, this.client.version)
     } catch (error) {
       // This reply could not be sent, so close the connection. Otherwise the client would take the next reply as the answer to this

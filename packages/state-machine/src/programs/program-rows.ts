@@ -44,8 +44,11 @@ export class ProgramRows {
     return this.#state.appliedIndex === this.#appliedIndex || this.#state.releases === this.#releases
   }
 
-  /** Returns the entry, even if it has expired, or undefined if its row must be fetched. A hit protects the entry from eviction. */
-  read(key: Uint8Array, name: string): ProgramEntry | null | undefined {
+  /**
+   * Returns the entry, even if it has expired, or undefined if its row must be fetched. A hit protects the entry from eviction. A view is
+   * valid only until the caller yields.
+   */
+  read(key: Uint8Array, name: string, take: 'copy' | 'view' = 'copy'): ProgramEntry | null | undefined {
     assert(this.isCurrent && !this.#state.isPartlyApplied, 'a program reads outdated rows')
     const known = this.#known
     const hash = known.hash(key)
@@ -59,7 +62,10 @@ export class ProgramRows {
     const value = entryValue(entry)
     return {
       // The table may move its records while a script is suspended, so the program gets a copy.
-      value: ref !== 0 && value.type === 'bytes' ? { type: 'bytes', bytes: Buffer.from(value.bytes) } : value,
+      value:
+        take === 'copy' && ref !== 0 && value.type === 'bytes'
+          ? { type: 'bytes', bytes: Buffer.from(value.bytes) }
+          : value,
       version: entry.version,
       expiresAt: entry.deadline,
       pinned: entry.pinned,

@@ -55,3 +55,22 @@ it('a job is ended when its container is nearly full, unless garbage fills it', 
   await time.run(20)
   expect(failures).toEqual([new WorkerMemoryError(null)])
 })
+
+it.each([
+  ['keeps its worker after large values', 12, 100, 1],
+  ['replaces a worker whose heap has grown', 100, 100, 3],
+  ['replaces its worker if half of the container is used', 12, 300, 3],
+])('an executor %s', async (_, heapMib, usedMib, workers) => {
+  const spy = vi.spyOn(JobServer.prototype, 'handle').mockReturnValue({ type: 'rows', names: [] })
+  onTestFinished(() => spy.mockRestore())
+  const { time, executor } = executorWith({ largeProgramBytes: 6 * MIB, usedBytes: () => usedMib * MIB })
+  const body = new Uint8Array(10 * MIB)
+  for (let job = 0; job < 3; job += 1) {
+    executor.begin(
+      { type: 'run', job: { body } },
+      { received: () => executor.finished(heapMib * MIB), failed: () => {} },
+    )
+    await time.run(100)
+  }
+  expect(new Set(spy.mock.contexts).size).toBe(workers)
+})

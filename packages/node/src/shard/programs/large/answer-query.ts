@@ -67,11 +67,12 @@ export class QueryAnswers {
     return null
   }
 
+  /** The values are views, so the caller packs them at once. */
   #firstInMemory(names: readonly string[]): (ProgramEntry | null)[] {
     const entries: (ProgramEntry | null)[] = []
     let bytes = 0
     for (const name of names) {
-      const entry = bytes < ANSWER_BYTES ? this.#rows.read(keyFromName(name), name) : undefined
+      const entry = bytes < ANSWER_BYTES ? this.#rows.read(keyFromName(name), name, 'view') : undefined
       if (entry === undefined) break
       entries.push(entry)
       bytes += entry === null ? 0 : valueLength(entry.value)

@@ -16,6 +16,8 @@ import {
 const IDLE_MS = 5_000
 /** The worker's heap at the highest limits (768 MiB). A million members take about a third of it. */
 const HEAP_BYTES = 805_306_368
+/** A worker with a larger heap (48 MiB) is replaced after large jobs. */
+const KEPT_HEAP_BYTES_MAX = 50_331_648
 
 /** In a container, the process's memory is checked this often while a job runs. */
 const MEMORY_CHECK_MS = 10
@@ -94,11 +96,10 @@ export class LargeProgramExecutor {
   }
 
   /** Called when the job has ended by itself. */
-  finished(): void {
+  finished(heapBytes: number): void {
     this.#listener = null
     this.#timer?.cancel()
-    // The garbage of a large job would count against the next one until the worker's heap is collected.
-    if (this.#sentBytes > this.limits.bodyBytes) this.terminate()
+    if (this.#sentBytes > this.limits.bodyBytes && this.#isGarbageInTheWay(heapBytes)) this.terminate()
     else this.#timer = this.#deps.timers.after(IDLE_MS, () => this.terminate())
   }
 
@@ -108,6 +109,17 @@ export class LargeProgramExecutor {
     this.#worker?.terminate()
     this.#worker = this.#listener = null
     this.#sentBytes = 0
+  }
+
+  /**
+   * The garbage of earlier jobs counts against the next one until the worker's heap is collected. Large values leave only buffers, which V8
+   * collects after 64 MiB, and a new worker costs more than reading such a value.
+   */
+  #isGarbageInTheWay(heapBytes: number): boolean {
+    const { processMemory } = this.#deps
+    const containerBytes = processMemory?.containerBytes ?? null
+    if (heapBytes > KEPT_HEAP_BYTES_MAX) return true
+    return processMemory !== null && containerBytes !== null && processMemory.usedBytes() > containerBytes / 2
   }
 
   /** Ends the job before the kernel would end the node. The heap's limit covers neither buffers nor Lua, nor what the node uses itself. */

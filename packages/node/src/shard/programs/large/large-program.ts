@@ -158,7 +158,7 @@ export class LargeProgram {
   async #received(run: Run, message: FromWorker): Promise<void> {
     const { large } = this.#deps
     if (message.type === 'changed' || message.type === 'unchanged') {
-      large.finished()
+      large.finished(message.heapBytes ?? 0)
       return this.#finished(run, message)
     }
     const answer = run.answers.isCurrent ? await run.answers.to(message) : null

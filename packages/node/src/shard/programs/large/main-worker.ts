@@ -1,18 +1,17 @@
 // The entry point of the thread that runs large programs.
+import { getHeapStatistics } from 'node:v8'
 import { parentPort } from 'node:worker_threads'
 import { JobServer } from './job-server.ts'
-import type { FromWorker, ToWorker } from './messages.ts'
+import { type FromWorker, type ToWorker, transferablesOf } from './messages.ts'
 
 const server = new JobServer()
 
 parentPort?.on('message', (message: ToWorker) => {
   const answer = server.handle(message)
-  parentPort?.postMessage(answer, transferablesOf(answer))
+  if (answer.type !== 'changed' && answer.type !== 'unchanged') return parentPort?.postMessage(answer, [])
+  const outcome: FromWorker = { ...answer, heapBytes: getHeapStatistics().total_heap_size }
+  parentPort?.postMessage(
+    outcome,
+    transferablesOf(answer.type === 'changed' ? answer.payload : answer.result.reply),
+  )
 })
-
-/** Moves a large buffer instead of copying it. A small one may be part of a pool. */
-function transferablesOf(message: FromWorker): ArrayBuffer[] {
-  const bytes =
-    message.type === 'changed' ? message.payload : message.type === 'unchanged' ? message.result.reply : null
-  return bytes !== null && bytes.length > 2 ** 20 ? [bytes.buffer as ArrayBuffer] : []
-}

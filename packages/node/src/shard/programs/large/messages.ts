@@ -66,7 +66,12 @@ export type LargeOutcome =
   | { readonly type: 'changed'; readonly payload: Uint8Array; readonly writes: LargeWrites }
 
 export type ToWorker = { readonly type: 'run'; readonly job: LargeJob } | QueryAnswer
-export type FromWorker = WorkerQuery | LargeOutcome
+/** A thread reports the size of its heap with each outcome. */
+export type FromWorker = WorkerQuery | (LargeOutcome & { readonly heapBytes?: number })
 
 /** Steps that ask the leader, and continue with its answer. */
 export type Querying<Result> = Generator<WorkerQuery, Result, QueryAnswer>
+
+/** Moves a large buffer to the other thread instead of copying it. A small one may be part of a pool. */
+export const transferablesOf = (bytes: Uint8Array): ArrayBuffer[] =>
+  bytes.length > 2 ** 19 ? [bytes.buffer as ArrayBuffer] : []

@@ -1,5 +1,12 @@
 // Packs entries into one buffer for the worker, because a message with thousands of small buffers is slow to clone.
-import { ByteReader, ByteWriter, decodeValue, encodeValue, type ProgramEntry } from '@quorate/protocol'
+import {
+  ByteReader,
+  ByteWriter,
+  decodeValue,
+  type ProgramEntry,
+  valueLength,
+  writeValue,
+} from '@quorate/protocol'
 
 /** Each is `exists bool | [version f64 | expiresAt f64 | pinned bool | length u32 | tagged value]`. */
 export function packRows(entries: readonly (ProgramEntry | null)[]): Uint8Array {
@@ -7,12 +14,11 @@ export function packRows(entries: readonly (ProgramEntry | null)[]): Uint8Array 
   for (const entry of entries) {
     writer.flag(entry !== null)
     if (entry === null) continue
-    const value = encodeValue(entry.value)
     writer.natural(entry.version, 'version')
     writer.natural(entry.expiresAt, 'expiresAt')
     writer.flag(entry.pinned)
-    writer.u32(value.length, 'value length')
-    writer.raw(value)
+    writer.u32(valueLength(entry.value), 'value length')
+    writeValue(writer, entry.value)
   }
   return writer.finish()
 }

@@ -3,11 +3,11 @@ import process from 'node:process'
 import { asError, type Timer, type Timers } from '@quorate/runtime'
 import { findHeapFlag } from './heap-flag.ts'
 import { JobServer } from './job-server.ts'
-import type { FromWorker, ToWorker } from './messages.ts'
+import { type FromWorker, type ToWorker, transferablesOf } from './messages.ts'
 import { startWorker } from './worker-file.ts'
 
 export interface ProgramWorker {
-  /** Each message gets one call of the listener. */
+  /** Each message gets one call of the listener. The caller must not use its rows afterwards. */
   send(message: ToWorker): void
   /** Ends the worker, also in the middle of a job. The listener is not called again. */
   terminate(): void
@@ -47,7 +47,8 @@ export function startThread(heapBytes: number, listener: WorkerListener): Progra
   worker.on('error', (error) => isTerminated || listener.failed(classify(asError(error))))
   worker.unref()
   return {
-    send: (message) => worker.postMessage(message, []),
+    send: (message) =>
+      worker.postMessage(message, message.type === 'rows' ? transferablesOf(message.packed) : []),
     terminate: () => {
       isTerminated = true
       void worker.terminate()

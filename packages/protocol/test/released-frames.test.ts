@@ -19,8 +19,6 @@ import { slotFrame } from './support/slot-request-arbitraries.ts'
 type Codecs = typeof protocol
 const current: Codecs = protocol
 const { limits } = current
-/** The release still decodes this frame of 0.3.0. */
-const RETIRED_TYPE = 0x5b
 const SHORT = { depth: 4, maxArrayLength: 3, maxStringLength: 40 }
 
 let directory: string
@@ -33,8 +31,6 @@ beforeAll(() => {
   const files = readdirSync(path.join(directory, 'dist')).map((file) => path.join(directory, 'dist', file))
   const chunk = files.find((file) => readFileSync(file, 'utf8').includes('function decodePeerFrame('))
   released = createRequire(import.meta.url)(chunk ?? assert.fail('the release has no codecs')) as Codecs
-  // Keys may be longer since that release. Its codecs read the limit on each call.
-  Object.assign(released.limits, { keyBytes: limits.storedKeyBytes })
 })
 
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -150,7 +146,6 @@ function kindOf(frame: object): string {
 describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   /** Returns whether both decoders refused the bytes. */
   function assertDecodedAlike(bytes: Uint8Array): boolean {
-    if (bytes[0] === RETIRED_TYPE) return false
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
     // `assert.deepEqual` would take minutes to print the difference between two long frames.

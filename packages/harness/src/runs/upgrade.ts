@@ -1,4 +1,4 @@
-// Upgrades a cluster node by node from the last release to the current build, and back, while clients of all versions write the same keys.
+// Upgrades a cluster node by node from a release to the current build, and back, while clients of all versions write the same keys.
 // Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
 // upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
 // if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
@@ -43,7 +43,7 @@ const currentBuild = releaseIn(thisCheckout, 'today')
 
 export const upgrade: NamedRun = scriptedRun({
   name: 'upgrade',
-  about: 'do a rolling upgrade from the last release under load, then roll back or finalize it',
+  about: 'do a rolling upgrade from a release under load, then roll back or finalize it',
   flags: {
     from: text(
       'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',

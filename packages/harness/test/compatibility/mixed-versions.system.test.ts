@@ -1,14 +1,23 @@
 // One cluster goes from release 0.4.0 to this build. A direct rollout stops at its first node, and the way through 0.5.0 works.
+// Nodes of this build then serve beside those of 0.5.0 and of 0.6.0.
 import { type Cache, connect } from '@quorate/client'
-import { LEVEL_MIN } from '@quorate/protocol'
+import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { Redis } from 'ioredis'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
+import { createClient } from 'redis'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { lastRelease, type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
+import { type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
 import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
 import { dataDirectoryOf, launcher } from '../../src/store/quorate-serve.ts'
+
+type Step = (name: string, clients: { cache: Cache; redis: Redis }) => Promise<void>
+/** The exports of a release's `features.mjs`. */
+interface Features {
+  readonly writeAll: Step
+  readonly checks: readonly Step[]
+}
 
 const TIMEOUT_MS = 60_000
 const WAY = 'upgrade all nodes to 0.5.0 first, or stop all nodes and start them on the new release'
@@ -16,7 +25,8 @@ const directory = makeWorkDirectory('mixed')
 const launcherOf = (release: PackedRelease): string =>
   unpackRelease(release, path.join(directory, release)).launcher
 const tooOld = launcherOf('fe3f977b')
-const last = launcherOf(lastRelease)
+const v050 = launcherOf('b404f5d9')
+const v060 = launcherOf('c4ab187b')
 let cluster: QuorateCluster
 let cache: Cache
 
@@ -61,6 +71,19 @@ function redisOf(name: string): Redis {
   redis.on('error', () => {})
   onTestFinished(() => redis.disconnect())
   return redis
+}
+
+/** Expects that a tracking client of one node hears of a write through another node. */
+async function expectInvalidation(tracking: string, writing: string): Promise<void> {
+  const url = `redis://${cluster.machine(tracking).address('redis').listen}/16`
+  const reader = await createClient({ url, RESP: 3, clientSideCache: {} }).connect()
+  try {
+    const before = Number(await reader.get('tracked'))
+    await redisOf(writing).incr('tracked')
+    await expect.poll(() => reader.get('tracked'), { timeout: TIMEOUT_MS }).toBe(String(before + 1))
+  } finally {
+    reader.destroy()
+  }
 }
 
 beforeAll(async () => {
@@ -115,7 +138,7 @@ test('a rollout from release 0.4.0 stops at its first node, which says what to d
 
 test('after the way through 0.5.0, the first node of this build has a leader of 0.5.0 raise the level', async () => {
   for (const name of ['n1', 'n2', 'n3']) {
-    await restart(name, last)
+    await restart(name, v050)
     await waitUntilEqual()
   }
   await gatherLeaders('n1')
@@ -126,7 +149,7 @@ test('after the way through 0.5.0, the first node of this build has a leader of 
   expect(await redisOf('n3').lrange('jobs', 0, -1)).toEqual(['before', 'meanwhile'])
 }, 180_000)
 
-test('the last release and this build share consumer groups, large values and scripts', async () => {
+test('0.5.0 and this build share consumer groups, large values, scripts and tracked keys', async () => {
   const [today, older] = [redisOf('n3'), redisOf('n1')]
   const large = Buffer.alloc(2 ** 21, 'large')
   await today.xgroup('CREATE', 'events', 'workers', '$', 'MKSTREAM')
@@ -145,14 +168,40 @@ test('the last release and this build share consumer groups, large values and sc
       const hash = String(await writer.script('LOAD', `return '${id}'`))
       expect(await reader.evalsha(hash, 0)).toBe(id)
     }
+    await expectInvalidation('n3', 'n1')
   }
   await waitUntilEqual()
 }, 180_000)
 
 test('the node that had the level raised can go back to 0.5.0', async () => {
-  await restart('n3', last)
+  await restart('n3', v050)
   await waitUntilEqual()
   expect(await redisOf('n3').lrange('jobs', 0, -1)).toEqual(['before', 'meanwhile'])
+}, 180_000)
+
+test('0.6.0 and this build share long keys, bitmaps and large counters, and a node can go back to 0.6.0', async () => {
+  for (const [name, build] of Object.entries({ n1: v060, n2: v060, n3: launcher })) {
+    await restart(name, build)
+    await waitUntilEqual()
+  }
+  const features = path.join(import.meta.dirname, '../released/c4ab187b/data/features.mjs')
+  const { writeAll, checks } = (await import(features)) as Features
+  // Each build writes through a leader of the other build.
+  for (const [writer, leader] of [
+    ['n1', 'n3'],
+    ['n3', 'n1'],
+  ] as const) {
+    await gatherLeaders(leader)
+    await writeAll(writer, { cache, redis: redisOf(writer) })
+    await expectInvalidation(writer, leader)
+  }
+  await waitUntilEqual()
+  expect(await clusterLevels()).toEqual(Array(3).fill(LONG_KEYS_LEVEL))
+  await restart('n3', v060)
+  await waitUntilEqual()
+  await gatherLeaders('n3')
+  const redis = redisOf('n3')
+  for (const writer of ['n1', 'n3']) for (const check of checks) await check(writer, { cache, redis })
 }, 180_000)
 
 test('beside nodes of release 0.1.0, which announce no level, a node keeps its format and can go back', async () => {

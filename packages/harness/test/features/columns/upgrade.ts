@@ -6,8 +6,6 @@ import type { Column } from '../column.ts'
 
 export const upgrade: Column = {
   name: 'upgrade',
-  // The last release refuses them.
-  rows: /^(?!.*long key)/,
   outcome: 'kept',
   run: async (scenario) => {
     const released = unpackRelease(lastRelease, scenario.file('release'))

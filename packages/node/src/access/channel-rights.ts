@@ -15,6 +15,12 @@ const KEYSPACES = [new Uint8Array(0), ...DATABASE_PREFIXES].map((keyPrefix, data
   keyPrefix,
 }))
 
+/**
+ * The Redis port sends its own messages to the subscribers of these channels, without the broker. Every reader may subscribe, and still
+ * receives nothing that clients publish there unless its prefixes allow it.
+ */
+const PORT_CHANNELS = ['__redis__:invalidate', '+switch-master'].map((name) => Buffer.from(name))
+
 /** A channel's name must itself start with one of the caller's prefixes. The exception for auxiliary keys does not apply to channels. */
 const mayUse = ({ rights, prefixes }: Caller, right: 'read' | 'write', channel: Uint8Array): boolean =>
   rights.has(right) && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
@@ -28,6 +34,7 @@ export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): bo
 export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
   if (!rights.has('read')) return false
   if (prefixes === null) return true
+  if (kind === 'channel' && PORT_CHANNELS.some((channel) => channel.equals(name))) return true
   const head = kind === 'pattern' ? new Glob(name).literalPrefix : name
   const reaches = (text: Uint8Array, prefix: Uint8Array): boolean =>
     startsWith(text, prefix) || (kind === 'pattern' && startsWith(prefix, text))

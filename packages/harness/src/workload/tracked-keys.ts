@@ -38,6 +38,11 @@ export function pickKey(random: SeededRandom, nowMs: number, database: number): 
   return { name, database, kind: KINDS[number % KINDS.length] ?? 'string' }
 }
 
+/** Returns a key that `pickKey` never picks. `value` must be unique in the run. */
+export function freshKey(random: SeededRandom, prefix: string, value: string, database: number): TrackedKey {
+  return { name: `${prefix}{${random.pick(HOT_TAGS)}}tracked-${database}-${value}`, database, kind: 'string' }
+}
+
 /** Returns a read of the whole value, whose reply `valueOf` makes equal in RESP2 and RESP3. */
 export function readOf({ name, kind }: TrackedKey): Argv {
   if (kind === 'list') return ['LRANGE', name, 0, -1]

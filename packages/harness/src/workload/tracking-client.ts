@@ -6,6 +6,7 @@ import type { Argv } from './program-calls.ts'
 import type { Tenant } from './tenant.ts'
 import {
   flushedDatabaseOf,
+  freshKey,
   pickKey,
   pickWrite,
   readOf,
@@ -24,6 +25,10 @@ export interface TrackingMode {
   readonly prefix?: string
   /** The protocol version of a second connection, at another node, that receives the invalidations. */
   readonly redirect?: 2 | 3
+  /** If true, the client ignores the invalidation of all keys, as Lettuce does. */
+  readonly ignoresNull?: true
+  /** If true, the client caches the values that it writes, which `BCAST` with `NOLOOP` allows, and waits for no reply. */
+  readonly keepsWrites?: true
 }
 
 export interface TrackingClientDeps {
@@ -41,6 +46,11 @@ const WRITE_PROBABILITY = 0.02
 /** A pipeline reads and writes one key three times, whether or not the key is cached. */
 const PIPELINE_PROBABILITY = 0.02
 const UNCACHED_PROBABILITY = 0.1
+const KEPT_WRITE_PROBABILITY = 0.3
+/** The delays after which another connection may overwrite a kept write. Without a delay, both writes can share a log entry. */
+const RIVAL_DELAYS_MS = [0, 0, 5, 100]
+/** `NOLOOP` has spared a write if its value is still cached so long after the reply. */
+const SPARED_MS = 200
 const CHANNEL = '__redis__:invalidate'
 const invalidation = /^(?:push \["invalidate"|(?:push )?\["message", "__redis__:invalidate"), (.*)\]$/
 
@@ -51,11 +61,17 @@ export class TrackingClient implements TrackedConnection {
   readonly events: TrackingEvent[] = []
   /** The number of reads that the cache answered. */
   hits = 0
+  /** The number of null invalidations that the client has ignored. */
+  ignoredNulls = 0
+  /** The numbers of kept writes that caused no invalidation. */
+  readonly spared = { commands: 0, scripts: 0 }
   readonly #mode: TrackingMode
   readonly #database: number
   readonly #deps: TrackingClientDeps
   readonly #connection: PortConnection
   readonly #receiver: PortConnection | null
+  /** A connection without tracking that overwrites kept writes. It has the same node and token, so it shares the port's batches. */
+  readonly #rival: PortConnection | null
   readonly #cache = new Set<string>()
   /** The reads in flight whose key has not been invalidated since they were sent. */
   readonly #reading = new Set<{ readonly key: string }>()
@@ -74,6 +90,7 @@ export class TrackingClient implements TrackedConnection {
       new PortConnection(deps.ports, node, drawHandshake(deps.random, deps.tenant, this.#database), listener)
     this.#connection = connect(own)
     this.#receiver = mode.redirect === undefined ? null : connect(other)
+    this.#rival = mode.keepsWrites === true ? connect(own) : null
   }
 
   get isOpen(): boolean {
@@ -102,7 +119,10 @@ export class TrackingClient implements TrackedConnection {
     const { random, clock } = this.#deps
     const { option, prefix = '' } = this.#mode
     const key = pickKey(random, clock.nowMs(), this.#database)
+    if (this.#rival !== null && random.chance(KEPT_WRITE_PROBABILITY))
+      return void this.#writeAndKeep(key, this.#rival)
     if (!key.name.startsWith(prefix)) return
+    if (this.#rival !== null && !this.#cache.has(key.name)) return void this.#read(key)
     if (random.chance(PIPELINE_PROBABILITY))
       await Promise.all([0, 1, 2].map(() => (random.chance(0.3) ? this.#write(key) : this.#read(key))))
     else if (random.chance(WRITE_PROBABILITY)) await this.#write(key)
@@ -119,6 +139,7 @@ export class TrackingClient implements TrackedConnection {
     if (this.events.at(-1)?.type !== 'closed') this.#record({ type: 'closed' })
     this.#connection.close()
     this.#receiver?.close()
+    this.#rival?.close()
   }
 
   /**
@@ -139,7 +160,9 @@ export class TrackingClient implements TrackedConnection {
     const inFlight = { key: key.name }
     this.#reading.add(inFlight)
     let hasFailed = false
-    await this.#connection.send(commands, (reply, index) => {
+    // With BCAST the client may read on any connection, so the port cannot make up for a key that it does not watch.
+    const reader = this.prefixes === null ? this.#connection : (this.#receiver ?? this.#connection)
+    await reader.send(commands, (reply, index) => {
       hasFailed ||= isError(reply) || /^\[(.*, )?-/.test(reply)
       if (hasFailed || index < commands.length - 1) return
       const text = form === 'transaction' ? /^\[:-?\d+, (.*)\]$/.exec(reply)?.[1] : reply
@@ -179,11 +202,40 @@ export class TrackingClient implements TrackedConnection {
     })
   }
 
+  /**
+   * Writes a fresh key behind a command on `earlier`, whose shard may have no leader and so delay the reply. Nobody but the rival changes
+   * the key again, so no later write makes up for a lost invalidation.
+   */
+  async #writeAndKeep(earlier: TrackedKey, rival: PortConnection): Promise<void> {
+    const { random, clock, observe, nextValue } = this.#deps
+    const value = nextValue()
+    const key = freshKey(random, this.#mode.prefix ?? '', value, this.#database)
+    const isScript = random.chance(0.5)
+    const writeOf = (text: string): Argv =>
+      isScript ? scriptOf(['SET', key.name, text], 'EVAL') : ['SET', key.name, text]
+    const callMs = clock.nowMs()
+    const written = this.#connection.send([readOf(earlier), writeOf(value)], (reply, index) => {
+      if (index === 0 || isError(reply)) return
+      observe(key, { callMs })
+      this.#cache.add(key.name)
+      this.#record({ type: 'cached', key: key.name, value: `"${value}"` })
+    })
+    if (random.chance(0.6)) {
+      const delayMs = random.pick(RIVAL_DELAYS_MS)
+      if (delayMs > 0) await clock.sleep(delayMs)
+      return void (await rival.send([writeOf(nextValue())]))
+    }
+    await written
+    await clock.sleep(SPARED_MS)
+    if (this.isOpen && this.#cache.has(key.name)) this.spared[isScript ? 'scripts' : 'commands'] += 1
+  }
+
   #pushed(text: string): void {
     if (text.includes('"tracking-redir-broken"')) return this.close()
     const keys = invalidation.exec(text)?.[1]
     if (keys === undefined) return this.#record({ type: 'malformed', text })
     if (!keys.startsWith('[')) {
+      if (this.#mode.ignoresNull === true) return void (this.ignoredNulls += 1)
       this.#cache.clear()
       this.#reading.clear()
       return this.#record({ type: 'flushed' })

@@ -1,12 +1,13 @@
 // Redis clients cache what they read under `CLIENT TRACKING`, while others change it.
 //
-// The workload runs only in the simulator, where it opens the real Redis port of each node. Eight clients cache their reads, each in
+// The workload runs only in the simulator, where it opens the real Redis port of each node. Ten clients cache their reads, each in
 // another mode, while Redis clients, scripts and Quorate's client change the keys. The run fails if:
 // - a client keeps an outdated value for good, for over 12 s under faults, or for over 1 s without. The time in which its node is paused
 //   does not count;
 // - a connection's own write is not invalidated before its next reply, or a push lies inside a reply;
 // - a connection hears of a key that it does not track;
-// - without faults, a connection has all its keys invalidated more than once.
+// - without faults, a connection has all its keys invalidated more than once;
+// - a mode is barely exercised under the run's token and database: it has no hit or no invalidation, or `NOLOOP` spares nothing.
 import {
   CALM_BOUND_MS,
   checkTracking,
@@ -16,7 +17,7 @@ import {
   type TrackingEvent,
   type TrackingHistory,
 } from '../check/tracking.ts'
-import { type Violation, violationsOf } from '../check/violation.ts'
+import { type Finding, type Violation, violationsOf } from '../check/violation.ts'
 import { drawHandshake, isError, PortConnection } from './port-connection.ts'
 import { type Argv, callProgram, programsSimulated, runNatively, untilAnswered } from './program-calls.ts'
 import { ALL_KEYS_TOKEN, FOREIGN_KEY, PREFIX_TOKEN } from './tenant.ts'
@@ -49,6 +50,8 @@ const modes: Readonly<Record<string, TrackingMode>> = {
   optout: { option: 'OPTOUT' },
   noloop: { option: 'NOLOOP' },
   bcast: { prefix: PREFIXES[0] },
+  'bcast-noloop': { prefix: PREFIXES[0], option: 'NOLOOP', keepsWrites: true },
+  'ignores-null': { ignoresNull: true },
   redirect: { redirect: 2 },
   'bcast-redirect': { prefix: PREFIXES[1], option: 'NOLOOP', redirect: 3 },
 }
@@ -88,18 +91,19 @@ export const tracking: Workload = {
     return {
       stop: async () => void (await Promise.all([stopPorts(), clients.stop()])),
       judge: () => clients.once((worker) => load.judge(worker)),
-      lacks: () => [
-        ...requireCoverage(load.hits >= HITS_MIN, 'tracking', `fewer than ${HITS_MIN} reads were cached`),
-        ...requireCoverage(
-          load.count('invalidated') >= INVALIDATIONS_MIN,
-          'tracking',
-          `fewer than ${INVALIDATIONS_MIN} single keys were invalidated`,
-        ),
-      ],
+      lacks: () => load.lacks(),
       tally: () => load.tally(),
     }
   },
 }
+
+const demand = (isShown: boolean, message: string): Finding[] => requireCoverage(isShown, 'tracking', message)
+
+const sum = (clients: readonly TrackingClient[], count: (client: TrackingClient) => number): number =>
+  clients.reduce((total, client) => total + count(client), 0)
+
+const countEvents = (clients: readonly TrackingClient[], wanted: TrackingEvent['type']): number =>
+  sum(clients, ({ events }) => events.filter(({ type }) => type === wanted).length)
 
 class TrackingLoad {
   readonly #deps: TrackingClientDeps
@@ -124,13 +128,31 @@ class TrackingLoad {
     }
   }
 
-  get hits(): number {
-    return this.#history().connections.reduce((sum, { hits }) => sum + hits, 0)
-  }
-
-  count(wanted: TrackingEvent['type']): number {
-    return this.#history().connections.flatMap(({ events }) => events.filter(({ type }) => type === wanted))
-      .length
+  /** A port that invalidates every reply at once loses no invalidation, so each mode must show that its cache works. */
+  lacks(): Finding[] {
+    const all = this.#history().connections
+    return [
+      ...demand(sum(all, ({ hits }) => hits) >= HITS_MIN, `fewer than ${HITS_MIN} reads were cached`),
+      ...demand(
+        countEvents(all, 'invalidated') >= INVALIDATIONS_MIN,
+        `fewer than ${INVALIDATIONS_MIN} single keys were invalidated`,
+      ),
+      ...[...this.#clients].flatMap(([name, clients]) => [
+        ...demand(
+          clients.some(({ hits }) => hits > 0),
+          `the client ${name} read nothing from its cache`,
+        ),
+        ...demand(countEvents(clients, 'invalidated') > 0, `the client ${name} heard of no key`),
+      ]),
+      ...demand(
+        all.some(({ spared }) => spared.commands > 0),
+        'NOLOOP spared no command',
+      ),
+      ...demand(
+        all.some(({ spared }) => spared.scripts > 0),
+        'NOLOOP spared no script',
+      ),
+    ]
   }
 
   /** Starts the Redis clients, and returns a function that stops them. The connections and their caches stay. */
@@ -198,12 +220,16 @@ class TrackingLoad {
       outdated
         .filter(({ sinceMs }) => sinceMs >= this.#calmFromMs === isCalm)
         .reduce((longest, { keptMs }) => Math.max(longest, Math.ceil(keptMs)), 0)
+    const all = this.#history().connections
     return {
-      'tracked reads from a cache': this.hits,
-      'tracked keys invalidated': this.count('invalidated'),
-      'tracked own writes': this.count('replied'),
-      'tracking flushes': this.count('flushed'),
-      'tracking connections closed': this.count('closed'),
+      'tracked reads from a cache': sum(all, ({ hits }) => hits),
+      'tracked keys invalidated': countEvents(all, 'invalidated'),
+      'tracked own writes': countEvents(all, 'replied'),
+      'commands that NOLOOP spared': sum(all, ({ spared }) => spared.commands),
+      'scripts that NOLOOP spared': sum(all, ({ spared }) => spared.scripts),
+      'tracking flushes': countEvents(all, 'flushed'),
+      'tracking flushes ignored': sum(all, ({ ignoredNulls }) => ignoredNulls),
+      'tracking connections closed': countEvents(all, 'closed'),
       'longest ms of an outdated value, calm': longestMs(true),
       'longest ms of an outdated value, under faults': longestMs(false),
     }

@@ -14,6 +14,20 @@ interface Seed extends SeedJob {
 const moving = { shards: 2, slotMoves: true }
 const prefixToken = { hasPrefixToken: true, isStandalone: false }
 
+const trackingCounts = [
+  'tracked reads from a cache',
+  'tracked keys invalidated',
+  'commands that NOLOOP spared',
+  'scripts that NOLOOP spared',
+]
+const trackingWithToken = {
+  workload: 'tracking',
+  seconds: 1,
+  shards: 2,
+  hasPrefixToken: true,
+  counts: trackingCounts,
+}
+
 /** Workloads share a seed where they can, because the start of a cluster costs as much as seconds of load. */
 const groups: Readonly<Record<string, readonly Seed[]>> = {
   keys: [
@@ -92,13 +106,10 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
         '0.2 slots node=n2 for=200 operation={"do":"change","change":{"shards":{"do":"add"}}}',
         '1 partition-one node=n1 for=3900',
       ].join('\n'),
-      counts: [
-        'tracked reads from a cache',
-        'tracked keys invalidated',
-        'tracked own writes',
-        'tracking flushes',
-      ],
+      counts: [...trackingCounts, 'tracked own writes', 'tracking flushes', 'tracking flushes ignored'],
     },
+    { seed: 3_001, ...trackingWithToken, database: 7, isStandalone: false },
+    { seed: 3_002, ...trackingWithToken, database: 0, isStandalone: true },
   ],
 }
 

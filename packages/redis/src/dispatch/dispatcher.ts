@@ -154,9 +154,8 @@ export class Dispatcher implements JobOwner {
     if (tracking.tracker !== null) tracking.added(job.number, job.request, job.database)
     // A barrier may be CLIENT REPLY ON, so only its end shows whether replies are off.
     job.isSilent = replies === 'skip' || (replies === 'off' && job.order !== 'barrier')
-    // The transaction behind a redirected WATCH would still arrive here.
-    const isPlain = client.queue === null ? job.request.name !== 'watch' : job.transaction !== null
-    job.mayRedirect = replies === 'on' && isPlain && client.watched.size === 0
+    const isQueued = client.queue !== null && job.transaction === null
+    job.mayRedirect = replies === 'on' && !isQueued && client.watched.size === 0
     if (replies === 'skip') client.replies = 'on'
     // Preparing an EVAL caches its script, which a later EVALSHA in another slot may need first.
     if (job.transaction !== null) {

@@ -31,7 +31,7 @@ const KEEPS_SLOT_MAP = /^(?:redis-py|rueidis)/
 export class RefusalGuard {
   /** While this is false, `admit` would change nothing, and the dispatcher does not call it. */
   isActive = false
-  /** Invariant: while this is false, the client can send all its commands again without repeating a change. */
+  /** Invariant: while this is false, the client can send its current pipeline again without repeating a change. */
   mayHaveWritten = false
   readonly #connection: GuardedConnection
   /** Never cleared. go-redis sends a whole pipeline again if its first reply is CLUSTERDOWN, so the connection must not write any more. */
@@ -75,8 +75,11 @@ export class RefusalGuard {
       client.hasFailedWatch ||= client.queue === null
     else if (isRefusal || error === NO_TOKEN) this.#refused(request, error)
     const needsLostConnection = server?.isCluster === true || KEEPS_SLOT_MAP.test(client.library)
-    if (isRefusal && needsInput && needsLostConnection && server?.isIsolated() === true)
+    if (isRefusal && needsInput && needsLostConnection && server?.isIsolated() === true) {
       this.isActive = this.#shouldFailOver = true
+      // This write has waited for its deadline, and the client has sent no command that still waits. Its pipeline has therefore ended.
+      if (isIndeterminate(error)) this.mayHaveWritten = false
+    }
     return error
   }
 
@@ -116,11 +119,10 @@ const changesLaterCommands = ({ name, definition, args }: Request): boolean =>
   definition?.tokenIn !== undefined ||
   (name === 'client' && ['REPLY', 'TRACKING', 'CACHING'].includes(keywordOf(args[0])))
 
-const mayWrite = ({ name, definition, keys }: Request): boolean =>
+const mayWrite = ({ definition, keys }: Request): boolean =>
   definition !== undefined &&
   definition.isReadOnly !== true &&
   definition.pubsub === undefined &&
-  name !== 'watch' &&
   (keys.length > 0 || definition.script !== undefined || definition.databaseWide !== undefined)
 
 const mayHaveEffect = ({ request, transaction }: Job): boolean =>

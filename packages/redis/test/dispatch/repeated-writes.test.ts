@@ -32,7 +32,8 @@ async function startPort(isCluster: boolean) {
     cluster.machine('n1').crash({ powerLoss: false })
     await cluster.run(100)
   }
-  return { state, connect, crash }
+  const stall = () => cluster.hub.partition((from) => from === 'n1')
+  return { state, connect, crash, stall }
 }
 
 describe.each([
@@ -111,6 +112,16 @@ describe('after a command has failed at an isolated node, the next command on ke
     expect(await ask(...Array.from({ length: 40 }, () => 'GET a'))).toHaveLength(40)
     expect(await ask('ECHO open')).toEqual(['open'])
     expect([(await ask('GET a')).length, socket.writableEnded]).toEqual([closes ? 0 : 1, closes])
+  })
+
+  it('loses its connection if the failed command was a write with an unknown outcome, at the end of its pipeline', async () => {
+    const { state, connect, stall } = await startPort(true)
+    const { ask, socket } = await connect()
+    await ask('INCR a')
+    stall()
+    state.isIsolated = true
+    expect(await ask('INCR a')).toEqual([expect.stringMatching(/^-ERR .*it may have been done$/)])
+    expect([await ask('INCR a'), socket.writableEnded]).toEqual([[], true])
   })
 })
 

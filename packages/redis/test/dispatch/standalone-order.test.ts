@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { delayCalls } from '../support/delayed-calls.ts'
 import { startNodes } from '../support/node-ports.ts'
 
-const { cluster, open } = await startNodes(['n1'])
+const { cluster, open } = await startNodes(['n1'], 4)
 const settings = () => ({ isStandalone: true, lockPrefixes: null })
 
 it.each([

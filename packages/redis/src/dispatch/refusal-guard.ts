@@ -72,7 +72,7 @@ export class RefusalGuard {
     if (isIndeterminate(error) || error === internalError) this.succeeded(job)
     // A command that was too large to read has its name only in `argv`.
     if (lowerCaseOf(request.argv[0] ?? EMPTY_BUFFER) === 'watch')
-      client.hasFailedWatch ||= client.queue === null
+      client.hasFailedWatch ||= client.queue === null && (request.name === '' || request.args.length > 0)
     else if (isRefusal || error === NO_TOKEN) this.#refused(request, error)
     const needsLostConnection = server?.isCluster === true || KEEPS_SLOT_MAP.test(client.library)
     if (isRefusal && needsInput && needsLostConnection && server?.isIsolated() === true) {

@@ -123,6 +123,11 @@ describe('after a failed WATCH', () => {
     expect([error?.slice(0, 4), replies.join(' ')]).toEqual(['-ERR', '+OK +QUEUED *-1 +OK +QUEUED *1 :1'])
   })
 
+  it('without keys, the next transaction runs, as in Redis', async () => {
+    const { ask } = await openFailing(() => false)
+    expect((await ask('WATCH', ...transaction)).at(-1)).toBe(':1')
+  })
+
   it.each(['UNWATCH', 'RESET'])('%s lets the next transaction run', async (command) => {
     const { ask } = await openFailing((attempt) => attempt === 1)
     expect((await ask('WATCH n', command, ...transaction)).at(-1)).toBe(':1')

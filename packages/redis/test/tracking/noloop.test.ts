@@ -5,6 +5,8 @@ import { startTrackingNodes } from '../support/tracking-ports.ts'
 
 const { cluster, open, track } = await startTrackingNodes(['n1'], 2)
 
+type Port = Awaited<ReturnType<typeof open>>
+
 const RENEW = `EVAL "if redis.call('get', KEYS[1]) ~= 'me' then return 0 end return redis.call('pexpire', KEYS[1], 30000)" 1`
 
 /** Holds back the result of the client's next call of this method, until the returned function is called. */
@@ -56,45 +58,49 @@ describe.each(['BCAST', 'OPTOUT'])('with %s', (mode) => {
   )
 })
 
-it("a script that changes nothing does not hide another connection's change just before it", async () => {
-  const [port, writer] = [await track('NOLOOP'), await open()]
-  for (const write of ['SET stolen thief', 'APPEND stolen x']) {
-    await port.ask('GET stolen')
-    writer.send([write])
-    expect(`${await port.ask(`${RENEW} stolen`)} ${await port.heard()}`).toContain('>stolen')
-    await writer.ask()
-  }
-})
+/** Sends two commands through one client, so that one batch of the leader runs both. Only the own command may contain `mine`. */
+async function runInOneBatch(
+  port: Port,
+  own: string,
+  foreign: string,
+  order: 'before' | 'after',
+): Promise<void> {
+  const other = await open({ cache: port.cache })
+  const raw = port.cache as unknown as RawClient
+  const run = raw.runProgram.bind(raw)
+  const waiting = new Map<boolean, () => void>()
+  const spy = vi
+    .spyOn(raw, 'runProgram')
+    .mockImplementation(
+      (program) =>
+        new Promise((resolve) =>
+          waiting.set(Buffer.from(program.body).includes('mine'), () => resolve(run(program))),
+        ),
+    )
+  port.send([own])
+  other.send([foreign])
+  await cluster.until('both programs wait', () => waiting.size === 2)
+  spy.mockRestore()
+  for (const isOwn of order === 'before' ? [false, true] : [true, false]) waiting.get(isOwn)?.()
+}
 
-it.each(['before', 'after'])(
-  "an HSET does not hide another connection's HSET directly %s it",
-  async (order) => {
+describe.each(['before', 'after'] as const)("another connection's change directly %s", (order) => {
+  it('an HSET is reported, although the leader would merge the two', async () => {
     const port = await track('NOLOOP')
-    const other = await open({ cache: port.cache })
-    await other.ask(`HSET ${order} old 1`)
-    await port.heard()
-    await port.ask(`HLEN ${order}`)
-    // One batch of the leader runs both, and would log only the second change.
-    const raw = port.cache as unknown as RawClient
-    const run = raw.runProgram.bind(raw)
-    const waiting: [isOwn: boolean, start: () => void][] = []
-    const spy = vi
-      .spyOn(raw, 'runProgram')
-      .mockImplementation(
-        (program) =>
-          new Promise((resolve) =>
-            waiting.push([Buffer.from(program.body).includes('mine'), () => resolve(run(program))]),
-          ),
-      )
-    port.send([`HSET ${order} mine 1`])
-    other.send([`HSET ${order} theirs 1`])
-    await cluster.until('both programs wait', () => waiting.length === 2)
-    spy.mockRestore()
-    for (const isOwn of order === 'before' ? [false, true] : [true, false])
-      waiting.find((one) => one[0] === isOwn)?.[1]()
-    expect(await port.heard()).toContain(`>${order}`)
-  },
-)
+    await port.ask(`HSET ${order} old 1`, `HLEN ${order}`)
+    await runInOneBatch(port, `HSET ${order} mine 1`, `HSET ${order} theirs 1`, order)
+    expect(await port.heard()).toBe(`:1 >${order}`)
+  })
+
+  it('a script is reported, if the script declares the key and changes only another', async () => {
+    const port = await track('NOLOOP')
+    const key = `{${order}}read`
+    await port.ask(`APPEND ${key} x`, `GET ${key}`)
+    const script = `EVAL "return redis.call('incr', KEYS[2])" 2 ${key} {${order}}mine`
+    await runInOneBatch(port, script, `APPEND ${key} y`, order)
+    expect(await port.heard()).toContain(`:1 >${key}`)
+  })
+})
 
 it('a script that has run in another slot than that of its declared key is not spared', async () => {
   const port = await track('NOLOOP')

@@ -29,7 +29,7 @@ export const clientFrameTypes = {
   /** `count u16` (at most 4,096), each `holder pos` */
   release: 0x0a,
   /**
-   * `stream nat, group u32, credit pos, flags u8` (1 prefix, 2 renewals), `key` (a prefix may be empty), origin:
+   * `stream nat, group u32, credit pos, flags u8` (1 prefix, 2 renewals, 4 keysOnly), `key` (a prefix may be empty), origin:
    * see [Watches](packages/protocol/README.md#watches)
    */
   watch: 0x0b,

@@ -95,10 +95,11 @@ describe.each(['before', 'after'] as const)("another connection's change directl
   it('a script is reported, if the script declares the key and changes only another', async () => {
     const port = await track('NOLOOP')
     const key = `{${order}}read`
-    await port.ask(`APPEND ${key} x`, `GET ${key}`)
     const script = `EVAL "return redis.call('incr', KEYS[2])" 2 ${key} {${order}}mine`
+    // A leader that lacks the script would run it only in a later batch.
+    await port.ask(`APPEND ${key} x`, script)
     await runInOneBatch(port, script, `APPEND ${key} y`, order)
-    expect(await port.heard()).toContain(`:1 >${key}`)
+    expect(await port.heard()).toContain(`:2 >${key}`)
   })
 })
 

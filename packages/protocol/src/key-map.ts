@@ -51,7 +51,11 @@ export class KeyMap<Key, Value> extends Map<Key, Value> {
 
   constructor(entries?: Iterable<readonly [Key, Value]>) {
     super()
-    if (entries !== undefined) for (const [key, value] of entries) this.set(key, value)
+    for (const entry of entries ?? []) {
+      // The first two characters of a string would otherwise pass for a key and its value.
+      if (typeof entry !== 'object') throw new TypeError('each entry must be a pair of a key and a value')
+      this.set(entry[0], entry[1])
+    }
   }
 
   override get(key: Key): Value | undefined {
@@ -101,7 +105,7 @@ export class KeySet<Key> extends Set<Key> {
 
   constructor(keys?: Iterable<Key>) {
     super()
-    if (keys !== undefined) for (const key of keys) this.add(key)
+    for (const key of keys ?? []) this.add(key)
   }
 
   override has(key: Key): boolean {

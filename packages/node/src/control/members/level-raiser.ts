@@ -1,7 +1,7 @@
 // Raises the cluster to `LEVEL_MIN` or to the level that a write needs, and decides whether any raise is safe (docs/internals/shards.md, "Mixed versions").
 //
-// A node that finds its cluster below level 12 asks for the raise, also if `recover` brings back an older plan. Until the raise has
-// committed, the node is not ready.
+// A node that finds its cluster below level 12 asks for the raise. Until the raise has committed, the node is not ready. If `recover` brings
+// back an older plan, the meta group's leader restores the level that the cluster has had, because the shards may hold its data.
 //
 // A member that was refused as too old blocks the raise, and every other change of the plan, until it returns upgraded or is removed. A
 // member that stays away does not, and is refused if it returns too old.
@@ -25,7 +25,8 @@ export interface LevelRaiserDeps extends Pick<NodeContext, 'self' | 'event'> {
   readonly map: { readonly map: ShardMap | null }
   readonly settings: Pick<NodeContext['settings'], 'supportedLevel'>
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly level: Pick<ClusterLevel, 'has'>
+  readonly level: Pick<ClusterLevel, 'has' | 'known'>
+  readonly meta: { readonly leaderState: object | null }
   readonly nodes: Pick<NodeViews, 'isActive'>
   readonly pairs: { readonly acceptor: Pick<PeerAcceptor, 'levelOf'>; reaches(peer: DirId): boolean }
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
@@ -51,7 +52,7 @@ export class LevelRaiser {
   tick(): void {
     this.#ticks += 1
     if (this.#ticks < this.#dueAt) return
-    const level = this.#wanted
+    const level = Math.max(this.#wanted, this.#formerLevel)
     this.#wanted = LEVEL_MIN
     if (this.#isDue(level)) void this.#raise(level)
   }
@@ -89,6 +90,12 @@ export class LevelRaiser {
       code: 'NO_LEADER',
       message: `the version of ${namesOf(unknown).join(', ')} is not known yet`,
     }
+  }
+
+  /** Any other node may know more than its plan only because the newest plan has not reached it. */
+  get #formerLevel(): number {
+    const { meta, level } = this.#deps
+    return meta.leaderState === null ? 0 : level.known
   }
 
   /** Checks the members here too, because a leader of 0.5.0 may not reach an older node that this node has refused. */

@@ -14,6 +14,7 @@ import { PeerHandshake } from '../../../src/replication/links/handshake.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { formatOf } from '../../support/directory-format.ts'
 import { type Machine, STATE } from '../../support/machine.ts'
+import { recoverAll } from '../../support/recovery.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -133,6 +134,17 @@ describe("a node that the meta group's leader cannot reach", () => {
     await world.restart('n2', LEVEL_MIN)
     await world.until('n3 refuses n2', () => n3.saw('peer_too_old').length > 0)
     expect(plannedLevelOf(n3)).toBe(LEVEL_MIN)
+  })
+
+  it('raises the level again if a recovery continues with its older plan', async () => {
+    const { world, n3 } = await cutOff()
+    world.cut('n1', 'n3')
+    await world.write(LONG)
+    await world.converged()
+    expect(plannedLevelOf(n3)).toBe(LEVEL_MIN)
+    for (const machine of world.machines) machine.crash({ powerLoss: false })
+    await recoverAll(world, world.machines.slice(0, 2))
+    await world.until('the plan has the level of the data', () => plannedLevelOf(n3) === LONG_KEYS_LEVEL)
   })
 })
 

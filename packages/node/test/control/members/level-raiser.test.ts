@@ -234,6 +234,7 @@ it('a member that answers this node but has not connected in return blocks the r
   const map = { nodes: [{ dirId: 'other', name: 'n2' }] }
   const blockerIf = (reaches: boolean) => {
     const raiser = new LevelRaiser({
+      meta: { leaderState: null },
       nodes: { isActive: () => false },
       plan: { record: { plan: { level: LEVEL } } },
       pairs: { acceptor: { levelOf: () => null }, reaches: () => reaches },

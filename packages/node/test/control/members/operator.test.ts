@@ -45,6 +45,7 @@ async function changed(
     settings,
     plan: { record: { ...plan, plan: { ...plan.plan, level: LEVEL } } },
     level: { has: () => true },
+    meta: { leaderState: null },
     pairs: { acceptor: { levelOf }, reaches: () => false },
     router: { operate: () => expect.fail('no raise is due') },
     event: () => {},

@@ -80,7 +80,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'nothing waits': blockedMoves,
   /** An unfinished upgrade. */
   'one version': mixedVersions,
-  /** A cluster whose level keeps features off that all its nodes support. Level 12 keeps none off, because the first long key raises it. */
+  /** A cluster whose level keeps features off that all its nodes support. Long keys do not count, because the first one raises the level. */
   'upgrade is finalized': unfinalizedUpgrade,
   /** A cluster plan that this machine cannot read. */
   'plan is seen': unreadablePlan,

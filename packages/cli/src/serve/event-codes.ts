@@ -196,7 +196,7 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   flight_recording_failed: { level: 'warn', means: 'a flight recording could not be written' },
   level_raised: {
     level: 'info',
-    means: "the cluster's level rose to 12, so no node can go back to 0.4.0 or older",
+    means: "the cluster's level rose to `to`, so no node can go back to a release below that level",
   },
   labels_refused: { level: 'warn', means: 'the cluster refuses the labels of this node (see `reason`)' },
   copies_share_machine: {

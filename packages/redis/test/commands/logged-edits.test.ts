@@ -1,6 +1,7 @@
 // What a small change of a long string puts into the log, on real nodes in virtual time.
-import { SPLICE_RANGES_LEVEL } from '@quorate/protocol'
+import { META_GROUP, SPLICE_RANGES_LEVEL } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
+import { formatOf } from '../../../node/test/support/directory-format.ts'
 import { startNodes } from '../support/node-ports.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -67,4 +68,27 @@ it('an upgraded cluster logs one range and keeps its level, until the upgrade is
   expect(await loggedBy(...addItem(100_000, 6))).toBeLessThanOrEqual(TWO_BLOCKS)
   expect(await loggedBy(inLargeProgram)).toBeLessThanOrEqual(TWO_BLOCKS)
   await cluster.converged()
+})
+
+it('a follower that has missed the finalization raises its format for the first splice with several ranges', async () => {
+  const { cluster, loggedBy } = await withString(100_000, SPLICE_RANGES_LEVEL - 1, ['n1', 'n2', 'n3'])
+  for (const [group, to] of [
+    [META_GROUP, 'n1'],
+    [1, 'n2'],
+  ] as const)
+    await cluster.until(`${to} leads group ${group}`, () => {
+      const leader = cluster.leader(group)
+      if (leader?.name !== to) void leader?.node?.operate({ do: 'transfer', group, to })
+      return leader?.name === to
+    })
+  const [n1, n2, n3] = [cluster.machine('n1'), cluster.machine('n2'), cluster.machine('n3')]
+  cluster.hub.partition((from, to) => [from, to].toSorted().join() === 'n1,n3')
+  await cluster.wait(n1.node.operate({ do: 'change', change: { level: SPLICE_RANGES_LEVEL } }))
+  await cluster.until('the leader has the new format', () => formatOf(n2) === '9')
+  await loggedBy('SETBIT k 1 1')
+  await cluster.converged()
+  expect(formatOf(n3)).toBe('8')
+  await loggedBy(...addItem(100_000))
+  await cluster.converged()
+  expect([n3.status()?.level?.cluster, formatOf(n3)]).toEqual([SPLICE_RANGES_LEVEL - 1, '9'])
 })

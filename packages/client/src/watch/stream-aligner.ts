@@ -26,7 +26,7 @@ export class StreamAligner {
       // A single-slot watch needs no alignment, because a leader refuses its stream unless it serves the slot.
       if (all.every(({ served }) => served === null)) return 'ready'
       this.#coverage = new Int16Array(limits.slots)
-      for (const { served } of all) if (served !== null) this.#cover(slotsIn(served), 1)
+      for (const { served } of all) if (served !== null) coverServed(this.#coverage, served)
       // Fetch each shard's latest position (`head`) again, now that all streams have started. By that position, a stream has reported every
       // slot that moved to another shard before that shard's stream started.
       if (all.length > 1) for (const stream of all) stream.refreshHead()
@@ -46,23 +46,24 @@ export class StreamAligner {
   #isAligned(coverage: Int16Array): boolean {
     const streams = this.#streams
     return (
-      streams.isBetweenBatches &&
-      streams.all.every(({ isAtHead }) => isAtHead) &&
-      coverage.every((count) => count === 1)
+      streams.isBetweenBatches && streams.all.every(({ isAtHead }) => isAtHead) && isCoveredOnce(coverage)
     )
   }
 
   #moved({ type, slots }: WatchedMove): void {
-    this.#cover(slots, type === 'arrived' ? 1 : -1)
-  }
-
-  #cover(slots: Iterable<number>, by: number): void {
     const coverage = this.#coverage
+    const by = type === 'arrived' ? 1 : -1
     if (coverage !== null) for (const slot of slots) coverage[slot] = (coverage[slot] ?? 0) + by
   }
 }
 
-function* slotsIn(bitmap: Uint8Array): Generator<number> {
-  for (const [at, byte] of bitmap.entries())
-    for (let bit = 0; byte >> bit !== 0; bit += 1) if (((byte >> bit) & 1) !== 0) yield 8 * at + bit
+/** These two are plain loops, because a Redis port starts over a thousand watches at once for a token with many prefixes. */
+function coverServed(coverage: Int16Array, bitmap: Uint8Array): void {
+  for (let slot = 0; slot < coverage.length; slot += 1)
+    coverage[slot] = (coverage[slot] ?? 0) + (((bitmap[slot >> 3] ?? 0) >> (slot & 7)) & 1)
+}
+
+function isCoveredOnce(coverage: Int16Array): boolean {
+  for (let slot = 0; slot < coverage.length; slot += 1) if (coverage[slot] !== 1) return false
+  return true
 }

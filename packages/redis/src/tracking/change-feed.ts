@@ -57,6 +57,8 @@ export class ChangeFeed<Listener extends FeedListener> {
   #watches: readonly KeyWatch[] = []
   /** True once all of `#watches` have begun. */
   #isReady = false
+  /** The number of gaps since the last tick. */
+  #gaps = 0
   #outageTicks = 0
   #idleTicks = 0
   #hasEnded = false
@@ -111,7 +113,16 @@ export class ChangeFeed<Listener extends FeedListener> {
   async #follow(watch: KeyWatch): Promise<void> {
     for await (const event of watch)
       if ('key' in event) this.#owner.changed(bufferOf(event.key), event.version)
-      else this.#missedChanges()
+      else this.#gap()
+  }
+
+  /**
+   * A gap usually hits all watches of a token, which may be over a thousand, and each report goes through all tracked keys. The further
+   * gaps of a tick therefore share one report at its end.
+   */
+  #gap(): void {
+    this.#gaps += 1
+    if (this.#gaps === 1) this.#missedChanges()
   }
 
   #begun(): void {
@@ -132,6 +143,8 @@ export class ChangeFeed<Listener extends FeedListener> {
     this.#idleTicks = this.listeners.size === 0 ? this.#idleTicks + 1 : 0
     if (this.#idleTicks > IDLE_TICKS) return this.#end(closed())
     this.#deps.after(TICK_MS, this.#tick)
+    if (this.#gaps > 1) this.#missedChanges()
+    this.#gaps = 0
     const prefixes = this.#readablePrefixes()
     if (this.#client !== null && !areEqual(prefixes, this.#prefixes)) this.#watch(this.#client, prefixes)
     const isConnected = this.#isReady && this.#watches.every((watch) => watch.isConnected)

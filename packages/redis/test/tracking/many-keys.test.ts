@@ -97,3 +97,31 @@ it('a connection that changes its token gets all its keys by name, and then the 
       .split(/ +/),
   ).toEqual([...keys, '_'])
 })
+
+/** Returns a port with a watch for each of `count` prefixes, and a function that gives the watches from `from` up to `to` a gap. */
+async function trackPrefixes(options: string, count: number) {
+  const { cache } = await open()
+  const watchKeys = vi.spyOn(cache as unknown as RawClient, 'watchKeys')
+  const prefixes = Array.from({ length: count }, (_, at) => Buffer.from(`p${at}:`))
+  const port = await track(options, { cache, readablePrefixes: () => prefixes })
+  const lose = (from: number, to: number): void => {
+    for (const { value } of watchKeys.mock.results.slice(from, to)) value.lost()
+  }
+  return { port, lose }
+}
+
+it("a gap in all of a token's watches costs two nulls, not one for each watch", async () => {
+  const { port, lose } = await trackPrefixes('BCAST', 34)
+  lose(0, 34)
+  expect(await port.heard(1_000)).toBe('>_ >_')
+})
+
+it('a key that is read between two close gaps is invalidated', async () => {
+  const { port, lose } = await trackPrefixes('', 2)
+  for (const watch of [0, 1]) {
+    await port.ask(`GET p${watch}:key`)
+    lose(watch, watch + 1)
+    await cluster.run(10)
+  }
+  expect(await port.heard(1_000)).toBe('>p1:key >_')
+})

@@ -49,6 +49,8 @@ export interface ClientState extends KnownClient {
   isPopping: boolean
   /** True if the last blocking pop or XREADGROUP did not have to wait. */
   hasJustPopped: boolean
+  /** True once a plain INFO has said `cluster_enabled:1`. */
+  hasSeenCluster: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
 }
@@ -77,6 +79,7 @@ export const newClient = (
   unblock: null,
   isPopping: false,
   hasJustPopped: false,
+  hasSeenCluster: false,
   slice: new TimeSlice(),
   heldBytes: { total: 0 },
 })

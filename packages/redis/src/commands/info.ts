@@ -139,9 +139,13 @@ const sections: Readonly<Record<string, Section>> = {
     ),
   // Outside standalone mode, the plain port serves cluster clients too, and some of them check this field (decision 76).
   // A cluster client knows only database 0, so a tool that has selected another one must not turn into one.
-  Cluster: ({ client }) => ({
-    cluster_enabled: Number(!client.settings.isStandalone && client.database === 0),
-  }),
+  // A plain INFO does not take its 1 back, because `quorate copy` of 0.6.0 asks again after SELECT, and would assume standalone mode.
+  Cluster: ({ client }, _, hasNames) => {
+    const isEnabled =
+      !client.settings.isStandalone && (client.database === 0 || (client.hasSeenCluster && !hasNames))
+    if (!hasNames) client.hasSeenCluster = isEnabled
+    return { cluster_enabled: Number(isEnabled) }
+  },
   Keyspace: keyspaceLines,
 }
 

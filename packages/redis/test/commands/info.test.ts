@@ -24,11 +24,19 @@ it('plain INFOs share one measurement for up to a second, while INFO keyspace an
   expect(await first.ask('INFO')).toContain('db0:keys=2,expires=0,avg_ttl=0')
 })
 
+const clusterEnabledIn = (lines: readonly string[]): string[] =>
+  lines.flatMap((line) => /^cluster_enabled:(.)/.exec(line)?.[1] ?? [])
+
 it('INFO says cluster_enabled:0 while another database than 0 is selected', async () => {
   const { ask } = await (await startNodes(['n1'])).open()
-  const replies = await ask('INFO', 'SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster', 'SELECT 0', 'INFO')
-  const values = replies.flatMap((line) => /^cluster_enabled:(.)/.exec(line)?.[1] ?? [])
-  expect(values).toEqual(['1', '0', '0', '1'])
+  const replies = await ask('SELECT 3', 'INFO', 'SELECT 16', 'INFO cluster', 'SELECT 0', 'INFO')
+  expect(clusterEnabledIn(replies)).toEqual(['0', '0', '1'])
+})
+
+it('a plain INFO that has said cluster_enabled:1 says so after a SELECT too, as quorate copy of 0.6.0 needs', async () => {
+  const { ask } = await (await startNodes(['n1'])).open()
+  const replies = await ask('INFO', 'SELECT 3', 'INFO', 'INFO cluster')
+  expect(clusterEnabledIn(replies)).toEqual(['1', '1', '0'])
 })
 
 it.each([

@@ -22,7 +22,7 @@ export interface SubscriberDeps {
   readonly tooSlow: (address: string) => void
 }
 
-type SubscriberState = Pick<KnownClient, 'version' | 'address' | 'settings'>
+type SubscriberState = Pick<KnownClient, 'version' | 'address' | 'settings' | 'end'>
 
 export class Subscriber implements PubSubListener {
   readonly pushes: PushQueue
@@ -103,12 +103,12 @@ export class Subscriber implements PubSubListener {
   }
 
   expelled(): void {
-    this.#socket.destroy()
+    this.#state.end()
   }
 
   #fellBehind(): void {
     this.#deps.tooSlow(this.#state.address)
     this.#client?.fellBehind()
-    this.#socket.destroy()
+    this.#state.end()
   }
 }

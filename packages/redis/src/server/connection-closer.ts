@@ -111,7 +111,10 @@ export class ConnectionCloser {
     })
   }
 
-  /** For a destroyed socket, returns true if its commands go on. The port itself never destroys a socket with an error. */
+  /**
+   * For a destroyed socket, returns true if its commands go on. To prevent that, the port has to call `abort`: after a plain `destroy`, a
+   * cancelled write can still give the socket an error.
+   */
   outlivesSocket(): boolean {
     const { socket, source, pipeline } = this.#parts
     if (this.hasEnded || socket.errored === null) return false

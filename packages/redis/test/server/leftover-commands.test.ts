@@ -1,6 +1,7 @@
 // The commands of a client that has sent them and left without reading (rule 32).
 import { once } from 'node:events'
 import { expect, it } from 'vitest'
+import { replied, scriptedPort } from '../support/scripted-port.ts'
 import { openSocketPort, until } from '../support/socket-port.ts'
 
 const FIRST = 'hincrby h f 1'
@@ -130,3 +131,19 @@ it.each(['connected', 'gone'])(
     expect(await finish(1)).toEqual([])
   },
 )
+
+it('no command starts after the port has expelled a subscriber, although its write in progress then fails', async () => {
+  const calls: (() => void)[] = []
+  const { connect } = scriptedPort({
+    runProgram: () => new Promise((resolve) => void calls.push(() => resolve(replied(1)))),
+  })
+  const { connection, socket, send } = connect()
+  await send(lines([FIRST]))
+  await send(lines([FIRST]))
+  connection.subscriber.expelled()
+  // Newer versions of Node record the cancelled write as the socket's error.
+  Object.defineProperty(socket, 'errored', { value: new Error('write ECANCELED') })
+  calls[0]?.()
+  await send()
+  expect(calls).toHaveLength(1)
+})

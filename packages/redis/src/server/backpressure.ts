@@ -24,6 +24,8 @@ export interface BackpressureOwner extends MemoryHolder {
   readonly mayReadOn: boolean
   /** The bytes of the replies that the kernel has not taken, with an estimate for the commands in flight. */
   readonly heldReplyBytes: number
+  /** The bytes of the parsed commands of a client that has left, and otherwise 0. */
+  readonly leftoverBytes: number
 }
 
 export class Backpressure {
@@ -89,7 +91,8 @@ export class Backpressure {
     const { clientMemory } = this.#deps
     this.isCounted = this.#isStalled || unreadBytes > UNPARSED_BYTES_MAX || this.#socket.destroyed
     if (!this.isCounted) return clientMemory.release(this.#owner)
-    clientMemory.update(this.#owner, CONNECTION_BYTES + unreadBytes + this.#owner.heldReplyBytes)
+    const commandBytes = unreadBytes + this.#owner.leftoverBytes
+    clientMemory.update(this.#owner, CONNECTION_BYTES + commandBytes + this.#owner.heldReplyBytes)
   }
 
   /** Called when the connection has ended. */
@@ -107,9 +110,13 @@ export class Backpressure {
     this.count()
   }
 
-  /** `writableNeedDrain` would also be true after a long write that the kernel has taken at once, and false after `end`. */
+  /**
+   * No command starts while `writableNeedDrain` is true, however few bytes are left. That flag alone would also be true after a long write
+   * that the kernel has taken at once, and false after `end`.
+   */
   get #isFull(): boolean {
-    return this.#socket.writableLength >= this.#socket.writableHighWaterMark
+    const { writableLength, writableHighWaterMark, writableNeedDrain } = this.#socket
+    return writableLength >= (writableNeedDrain ? 1 : writableHighWaterMark)
   }
 
   /** Returns true if the kernel has taken bytes since the last call. */

@@ -159,6 +159,15 @@ export class Connection
     return written + Math.min(this.#pipeline.inFlight * this.#replyBytes, ANSWERS_BYTES)
   }
 
+  /** The limit of connections no longer covers such a client, and in an outage its commands fail one after the other. */
+  get leftoverBytes(): number {
+    if (!this.#socket.destroyed) return 0
+    let bytes = (this.#source.waiting?.bytes ?? 0) + (this.client.queue?.bytes ?? 0)
+    for (let job = this.#pipeline.first; job !== null; job = job.next)
+      if (job.reply === undefined) bytes += job.transaction?.bytes ?? job.request.bytes
+    return bytes
+  }
+
   get report(): ConnectionReport {
     const { address, since } = this.client
     const { inFlight, answered: done } = this.#pipeline

@@ -67,6 +67,20 @@ it('the socket stays paused while its client takes replies, however slowly, and 
   expect(socket.readableLength).toBe(2 * ECHO.length)
 })
 
+it('the port reads on if the kernel has taken a long reply, and has no room for the short one behind it', async () => {
+  const { connect, expireTimers } = openScripted()
+  const { socket, send, read } = connect({ reads: false })
+  await send('ping\r\n')
+  read()
+  socket.write(PAGE)
+  socket.write('+short\r\n')
+  read(1)
+  await send(...echoes(20))
+  expect([socket.writableNeedDrain, socket.writableLength]).toEqual([true, 8])
+  await expireTimers()
+  expect(socket.readableLength).toBe(0)
+})
+
 it('the port does not read on for a client that has not authenticated', async () => {
   const { connect, expireTimers } = scriptedPort({}, { allowsAnonymous: false })
   const { socket, send } = connect({ reads: false })
@@ -117,6 +131,24 @@ it('the waiting commands of clients that have left count against the bound', asy
   )
   for (const { socket, send } of [connect(), connect()]) {
     await send('hget h f\r\nwait 0 0\r\n', ...echoes(7))
+    socket.destroy(new Error('ECONNRESET'))
+    await send()
+  }
+  expect(evicted).toHaveLength(1)
+})
+
+it.each([
+  ['wait for their key', (pushes: string) => [pushes]],
+  ['are queued in a transaction', (pushes: string) => ['multi\r\n', pushes, 'exec\r\n']],
+])('parsed commands of clients that have left count against the bound if they %s', async (_, commandsOf) => {
+  const { connect, evicted } = scriptedPort(
+    { runProgram: () => new Promise(() => undefined) },
+    { commandBytesMax: 75_000 },
+  )
+  for (const { socket, send } of [connect(), connect()]) {
+    await send('ping\r\n')
+    await send('rpush q a\r\n')
+    await send(...commandsOf(commandOf('rpush', 'q', 'v'.repeat(60_000)).repeat(11)))
     socket.destroy(new Error('ECONNRESET'))
     await send()
   }

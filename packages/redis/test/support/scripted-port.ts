@@ -99,8 +99,8 @@ export function scriptedPort(
       received = ''
       return text
     }
-    const read = (): void => {
-      while (unread.length > 0) unread.shift()?.()
+    const read = (writes = Infinity): void => {
+      for (let left = writes; left > 0 && unread.length > 0; left -= 1) unread.shift()?.()
     }
     return { connection, socket, send, read }
   }

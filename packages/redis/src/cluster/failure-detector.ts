@@ -8,8 +8,12 @@ const ISOLATION_CHECKS = 5_000 / CHECK_MS
 /** A peer has failed after seven seconds. If it is only cut off, it knows that by then, and no longer names itself to Sentinel clients. */
 const FAILURE_CHECKS = 7_000 / CHECK_MS
 
-export const ISOLATION_REASON = 'this node has reached the leader of no shard for 5 seconds; use another node'
+const ISOLATION_REASON = 'this node has reached the leader of no shard for 5 seconds; use another node'
 export const isolated: ErrorReply = new ErrorReply(`CLUSTERDOWN ${ISOLATION_REASON}`)
+/** Stands for `isolated` where a retry by the client could repeat a write. */
+export const isolatedFailure: ErrorReply = new ErrorReply(
+  `ERR NO_LEADER: ${ISOLATION_REASON}; nothing was done`,
+)
 
 export interface FailureListener {
   /** Called once when the node becomes isolated, and once when it reaches a leader again. */

@@ -9,6 +9,9 @@ import type { PortReply } from '../protocol/reply.ts'
 
 const noWatchedKeys: Watched = new Map()
 
+/** A pooled connection may have passed to code that uses no WATCH, and would take a null for success. */
+const watchFailed = new ErrorReply('EXECABORT Transaction discarded because an earlier WATCH failed.')
+
 /** The maximum number of watched keys per connection. They are all read concurrently, and each missing key costs two writes. */
 const WATCHED_MAX = 10_000
 /** 10 MiB of keys. */
@@ -51,7 +54,7 @@ async function exec(context: Context, executor: CommandExecutor): Promise<PortRe
   context.client.queue = null
   try {
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
-    if (context.client.hasFailedWatch) return NULL_ARRAY
+    if (context.client.hasFailedWatch) return context.client.watched.size > 0 ? NULL_ARRAY : watchFailed
     return await executeMulti(queue.commands, context, executor)
   } finally {
     if (context.client.watched.size > 0 || context.client.hasFailedWatch) await unwatch(context)

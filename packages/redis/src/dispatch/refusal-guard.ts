@@ -2,7 +2,7 @@
 // (docs/internals/redis-replies.md). The port cannot see where a pipeline ends, so any later command may have been sent before the client
 // saw the refusal.
 import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf } from '@quorate/commands'
-import { isolated, ISOLATION_REASON } from '../cluster/failure-detector.ts'
+import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import type { ClientState, Command, Request } from '../context.ts'
 import { internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { NO_REPLY, type PortReply } from '../protocol/reply.ts'
@@ -23,7 +23,6 @@ export interface Arrival {
 }
 
 export const NO_TOKEN: ErrorReply = new ErrorReply('NOAUTH Authentication required.')
-const isolatedFailure = new ErrorReply(`ERR NO_LEADER: ${ISOLATION_REASON}; nothing was done`)
 
 /** The cluster clients of these libraries keep a node in their slot map until it says CLUSTERDOWN or a command loses its connection. */
 const KEEPS_SLOT_MAP = /^(?:redis-py|rueidis)/
@@ -73,7 +72,7 @@ export class RefusalGuard {
     // A command that was too large to read has its name only in `argv`.
     if (lowerCaseOf(request.argv[0] ?? EMPTY_BUFFER) === 'watch')
       client.hasFailedWatch ||= client.queue === null && (request.name === '' || request.args.length > 0)
-    else if (isRefusal || error === NO_TOKEN) this.#refused(request, error)
+    else if (isLast(job) && (isRefusal || error === NO_TOKEN)) this.#refused(request, error)
     const needsLostConnection = server?.isCluster === true || KEEPS_SLOT_MAP.test(client.library)
     if (isRefusal && needsInput && needsLostConnection && server?.isIsolated() === true) {
       this.isActive = this.#shouldFailOver = true
@@ -104,6 +103,9 @@ export class RefusalGuard {
     } else if (changesLaterCommands(request)) client.end(true)
   }
 }
+
+/** Returns true if no later command has been taken when the job fails. Otherwise an open transaction is a later one, and must go on. */
+const isLast = ({ order }: Job): boolean => order === 'barrier' || order === 'atOnce'
 
 const LOCAL_COMMANDS = new Set(['multi', 'discard', 'unwatch', 'select', 'reset'])
 

@@ -1,7 +1,7 @@
 // Executes the plan for a MULTI and assembles the replies. Each slot commits at most once (docs/correctness.md, rule 32).
 //
 // WATCH of a missing key writes a hidden entry. Until the watch ends, DEL and EXPIRE of that key return 0, or 1 if the port had to repeat
-// them after a lost answer. They make EXEC return null, as does a flush, which deletes the entry.
+// them after a lost answer. They make EXEC return null unless own-removals.ts answers them, as does a flush, which deletes the entry.
 import {
   CommandError,
   crossSlot,
@@ -19,6 +19,7 @@ import {
   tooManyReplies,
 } from '@quorate/commands'
 import { slotOf } from '@quorate/protocol'
+import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'
 import { checkSlots } from '../cluster/slots.ts'
 import type { Command, CommandExecutor, Context, ListedKey, Request } from '../context.ts'
 import { errorReplyOf, failureOfSome } from '../protocol/failure-of.ts'
@@ -208,7 +209,8 @@ class Execution {
   async #runAlone(part: Part, context: Context): Promise<void> {
     // The cast is safe: only subscription commands return port-specific replies, and MULTI refuses them.
     const reply = (await this.#executor(part.request, context)) as CommandReply
-    this.#record({ part, reply: this.#limited(reply, part) })
+    // go-redis would send the transaction again if its first reply were CLUSTERDOWN.
+    this.#record({ part, reply: reply === isolated ? isolatedFailure : this.#limited(reply, part) })
   }
 
   /** Adds a reply to the totals, or replaces it by an error if it does not fit. The command has already run. */

@@ -83,6 +83,21 @@ describe('if a connection must reach the cluster again after a wrong password, a
   })
 })
 
+describe('a failure leaves the transaction behind it alone', () => {
+  it.each([
+    ['a transaction', ['MULTI', 'INCR a', 'EXEC']],
+    ['a command', ['HSET a f 1']],
+  ])('if it is that of %s', async (_, failing) => {
+    const { ask, cache } = await open()
+    await ask('FLUSHALL')
+    const runProgram = cache.runProgram.bind(cache)
+    cache.runProgram = () => Promise.reject(away)
+    expect(await ask(...failing, 'MULTI', 'INCR n')).toContainEqual(FAILED)
+    cache.runProgram = runProgram
+    expect((await ask('INCR n', 'EXEC')).join(' ')).toBe('+QUEUED *2 :1 :2')
+  })
+})
+
 describe('after NOAUTH has refused', () => {
   it.each(['MULTI', 'SELECT 3'])(
     '%s, nothing runs without a token when tokens are turned off',
@@ -120,7 +135,13 @@ describe('after a failed WATCH', () => {
   ])('%s, the next transaction does not run, and the one after it does', async (_, watch, failing) => {
     const { ask } = await openFailing((attempt) => attempt === failing)
     const [error, ...replies] = await ask(watch, ...transaction, ...transaction)
-    expect([error?.slice(0, 4), replies.join(' ')]).toEqual(['-ERR', '+OK +QUEUED *-1 +OK +QUEUED *1 :1'])
+    expect(error).toMatch(/^-ERR /)
+    expect(replies.join(' ')).toMatch(/^\+OK \+QUEUED -EXECABORT .* \+OK \+QUEUED \*1 :1$/)
+  })
+
+  it('a client that repeats its WATCH gets a null, after which it tries again', async () => {
+    const { ask } = await openFailing((attempt) => attempt === 1)
+    expect((await ask('WATCH n', 'WATCH n', ...transaction)).at(-1)).toBe('*-1')
   })
 
   it('without keys, the next transaction runs, as in Redis', async () => {

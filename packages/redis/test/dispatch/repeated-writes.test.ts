@@ -82,6 +82,13 @@ describe.each([
     expect([client.socket.writableEnded, await other.ask('INCR n')]).toEqual([true, [':1']])
   })
 
+  it('a PING says ERR inside a transaction, whose writes may have succeeded', async () => {
+    const { state, connect } = await startPort(isCluster)
+    const { ask } = await connect()
+    state.isIsolated = true
+    expect((await ask('MULTI', 'PING', 'INCR a', 'EXEC')).slice(3)).toEqual(['*2', NO_LEADER, ':1'])
+  })
+
   it('a PING says ERR if the node becomes isolated after the writes behind it have started', async () => {
     const { state, connect } = await startPort(isCluster)
     const { cache, ask } = await connect()

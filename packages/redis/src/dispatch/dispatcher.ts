@@ -14,6 +14,7 @@ import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
 import type { Context, Request } from '../context.ts'
+import { sparingPlaceholders } from '../multi/own-removals.ts'
 import { errorReplyOf, failureOf, internalError, isIndeterminate, isOutage } from '../protocol/failure-of.ts'
 import { Confirmations, NO_REPLY, type PortReply } from '../protocol/reply.ts'
 import type { Subscriber } from '../pubsub/subscriber.ts'
@@ -132,7 +133,8 @@ export class Dispatcher implements JobOwner {
   /** Decides what the command has to wait for, if it is the next that the pipeline takes. */
   jobOf(given: Request, holdsLargeMemory: boolean): Job {
     const { client, subscriber } = this.#owner
-    const request = this.#guard.isActive ? this.#admit(given) : given
+    let request = this.#guard.isActive ? this.#admit(given) : given
+    if (client.watched.size > 0) request = sparingPlaceholders(request, client)
     const servesAllCommands = !subscriber.isInSubscriberMode && !this.isUnauthenticated
     return jobOf(request, {
       client,

@@ -48,6 +48,17 @@ export async function readAtPort(context: Context, program: PortProgram): Promis
   }
 }
 
+/** Returns the reply that a program without scripts would have if none of its keys existed. Its effects are dropped. */
+export function runOnMissingKeys({ now }: Context, program: PortProgram): ProgramReply {
+  const run = portRunner.runAtPort(
+    withScripts(program),
+    new PortHost(program.key, now(), new Map(), new Map()),
+  )
+  let step = run.next()
+  while (step.done !== true) step = run.next()
+  return step.value.reply
+}
+
 async function runAtPort(context: Context, program: PortProgram): Promise<ProgramReply | null> {
   const reply = await new PortRun(context, program).run()
   if (reply !== LONG_REPLY) return reply

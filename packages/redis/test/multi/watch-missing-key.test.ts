@@ -22,7 +22,7 @@ const endings: readonly (readonly [name: string, commands: (key: string) => stri
   ['an EXEC that deletes the key', (key) => ['MULTI', `DEL ${key}`, 'EXEC']],
   ['an EXEC with a refused command', () => ['MULTI', 'GET', 'EXEC']],
   ['an EXEC with UNWATCH', () => ['MULTI', 'UNWATCH', 'EXEC']],
-  ['a DEL and a null EXEC', (key) => [`DEL ${key}`, 'MULTI', 'EXEC']],
+  ['a null EXEC', (key) => [`SET ${key} 1`, `DEL ${key}`, 'MULTI', 'EXEC']],
   ['RESET', () => ['RESET']],
 ]
 
@@ -71,10 +71,12 @@ it("the end of a failed watch leaves another client's placeholder alone", async 
 
 it.each([
   ['as it was', () => []],
-  ['after an EXPIRE has extended it', (key: string) => [`EXPIRE ${key} 1000000`]],
+  ["after another client's EXPIRE has extended it", (key: string) => [`EXPIRE ${key} 1000000`]],
 ])('UNWATCH has deleted the placeholder when it replies: %s', async (_, change) => {
-  const [port, key] = [await open(), newKey()]
-  await port.ask(`WATCH ${key}`, ...change(key), 'UNWATCH')
+  const [port, other, key] = [await open(), await open(), newKey()]
+  await port.ask(`WATCH ${key}`)
+  await other.ask(...change(key))
+  await port.ask('UNWATCH')
   expect(await cluster.wait(port.cache.set(key, 1, { ifAbsent: true }))).toMatchObject({ applied: true })
 })
 
@@ -88,6 +90,41 @@ it.each(endings)(
     expect(await commits(port, key)).toBe(false)
   },
 )
+
+it.each([
+  ['DEL K', ':0'],
+  ['UNLINK K {K}2', ':0'],
+  ['GETDEL K', '$-1'],
+  ['DELEX K', ':0'],
+  ['EXPIRE K 100', ':0'],
+  ['PEXPIREAT K 1', ':0'],
+  ['EXPIRE K soon', '-ERR value is not an integer or out of range'],
+])("a client's own %s of a missing key does not end its watch", async (command, reply) => {
+  for (const database of [0, 16]) {
+    const [port, key] = [await open(), newKey()]
+    const own = command.replaceAll(/\bK\b/g, key)
+    expect(await port.ask(`SELECT ${database}`, `WATCH ${key} {${key}}2`, own)).toEqual(['+OK', '+OK', reply])
+    expect(await commits(port, key)).toBe(true)
+  }
+})
+
+it.each([
+  ['created', ['SET K theirs'], ':1'],
+  ['created and deleted', ['SET K theirs', 'DEL K'], ':0'],
+])("a client's own DEL does not hide that another client has %s the key", async (_, commands, reply) => {
+  const [port, other, key] = [await open(), await open(), newKey()]
+  await port.ask(`WATCH ${key}`)
+  await other.ask(...commands.map((command) => command.replace('K', key)))
+  expect(await port.ask(`DEL ${key}`, `GET ${key}`)).toEqual([reply, '$-1'])
+  expect(await commits(port, key)).toBe(false)
+})
+
+it("a client's own DEL of a watched key follows its SET, and deletes the other keys too", async () => {
+  const [port, key, other] = [await open(), newKey(), newKey()]
+  await port.ask(`SET ${other} 1`, `WATCH ${key}`)
+  expect(await port.ask(`DEL ${key} ${other}`, 'UNWATCH', `WATCH ${key}`)).toEqual([':1', '+OK', '+OK'])
+  expect(await port.ask(`SET ${key} 1`, `DEL ${key}`)).toEqual(['+OK', ':1'])
+})
 
 it('WATCH leaves the placeholder of a running getOrSet alone', async () => {
   const [port, key] = [await open(), newKey()]

@@ -38,7 +38,9 @@ async function callsOf(lines: readonly string[], ends: (count: number) => number
   }
   const start = (first: Job): void => {
     const [answer, answered] = [deferred<unknown>(), deferred<void>()]
-    const context = { client, batcher: { beforeNextWrites: queueMicrotask, run: () => answer.promise } }
+    const batcher = { beforeNextWrites: queueMicrotask, run: () => answer.promise }
+    const server = { commandStats: { countReads: () => undefined } }
+    const context = { client, batcher, server, tracking: { tracker: null } }
     const owner = { finish, proceed: answered.resolve }
     const isShared = first.request.definition?.native === undefined
     if (isShared) startPrograms(first, context as unknown as Context, owner as unknown as JobOwner)

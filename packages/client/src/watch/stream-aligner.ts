@@ -59,8 +59,9 @@ export class StreamAligner {
 
 /** These two are plain loops, because a Redis port starts over a thousand watches at once for a token with many prefixes. */
 function coverServed(coverage: Int16Array, bitmap: Uint8Array): void {
-  for (let slot = 0; slot < coverage.length; slot += 1)
-    coverage[slot] = (coverage[slot] ?? 0) + (((bitmap[slot >> 3] ?? 0) >> (slot & 7)) & 1)
+  for (let at = 0; at < bitmap.length; at += 1)
+    for (let bits = bitmap[at] ?? 0, slot = 8 * at; bits !== 0; bits >>= 1, slot += 1)
+      coverage[slot] = (coverage[slot] ?? 0) + (bits & 1)
 }
 
 function isCoveredOnce(coverage: Int16Array): boolean {

@@ -101,9 +101,9 @@ export class PushWriter {
   readonly #write = (): void => {
     const endsAt = performance.now() + SLICE_MS
     for (const queue of this.#due) {
-      if (performance.now() >= endsAt) return void setImmediate(this.#write)
       this.#due.delete(queue)
       queue.write()
+      if (this.#due.size > 0 && performance.now() >= endsAt) return void setImmediate(this.#write)
     }
     this.#isScheduled = false
     this.#last = null

@@ -1,7 +1,7 @@
 // Which invalidations a tracking connection gets, and their order with its replies (docs/correctness.md, rule 45).
 import { defaultSettings } from '@quorate/commands'
 import { pinnedDatabases, type RawClient } from '@quorate/protocol'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { startTrackingNodes } from '../support/tracking-ports.ts'
 
@@ -38,6 +38,16 @@ describe('at one node', async () => {
       expect(await reader.heard(3_000)).toBe('>k')
     },
   )
+
+  it('an invalidation is written although the process stalls in every turn', async () => {
+    const [reader, writer] = [await track(), await open()]
+    await reader.ask('GET stalled')
+    let nowMs = performance.now()
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 5))
+    onTestFinished(() => clock.mockRestore())
+    await writer.ask('SET stalled 1')
+    expect(await reader.heard()).toBe('>stalled')
+  })
 
   it('a BCAST connection keeps its prefixes when it changes its token', async () => {
     const [reader, writer] = [await open(), await open()]

@@ -14,6 +14,8 @@ const whole = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']]
 const brief = whole.map((flags) => ['--time', '20', ...flags])
 /** For workloads that run alone. Their clients hardly pause, so many short runs reach more orders of faults than a few long ones. */
 const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', '2', ...flags])
+/** For workloads that write what only a newer level allows. */
+const upgrades = dense.map((flags) => [...flags, '--upgrade'])
 /** A third of the seeds of `dense` have large programs already. The last set adds near caches to them. */
 const programs = [...dense, ['--time', '4', '--shards', '2', '--slot-moves', '--near', '--large']]
 
@@ -34,12 +36,12 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   queues: { weight: 30, flagSets: programs },
   'consumer-groups': { weight: 10, flagSets: programs },
   'evicting-database': { weight: 10, flagSets: programs },
-  'long-strings': { weight: 4, flagSets: programs },
+  'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
   tracking: { weight: 10, flagSets: dense },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },
-  'long-keys': { weight: 10, flagSets: dense.map((flags) => [...flags, '--upgrade']) },
+  'long-keys': { weight: 10, flagSets: upgrades },
   // These two need real processes, so they have flags of `quorate-harness run`.
   'large-calls': { weight: 1, flagSets: [['--nemesis', 'crash,partition,members,slots', '--near']] },
   overload: {

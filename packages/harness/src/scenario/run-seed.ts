@@ -242,7 +242,7 @@ class SeedRun {
       evictions: this.#evictions.operations.length,
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
-      tally: { ...this.#clients.tally(), ...this.#largeTally() },
+      tally: { ...this.#clients.tally(), ...this.#largeTally(), ...this.#upgradeTally() },
       relaxed: countRelaxed(called),
       barrierWaits: this.#invariants.barrierWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),
@@ -284,6 +284,11 @@ class SeedRun {
       'turns during partial apply': this.#duringPartialApply('turns'),
       'crashes during partial apply': this.#duringPartialApply('crashes'),
     }
+  }
+
+  #upgradeTally(): Tally {
+    if (this.#plan.raiseAtMs === undefined) return {}
+    return { 'directories refused': this.#cluster.machines.reduce((sum, one) => sum + one.formatRefusals, 0) }
   }
 
   #checkLargeProgramFloor(): Violation[] {

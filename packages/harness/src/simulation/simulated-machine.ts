@@ -88,6 +88,8 @@ export class SimulatedMachine {
   host: string
   /** The level of the release that the node runs from its next start on. */
   supportedLevel: number = LEVEL
+  /** How often an older release has refused the directory's format. */
+  formatRefusals = 0
   /** Hooks that are called just before each disk operation takes effect. */
   readonly hooks: Set<BoundaryHook> = new Set()
   /** The processes that halted because of a disk fault. */
@@ -254,8 +256,10 @@ export class SimulatedMachine {
     if (this.running) throw new Error(`${this.name} is already running`)
     const { name, supportedLevel } = this
     const world = this.#world
-    if (supportedLevel < LEVEL && this.directoryFormat > directoryFormatOf(supportedLevel))
+    if (supportedLevel < LEVEL && this.directoryFormat > directoryFormatOf(supportedLevel)) {
+      this.formatRefusals += 1
       return world.note(name, `a release of level ${supportedLevel} refuses the directory`)
+    }
     world.nodeOpening?.(name)
     const process = new SimulatedProcess(name, world.time, this.#options.turnMs)
     this.#process = process

@@ -19,8 +19,8 @@ import { requireCoverage, type Workload } from './workload.ts'
 const PREFIX = 'long-string-'
 /** Clients switch to a new string this often, so that no key's history has too many unknown outcomes to check. */
 const ROTATION_MS = 10_000
-/** A string of this length is changed in places. With the tiny rows of a simulated run, it has seven pages and more. */
-const FIRST_LENGTH = 1_100
+/** With the tiny rows of a simulated run, a string of this length has pages. In one row, a change is a splice with several ranges. */
+const FIRST_LENGTH = 1_500
 
 /** Returns -1, which no history explains, if the four places disagree. */
 const COUNT = `local key = KEYS[1]

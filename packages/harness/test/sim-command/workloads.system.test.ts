@@ -47,7 +47,7 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
         '1 raise-level node=n2 to=13 for=1500',
         '2 rollback node=n2 level=12 power=yes for=500',
       ].join('\n'),
-      counts: ['raise-level', 'rollback'],
+      counts: ['raise-level', 'directories refused'],
     },
     {
       seed: 1,
@@ -94,6 +94,19 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       ...moving,
       large: true,
       counts: ['long strings changed'],
+    },
+    // This seed's string has one row. n3 gets splices with several ranges before the plan, so 0.6.0 must refuse its directory.
+    {
+      seed: 6,
+      workload: 'long-strings',
+      seconds: 2,
+      shards: 2,
+      upgrade: true,
+      schedule: [
+        '0.3 raise-level node=n3 to=14 for=1500',
+        '1.5 rollback node=n3 level=13 power=yes for=300',
+      ].join('\n'),
+      counts: ['long strings changed', 'raise-level', 'directories refused'],
     },
     {
       seed: 860_114,

@@ -44,10 +44,19 @@ interface Direction {
   readonly kinds: number
 }
 
+/** A client sends these flags only to a node with `FEATURE_CLIENT_TRACKING`, because the last release refuses them. */
+function hasNewFlag(frame: object | null): boolean {
+  const { filter, requests = [] } = (frame ?? {}) as {
+    filter?: { keysOnly?: true }
+    requests?: readonly { section?: { reportsVersions?: true } }[]
+  }
+  return filter?.keysOnly === true || requests.some(({ section }) => section?.reportsVersions === true)
+}
+
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
-    frames: clientFrame,
+    frames: clientFrame.filter((frame) => !hasNewFlag(frame)),
     encode: (codecs, frame) => codecs.encodeClientFrame(frame),
     decode: 'decodeClientFrame',
     kinds: 11,
@@ -148,6 +157,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
+    if (before === null && hasNewFlag(now)) return true
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)

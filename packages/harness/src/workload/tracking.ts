@@ -286,7 +286,9 @@ class TrackingLoad {
     })
     // The port has a shortcut for the writes of a tracking client's own token.
     const replies = await this.#send(key.database, random.pick([PREFIX_TOKEN, ALL_KEYS_TOKEN]), commands)
-    for (const write of writes)
+    // One program may run all writes of a key, and then changes nothing if the last undoes the others.
+    const lastWrites = new Map(writes.map((write) => [write.key.name, write]))
+    for (const write of lastWrites.values())
       if (write.isCertain && !isError(replies[write.index] ?? NO_NODE)) observe(write.key, { callMs })
     await this.#observe(random.chance(0.5) ? key : pickKey(random, callMs - TTL_MS_MAX, key.database))
   }

@@ -24,9 +24,9 @@ export interface Write {
   readonly isCertain: boolean
 }
 
-/** Returns the only database that the workload flushes, which is a neighbour of the tenant's. */
+/** Returns the only database that the workload flushes, a neighbour of the tenant's. It is never 0, which has the keys of other workloads. */
 export const flushedDatabaseOf = ({ database }: Tenant): number =>
-  database % 2 === 0 ? database + 1 : database - 1
+  database % 2 === 0 || database === 1 ? database + 1 : database - 1
 
 export const isTrackedKey = (stored: string): boolean => /(one|two):.*tracked-/.test(stored)
 

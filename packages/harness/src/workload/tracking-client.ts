@@ -192,8 +192,11 @@ export class TrackingClient implements TrackedConnection {
     let isDue = false
     await this.#connection.send([...commands, ['PING']], (reply, index) => {
       if (reply.includes('push ')) this.#record({ type: 'malformed', text: reply })
-      if (isSilent && index === commands.length - 1 && this.#cache.delete(key.name))
-        this.#record({ type: 'dropped', key: key.name })
+      if (isSilent && index === commands.length - 1) {
+        // A read on the other connection may have missed this write, and no invalidation will say so.
+        this.#discardReads(key.name)
+        if (this.#cache.delete(key.name)) this.#record({ type: 'dropped', key: key.name })
+      }
       if (index === commands.length && isDue) this.#record({ type: 'replied' })
       if (index !== commands.length - 1 || !isCertain || /^\[?-/.test(reply)) return
       observe(key, { callMs })
@@ -242,9 +245,13 @@ export class TrackingClient implements TrackedConnection {
     }
     for (const key of JSON.parse(keys) as string[]) {
       this.#cache.delete(key)
-      for (const read of this.#reading) if (read.key === key) this.#reading.delete(read)
+      this.#discardReads(key)
       this.#record({ type: 'invalidated', key })
     }
+  }
+
+  #discardReads(key: string): void {
+    for (const read of this.#reading) if (read.key === key) this.#reading.delete(read)
   }
 
   #record(event: Unstamped<TrackingEvent>): void {

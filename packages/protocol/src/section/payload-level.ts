@@ -1,6 +1,6 @@
 // Finds the level that a log entry needs, so that a follower can raise its directory's format first (docs/correctness.md, rule 46).
 //
-// Levels up to `LEVEL_MIN` are not told apart, because every supported release decodes them. They all count as 0.
+// All levels up to `LEVEL_MIN` count as 0, because every supported release decodes them.
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { Section } from '../command.ts'
 import { isLongKey } from '../key.ts'

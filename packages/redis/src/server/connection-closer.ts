@@ -24,7 +24,7 @@ export interface CloserOwner {
   release(): void
 }
 
-export interface ConnectionParts {
+export interface CloserDeps {
   readonly socket: Socket
   readonly source: RequestSource
   readonly pipeline: Pipeline
@@ -45,15 +45,15 @@ export class ConnectionCloser {
   hasEnded = false
   /** Null unless the socket is gone through no act of the port. */
   leftovers: LeftoverCommands | null = null
-  readonly #parts: ConnectionParts
+  readonly #deps: CloserDeps
   readonly #owner: CloserOwner
   #resolveEnded: () => void = () => undefined
 
-  constructor(parts: ConnectionParts, owner: CloserOwner) {
-    this.#parts = parts
+  constructor(deps: CloserDeps, owner: CloserOwner) {
+    this.#deps = deps
     this.#owner = owner
     this.ended = new Promise((resolve) => (this.#resolveEnded = resolve))
-    parts.socket
+    deps.socket
       .on('end', () => {
         this.hasInputEnded = true
         owner.proceed()
@@ -64,7 +64,7 @@ export class ConnectionCloser {
 
   /** Answers the commands in flight, and closes the connection. `lastWords` may add a reply behind theirs. */
   close(lastWords?: () => void): void {
-    const { pipeline, backpressure } = this.#parts
+    const { pipeline, backpressure } = this.#deps
     this.isClosing = true
     backpressure.pause()
     void pipeline.whenAnswered().then(() => {
@@ -76,7 +76,7 @@ export class ConnectionCloser {
 
   /** Closes the connection behind the replies that it already has. */
   closeAfterWrites(): void {
-    const { socket, replies } = this.#parts
+    const { socket, replies } = this.#deps
     if (socket.destroyed) return this.abort()
     this.isClosing = true
     replies.flush()
@@ -96,7 +96,7 @@ export class ConnectionCloser {
   /** Closes the connection at once. The commands that have started finish, and no other starts. */
   abort(): void {
     if (this.hasEnded) return
-    const { socket, source, pipeline, backpressure } = this.#parts
+    const { socket, source, pipeline, backpressure } = this.#deps
     this.hasEnded = this.isClosing = true
     socket.destroy()
     pipeline.unchain()
@@ -116,7 +116,7 @@ export class ConnectionCloser {
    * cancelled write can still give the socket an error.
    */
   outlivesSocket(): boolean {
-    const { socket, source, pipeline } = this.#parts
+    const { socket, source, pipeline } = this.#deps
     if (this.hasEnded || socket.errored === null) return false
     if (this.leftovers !== null) return true
     this.leftovers = new LeftoverCommands(pipeline, this.#owner.client)
@@ -136,7 +136,7 @@ export class ConnectionCloser {
   }
 
   #socketClosed(): void {
-    const { source, pipeline, backpressure } = this.#parts
+    const { source, pipeline, backpressure } = this.#deps
     if (!this.outlivesSocket()) return this.abort()
     // A barrier is alone in the pipeline, and may wait as long as an outage lasts.
     const isLastStarted = pipeline.first?.order === 'barrier' && pipeline.first.isStarted && source.needsInput

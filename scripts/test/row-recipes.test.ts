@@ -1,5 +1,5 @@
-// A model that is rebuilt from a cached row can overwrite the user's data (docs/guide/rows.md). `npm run rows` proves that on real servers;
-// this test keeps such recipes out of the manual between those runs.
+// A recipe that bypasses or rebuilds a model can leak or overwrite the user's data (docs/guide/rows.md). `npm run rows` proves that on real
+// servers; this test keeps such recipes out of the manual between those runs.
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,16 +8,20 @@ import { packages } from './imports-of.ts'
 const read = (file: string): string => readFileSync(path.join(packages, '..', file), 'utf8')
 const sections = read('docs/guide/rows.md').split(/^## /m)
 
-test.each([
-  ['Mongoose', '.lean()'],
-  ['Sequelize', '.get({ plain: true })'],
-])('the example for %s loads a plain row with %s, and registers no model', (title, call) => {
-  const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? ''
-  const example = /^```mjs\n(.*?)^```$/ms.exec(section)?.[1] ?? ''
-  const model = /^const (\w+) = (?:mongoose\.model|sequelize\.define)\(/m.exec(example)?.[1]
-  expect(model).toBeDefined()
-  expect(example).toContain(call)
-  expect(example).not.toContain(`type: ${model}`)
+const exampleOf = (title: string): string =>
+  /^```mjs\n(.*?)^```$/ms.exec(sections.find((text) => text.startsWith(`${title}\n`)) ?? '')?.[1] ?? ''
+
+test.each(['Mongoose', 'Sequelize'])(
+  'the example for %s caches what the route sends, and bypasses no model',
+  (title) => {
+    const example = exampleOf(title)
+    expect(example).toContain("codec: 'stringify'")
+    expect(example).not.toMatch(/\.lean\(|plain: true|\b[A-Z]\w+\.update/)
+  },
+)
+
+test('the example for DataLoader turns off the cache of DataLoader', () => {
+  expect(exampleOf('DataLoader')).toContain('cache: false')
 })
 
 test('no page calls the functions with which Mongoose and Sequelize rebuild a model', () => {

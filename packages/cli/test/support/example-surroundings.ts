@@ -9,14 +9,16 @@ declare global {
 `
 
 /**
- * Declares the database libraries, which the workspace lacks, as far as the examples use them. `npm run rows` compiles the same examples
- * against the real libraries.
+ * Declares the libraries that the workspace lacks, as far as the examples use them. The harness's runs `rows` and `production` compile the
+ * same examples against the real libraries.
  */
 export const foreignModules = `
 declare module 'pg' {
   export class Pool {
-    // These are the columns that the example reads. The real rows are untyped.
-    query(text: string, values?: unknown[]): Promise<{ rows: { warranty: { toPostgres(): string }; picture: Buffer }[] }>
+    constructor(options?: object)
+    // These are the columns that the examples read. The real rows are untyped.
+    query(text: string, values?: unknown[]): Promise<{ rows: { id: number; maker: number; warranty: { toPostgres(): string }; picture: Buffer }[] }>
+    on(event: 'error', listener: (error: Error) => void): this
     end(): Promise<void>
   }
 }
@@ -28,14 +30,14 @@ declare module 'postgres' {
   export default function postgres(): Query & { end(): Promise<void> }
 }
 declare module 'drizzle-orm/pg-core' {
-  export function integer(): number
+  export function text(): string
   export function numeric(): string
   export function timestamp(options: { withTimezone: boolean }): Date
-  export function pgTable<Row>(name: string, columns: Row): { row: Row }
+  export function pgTable<Row>(name: string, columns: Row): Row
 }
 declare module 'drizzle-orm/node-postgres' {
-  type Select = { from<Row>(table: { row: Row }): PromiseLike<Row[]> }
-  export function drizzle(options: { client: import('pg').Pool }): { select(): Select }
+  type Select<Row> = { from(table: object): PromiseLike<Row[]> }
+  export function drizzle(options: { client: import('pg').Pool }): { select<Row>(columns: Row): Select<Row> }
 }
 declare module '@prisma/adapter-pg' {
   export class PrismaPg {
@@ -51,31 +53,40 @@ declare module '*/prisma/client.js' {
     }
   }
   export class PrismaClient {
-    constructor(options: { adapter: object })
+    constructor(options: { adapter: object; omit: object })
     products: { findUniqueOrThrow(query: object): PromiseLike<{ price: Prisma.Decimal }> }
     $disconnect(): Promise<void>
   }
 }
 declare module 'mongoose' {
-  export namespace Types {
-    class ObjectId {
-      constructor(hex?: string)
-    }
-  }
   export class Schema {
-    constructor(fields: object)
+    constructor(fields: object, options: object)
+  }
+  interface Document {
+    id: string
+    set(fields: object): this
+    save(): Promise<this>
   }
   interface Model {
-    create(fields: object): Promise<{ _id: Types.ObjectId }>
-    findById(id: Types.ObjectId): { select(fields: string): { lean(): PromiseLike<object | null> } }
+    create(fields: object): Promise<Document>
+    findById(id: string): PromiseLike<Document | null>
   }
   export function model(name: string, schema: Schema): Model
   export function connect(uri: string): Promise<unknown>
   export function disconnect(): Promise<void>
 }
+declare module 'dataloader' {
+  export default class DataLoader<Key, Value> {
+    constructor(
+      batch: (keys: readonly Key[]) => PromiseLike<Value[]>,
+      options: { cache: boolean; batchScheduleFn: (run: () => void) => void },
+    )
+    load(key: Key): Promise<Value>
+  }
+}
 declare module 'sequelize' {
-  export const DataTypes: { TEXT: object; DATE: object }
-  type Row = { get(options: { plain: true }): object }
+  export const DataTypes: { TEXT: object }
+  type Row = { update(fields: object): Promise<Row> }
   export class Sequelize {
     constructor(options: object)
     define(name: string, fields: object, options: object): { findByPk(id: number): Promise<Row | null> }

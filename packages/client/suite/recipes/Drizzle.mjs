@@ -39,3 +39,7 @@ export function describeLibrary({ pool }) {
     reset,
   }
 }
+
+export const describeSecrets = (example) => ({
+  careless: { load: () => example.db.select().from(example.products) },
+})

@@ -1,5 +1,6 @@
 // The queries for Mongoose.
 import mongoose from 'mongoose'
+import { hashOf, PASSWORD } from './passwords.mjs'
 
 const { ObjectId } = mongoose.Types
 const Team = mongoose.model('Team', new mongoose.Schema({ name: String }))
@@ -34,7 +35,9 @@ export const describeLibrary = () => ({
       { _id: bob, name: 'Bob', credit: 0 },
     ])
   },
+  harmedQueries: ['projection', 'defaults'],
   rebuilt: {
+    ObjectId: { type: ObjectId, encode: String, decode: (hex) => new ObjectId(hex) },
     Member: {
       type: Member,
       encode: (member) => member.toObject(),
@@ -42,3 +45,23 @@ export const describeLibrary = () => ({
     },
   },
 })
+
+export async function describeSecrets({ id }) {
+  const schema = new mongoose.Schema(
+    { name: String, password: String },
+    { toJSON: { transform: (_, { password: _hidden, ...shown }) => shown } },
+  )
+  schema.pre('save', function () {
+    if (this.isModified('password')) this.password = hashOf(this.password)
+  })
+  const Account = mongoose.model('Account', schema)
+  await Account.collection.insertOne({ _id: new ObjectId(id), name: 'Ada', password: PASSWORD })
+  return {
+    query: () => Account.findById(id),
+    careless: {
+      load: () => Account.findById(id).lean(),
+      change: (fields) => Account.updateOne({ _id: id }, fields),
+    },
+    storedPassword: async () => (await Account.findById(id)).password,
+  }
+}

@@ -18,3 +18,7 @@ export function describeLibrary({ prisma, asJson }) {
     reset,
   }
 }
+
+export const describeSecrets = ({ prisma }) => ({
+  careless: { load: find(prisma, 1, { omit: { password: false } }) },
+})

@@ -1,5 +1,6 @@
 // The queries for Sequelize.
 import { DataTypes, Model } from 'sequelize'
+import { hashOf } from './passwords.mjs'
 import { columnsOf, reset, stored } from './products.mjs'
 
 const rebuilding = (type) => ({
@@ -38,6 +39,32 @@ export function describeLibrary({ sequelize }) {
         : ('price' in row ? Offer : Item).update(columnsOf(row), { where: { id: row.id } }),
     stored,
     reset,
+    harmedQueries: ['getters', 'association'],
     rebuilt: { Item: rebuilding(Item), Offer: rebuilding(Offer) },
+  }
+}
+
+export function describeSecrets({ sequelize }) {
+  sequelize.options.logging = false
+  class Guarded extends Model {
+    toJSON() {
+      const { password: _hidden, ...shown } = super.toJSON()
+      return shown
+    }
+  }
+  Guarded.init(
+    { name: DataTypes.TEXT, password: DataTypes.TEXT },
+    { sequelize, tableName: 'products', timestamps: false },
+  )
+  Guarded.beforeSave((row) => {
+    if (row.changed('password')) row.password = hashOf(row.password)
+  })
+  return {
+    query: () => Guarded.findByPk(1),
+    careless: {
+      load: async () => (await Guarded.findByPk(1)).get({ plain: true }),
+      change: (fields) => Guarded.update(fields, { where: { id: 1 } }),
+    },
+    storedPassword: async () => (await Guarded.findByPk(1)).password,
   }
 }

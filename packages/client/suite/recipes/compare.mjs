@@ -1,14 +1,12 @@
-// Runs other queries through an example of the guide (docs/guide/rows.md), for `npm run rows`. Prints a line of JSON for each.
-// Usage: node compare.mjs EXAMPLE LIBRARY. The example exports its constants, and `useQuery`, which replaces its `query`.
-import { pathToFileURL } from 'node:url'
-import { inspect, isDeepStrictEqual } from 'node:util'
+// Runs other queries through an example of the guide (docs/guide/rows.md), for `npm run rows`. Each hit must equal its miss.
+import { isDeepStrictEqual } from 'node:util'
+import { example, finish, library, prefix, report, show } from './example.mjs'
 
-const example = await import(pathToFileURL(process.argv[2]).href)
-const { describeLibrary } = await import(`./${process.argv[3]}.mjs`)
+const { describeLibrary } = await import(`./${library}.mjs`)
 /**
  * Each of `queries` is a query, a part of its expected result, and the way to cache it if the guide advises another than `cached`. `save`
  * writes a result back, `stored` reads the database, and `reset` restores it. `rebuilt` is a `classes` option that turns rows into models
- * again, which the guide warns of.
+ * again, which the guide warns of, and `harmedQueries` names the queries for which that does harm.
  */
 const {
   queries,
@@ -16,12 +14,11 @@ const {
   stored,
   reset,
   rebuilt,
+  harmedQueries = [],
   contentsOf = (result) => result,
 } = await describeLibrary(example)
 const { cache } = example
-// The key of each example begins with the name of its library.
-const space = cache.keyspace(`${process.argv[3].replace('.js', '').toLowerCase()}:`, { classes: rebuilt })
-const show = (value) => inspect(value, { breakLength: Infinity, compact: true, depth: 4 })
+const space = cache.keyspace(prefix, { codec: 'msgpack', classes: rebuilt })
 
 async function storedAfterSaving(result) {
   await reset()
@@ -51,16 +48,12 @@ async function faultOf(recipe, [query, expected, cached = recipe]) {
   return faults.length === 0 ? null : faults.join('; ')
 }
 
-const recipes = {
-  guide: (query) => {
-    example.useQuery(query)
-    return example.cached()
-  },
-  ...(rebuilt && { rebuilt: (query) => space.getOrSet('row', query) }),
+function asInGuide(query) {
+  example.useQuery(query)
+  return example.cached()
 }
-for (const [recipe, cached] of Object.entries(recipes))
-  for (const [query, entry] of Object.entries(queries))
-    console.log(JSON.stringify({ recipe, query, fault: await faultOf(cached, entry) }))
+for (const [check, entry] of Object.entries(queries)) report('guide', check, await faultOf(asInGuide, entry))
+for (const check of harmedQueries)
+  report('rebuilt model', check, await faultOf((query) => space.getOrSet('row', query), queries[check]))
 await reset()
-// The part of the example that closes its connections has been cut off.
-process.stdout.write('', () => process.exit(0))
+finish()

@@ -21,3 +21,7 @@ export const describeLibrary = ({ pool }) => ({
   stored,
   reset,
 })
+
+export const describeSecrets = ({ pool }) => ({
+  careless: { load: async () => (await pool.query('select * from products')).rows },
+})

@@ -24,3 +24,5 @@ export const describeLibrary = ({ sql }) => ({
   stored,
   reset,
 })
+
+export const describeSecrets = ({ sql }) => ({ careless: { load: () => sql`select * from products` } })

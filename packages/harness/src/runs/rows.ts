@@ -3,13 +3,14 @@
 //
 // The run installs the libraries, generates Prisma's client, and compiles each example under `strict`. The other queries have a
 // projection, defaults, getters or their nearest equivalent, and an association. Each hit must equal its miss, and writing either back
-// must leave the same data in the database. Rebuilt models of Mongoose and Sequelize must fail these checks.
-import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+// must leave the same data in the database. No hit may show a hidden field, and no change may skip a hook. The ways that the guide warns
+// of must fail these checks.
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { messageOf } from '@quorate/runtime'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
+import { blockOf, readPage, typeErrorsOf } from '../install/guide-examples.ts'
 import { checkout, installInto, runIn } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from '../os/errors.ts'
 import { findMongod, MongoServer } from '../process/mongo-server.ts'
@@ -23,6 +24,7 @@ const PACKAGES = [
   '@prisma/adapter-pg@7.10.1',
   '@prisma/client@7.10.1',
   '@types/pg@8.23.1',
+  'dataloader@2.2.3',
   'drizzle-orm@0.45.4',
   'mongoose@9.13.7',
   'pg@8.23.1',
@@ -30,12 +32,7 @@ const PACKAGES = [
   'prisma@7.10.1',
   'sequelize@6.37.8',
 ]
-const EXAMPLES = ['pg', 'postgres.js', 'Drizzle', 'Prisma', 'Mongoose', 'Sequelize']
-/** The queries for which a model that is rebuilt from its row must differ. They show that the comparison can fail. */
-const REBUILT_FAULTS: Readonly<Record<string, readonly string[]>> = {
-  Mongoose: ['projection', 'defaults'],
-  Sequelize: ['getters', 'association'],
-}
+const EXAMPLES = ['pg', 'postgres.js', 'Drizzle', 'Prisma', 'Mongoose', 'Sequelize', 'DataLoader']
 const SERVED_TIMEOUT_MS = 30_000
 const PROGRAM_TIMEOUT_MS = 120_000
 
@@ -50,10 +47,11 @@ interface Outcome {
   readonly hit: string
 }
 
-/** One line of the output of recipes/compare.mjs. */
+/** One line of the output of a program in `recipes`. */
 interface Comparison {
-  readonly recipe: 'guide' | 'rebuilt'
-  readonly query: string
+  /** `guide`, or a way that the guide warns of. Such a way must have a fault, which shows that the check can fail. */
+  readonly recipe: string
+  readonly check: string
   readonly fault: string | null
 }
 
@@ -62,7 +60,7 @@ type RunProgram = (file: string, ...args: string[]) => Promise<string>
 
 export const rows: NamedRun = checkRun({
   name: 'rows',
-  about: 'cache the results of pg, postgres.js, Drizzle, Prisma, Mongoose and Sequelize',
+  about: 'cache the results of pg, postgres.js, Drizzle, Prisma, Mongoose, Sequelize and DataLoader',
   flags: {},
   packages: postgresPackages,
   check: async (_, directory) => {
@@ -70,7 +68,7 @@ export const rows: NamedRun = checkRun({
     progress(`installing ${PACKAGES.join(' ')}`)
     await installInto(project, '--ignore-scripts', ...PACKAGES)
     symlinkSync(checkout, path.join(project, 'node_modules/quorate'))
-    const guide = readFileSync(path.join(checkout, 'docs/guide/rows.md'), 'utf8')
+    const guide = readPage('docs/guide/rows.md')
     await generatePrismaClient(guide, project)
     const mongod = await findMongod(directory)
     const data = path.join(directory, 'mongo-data')
@@ -90,7 +88,7 @@ export const rows: NamedRun = checkRun({
           ...checkTypes(guide, project),
           ...(await checkExamples(guide, titles, project, run)),
           ...(await checkShapes(project, run)),
-          // This comes last, because it changes the table.
+          // This comes last, because it adds a product.
           ...(await checkRecipes(guide, titles, project, run)),
         ]
       })
@@ -104,12 +102,6 @@ export const rows: NamedRun = checkRun({
     }
   },
 })
-
-function blockOf(text: string, language: string): string {
-  const block = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(text)?.[1]
-  if (block === undefined) throw new Error(`the guide lacks a block of ${language}`)
-  return block
-}
 
 const exampleOf = (guide: string, title: string): string =>
   blockOf(guide.split(/^## /m).find((section) => section.startsWith(`${title}\n`)) ?? '', 'mjs')
@@ -127,14 +119,10 @@ async function generatePrismaClient(guide: string, project: string): Promise<voi
 /** Compiles the examples under `strict`, as a reader who pastes them into a TypeScript module would, and Prisma's client with them. */
 function checkTypes(guide: string, project: string): string[] {
   for (const title of EXAMPLES) writeFileSync(path.join(project, `${title}.mts`), exampleOf(guide, title))
-  const tsc = path.join(checkout, 'node_modules/typescript/bin/tsc')
-  const flags = '--strict --skipLibCheck --module nodenext --target es2023 --types node'.split(' ')
-  const files = EXAMPLES.map((title) => `${title}.mts`)
-  const { status, stdout } = spawnSync(process.execPath, [tsc, ...flags, ...files], {
-    cwd: project,
-    encoding: 'utf8',
-  })
-  return status === 0 ? [] : [`the examples do not compile: ${stdout}`]
+  return typeErrorsOf(
+    project,
+    EXAMPLES.map((title) => `${title}.mts`),
+  )
 }
 
 const PRELUDE = `import { deepStrictEqual } from 'node:assert'
@@ -174,12 +162,14 @@ const parseLines = (output: string): unknown[] =>
 
 /** Turns an example, up to its first read, into a module that exports its constants and whose query can be replaced. */
 function recipeOf(example: string): string {
-  const [setup = ''] = example.split(/^await cached\(\)$/m)
-  const exported = setup.replace(/^const query =/m, 'let query =').replaceAll(/^const /gm, 'export const ')
+  const [setup = ''] = example.split(/^await cached\(\w*\)$/m)
+  const exported = setup
+    .replace(/^const query =/m, 'export let query =')
+    .replaceAll(/^const /gm, 'export const ')
   return `${PRELUDE}${exported}export const useQuery = (other) => { query = other }\n`
 }
 
-/** Compares hit and miss, and what saving each writes, for other queries than those of the examples. */
+/** Runs each example with other queries and models than its own. */
 async function checkRecipes(
   guide: string,
   titles: readonly string[],
@@ -194,13 +184,15 @@ async function checkRecipes(
     const file = `recipe-${title}.mjs`
     writeFileSync(path.join(project, file), recipeOf(exampleOf(guide, title)))
     try {
-      const comparisons = parseLines(await run('recipes/compare.mjs', file, title)) as Comparison[]
-      for (const { recipe, query, fault } of comparisons) {
-        const name = `${title}, ${recipe === 'guide' ? 'as in the guide' : 'rebuilt model'}, ${query}`
-        printLine(`${name}: ${fault ?? 'same'}`)
-        if (recipe === 'guide' && fault !== null) violations.push(`${name}: ${fault}`)
-        if (recipe === 'rebuilt' && fault === null && REBUILT_FAULTS[title]?.includes(query) === true)
-          violations.push(`${name}: the harm that the guide warns of does not show`)
+      for (const program of title === 'DataLoader' ? ['batches'] : ['secrets', 'compare']) {
+        const comparisons = parseLines(await run(`recipes/${program}.mjs`, file, title)) as Comparison[]
+        for (const { recipe, check, fault } of comparisons) {
+          const name = `${title}, ${recipe === 'guide' ? 'as in the guide' : recipe}, ${check}`
+          printLine(`${name}: ${fault ?? 'ok'}`)
+          if (recipe === 'guide' && fault !== null) violations.push(`${name}: ${fault}`)
+          if (recipe !== 'guide' && fault === null)
+            violations.push(`${name}: the harm that the guide warns of does not show`)
+        }
       }
     } catch (error) {
       violations.push(`the queries for ${title} failed: ${messageOf(error)}`)

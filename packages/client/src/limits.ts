@@ -57,6 +57,14 @@ export const SESSION_POLL_MS = 500
 export const UNREAD_MS_MAX = 1_000
 /** The minimum silence after a request, in ms, before a connection is closed as unresponsive. A shorter silence proves nothing. */
 export const SILENCE_MS_MIN = 500
+/**
+ * An answer is overdue after this many of the link's usual round trips, and at least `OVERDUE_MS_MIN` ms. The client then asks other nodes
+ * who leads. No election ends sooner after a leader has fallen silent.
+ */
+export const OVERDUE_ROUND_TRIPS = 2
+export const OVERDUE_MS_MIN = 200
+/** While a node is silent, the client asks for the leader again after one to two times this many ms. */
+export const LEADER_PROBE_MS = 125
 /** How long to wait for an unresponsive node before also trying the next node, in ms. */
 export const CONNECT_STAGGER_MS = 250
 /**

@@ -12,6 +12,8 @@ export interface Program {
   readonly isReadOnly: boolean
   /** A large program runs alone in the leader's worker thread, within `largeProgramLimits` (docs/internals/large-programs.md). */
   readonly isLarge?: boolean
+  /** Set it if the leader may hold the program until a key changes. The client then expects no prompt answer. */
+  readonly mayBlock?: boolean | undefined
   /** Asks for `ProgramResult.versions`. It has no effect on a bundle, or on a program that is large or read-only. */
   readonly reportsVersions?: boolean | undefined
   /**

@@ -145,6 +145,21 @@ export abstract class Call implements DraftOwner {
     return this.request === request || (this.older !== null && this.older.includes(request))
   }
 
+  /** Stops waiting for the latest attempt. If `request` was sent, it may still take effect, and its answer still counts. */
+  leaveAttempt(request: Request): void {
+    this.request = null
+    if (request.state === 'queued') request.forget(this)
+    else (this.older ??= []).push(request)
+  }
+
+  /** Gives up all attempts, so that their answers no longer reach the call. */
+  forgetAttempts(): void {
+    this.request?.forget(this)
+    if (this.older !== null) for (const request of this.older) request.forget(this)
+    this.request = null
+    this.older = null
+  }
+
   noteLongKey(): void {
     this.hasLongKey = true
     this.isUnbatched = true

@@ -316,6 +316,12 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#retry(call, request, this.links.failedRounds === 0)
   }
 
+  superseded(call: Call, request: Request): void {
+    if (call.request !== request) return
+    this.#leaveAttempt(call, request, 'NOT_LEADER')
+    this.#attempt(call)
+  }
+
   wake(call: Call): void {
     if (call.done) return
     const { now } = this
@@ -333,18 +339,18 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Stops waiting for the latest attempt, so that the next one can try another node. If it was sent, it may still take effect. */
   #timeOutAttempt(call: Call, request: Request): void {
     const { destination } = request
-    call.request = null
-    traceRetry(call, 'TIMEOUT')
+    const wasSent = request.state !== 'queued'
+    this.#leaveAttempt(call, request, 'TIMEOUT')
+    if (wasSent) destination.suspect(request.sentAt)
+    else
+      call.lastFailure = { code: 'CANNOT_CONNECT', message: `${destination.address} did not connect in time` }
+  }
+
+  #leaveAttempt(call: Call, request: Request, code: ErrorCode): void {
+    call.leaveAttempt(request)
+    traceRetry(call, code)
     this.drafts.isolate(call)
     this.#avoid(call, request)
-    if (request.state === 'queued') {
-      request.forget(call)
-      call.lastFailure = { code: 'CANNOT_CONNECT', message: `${destination.address} did not connect in time` }
-    } else {
-      call.older ??= []
-      call.older.push(request)
-      destination.suspect(request.sentAt)
-    }
   }
 
   // Preparing the next attempt.
@@ -484,10 +490,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     call.done = true
     this.deadlines.resume(call)
     if (call.phase === 'session') this.#sessions.leave(call)
-    call.request?.forget(call)
-    if (call.older !== null) for (const request of call.older) request.forget(call)
-    call.request = null
-    call.older = null
+    call.forgetAttempts()
     this.#releaseSequence(call)
     return true
   }

@@ -1,12 +1,12 @@
 // Tracks shards that have not responded for several seconds. Operations on these shards fail fast, while a single read keeps probing.
-import { type GroupId, keyOfDraft } from '@quorate/protocol'
+import type { GroupId } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { codeForUser, isLeaderUnreachable } from '../calls/failures.ts'
-import { KeysCall } from '../calls/keys-call.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
+import { probeKeyOf } from '../calls/probe-key.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import { OUTAGE_PROBE_INTERVAL_MS, OUTAGE_MS_MIN } from '../limits.ts'
 import type { Links } from '../link/links.ts'
@@ -161,13 +161,4 @@ class ProbeCall extends Call {
   }
 }
 
-/** Returns a key that the client's token may use, because any node would refuse another key, and so end the outage. */
-function probeKeyOf(call: Call): Uint8Array {
-  if (call instanceof ProgramCall) return Uint8Array.from(call.program.key)
-  if (call instanceof KeysCall) return Uint8Array.from(call.key)
-  return call.length === 0 ? ANY_KEY : keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
-}
-
-/** The key to probe with if the failed call had none. The choice does not matter, because any answer from the shard ends the outage. */
-const ANY_KEY = Uint8Array.of(0)
 const noResponse: Failure = { code: 'CANNOT_CONNECT', message: 'no node is responding' }

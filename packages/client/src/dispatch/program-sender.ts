@@ -96,6 +96,7 @@ export class ProgramSender {
       isAborted,
       onOutage,
       reportsVersions,
+      mayBlock,
       isLarge = false,
       isShared = false,
     } = given
@@ -115,6 +116,7 @@ export class ProgramSender {
       isAborted,
       onOutage,
       reportsVersions,
+      mayBlock,
     })
     if ('answer' in ended) {
       const { result } = ended.answer

@@ -6,7 +6,7 @@ import type { LogTime } from '../time/not-after.ts'
 
 /**
  * The callbacks through which a link reports the results of attempts. Each enqueued call is reported once, unless it has already ended or
- * been rerouted.
+ * been rerouted. `superseded` may come before that report.
  */
 export interface AttemptEvents {
   /** The leader replied. Called before the `answered` callbacks for that reply. */
@@ -25,6 +25,8 @@ export interface AttemptEvents {
   ): void
   /** The attempt may still take effect: either the node reported an unknown outcome, or the connection closed after the frame was sent. */
   indeterminate(call: Call, request: Request, code: ErrorCode, leader: string | null): void
+  /** The request's node is silent, and another node has answered as the leader. The attempt may still take effect, or be answered. */
+  superseded(call: Call, request: Request): void
   /** The connection ended before the call was sent, so this attempt has no effect. */
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
 }

@@ -1,5 +1,11 @@
 // Manages one connection per node, and handles everything they report other than answers: shard maps, session grants and reachability.
-import { QuorateError, type ReadCorrection, type SessionGrant, type ShardMap } from '@quorate/protocol'
+import {
+  encodeSection,
+  QuorateError,
+  type ReadCorrection,
+  type SessionGrant,
+  type ShardMap,
+} from '@quorate/protocol'
 import type { Deadlines } from '../calls/deadlines.ts'
 import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
@@ -8,12 +14,14 @@ import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_PROPAGATION_MS } from '../l
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { ReadCorrections } from '../observe/read-corrections.ts'
+import { LeaderSearch } from '../route/leader-search.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
 import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { AttemptEvents } from './attempt-events.ts'
-import { type LinkEvents, NodeLink } from './node-link.ts'
+import type { LinkEvents } from './link-events.ts'
+import { NodeLink } from './node-link.ts'
 
 /** The part of `CallDispatcher` that links report to. */
 export interface LinksOwner extends AttemptEvents {
@@ -32,13 +40,14 @@ export interface LinksDeps {
   readonly near: NearCache | null
 }
 
-export class Links implements LinkEvents {
+export class Links implements LinkEvents<NodeLink> {
   readonly refresh: MapRefresh
   readonly corrections: ReadCorrections
   /** The most recent connection failure. */
   lastFailure: Failure | null = null
   readonly #deps: LinksDeps
   readonly #replacement: ReplacementDetector
+  readonly #search: LeaderSearch
   readonly #links = new Map<string, NodeLink>()
   /** The nodes that have denied access since the last successful handshake, each with the monotonic time in ms of its first denial. */
   readonly #refusedBy = new Map<string, number>()
@@ -49,10 +58,13 @@ export class Links implements LinkEvents {
   readonly #formerHolders = new Map<string, readonly number[]>()
   /** The number of connection failures since the last successful handshake. */
   #failures = 0
+  /** The round trip time that the latest handshake has shown, in ms. A new link expects the same. */
+  #roundTripMs = 0
 
   constructor(deps: LinksDeps) {
     this.#deps = deps
     this.#replacement = new ReplacementDetector(deps.topology)
+    this.#search = new LeaderSearch(deps, this)
     this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
     this.corrections = new ReadCorrections(deps.runtime.timers, (correction) => this.#correct(correction))
   }
@@ -98,7 +110,7 @@ export class Links implements LinkEvents {
   to(address: string): NodeLink {
     const known = this.#links.get(address)
     if (known !== undefined) return known
-    const link = new NodeLink(address, this.#deps, this)
+    const link = new NodeLink(address, this.#deps, this, this.#roundTripMs)
     this.#links.set(address, link)
     return link
   }
@@ -153,9 +165,12 @@ export class Links implements LinkEvents {
       const address = this.#deps.topology.addressFor(group)
       const link = address === null ? undefined : this.#links.get(address)
       if (link?.isReady !== true) continue
-      for (const session of sessions) {
+      for (const { id } of sessions) {
         waiting += 1
-        link.closeSession(group, session.id, finish)
+        const section = encodeSection({ kind: 'closeSession', group, session: id })
+        link.direct.submit([
+          { build: (requestId) => ({ type: 'write', requestId, group, section }), answered: finish },
+        ])
       }
     }
     finish()
@@ -196,6 +211,7 @@ export class Links implements LinkEvents {
     link.release(this.#formerHolders.get(link.address) ?? [])
     this.#formerHolders.delete(link.address)
     this.#failures = 0
+    this.#roundTripMs = link.silence.roundTripMs
     this.#refusedBy.clear()
     this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()
@@ -207,6 +223,10 @@ export class Links implements LinkEvents {
     this.#failures += 1
     this.#deps.topology.avoidEverywhere(address)
     this.#deps.events.emit('reconnecting', { address, ...failure })
+  }
+
+  silent(link: NodeLink, silentMs: number): boolean {
+    return this.#search.run(link, silentMs)
   }
 
   /** Removes a closed link. No events are emitted once the client itself is closed. */

@@ -47,6 +47,11 @@ export class LockChannel {
     this.#wire = wire
   }
 
+  /** The shards of the requests that await an answer or their turn. */
+  get groups(): Set<GroupId> {
+    return new Set([...this.#open.values()].map(({ group }) => group))
+  }
+
   /** Queues the request, to be sent in a batch at the end of the event loop turn. `answered` is never called synchronously. */
   submit(request: LockRequest, answered: PendingLockRequest['answered']): void {
     this.#open.set(request.number, { group: request.group, answered, isQueued: false })
@@ -73,6 +78,12 @@ export class LockChannel {
   /** Redirects a shard's queued waiters to another node that has responded as the shard's leader. */
   redirectWaiters(shard: GroupId, leader: string): void {
     for (const [number, { group }] of this.#queued())
+      if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
+  }
+
+  /** Like `redirectWaiters`, but also gives up the unanswered requests, because this node is silent. */
+  redirect(shard: GroupId, leader: string): void {
+    for (const [number, { group }] of Array.from(this.#open))
       if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
   }
 

@@ -6,7 +6,6 @@ import {
   type ServerFrame,
   type SessionGrant,
   type SessionId,
-  type ShardMap,
   FEATURE_NEAR_CACHES,
   FEATURE_READ_CORRECTIONS,
   FEATURE_RELAXED_READS,
@@ -16,14 +15,11 @@ import {
   type ReadCorrection,
   negotiateProtocol,
   decodeServerFrame,
-  encodeClientFrame,
-  encodeSection,
   serverFrameTypes,
 } from '@quorate/protocol'
 import { type Connection, messageOf, type Timer } from '@quorate/runtime'
 import type { Call, Destination, Request } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
-import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import { HANDSHAKE_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
@@ -35,31 +31,18 @@ import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import type { AttemptEvents } from './attempt-events.ts'
+import { DirectRequests } from './direct-requests.ts'
 import { FragmentLink } from './fragment-link.ts'
 import { claimFrames, Grants } from './grants.ts'
+import type { LinkEvents } from './link-events.ts'
 import { LockChannel } from './lock-channel.ts'
 import { RequestBatcher } from './request-batcher.ts'
 import { correctionFrame, frameOf, packFrames } from './pack.ts'
 import { type AdminRequest, type AnswerTo, PendingAdminRequests } from './admin-requests.ts'
+import { SilenceDetector } from './silence-detector.ts'
 import { unsupportedBy } from './unsupported.ts'
 import { validateReply } from './validate-reply.ts'
 import { WatchLink } from './watch-link.ts'
-
-/** The callbacks through which a link reports its own state and cluster updates. */
-export interface LinkEvents {
-  /** The node sent its shard map. */
-  map(map: ShardMap): void
-  /** A reply showed that the node's shard map has this epoch. */
-  mapEpoch(epoch: number): void
-  /** The node sent a session grant. Returns false if the session is not known yet, because the answer that opens it has not arrived. */
-  granted(grant: SessionGrant): boolean
-  /** The handshake has completed, and the node accepts requests. */
-  welcomed(link: NodeLink): void
-  /** The handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
-  handshakeDelayed(link: NodeLink, failure: Failure): void
-  /** The link accepts no more calls. Called before the calls in flight are reported. */
-  closed(link: NodeLink, failure: Failure): void
-}
 
 export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
@@ -77,18 +60,22 @@ export class NodeLink implements Destination {
   readonly address: string
   readonly locks: LockChannel
   readonly watches: WatchLink
+  readonly silence: SilenceDetector
+  readonly direct: DirectRequests = new DirectRequests({
+    nextRequestId: () => (this.#lastRequestId += 1),
+    mapEpoch: () => this.#topology.epoch,
+    send: (frame) => this.#connection.send(frame),
+  })
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
   readonly #calls: AttemptEvents
-  readonly #links: LinkEvents
+  readonly #links: LinkEvents<NodeLink>
   readonly #connection: Connection
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
   readonly #pending = new Map<number, Request>()
   readonly #adminRequests = new PendingAdminRequests((frame) => this.#connection.send(frame))
-  /** Callbacks of sessions that are being closed, by request id. */
-  readonly #closingSessions = new Map<number, () => void>()
   readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #near: NearLink | null
@@ -121,7 +108,8 @@ export class NodeLink implements Destination {
   constructor(
     address: string,
     { runtime, topology, deadlines, calls, near }: NodeLinkDeps,
-    links: LinkEvents,
+    links: LinkEvents<NodeLink>,
+    roundTripMs: number,
   ) {
     this.address = address
     this.#runtime = runtime
@@ -129,9 +117,14 @@ export class NodeLink implements Destination {
     this.#deadlines = deadlines
     this.#calls = calls
     this.#links = links
+    this.silence = new SilenceDetector(runtime, roundTripMs, {
+      hasPendingRequests: () => this.#pending.size > 0,
+      silent: (silentMs) => links.silent(this, silentMs),
+    })
     this.locks = new LockChannel(runtime, this)
     this.watches = new WatchLink(runtime.timers, {
       send: (frame) => this.#connection.send(frame),
+      asked: () => this.silence.sent(runtime.clock.monotonicMs(), false),
       silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#handshakeDelayed())
@@ -145,6 +138,11 @@ export class NodeLink implements Destination {
 
   get isReady(): boolean {
     return this.#state === 'ready'
+  }
+
+  /** The requests that are unanswered or unsent, oldest first. */
+  get requests(): Request[] {
+    return [...this.#pending.values(), ...this.#batcher.requests]
   }
 
   /**
@@ -169,20 +167,10 @@ export class NodeLink implements Destination {
 
   sendRequest(frame: Uint8Array): void {
     if (!this.isReady) return
-    this.#waitingSince ??= this.#runtime.clock.monotonicMs()
+    const now = this.#runtime.clock.monotonicMs()
+    this.#waitingSince ??= now
+    this.silence.sent(now, false)
     this.#connection.send(frame)
-  }
-
-  /** Closes a session. Calls `answered` when the node has replied or the link is closed. The link has to be ready. */
-  closeSession(group: GroupId, session: SessionId, answered: () => void): void {
-    this.#lastRequestId += 1
-    const requestId = this.#lastRequestId
-    this.#closingSessions.set(requestId, answered)
-    const section = encodeSection({ kind: 'closeSession', group, session })
-    const request = { type: 'write', requestId, group, section } as const
-    this.#connection.send(
-      encodeClientFrame({ type: 'requests', mapEpoch: this.#topology.epoch, requests: [request] }),
-    )
   }
 
   takeGrant(session: SessionId): SessionGrant | null {
@@ -226,6 +214,7 @@ export class NodeLink implements Destination {
     this.#state = 'closing'
     this.#closeCode = code
     this.#closeReason = reason
+    this.silence.stop()
     this.formerHolders = this.#near?.close() ?? []
     this.release(this.formerHolders)
     // A node refuses a whole connection with `OVERLOADED` only when it is at its connection limit.
@@ -261,6 +250,7 @@ export class NodeLink implements Destination {
     this.lastContactAt = this.#runtime.clock.monotonicMs()
     this.#readAt = this.lastContactAt
     this.#waitingSince = null
+    this.silence.received(this.lastContactAt)
     try {
       const frame = bytes[0] === FRAGMENT ? this.#fragmentLink().receive(bytes) : decodeServerFrame(bytes)
       if (frame !== null) this.#handleFrame(frame)
@@ -330,6 +320,7 @@ export class NodeLink implements Destination {
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this)
+    this.direct.welcomed()
     this.#armFlush(this.#runtime.clock.monotonicMs())
   }
 
@@ -390,9 +381,10 @@ export class NodeLink implements Destination {
       if (!this.#supports(FEATURE_NEAR_CACHES)) request.near = null
       request.isMarked = request.settles && this.supportsMoves
       request.markSent(this.#lastRequestId, now, mapEpoch)
+      const call = request.calls[0]
+      this.silence.sent(now, call instanceof ProgramCall && call.program.mayBlock === true)
       this.#pending.set(request.id, request)
       this.#waitingSince ??= now
-      const call = request.calls[0]
       if (!(call instanceof ProgramCall) || !call.needsFragments) continue
       const head = frameOf([request], mapEpoch, this.#topology, this.#features)
       this.#fragmentLink().send(request, head, call.program.body)
@@ -419,10 +411,7 @@ export class NodeLink implements Destination {
    */
   #reply(reply: ClientReply): void {
     const request = this.#pending.get(reply.requestId)
-    if (request === undefined) {
-      this.#closingSessions.get(reply.requestId)?.()
-      return void this.#closingSessions.delete(reply.requestId)
-    }
+    if (request === undefined) return this.direct.receive(reply)
     const { sentAt } = request
     if (reply.type !== 'answers') {
       const leaderTime = reply.type === 'refused' ? reply.leaderTime : undefined
@@ -477,6 +466,7 @@ export class NodeLink implements Destination {
     if (this.#state === 'closed') return
     if (this.#state !== 'closing') this.formerHolders = this.#near?.close() ?? []
     this.#state = 'closed'
+    this.silence.stop()
     this.#welcomeTimer.cancel()
     this.#fragments?.close()
     this.#closeReason ||= reason
@@ -491,7 +481,6 @@ export class NodeLink implements Destination {
     this.#adminRequests.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
     this.locks.closed(this.#closeCode)
     this.watches.closed(this.#closeCode)
-    for (const answered of this.#closingSessions.values()) answered()
-    this.#closingSessions.clear()
+    this.direct.closed()
   }
 }

@@ -20,6 +20,10 @@ export class RequestBatcher {
     return this.#requests.length === 0
   }
 
+  get requests(): readonly Request[] {
+    return this.#requests
+  }
+
   /** Adds the call to the newest request of its kind, or to a new one. Commands of one session keep their order. */
   add(call: Call, group: GroupId, settles: boolean): Request {
     const isAlone = call.kind === 'open' || call.isUnbatched

@@ -38,6 +38,8 @@ export interface StreamListener {
 
 export interface WatchLinkOwner {
   send(frame: Uint8Array): void
+  /** Called after sending a frame that the node has to answer. */
+  asked(): void
   /** Called when the node has stopped sending although this client has open streams there. */
   silent(): void
 }
@@ -63,6 +65,10 @@ export class WatchLink {
     this.#owner = owner
   }
 
+  get specs(): StreamSpec[] {
+    return [...this.#streams.values()].map(({ spec }) => spec)
+  }
+
   /**
    * Requests a stream as soon as the connection is ready. Returns a function that closes the stream, after which the listener is not called
    * again.
@@ -73,10 +79,13 @@ export class WatchLink {
     this.#streams.set(stream, { spec, listener, hasBegun: false })
     if (this.#features !== null) this.#sendWatch(stream, spec)
     this.#arm()
-    return () => {
-      if (this.#take(stream) !== undefined && this.#supports(spec))
-        this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
-    }
+    return () => void this.#unwatch(stream)
+  }
+
+  /** Ends a shard's streams at this silent node, because another node has answered as its leader. */
+  redirect(group: GroupId, leader: string): void {
+    for (const [stream, { spec }] of Array.from(this.#streams))
+      if (spec.group === group) this.#unwatch(stream)?.listener.ended('NOT_LEADER', leader)
   }
 
   welcomed(features: number): void {
@@ -117,6 +126,14 @@ export class WatchLink {
     this.#owner.send(
       encodeClientFrame({ type: 'watch', stream, ...spec, filter: { ...spec.filter, keysOnly } }),
     )
+    this.#owner.asked()
+  }
+
+  #unwatch(stream: number): OpenStream | undefined {
+    const opened = this.#take(stream)
+    if (opened !== undefined && this.#supports(opened.spec))
+      this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
+    return opened
   }
 
   #progress(shards: readonly (WatchProgress & { readonly group: GroupId })[]): void {

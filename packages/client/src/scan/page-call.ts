@@ -32,6 +32,10 @@ export class PageCall extends Call {
     })
   }
 
+  get prefix(): Uint8Array {
+    return this.#request.prefix
+  }
+
   get returns(): ScanSection['returns'] {
     return this.#request.returns
   }

@@ -123,7 +123,7 @@ test('every operation releases its encoded bytes whatever its outcome, and keeps
   scripted.say(refused('OVERLOADED'), 'serve')
   await cluster.time.until(cache.set('paused', 1))
   expect(calls()).toEqual([before + 2, before + 2, isolated + 1])
-  scripted.say('silent', 'silent', 'silent')
+  scripted.say(...Array.from({ length: 10 }, () => 'silent' as const))
   await cluster.time.until(ending(cache.set('passed over', 1, { timeout: 900 })))
   // The client has asked by itself whether the shard still answers.
   await cluster.time.run(10)

@@ -243,7 +243,8 @@ describe('notAfter', () => {
     const { cluster, cache } = scripted
     const late: (() => unknown)[] = []
     cluster.script = (received) => {
-      if (received.type === 'write') late.push(() => cluster.apply(cluster.group(1), received.section))
+      if (received.type === 'write' && received.section.kind === 'commands')
+        late.push(() => cluster.apply(cluster.group(1), received.section))
       return 'silent'
     }
     expect(await cluster.time.until(ending(cache.set('key', 1, { timeout: 300 })))).toEqual({

@@ -88,6 +88,7 @@ function requestOf(
     isAborted,
     onOutage,
     reportsVersions,
+    mayBlock: body.blocksIfEmpty,
   }
 }
 

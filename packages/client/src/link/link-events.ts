@@ -1,0 +1,21 @@
+// What a link tells its owner, apart from the results of attempts.
+import type { SessionGrant, ShardMap } from '@quorate/protocol'
+import type { Failure } from '../calls/outcome.ts'
+
+/** The callbacks through which a link reports its own state and cluster updates. */
+export interface LinkEvents<Link> {
+  /** The node sent its shard map. */
+  map(map: ShardMap): void
+  /** A reply showed that the node's shard map has this epoch. */
+  mapEpoch(epoch: number): void
+  /** The node sent a session grant. Returns false if the session is not known yet, because the answer that opens it has not arrived. */
+  granted(grant: SessionGrant): boolean
+  /** The handshake has completed, and the node accepts requests. */
+  welcomed(link: Link): void
+  /** The handshake is overdue but may still complete. Called before the queued calls are reported as unsent. */
+  handshakeDelayed(link: Link, failure: Failure): void
+  /** A frame from the node is overdue. Called repeatedly, until the node speaks or this returns false because nothing waits for it. */
+  silent(link: Link, silentMs: number): boolean
+  /** The link accepts no more calls. Called before the calls in flight are reported. */
+  closed(link: Link, failure: Failure): void
+}

@@ -1,0 +1,100 @@
+// Notices that a node owes this client a frame for longer than usual (docs/internals/sessions.md, "A silent leader").
+//
+// A silence proves nothing, so it only starts a search for the leader. The detector reads no clock and sets no timer for a request: one
+// timer checks the link five times a second while it is in use.
+import type { Timer } from '@quorate/runtime'
+import { LEADER_PROBE_MS, OVERDUE_MS_MIN, OVERDUE_ROUND_TRIPS, SILENCE_MS_MIN } from '../limits.ts'
+import type { ClientRuntime } from '../runtime.ts'
+
+/** The weight of a new sample in the moving average of round trips. It is high, so that a few calls correct a slow handshake. */
+const SMOOTHING = 1 / 2
+/** A handshake takes at least this many round trips, so its duration gives the first estimate. */
+const HANDSHAKE_ROUND_TRIPS = 2
+
+export interface SilenceOwner {
+  /** Whether requests are unanswered. A running node then sends keepalives. */
+  hasPendingRequests(): boolean
+  /** Called repeatedly while a frame is overdue. Returns false if nothing waits for the node; the next request then resumes the calls. */
+  silent(silentMs: number): boolean
+}
+
+export class SilenceDetector {
+  /** The moving average of the time from a request to the node's next frame, in ms. */
+  roundTripMs: number
+  readonly #runtime: ClientRuntime
+  readonly #owner: SilenceOwner
+  /** The send time of the first request since the node's last frame that should be answered at once, in monotonic ms; else Infinity. */
+  #askedAt: number
+  /** When the node's last frame arrived, or when the first request after an idle time was sent, in monotonic ms. */
+  #quietSince: number
+  #hasSentSinceFrame = true
+  #isOpening = true
+  /** Invariant: it is due within `OVERDUE_MS_MIN` unless the node is silent already, so a new request never has to move it. */
+  #timer: Timer | null = null
+  #isStopped = false
+
+  /** Begins to wait for the handshake. `roundTripMs` is that of another link, or 0. */
+  constructor(runtime: ClientRuntime, roundTripMs: number, owner: SilenceOwner) {
+    this.#runtime = runtime
+    this.#owner = owner
+    this.roundTripMs = roundTripMs
+    this.#askedAt = this.#quietSince = runtime.clock.monotonicMs()
+    this.#arm(OVERDUE_MS_MIN)
+  }
+
+  /** Records a request before it counts as pending. `mayBlock` is true if the node may hold it on purpose, so that only a keepalive is due. */
+  sent(now: number, mayBlock: boolean): void {
+    if (!mayBlock && now < this.#askedAt) this.#askedAt = now
+    if (!this.#hasSentSinceFrame && !this.#owner.hasPendingRequests()) this.#quietSince = now
+    this.#hasSentSinceFrame = true
+    if (this.#timer === null) this.#arm(this.#overdueAt() <= now ? 0 : OVERDUE_MS_MIN)
+  }
+
+  received(now: number): void {
+    const waitedMs = now - this.#askedAt
+    if (this.#isOpening) this.roundTripMs = Math.min(waitedMs / HANDSHAKE_ROUND_TRIPS, SILENCE_MS_MIN)
+    else if (waitedMs >= 0) this.roundTripMs += SMOOTHING * (this.#limited(waitedMs) - this.roundTripMs)
+    this.#isOpening = this.#hasSentSinceFrame = false
+    this.#askedAt = Number.POSITIVE_INFINITY
+    this.#quietSince = now
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+  }
+
+  /** Limits a sample, because one long stall of either process would otherwise delay the detection of the next silence by seconds. */
+  #limited(waitedMs: number): number {
+    return Math.min(waitedMs, this.#patienceMs())
+  }
+
+  #patienceMs(): number {
+    const roundTrips = OVERDUE_ROUND_TRIPS * (this.#isOpening ? HANDSHAKE_ROUND_TRIPS : 1)
+    return Math.max(OVERDUE_MS_MIN, roundTrips * this.roundTripMs)
+  }
+
+  #overdueAt(): number {
+    const answerAt = this.#askedAt + this.#patienceMs()
+    if (!this.#owner.hasPendingRequests()) return answerAt
+    return Math.min(answerAt, this.#quietSince + SILENCE_MS_MIN + this.roundTripMs)
+  }
+
+  #arm(delayMs: number): void {
+    if (this.#isStopped) return
+    this.#timer = this.#runtime.timers.after(Math.ceil(delayMs), this.#check)
+    this.#timer.keepAlive?.(false)
+  }
+
+  readonly #check = (): void => {
+    const { clock, random } = this.#runtime
+    const now = clock.monotonicMs()
+    const leftMs = this.#overdueAt() - now
+    if (leftMs === Number.POSITIVE_INFINITY) this.#timer = null
+    else if (leftMs > 0) this.#arm(Math.min(leftMs, OVERDUE_MS_MIN))
+    // The jitter keeps the clients of one leader from asking together.
+    else if (this.#owner.silent(now - this.#quietSince) || this.#isOpening)
+      this.#arm(LEADER_PROBE_MS * (1 + random.next()))
+    else this.#timer = null
+  }
+}

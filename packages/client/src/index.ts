@@ -5,6 +5,7 @@ export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyV
 export { type Duration, durationMs } from './api/duration.ts'
 export type {
   GetOrSetOptions,
+  GetOrSetOutcome,
   LoadContext,
   Loader,
   LoaderContext,

@@ -133,8 +133,16 @@ export const FILL_RENEWALS = 4
  * hung loader alive, and it would block them all forever.
  */
 export const FILL_LOAD_MS = 20_000
-/** `getOrSet` waits `timeout / FILL_TIMEOUT_DIVISOR` for the cluster, then runs the loader without the cluster in the remaining time. */
+/** One request of `getOrSet` may take `timeout / FILL_TIMEOUT_DIVISOR`. The loader then runs without the cluster in the remaining time. */
 export const FILL_TIMEOUT_DIVISOR = 3
+/** The default `awayAfter` as a fraction of the `timeout`. It leaves half for the loader, and a margin for timers that fire late. */
+export const FILL_AWAY_FRACTION = 0.45
+/** A call that may load without a lease waits for at most this many leases, and tries to acquire one at most this often in a row. */
+export const FILL_LEASES_MAX = 2
+/** For how many keys without callers a client remembers since when their load runs. */
+export const FILL_SEEN_LOADS_MAX = 1_000
+/** With `staleIfError`, a load counts as failed after this fraction of the `timeout`. The rest is for reading the key again. */
+export const FILL_FAILED_FRACTION = 0.9
 /**
  * The most loads of one key that a client runs while it cannot store their values. A late caller waits `timeout / FILL_LOADS_MAX` before it
  * starts another, so this many suffice for every loader that fits into the rest of the timeout.

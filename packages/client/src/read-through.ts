@@ -5,6 +5,7 @@ import {
   type FillTimes,
   fillTimes,
   type GetOrSetOptions,
+  type GetOrSetOutcome,
   type LoadContext,
   type Loader,
 } from './api/get-or-set-options.ts'
@@ -13,10 +14,11 @@ import { checkedTimeout, type Key } from './api/options.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
-import type { KeyState } from './compound/key-handle.ts'
+import type { KeyHandle } from './compound/key-handle.ts'
 import { countOnce } from './fill/count-once.ts'
-import { getOrSet, isStale } from './fill/get-or-set.ts'
-import { leaseKeyOf } from './fill/revalidate.ts'
+import { type FillResult, isStale } from './fill/fill.ts'
+import { getOrSet } from './fill/get-or-set.ts'
+import { leaseKeyOf } from './fill/lease.ts'
 import type { KeyAccess } from './key-access.ts'
 import { mayServeStale, type TaggedReads, type TagQuery } from './tagged-reads.ts'
 import type { Codec } from './values/codec.ts'
@@ -39,6 +41,7 @@ export class ReadThrough {
     key: Key,
     loader: Loader<V, LoadContext>,
     options: GetOrSetOptions<Duration>,
+    report?: (outcome: GetOrSetOutcome) => void,
   ): Promise<V> {
     const { timeoutMs, operations } = this.#options
     const times = fillTimes(options, checkedTimeout(options.timeout, timeoutMs))
@@ -48,11 +51,17 @@ export class ReadThrough {
     // Copy the key before the first `await`, because the caller may modify its array.
     const copied = typeof key === 'string' ? key : keyBytes(key)
     const hit = cached === null ? null : await cached
-    if (hit?.value !== undefined && !isStale(hit, times)) return hit.value as V
+    if (hit?.value !== undefined && !isStale(hit, times)) {
+      report?.('hit')
+      return hit.value as V
+    }
     // The near cache has counted a hit, but the read from the node decides.
     if (cached !== null) this.#options.calls.links.corrections.falseHit()
     const load = withStoredForm(loader, this.#options.codec, this.#codec)
-    return this.#fill(keyBytes(copied), load, options, times, body, known)
+    const result = await this.#fill(keyBytes(copied), load, options, times, body, known)
+    if (result.outcome === 'failed') throw result.error
+    report?.(result.outcome)
+    return result.value
   }
 
   #fill<V>(
@@ -62,32 +71,42 @@ export class ReadThrough {
     times: FillTimes,
     body: ReadBody,
     known: readonly string[],
-  ): Promise<V> {
+  ): Promise<FillResult<V>> {
     const { scopes, revalidations, waiters, events, tagScope } = this.#options
     // Without a lease key there is no background reload, so a softly invalidated value would never be replaced.
     const leaseKey = times.staleMs > 0 ? leaseKeyOf(key) : null
     const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
     const query: TagQuery = { tags: known, allowStale: leaseKey !== null && mayServeStale(), read }
     const handle = this.#access.of<V>(key, options, body, this.#reads.seen(query))
-    const access = countOnce(handle, this.#options.calls.links.corrections)
+    const access = countOnce(handle, this.#options.calls.links.corrections, times)
     const tags = { scope: tagScope, known, isDeclared: (options.tags ?? this.#options.tags) !== undefined }
-    const stale = (seen: KeyState<V>): void => {
-      if (leaseKey === null) return
-      const lease = this.#access.of(leaseKey, options)
-      revalidations.start(seen, { key, access, lease, loader, times, tags })
-    }
+    const leaseAccess = leaseKey && ((): KeyHandle => this.#access.of(leaseKey, options))
     if (known.length > 0)
       query.prefetched = tagScope.prefetch(known, {
         read,
         timeout: times.requestTimeoutMs,
-        ttlMs: times.ttl ?? 0,
+        ttlMs: times.ttl ?? Infinity,
+        allowStale: times.staleMs > 0,
       })
-    return scopes.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (scope) =>
-      getOrSet(
-        { key, waiters, scopes, events, access, codec: this.#codec, loader, times, tags, stale },
-        scope,
-      ),
-    )
+    const { signal } = options
+    const { prefetched } = query
+    const codec = this.#codec
+    const fill = {
+      key,
+      waiters,
+      revalidations,
+      scopes,
+      events,
+      access,
+      leaseAccess,
+      codec,
+      loader,
+      tags,
+      prefetched,
+      times,
+      signal,
+    }
+    return scopes.run({ timeoutMs: times.timeoutMs, signal }, (scope) => getOrSet(fill, scope))
   }
 
   /** Returns the read that `getOrSet` uses. It is never a stale read, which could reload an existing value or return a deleted one. */

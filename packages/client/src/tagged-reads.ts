@@ -120,7 +120,8 @@ export class TaggedReads {
     if (hit !== null) return hit
     const result = operations.run(key, body, options, map)
     const timeout = checkedTimeout(options.timeout, timeoutMs)
-    query.prefetched = tagScope.prefetch(query.tags, { read: this.stateRead(options), timeout, ttlMs: 0 })
+    const read = this.stateRead(options)
+    query.prefetched = tagScope.prefetch(query.tags, { read, timeout, ttlMs: 0, allowStale })
     return result
   }
 

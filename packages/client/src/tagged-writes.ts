@@ -16,14 +16,15 @@ import {
 } from './api/options.ts'
 import type { ConditionalResult, Written } from './api/results.ts'
 import { type SetBody, setBody } from './api/set-body.ts'
-import { checkedTags, type InvalidateOptions } from './api/tags.ts'
+import { checkedTags, type InvalidateOptions, NO_TAGS } from './api/tags.ts'
 import { ttlOf } from './api/ttl.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { DeadlineScope } from './compound/deadline-scope.ts'
 import { failureOfKey, writeMany } from './dispatch/run-many.ts'
 import type { TaggedReads } from './tagged-reads.ts'
 import { EVERY_TAG } from './tags/pending-invalidations.ts'
-import { formatMoment, parseMoment, type TagStamp } from './tags/tag-scope.ts'
+import { isRefilled } from './tags/refilled-option.ts'
+import { formatMoment, parseMoment, type Prepared } from './tags/tag-scope.ts'
 import { encodeUserValue, resolveCodec } from './values/value.ts'
 
 /** Adds the tag header to an encoded value. */
@@ -89,27 +90,30 @@ export class TaggedWrites {
   ): Promise<T> {
     const { tagScope } = this.#options
     const tags = this.#reads.tagsOf(options)
-    const since = options.since === undefined ? null : parseMoment(options.since)
+    const since = options.since === undefined ? undefined : parseMoment(options.since)
     const allowStale = checkedFlag(options.allowStale ?? false, 'allowStale')
     const ttlMs = ttlOf(options) || Infinity
     const read = this.#reads.stateRead({})
-    const takeStamp = async (timeout: number): Promise<TagStamp> => {
-      await tagScope.refill(tags, { read, timeout, ttlMs, allowStale })
-      if (since?.origin === tagScope.origin) return since
-      // A lazy client learns its origin only from an answer, so compare again after the read.
-      const now = await tagScope.moment(read, timeout)
-      if (since === null || since.origin === now.origin) return since ?? now
+    const prepare = async (timeout: number): Promise<Prepared> => {
+      const refilled = isRefilled(options) ? NO_TAGS : tags
+      const prepared = await tagScope.prepare(refilled, { read, timeout, ttlMs, allowStale }, since)
+      // A lazy client learns its origin only from an answer, so compare after the reads.
+      if (since === undefined) return prepared
+      if (since.origin === prepared.stamp.origin) return { ...prepared, stamp: since }
       throw argumentInvalid(
         'since is a moment of another tagScope or cluster',
         'take the moment from the cache or keyspace that writes the entry',
       )
     }
     return this.#withDeadline(options, async (deadline) => {
-      const stamp = await deadline.race(takeStamp(deadline.callOptions().timeout))
+      const { stamp, written: refills } = await deadline.race(prepare(deadline.callOptions().timeout))
       // The raw codec applies the size limit to the value together with its header.
       const tagger: Tagger = (value) =>
         encodeUserValue(encodeTaggedValue({ ...stamp, tags, value }), resolveCodec('raw'))
-      return write(tagger, { ...options, tags, ...deadline.callOptions() })
+      const result = await write(tagger, { ...options, tags, ...deadline.callOptions() })
+      // The write's outcome is known, so a refill that is late must not reject it.
+      await deadline.race(refills).catch(() => undefined)
+      return result
     })
   }
 

@@ -7,6 +7,7 @@
 // A value that cannot be stored leaves a special placeholder for 10 s. It tells all clients to load at once, instead of queueing for a
 // value that nobody can share. Older clients see an expired lease. If a placeholder is evicted, a second loader runs and the first result
 // is discarded. It is not pinned, because a shard full of pinned entries could then load nothing.
+import { FILL_LEASE_PREFIX, isLongKey, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
@@ -15,31 +16,42 @@ import type { ClientRuntime } from '../runtime.ts'
 import { leaseUntilIn, UNCACHEABLE } from '../values/placeholder.ts'
 
 /**
- * The temporary entry that occupies a key until its loaded value is written. If the entry still exists, the key has not been deleted or
+ * The entry that occupies a key until its loaded value is written. If the entry still exists, the key has not been deleted or
  * overwritten during the load.
  */
 export interface Fence {
+  /** Whether the entry is a stale value, and not a placeholder. */
+  readonly isValue: boolean
   /** Stops any renewals, and resolves with the entry's final version. */
   end(): Promise<Pick<KeyState, 'version'>>
   /** Stops any renewals, and keeps the entry for at least `ms` if it still exists. Never rejects. */
   prolong(ms: number): Promise<void>
-  /** Deletes the entry. Never rejects. */
+  /** Deletes the entry after a failed load, unless it is a value. Never rejects. */
   release(): Promise<void>
-  /** Deletes the entry if its version changed only because of a `touch` or `persist`. Never rejects. */
-  releaseTouched(): Promise<void>
+  /** Deletes the entry, because the source has no value. Never rejects. */
+  clear(): Promise<void>
+  /**
+   * Releases a lease that the write has not replaced, and returns undefined if there is none. With `mayBeTouched`, the write found another
+   * version of a placeholder, perhaps only because of a `touch` or `persist`. Never rejects.
+   */
+  afterWrite(mayBeTouched: boolean): Promise<void> | undefined
 }
 
 /**
- * A marker entry which records that the last loaded value could not be stored. Unlike a lease it has no owner, so several clients may load
- * concurrently.
+ * An entry that the load does not own: a stale value, or the marker which records that the last loaded value could not be stored. The
+ * reload of a stale value has a `lease` under another key, which is released last.
  */
-export class UncacheableMarker implements Fence {
+export class ExistingEntry implements Fence {
+  readonly isValue: boolean
   readonly #access: KeyHandle
   readonly #version: number
+  readonly #lease: FillLease | undefined
 
-  constructor(access: KeyHandle, version: number) {
+  constructor(access: KeyHandle, { version, value }: KeyState, lease?: FillLease) {
+    this.isValue = value !== undefined
     this.#access = access
     this.#version = version
+    this.#lease = lease
   }
 
   async end(): Promise<Pick<KeyState, 'version'>> {
@@ -47,19 +59,26 @@ export class UncacheableMarker implements Fence {
   }
 
   async prolong(): Promise<void> {
-    // Nothing to do. If the marker expires during the write, the next load has a lease.
+    // Nothing to do. If the entry expires during the write, the next load has a lease at the key.
   }
 
   async release(): Promise<void> {
-    await this.#access.remove(this.#version).catch(() => undefined)
+    await (this.isValue ? this.#lease?.release() : this.clear())
   }
 
-  async releaseTouched(): Promise<void> {
-    // Nothing to do, because a marker does not block other callers.
+  async clear(): Promise<void> {
+    await this.#access.remove(this.#version).catch(() => undefined)
+    await this.#lease?.release()
+  }
+
+  afterWrite(): Promise<void> | undefined {
+    return this.#lease?.release()
   }
 }
 
 export class FillLease implements Fence {
+  readonly isValue = false
+  readonly loadId: number
   readonly #access: KeyHandle
   readonly #times: FillTimes
   readonly #timers: ClientRuntime['timers']
@@ -82,6 +101,7 @@ export class FillLease implements Fence {
     timers: ClientRuntime['timers'],
   ) {
     this.#access = access
+    this.loadId = loadIdOf(leaseUntil)
     this.#version = version
     this.#expiryTimes = [leaseUntil]
     this.#times = times
@@ -107,13 +127,21 @@ export class FillLease implements Fence {
     const { version } = await this.end()
     try {
       const removed = await this.#access.remove(version)
-      if (!removed.applied && removed.version > 0) await this.releaseTouched()
+      if (!removed.applied && removed.version > 0) await this.#releaseTouched()
     } catch {
       // Ignore the error, because the lease expires anyway.
     }
   }
 
-  async releaseTouched(): Promise<void> {
+  clear(): Promise<void> {
+    return this.release()
+  }
+
+  afterWrite(mayBeTouched: boolean): Promise<void> | undefined {
+    return mayBeTouched ? this.#releaseTouched() : undefined
+  }
+
+  async #releaseTouched(): Promise<void> {
     try {
       const seen = await this.#access.read({})
       if (this.#isOwn(seen)) await this.#access.remove(seen.version)
@@ -143,7 +171,7 @@ export class FillLease implements Fence {
       // Stop renewing if the key was deleted or overwritten, or another client now holds the lease.
       if (!this.#isOwn(seen)) return
       const known = leaseUntilOf(seen)
-      const leaseUntil = seen.t + leaseMs + (known % 1)
+      const leaseUntil = seen.t + leaseMs + loadIdOf(known)
       this.#expiryTimes = [known, leaseUntil]
       const held = await this.#access.writeLease(seen, { leaseMs, leaseUntil }, { timeout: leaseMs })
       if (!held.applied) return
@@ -159,6 +187,39 @@ export class FillLease implements Fence {
     return this.#expiryTimes.includes(leaseUntilOf(seen))
   }
 }
+
+/**
+ * Writes a lease over `seen`. Resolves with null if the entry has changed. The write does not get the
+ * caller's signal, because an aborted write could still acquire the lease, and that orphaned lease would block all other callers.
+ */
+export async function acquireLease(
+  access: KeyHandle,
+  seen: Pick<KeyState, 'version' | 't'>,
+  { times, timeout }: { readonly times: FillTimes; readonly timeout: number },
+  { timers, random }: Pick<ClientRuntime, 'timers' | 'random'>,
+): Promise<FillLease | null> {
+  const { leaseMs } = times
+  const leaseUntil = seen.t + leaseMs + random.next()
+  const held = await access.writeLease(seen, { leaseMs, leaseUntil }, { timeout })
+  return held.applied ? new FillLease(access, { version: held.version, leaseUntil }, times, timers) : null
+}
+
+/**
+ * Returns the key under which the lease for the reload of a stale value is stored, or null if that key would be too long. Such a value is
+ * not reloaded in the background, and a caller that must reload it replaces it with a lease.
+ */
+export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
+  // The lease of a short key stays short, or it would raise the cluster's level.
+  const bytesMax = isLongKey(key) ? limits.keyBytes : limits.shortKeyBytes
+  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > bytesMax) return null
+  const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
+  leaseKey.set(FILL_LEASE_PREFIX)
+  leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)
+  return leaseKey
+}
+
+/** Returns the id of the load that holds the lease. Renewals keep it. */
+export const loadIdOf = (leaseUntil: number): number => leaseUntil % 1
 
 /** Whether the key holds the marker for a loaded value that could not be stored. */
 export const isMarkedUncacheable = (seen: KeyState): boolean => leaseUntilOf(seen) === UNCACHEABLE

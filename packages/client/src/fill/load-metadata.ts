@@ -13,7 +13,14 @@ import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Events } from '../observe/events.ts'
 import { stateReads } from '../tags/state-store.ts'
-import { type CheckOptions, formatMoment, type TagScope, type TagStamp } from '../tags/tag-scope.ts'
+import { IS_REFILLED, type RefilledOption } from '../tags/refilled-option.ts'
+import {
+  type CheckOptions,
+  formatMoment,
+  type Prefetched,
+  type TagScope,
+  type TagStamp,
+} from '../tags/tag-scope.ts'
 import { IF_LARGE, type IfLargeOption } from '../values/large-value.ts'
 import type { Waiters } from './waiters.ts'
 
@@ -37,10 +44,12 @@ export interface LoadMetadataDeps {
 export class LoadMetadata {
   readonly #deps: LoadMetadataDeps
   #tags: readonly string[]
-  /** Includes the stale-while-revalidate window. Undefined if the entry never expires, and 0 if the value has already expired. */
+  /** Includes `staleMs`. Undefined if the entry never expires, and 0 if the value has already expired. */
   #ttl: number | undefined
   /** Invariant: taken before the loader started. */
   #stamp: TagStamp | null = null
+  #hasAskedForMoment = false
+  #hasLoaderStarted = false
   /** The reason why `takeMoment` failed. */
   #failure: unknown = null
   /** Why no entry can have the tags or the time to live that the loader gave, or null. */
@@ -56,25 +65,32 @@ export class LoadMetadata {
    * Whether the value is likely to get tags. Other loads must not depend on the shard of the tags. A wrong guess is safe, because a tagged
    * value without a moment is not stored, and it happens once per client (decision 51).
    */
-  needsMoment(seen: KeyState): boolean {
+  #needsMoment(seen: KeyState): boolean {
     const { tags, waiters, loader } = this.#deps
     if (tags.isDeclared || seen.freshness !== undefined || waiters.hasUnexpectedTags) return true
     return loader.length > 0 && /\btag\b/.test(Function.prototype.toString.call(loader))
   }
 
-  /** Refills the known tags and takes the moment. Rejects only if the call has tags and must not load without them. */
-  async takeMoment(): Promise<void> {
+  /**
+   * Refills the known tags and takes the moment, if the value that replaces `seen` needs one. The loader need not wait for the end, but its
+   * value is then not stored. Rejects only if the call has tags and must not load without them.
+   */
+  async takeMoment(seen: KeyState, prefetched?: Prefetched): Promise<void> {
+    if (!this.#needsMoment(seen)) return
     const { tags, times } = this.#deps
+    this.#hasAskedForMoment = true
     try {
-      await tags.scope.refill(tags.known, this.#checkOptions())
-      this.#stamp = await tags.scope.moment(stateReads.linearizable, times.requestTimeoutMs)
+      const { stamp } = await tags.scope.prepare(tags.known, { ...this.#checkOptions(), prefetched })
+      if (!this.#hasLoaderStarted) this.#stamp = stamp
     } catch (error) {
       if (tags.isDeclared && !(times.loadsIfUnavailable && isUnavailable(error))) throw error
       this.#failure = error
     }
   }
 
-  context(signal: AbortSignal): LoadContext {
+  /** Returns the argument for the loader, which starts now. */
+  startLoader(signal: AbortSignal): LoadContext {
+    this.#hasLoaderStarted = true
     return {
       signal,
       tag: (...tags) => {
@@ -104,25 +120,35 @@ export class LoadMetadata {
   }
 
   /**
-   * Resolves with the options for writing the loaded value, or null if it must not be stored. Storing a dead value would be safe, but every
-   * waiter would then miss and load in turn. `acceptsStale` also accepts a value that was softly invalidated during its load.
+   * Returns the options for writing the loaded value, or null if it must not be stored.
    * @throws QuorateError `VALUE_INVALID`, `not-done`, if the loader's tags or time to live break a limit.
    */
-  async writeOptions(acceptsStale: boolean): Promise<(TtlOption & TagOptions & IfLargeOption) | null> {
-    const [tags, ttl, stamp] = [this.#tags, this.#ttl, this.#stamp]
+  writeOptions(): (TtlOption & TagOptions & IfLargeOption & RefilledOption) | null {
+    const [tags, ttl, stamp, failure] = [this.#tags, this.#ttl, this.#stamp, this.#failure]
     if (ttl === 0) return null
     if (this.#refusal !== null) throw this.#refusal
     const common = this.#deps.times.allowsLarge ? { ttl } : ({ ttl, [IF_LARGE]: 'refuse' } as const)
     if (tags.length === 0) return common
-    if (stamp === null) {
-      if (this.#failure === null) this.#deps.waiters.hasUnexpectedTags = true
-      else if (!isUnavailable(this.#failure)) this.#deps.events.emit('error', { error: this.#failure })
-      return null
-    }
-    const options = this.#checkOptions()
-    const freshness = await this.#deps.tags.scope.check(stamp, tags, { ...options, allowStale: acceptsStale })
-    if (freshness === 'dead') return null
-    return { ...common, tags, since: formatMoment(stamp), allowStale: options.allowStale }
+    if (stamp !== null) return { ...common, tags, since: formatMoment(stamp), [IS_REFILLED]: true }
+    if (!this.#hasAskedForMoment) this.#deps.waiters.hasUnexpectedTags = true
+    else if (failure !== null && !isUnavailable(failure)) this.#deps.events.emit('error', { error: failure })
+    return null
+  }
+
+  /**
+   * Checks the value's tags, and refills those that the loader has added. Resolves with true if one was invalidated during the load;
+   * `acceptsStale` ignores soft invalidations. Never rejects, because every reader checks the tags again.
+   */
+  async isInvalidated(acceptsStale: boolean): Promise<boolean> {
+    const [tags, stamp, options] = [this.#tags, this.#stamp, this.#checkOptions()]
+    if (tags.length === 0 || stamp === null) return false
+    const { scope } = this.#deps.tags
+    // The check of a fresh value ignores the `hard/` keys, but these too must exist and outlive the entry.
+    const [checked] = await Promise.allSettled([
+      scope.check(stamp, tags, { ...options, allowStale: acceptsStale }),
+      options.allowStale && scope.prepare(tags, options, stamp).then(({ written }) => written),
+    ])
+    return checked.status === 'fulfilled' && checked.value === 'dead'
   }
 
   #checkOptions(): CheckOptions {

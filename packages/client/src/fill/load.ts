@@ -2,48 +2,40 @@
 // the load continues for the others.
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
-import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
-import { isUnavailable } from '../api/unavailable.ts'
-import { isUncacheable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
-import type { Events } from '../observe/events.ts'
-import type { Codec } from '../values/codec.ts'
-import { isLarge } from '../values/large-value.ts'
-import { encodeUserValue } from '../values/value.ts'
+import type { Budget } from './budget.ts'
 import { callLoader } from './call-loader.ts'
-import { type Fence, isMarkedUncacheable, FillLease, UncacheableMarker } from './lease.ts'
-import { type FillTags, LoadMetadata } from './load-metadata.ts'
+import type { Fill, FillResult } from './fill.ts'
+import { acquireLease, ExistingEntry, type Fence, type FillLease } from './lease.ts'
+import { LoadMetadata } from './load-metadata.ts'
 import { whileLoading } from './recursion-guard.ts'
-import { type SharedOutcome, shareError, shareValue } from './shared-outcome.ts'
+import { type Replay, shareError, shareValue } from './shared-result.ts'
+import { storeValue } from './store-value.ts'
 import { loaderTimeout } from './timeout-errors.ts'
-import { markUncacheable, notCachedError } from './uncacheable.ts'
-import type { RunningLoad, Waiter, Waiters } from './waiters.ts'
+import type { RunningLoad, Waiter } from './waiter.ts'
 
-export interface LoadDeps<V> {
-  readonly key: Uint8Array
-  readonly events: Events
-  readonly waiters: Waiters
+export interface LoadDeps<V> extends Fill<V> {
+  /** The waiter and the budget of the caller that supplied the loader. */
   readonly waiter: Waiter
-  readonly access: KeyHandle<V>
-  readonly codec: Codec
-  readonly loader: Loader<V, LoadContext>
-  readonly tags: FillTags
-  readonly times: FillTimes
-  /** Whether the caller that supplied the loader has aborted. */
+  readonly budget: Budget
   readonly isAborted: () => boolean
 }
 
-/**
- * The loaded value, or why the loader did not run:
- * - `lost`: another client acquired the lease first.
- * - `late`: the lease had expired by the time it was confirmed, so another client may already be loading.
- */
-export type LoadOutcome<V> = { readonly value: V } | 'lost' | 'late'
+/** What a caller has read of a key that needs a load. */
+export interface Observation<V> {
+  readonly entry: KeyState<V>
+  /** The entry that holds the key's lease, if it has one. That is `entry` itself, unless a stale value must stay there. */
+  readonly lease: KeyState
+  readonly leaseAccess: KeyHandle
+  /** When the reads began, in monotonic ms. The duration of a new lease is measured from then. */
+  readonly readAt: number
+}
 
 export class Load<V> implements RunningLoad {
+  kind: RunningLoad['kind'] = 'leased'
   heldAt: number = Number.POSITIVE_INFINITY
-  number: number = Number.POSITIVE_INFINITY
+  number = 0
   readonly #deps: LoadDeps<V>
   readonly #metadata: LoadMetadata
   readonly #controller = new AbortController()
@@ -60,67 +52,84 @@ export class Load<V> implements RunningLoad {
   }
 
   /**
-   * Acquires the key's lease and runs the loader. `seen` is the read that found the lease free, and the lease duration is measured from
-   * that read's start, `readAt`. If `seen` is null, the cluster is unavailable and the value is not stored.
+   * Acquires the lease that `seen` found free, and runs the loader. The loader does not run if the lease is `lost`, or if the cluster is
+   * `away`. `timeoutMs` is that of each request for the lease.
    */
-  run(seen: KeyState<V> | null, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
+  withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | 'lost' | 'away'> {
+    return this.#track(this.#withLease(seen, timeoutMs))
+  }
+
+  /** Runs the loader. Its value is stored only in place of the `marker` of an uncacheable value. Never rejects. */
+  withoutLease(marker: KeyState<V> | null): Promise<FillResult<V>> {
+    this.kind = marker === null ? 'unstored' : 'marked'
+    if (marker === null) return this.#track(this.#load(null, null))
+    const { access, prefetched } = this.#deps
+    return this.#track(
+      this.#load(new ExistingEntry(access, marker), this.#metadata.takeMoment(marker, prefetched)),
+    )
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
     const { waiters, waiter } = this.#deps
-    const work = async (): Promise<LoadOutcome<V>> =>
-      seen === null ? { value: await this.#load(null) } : this.#run(seen, readAt, timeoutMs)
-    const end = waiters.held(waiter.trackLoad(this, work()))
+    const end = waiters.held(waiter.trackLoad(this, work))
     // Avoid an unhandled rejection, because all callers may have stopped waiting.
-    end.catch(() => undefined)
+    end.catch(ignore)
     return end
   }
 
-  async #run(seen: KeyState<V>, readAt: number, timeoutMs: number): Promise<LoadOutcome<V>> {
-    const { waiters, access, times } = this.#deps
-    const { clock, timers, random } = waiters.runtime
-    const needsMoment = this.#metadata.needsMoment(seen)
-    // Take no lease for an uncacheable value. Other clients would wait for this load, and then have to load the value themselves anyway.
-    if (isMarkedUncacheable(seen))
-      return { value: await this.#load(new UncacheableMarker(access, seen.version), needsMoment) }
-    const { leaseMs } = times
-    const leaseUntil = seen.t + leaseMs + random.next()
-    // Do not pass the caller's signal. An aborted write could still acquire the lease, and that orphaned lease would block all other
-    // callers.
-    const held = await access
-      .writeLease(seen, { leaseMs, leaseUntil }, { timeout: timeoutMs })
-      .catch((error: unknown) => {
-        if (times.loadsIfUnavailable && isUnavailable(error)) return null
-        throw error
-      })
-    if (held === null) return { value: await this.#load(null) }
-    if (!held.applied) return 'lost'
-    const now = clock.monotonicMs()
-    if (now - readAt >= leaseMs) return 'late'
-    this.heldAt = now
-    return {
-      value: await this.#load(
-        new FillLease(access, { version: held.version, leaseUntil }, times, timers),
-        needsMoment,
-      ),
+  async #withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | 'lost' | 'away'> {
+    const { waiters, waiter, access, budget, prefetched } = this.#deps
+    const acquiring = this.#acquire(seen, timeoutMs)
+    const moment = this.#metadata.takeMoment(seen.entry, prefetched)
+    moment.catch(ignore)
+    const lease = await budget.within(acquiring)
+    if (lease === 'lost') return lease
+    if (lease === null) {
+      // A lease that arrives after the loader has started is no fence for it, because a deletion may have come in between.
+      this.#wakeAfter(acquiring.then((late) => (late === 'lost' ? undefined : late.release()), ignore))
+      return 'away'
     }
+    this.heldAt = waiters.runtime.clock.monotonicMs()
+    waiter.sawLease(lease.loadId)
+    const fence = seen.leaseAccess === access ? lease : new ExistingEntry(access, seen.entry, lease)
+    return this.#load(fence, moment).finally(() => waiter.leaseEnded(lease.loadId))
+  }
+
+  async #acquire(seen: Observation<V>, timeout: number): Promise<FillLease | 'lost'> {
+    const { waiters, access, times } = this.#deps
+    const lease = await acquireLease(seen.leaseAccess, seen.lease, { times, timeout }, waiters.runtime)
+    if (lease === null) return 'lost'
+    let isCurrent = seen.leaseAccess === access
+    try {
+      // A lease under another key says nothing about the entry, which another client may have reloaded in the meantime.
+      isCurrent ||= (await access.read({ timeout })).version === seen.entry.version
+    } finally {
+      if (!isCurrent) this.#wakeAfter(lease.release())
+    }
+    // If the lease has expired on its way, another client may already be loading.
+    if (isCurrent && waiters.runtime.clock.monotonicMs() - seen.readAt < times.leaseMs) return lease
+    await lease.end()
+    return 'lost'
   }
 
   /**
-   * Runs the loader and replaces the key's temporary entry (`fence`) with the value, or deletes that entry if there is no value. If `fence`
-   * is null, nothing is written.
+   * Runs the loader and replaces the `fence` with the value, or deletes it if there is no value. If `fence` is null, nothing is written.
+   * Never rejects.
    */
-  async #load(fence: Fence | null, needsMoment = false): Promise<V> {
-    const { waiters, waiter, codec } = this.#deps
+  async #load(fence: Fence | null, moment: Promise<void> | null): Promise<FillResult<V>> {
+    const { waiters, waiter, budget, codec } = this.#deps
     this.number = waiters.nextLoadNumber()
     try {
-      if (needsMoment) await this.#metadata.takeMoment()
+      if (moment !== null) await budget.within(moment)
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
       waiter.ended(this.number, shareValue(value, codec))
-      this.#wakeAfter(fence?.release())
-      return value
+      this.#wakeAfter(fence?.clear())
+      return { outcome: 'not-stored', value }
     } catch (error) {
       if (this.#isShared(error)) waiter.ended(this.number, shareError(error))
       this.#wakeAfter(fence?.release())
-      throw error
+      return { outcome: 'failed', error }
     }
   }
 
@@ -128,62 +137,45 @@ export class Load<V> implements RunningLoad {
    * Writes the value and returns it, or returns the key's newer value if another write came first. Never rejects, because the loaded value
    * is usable even if the write fails.
    */
-  async #store(fence: Fence, value: V): Promise<V> {
+  async #store(fence: Fence, value: V): Promise<FillResult<V>> {
     const { waiters, waiter, times, codec } = this.#deps
     // Limit the wait, because a lease renewal may have to finish before the write. After the timeout the write continues in the background,
     // still guarded by its version condition.
     const writeTimeout = new Promise<'unfinished'>((resolve) => {
-      this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve('unfinished'))
+      const maxMs = Math.min(times.requestTimeoutMs, times.awayAfterMs)
+      this.#limit = waiters.runtime.timers.after(maxMs, () => resolve('unfinished'))
     })
-    const write = waiters.held(this.#write(fence, value))
+    const write = Promise.race([waiters.held(this.#write(fence, value)), writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
-    const copy: SharedOutcome = (callerCodec) => shareValue(value, codec)(callerCodec)
-    const stored = await waiter.writing(this.number, copy, Promise.race([write, writeTimeout]))
+    const copy: Replay = (callerCodec) => shareValue(value, codec)(callerCodec)
+    const stored = await waiter.writing(this.number, copy, write)
     this.#limit?.cancel()
-    if (stored === null || stored === 'unfinished') waiter.ended(this.number, shareValue(value, codec))
-    waiter.wake()
-    if (stored === 'unfinished') return copy(codec) as V
-    return stored === null ? value : stored.value
+    if (stored !== null && stored !== 'unfinished') return stored
+    waiter.ended(this.number, shareValue(value, codec))
+    return { outcome: 'not-stored', value: stored === null ? value : (copy(codec) as V) }
   }
 
   /**
-   * Writes the value unless the key was deleted or overwritten, or a tag invalidated, during the load. Resolves with the key's resulting
-   * value, or null if it has none. Never rejects.
+   * Writes the value unless the key was deleted or overwritten during the load. Resolves with the key's resulting value, or null if it has
+   * none. Never rejects.
    */
-  async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
-    const { access, times, codec } = this.#deps
+  async #write(fence: Fence, value: V): Promise<FillResult<V> | null> {
     try {
-      const options = await this.#metadata.writeOptions(false)
-      if (options === null) {
-        await markUncacheable(access, await fence.end())
-        return null
-      }
-      const isSlow = times.allowsLarge && isLarge(encodeUserValue(value, codec))
-      // If the lease expired while a large value is on its way, the write would fail at every load.
-      if (isSlow) await fence.prolong(times.timeoutMs)
-      const stored = await access.replace(await fence.end(), value, {
-        ...options,
-        timeout: isSlow ? times.timeoutMs : times.requestTimeoutMs,
-      })
-      if (stored.applied) return { value }
-      if (stored.value !== undefined) return { value: stored.value as V }
-      if (stored.version > 0) this.#wakeAfter(fence.releaseTouched())
-    } catch (error) {
-      this.#wakeAfter(isUncacheable(error) ? this.#refused(fence, error) : fence.release())
+      const loaded = { fence, value, metadata: this.#metadata }
+      const stored = await storeValue(this.#deps, loaded, this.#deps.times.requestTimeoutMs)
+      const isTouched = stored?.applied === false && stored.value === undefined && stored.version > 0
+      this.#wakeAfter(fence.afterWrite(isTouched))
+      if (stored?.applied === true) return { outcome: 'loaded', value }
+      if (stored?.value !== undefined) return { outcome: 'not-stored', value: stored.value as V }
+    } catch {
+      this.#wakeAfter(fence.release())
     }
     return null
   }
 
-  /** Emits an error for a value that can never be stored, and marks the key as uncacheable for other callers. Never rejects. */
-  async #refused(fence: Fence, error: QuorateError): Promise<void> {
-    const { key, access, events } = this.#deps
-    events.emitNotCached(notCachedError(key, error))
-    await markUncacheable(access, await fence.end())
-  }
-
   /**
-   * Calls the loader, and aborts it once it exceeds both `FILL_LOAD_MS` and the waiters' longest timeout, because a hung loader would block
-   * all other loads of the key.
+   * Calls the loader, and aborts it once it exceeds both `FILL_LOAD_MS` and the waiters' longest timeout, because a hung loader would keep
+   * the key from being cached.
    */
   async #runLoader(): Promise<V> {
     const { key, waiters, waiter, loader } = this.#deps
@@ -198,7 +190,7 @@ export class Load<V> implements RunningLoad {
     checkDeadline()
     try {
       return await whileLoading(waiters, key, () =>
-        callLoader(loader, this.#metadata.context(this.#controller.signal)),
+        callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
       )
     } finally {
       this.#limit?.cancel()
@@ -214,11 +206,14 @@ export class Load<V> implements RunningLoad {
     return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)
   }
 
-  #wakeAfter(released: Promise<void> = Promise.resolve()): void {
+  /** Lets the other callers read again once the lease is gone. */
+  #wakeAfter(released: Promise<void> | undefined): void {
     const { waiters, waiter } = this.#deps
-    void waiters.held(released).then(() => waiter.wake())
+    if (released !== undefined) void waiters.held(released).then(() => waiter.wakeOthers())
   }
 }
+
+const ignore = (): undefined => undefined
 
 const isAbort = (error: unknown): boolean =>
   error instanceof QuorateError ? error.code === 'ABORTED' : isError(error) && error.name === 'AbortError'

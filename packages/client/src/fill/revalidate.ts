@@ -1,40 +1,27 @@
 // Reloads a value in the background while the old value is still served. The fill lease is stored under a separate key, so readers do not
 // see it.
-import { FILL_LEASE_PREFIX, KeySet, limits, QuorateError, isLongKey } from '@quorate/protocol'
+import { KeySet, QuorateError } from '@quorate/protocol'
 import type { FillTimes, LoadContext, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
-import { isUncacheable } from '../calls/failures.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import { REVALIDATE_PAUSE_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
+import type { Codec } from '../values/codec.ts'
 import { callLoader } from './call-loader.ts'
-import { FillLease } from './lease.ts'
+import { acquireLease, ExistingEntry, type FillLease } from './lease.ts'
 import { type FillTags, LoadMetadata } from './load-metadata.ts'
 import { whileLoading } from './recursion-guard.ts'
+import { storeValue } from './store-value.ts'
 import { loaderTimeout } from './timeout-errors.ts'
-import { markUncacheable, notCachedError } from './uncacheable.ts'
 import type { Waiters } from './waiters.ts'
-
-/**
- * Returns the key under which the lease is stored, or null if that key would be too long. In that case the value is reloaded only after it
- * expires.
- */
-export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
-  // The lease of a short key stays short, or it would raise the cluster's level.
-  const bytesMax = isLongKey(key) ? limits.keyBytes : limits.shortKeyBytes
-  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > bytesMax) return null
-  const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
-  leaseKey.set(FILL_LEASE_PREFIX)
-  leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)
-  return leaseKey
-}
 
 export interface Revalidation<V> {
   readonly key: Uint8Array
   readonly access: KeyHandle<V>
   /** The handle for the key that stores the lease. */
   readonly lease: KeyHandle
+  readonly codec: Codec
   readonly loader: Loader<V, LoadContext>
   readonly tags: FillTags
   readonly times: FillTimes
@@ -75,30 +62,30 @@ export class Revalidations {
     scope: DeadlineScope,
   ): Promise<boolean> {
     const { access, times } = revalidation
-    const { leaseMs } = times
-    const { timers, random } = this.#waiters.runtime
+    const deps = { ...revalidation, events: this.#events, waiters: this.#waiters }
     let lease: FillLease | null = null
     const heldAt = scope.now
     try {
-      const leaseUntil = seen.t + leaseMs + random.next()
-      const taken = await revalidation.lease.writeLease(
-        { version: 0 },
-        { leaseMs, leaseUntil },
-        scope.callOptions(times.timeoutMs),
+      const { timeout } = scope.callOptions(times.timeoutMs)
+      lease = await acquireLease(
+        revalidation.lease,
+        { version: 0, t: seen.t },
+        { times, timeout },
+        this.#waiters.runtime,
       )
-      if (!taken.applied) return false
-      lease = new FillLease(revalidation.lease, { version: taken.version, leaseUntil }, times, timers)
+      if (lease === null) return false
       // Read again, because another client may have reloaded the value before this client acquired the lease.
       const now = await access.read(scope.callOptions(times.timeoutMs))
       if (now.version !== seen.version) return true
       // Give up if the lease expired during these requests, because another client may hold it now.
-      if (scope.now - heldAt >= leaseMs) return false
-      const metadata = new LoadMetadata({ ...revalidation, events: this.#events, waiters: this.#waiters })
-      if (metadata.needsMoment(seen)) await metadata.takeMoment()
+      if (scope.now - heldAt >= times.leaseMs) return false
+      const metadata = new LoadMetadata(deps)
+      await metadata.takeMoment(seen)
       const value = await loadWithin(scope, revalidation, metadata)
       // Both writes are conditional on the version that was read, so a concurrent deletion or write wins.
       if (value === undefined) await access.remove(seen.version)
-      else await this.#replace(seen, value, metadata, revalidation, scope)
+      else
+        await storeValue(deps, { fence: new ExistingEntry(access, seen), metadata, value }, times.timeoutMs)
       return true
     } catch (error) {
       // Closing the client is not a failure, so emit no event for it.
@@ -106,26 +93,6 @@ export class Revalidations {
       return false
     } finally {
       if (lease !== null) void this.#waiters.held(lease.release())
-    }
-  }
-
-  /** Writes the new value. If it is uncacheable, the old value is still removed, because it would otherwise be served until it expires. */
-  async #replace<V>(
-    seen: KeyState<V>,
-    value: V,
-    metadata: LoadMetadata,
-    revalidation: Revalidation<V>,
-    scope: DeadlineScope,
-  ): Promise<void> {
-    const { key, access, times } = revalidation
-    try {
-      const options = await metadata.writeOptions(true)
-      if (options === null) await markUncacheable(access, seen)
-      else await access.replace(seen, value, { ...scope.callOptions(times.timeoutMs), ...options })
-    } catch (error) {
-      if (!isUncacheable(error)) throw error
-      this.#events.emitNotCached(notCachedError(key, error))
-      await markUncacheable(access, seen)
     }
   }
 }
@@ -144,7 +111,7 @@ async function loadWithin<V>(
   try {
     // The load is its own owner, because it holds no lease at the key, and so may request that key without a deadlock.
     const loading = whileLoading(controller, key, () =>
-      callLoader(loader, metadata.context(controller.signal)),
+      callLoader(loader, metadata.startLoader(controller.signal)),
     )
     return await scope.race(loading, () => loaderTimeout(maxLoadMs(times)))
   } catch (error) {

@@ -1,14 +1,14 @@
 // Looks up since when a tag is valid, and refills or extends its state on the way (docs/internals/tags.md, "Refills").
 //
-// A refill writes a placeholder if the key is absent, reads the parent linearizably, and writes the parent's number if the placeholder
-// still has its version. A client that cannot write uses the parent's number. A client that finds that a key would expire before its
-// entry extends it to twice the entry's time to live, and at least ten minutes.
+// A refill writes a placeholder if the key is absent, learns the parent's number, and writes that number if the placeholder still has its
+// version. A client that cannot write uses the parent's number. A client that finds that a key would expire before its entry extends it to
+// twice the entry's time to live, and at least ten minutes.
 import { KeyMap, limits } from '@quorate/protocol'
 import type { ReadBody } from '../calls/operation-body.ts'
 import { runMany } from '../dispatch/run-many.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
 import { TAG_STATE_TTL_MS_MIN } from '../limits.ts'
-import { type StateEntry, stateReads, type StateStore } from './state-store.ts'
+import { type SeenState, type StateEntry, stateReads, type StateStore } from './state-store.ts'
 
 export interface LookupOptions {
   readonly read: ReadBody
@@ -19,19 +19,42 @@ export interface LookupOptions {
 }
 
 export interface Validity {
-  /** No invalidation between this moment and the start of the lookup concerned the key. Infinity if no such moment is known. */
+  /** No invalidation after this moment and up to `asOf` concerned the key. Infinity if no such moment is known. */
   readonly validSince: number
-  /** How long the key still lives. */
+  /** The shard's version counter at some time during the lookup. */
+  readonly asOf: number
+  /** How long the key lives once `written` has resolved. */
   readonly ttlMs: number
+  /** Resolves when the key's refill or extension has ended; missing if it needs none. Never rejects. */
+  readonly written?: Promise<unknown> | undefined
+  /** The lookup of the sibling, if the key was missing. */
+  readonly sibling?: Promise<Validity> | undefined
 }
 
 /** A state key, followed by the keys from which it is refilled. The last key is always `head`. */
 type Chain = readonly [string, ...string[]]
 
-interface QueuedLookup {
+interface Lookup {
   readonly chain: Chain
-  options: LookupOptions
+  readonly options: LookupOptions
+  /**
+   * Whether the lookup begins with a write if absent instead of a read. That write also returns the key's state, and a shard applies it
+   * after the writes that were sent before it, which a read would overtake.
+   */
+  readonly isWrite?: boolean
+  /** Returns the chain of another key that is probably missing if this key is, so that both are refilled in the same round trip. */
+  readonly siblingOf?: (() => Chain) | undefined
+}
+
+interface QueuedLookup {
+  lookup: Lookup
   readonly callers: ((result: Promise<Validity>) => void)[]
+}
+
+/** A refill or extension in flight, which replaces the key's entry of this `version`. */
+interface StateWrite extends Pick<Validity, 'validSince' | 'ttlMs'> {
+  readonly version: number
+  readonly written: Promise<unknown>
 }
 
 export class StateLookups {
@@ -39,6 +62,7 @@ export class StateLookups {
   readonly #operations: UserOperations
   /** Invariant: none of these lookups has started. A caller that joined a running lookup could miss an invalidation. */
   readonly #queued = new KeyMap<string, QueuedLookup>()
+  readonly #writes = new KeyMap<string, StateWrite>()
 
   constructor(store: StateStore, operations: UserOperations) {
     this.#store = store
@@ -46,11 +70,12 @@ export class StateLookups {
   }
 
   /** Looks up the chain's first key. Simultaneous callers share one lookup, so a page of entries reads each of its tags once. */
-  lookup(chain: Chain, options: LookupOptions): Promise<Validity> {
+  lookup(lookup: Lookup): Promise<Validity> {
     if (this.#queued.size === 0) void Promise.resolve().then(() => this.#startQueued())
-    const queued = this.#queued.get(chain[0]) ?? { chain, options, callers: [] }
-    queued.options = strictest(queued.options, options)
-    this.#queued.set(chain[0], queued)
+    const [key] = lookup.chain
+    let queued = this.#queued.get(key)
+    if (queued === undefined) this.#queued.set(key, (queued = { lookup, callers: [] }))
+    else queued.lookup = merged(queued.lookup, lookup)
     return new Promise((resolve) => void queued.callers.push(resolve))
   }
 
@@ -58,8 +83,8 @@ export class StateLookups {
     const lookups = [...this.#queued.values()]
     this.#queued.clear()
     await runMany<QueuedLookup, unknown>(this.#operations, lookups, {
-      start: ({ chain, options, callers }) => {
-        const result = this.#run(chain, options)
+      start: ({ lookup, callers }) => {
+        const result = lookup.chain.length === 1 ? this.#lookupHead(lookup) : this.#lookupChild(lookup)
         for (const resolve of callers) resolve(result)
         return result
       },
@@ -68,35 +93,93 @@ export class StateLookups {
     })
   }
 
-  async #run([key, parent, ...ancestors]: Chain, options: LookupOptions): Promise<Validity> {
-    const store = this.#store
-    const { read, timeout } = options
-    const write = (wanted: StateEntry): Promise<StateEntry | null> =>
-      store.optional(() => store.compareAndSet(key, wanted, { timeout }))
-    let seen = await store.read(key, read, { timeout })
-    if (parent === undefined) {
-      const head = seen.version > 0 ? seen : await write(NEW_HEAD)
-      return { validSince: head?.version ?? Infinity, ttlMs: Infinity }
+  async #lookupHead({ chain: [key], options, isWrite }: Lookup): Promise<Validity> {
+    const read = (): Promise<SeenState> => this.#store.read(key, options.read, { timeout: options.timeout })
+    let seen = isWrite === true ? null : await read()
+    if (seen === null || seen.version === 0)
+      seen = (await this.#write(key, NEW_HEAD, options)) ?? seen ?? (await read())
+    return { validSince: seen.version > 0 ? seen.version : Infinity, asOf: seen.asOf, ttlMs: Infinity }
+  }
+
+  async #lookupChild(lookup: Lookup): Promise<Validity> {
+    const { chain, options, isWrite } = lookup
+    const [key] = chain
+    const running = this.#writes.get(key)
+    const seen =
+      isWrite === true ? null : await this.#store.read(key, options.read, { timeout: options.timeout })
+    if (seen === null || seen.version === 0) return this.#refill(lookup, seen)
+    const { version, asOf } = seen
+    if (seen.validSince !== null && seen.ttlMs >= options.ttlMs)
+      return { validSince: seen.validSince, asOf, ttlMs: seen.ttlMs }
+    // An invalidation would have deleted the entry, so the number that this client is writing over it is still valid.
+    if (running?.version === version && running.ttlMs >= options.ttlMs) return { ...running, asOf }
+    const validSince = seen.validSince ?? (await this.lookup(parentOf(lookup))).validSince
+    return this.#complete(key, seen, validSince, options)
+  }
+
+  /** Writes the placeholders of the key and of its ancestors in one round trip. `absent` is the read that found no entry, if any. */
+  async #refill(lookup: Lookup, absent: SeenState | null): Promise<Validity> {
+    const { chain, options, siblingOf } = lookup
+    const [key] = chain
+    const writing = this.#write(key, PLACEHOLDER, options)
+    const early = this.#lookupEarly(parentOf(lookup))
+    const sibling = siblingOf && this.#lookupEarly({ chain: siblingOf(), options })
+    const seen =
+      (await writing) ?? absent ?? (await this.#store.read(key, options.read, { timeout: options.timeout }))
+    const { version, validSince, asOf } = seen
+    if (validSince !== null) {
+      // A failed condition does not report the time to live, so an ordinary lookup finds out whether the key needs an extension.
+      const written = this.lookup({ chain, options }).then((again) => again.written, ignore)
+      return { validSince, asOf, ttlMs: options.ttlMs, written, sibling }
     }
-
     // The placeholder must exist before the parent is read. An invalidation deletes it, so the write of an outdated number fails. With
-    // `ifAbsent` alone that write would succeed, because the key is absent both before and after the invalidation.
-    if (seen.version === 0) seen = (await write(PLACEHOLDER)) ?? seen
-    const { validSince } =
-      seen.validSince === null
-        ? await this.lookup([parent, ...ancestors], { ...options, read: stateReads.linearizable })
-        : { validSince: seen.validSince }
-    const isComplete = seen.validSince !== null && seen.ttlMs >= options.ttlMs
-    if (isComplete || seen.version === 0 || validSince === Infinity) return { validSince, ttlMs: seen.ttlMs }
+    // `ifAbsent` alone that write would succeed, because the key is absent both before and after the invalidation. Retries can reorder
+    // the two requests, so compare their positions.
+    let parent = await early
+    if (parent.asOf < version) parent = await this.lookup(parentOf(lookup))
+    return { ...this.#complete(key, { version, asOf: parent.asOf }, parent.validSince, options), sibling }
+  }
 
-    // Any client may complete a placeholder that it has seen, so a client that dies here blocks nobody.
-    const stored = await write({ version: seen.version, validSince, ttlMs: stateTtlMs(options.ttlMs) })
-    return { validSince, ttlMs: stored?.ttlMs ?? 0 }
+  /** Starts a lookup that begins with a write, and whose result may not be needed. */
+  #lookupEarly(lookup: Lookup): Promise<Validity> {
+    const result = this.lookup({ ...lookup, isWrite: true })
+    result.catch(ignore)
+    return result
+  }
+
+  /** Starts to write the number over the entry. Any client may complete a placeholder, so a client that dies before it blocks nobody. */
+  #complete(
+    key: string,
+    { version, asOf }: Pick<SeenState, 'version' | 'asOf'>,
+    validSince: number,
+    options: LookupOptions,
+  ): Validity {
+    if (version === 0 || validSince === Infinity || this.#store.isReadOnly)
+      return { validSince, asOf, ttlMs: 0 }
+    const wanted = { version, validSince, ttlMs: stateTtlMs(options.ttlMs) }
+    const forget = (): void => {
+      if (this.#writes.get(key) === write) this.#writes.delete(key)
+    }
+    // Ignore the error, because the next lookup repeats the write.
+    const write = { ...wanted, written: this.#write(key, wanted, options).then(forget, forget) }
+    this.#writes.set(key, write)
+    return { ...write, asOf }
+  }
+
+  #write(key: string, wanted: StateEntry, { timeout }: LookupOptions): Promise<SeenState | null> {
+    return this.#store.optional(() => this.#store.compareAndSet(key, wanted, { timeout }))
   }
 }
 
 export const NEW_HEAD: StateEntry = { version: 0, validSince: 0, ttlMs: Infinity }
 const PLACEHOLDER: StateEntry = { version: 0, validSince: null, ttlMs: TAG_STATE_TTL_MS_MIN }
+
+const ignore = (): undefined => undefined
+
+const parentOf = ({ chain, options }: Lookup): Lookup => ({
+  chain: chain.slice(1) as readonly string[] as Chain,
+  options: { ...options, read: stateReads.linearizable },
+})
 
 /** State lives twice as long as the entry, so that a stream of similar entries extends it only once per lifetime. */
 function stateTtlMs(entryTtlMs: number): number {
@@ -104,8 +187,14 @@ function stateTtlMs(entryTtlMs: number): number {
   return ttlMs > limits.ttlMs ? Infinity : ttlMs
 }
 
-const strictest = (one: LookupOptions, other: LookupOptions): LookupOptions => ({
-  read: one.read === other.read ? one.read : stateReads.linearizable,
-  timeout: Math.max(one.timeout, other.timeout),
-  ttlMs: Math.max(one.ttlMs, other.ttlMs),
+/** Returns a lookup that satisfies the callers of both. */
+const merged = (one: Lookup, other: Lookup): Lookup => ({
+  chain: one.chain,
+  options: {
+    read: one.options.read === other.options.read ? one.options.read : stateReads.linearizable,
+    timeout: Math.max(one.options.timeout, other.options.timeout),
+    ttlMs: Math.max(one.options.ttlMs, other.options.ttlMs),
+  },
+  isWrite: one.isWrite === true || other.isWrite === true,
+  siblingOf: one.siblingOf ?? other.siblingOf,
 })

@@ -34,6 +34,11 @@ export interface StateEntry {
   readonly ttlMs: number
 }
 
+export interface SeenState extends StateEntry {
+  /** The shard's version counter when it found the key in this state. For one slot it never decreases, even across a move. */
+  readonly asOf: number
+}
+
 /** The ways to read state. None is a stale read, because a lagging replica would revive entries. */
 export const stateReads: Readonly<Record<'linearizable' | 'lease' | 'near', ReadBody>> = {
   linearizable: { op: 'get', how: null, isNear: false },
@@ -63,13 +68,13 @@ export class StateStore {
     return hit === null ? null : entryOf(hit.answer)
   }
 
-  read(key: string, read: ReadBody, options: OperationOptions<Duration>): Promise<StateEntry> {
+  read(key: string, read: ReadBody, options: OperationOptions<Duration>): Promise<SeenState> {
     const { operations } = this.#deps
     return operations.fromNearCache(key, read, options, entryOf) ?? this.#run(key, read, options, entryOf)
   }
 
   /** Writes `validSince`, or a placeholder for null, if the key still has `version`. Resolves with the key's state in either case. */
-  compareAndSet(key: string, wanted: StateEntry, options: OperationOptions<Duration>): Promise<StateEntry> {
+  compareAndSet(key: string, wanted: StateEntry, options: OperationOptions<Duration>): Promise<SeenState> {
     const { version, validSince, ttlMs } = wanted
     const condition = conditionOf(version === 0 ? { ifAbsent: true } : { ifVersion: version })
     const value = encodeUserValue(validSince ?? VACANT, codec)
@@ -77,8 +82,8 @@ export class StateStore {
     return this.#run(key, body, options, ({ result, position }) =>
       // A failed condition does not report the time to live, so assume the worst.
       result.type === 'lost'
-        ? { version: result.version, validSince: integerOf(result.value), ttlMs: 0 }
-        : { ...wanted, version: position.version },
+        ? { version: result.version, validSince: integerOf(result.value), ttlMs: 0, asOf: position.version }
+        : { ...wanted, version: position.version, asOf: position.version },
     )
   }
 
@@ -131,10 +136,11 @@ export class StateStore {
   }
 }
 
-function entryOf({ result, position }: AppliedAnswer): StateEntry {
-  if (result.type !== 'entry') return { version: 0, validSince: null, ttlMs: 0 }
+function entryOf({ result, position }: AppliedAnswer): SeenState {
+  const asOf = position.version
+  if (result.type !== 'entry') return { version: 0, validSince: null, ttlMs: 0, asOf }
   const { version, value, expiresAt } = result
-  return { version, validSince: integerOf(value), ttlMs: remainingMs(expiresAt, position.t) }
+  return { version, validSince: integerOf(value), ttlMs: remainingMs(expiresAt, position.t), asOf }
 }
 
 /** Returns an entry's time to live at the log time `t`; Infinity if it never expires. */

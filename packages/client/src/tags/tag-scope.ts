@@ -26,6 +26,12 @@ export type TagStamp = Pick<TagHeader, 'origin' | 'moment'>
 /** Lookups that a read started together with the request for its entry, by tag. */
 export type Prefetched = ReadonlyMap<string, Promise<Validity>>
 
+export interface Prepared {
+  readonly stamp: TagStamp
+  /** Resolves when the refills have ended. Never rejects. */
+  readonly written: Promise<unknown>
+}
+
 export interface CheckOptions extends LookupOptions {
   /** Whether the entry may be served stale. Otherwise a stale entry counts as dead, and the `hard/` keys are not needed. */
   readonly allowStale: boolean
@@ -65,7 +71,7 @@ export class TagScope {
 
   async moment(read: ReadBody, timeout: number): Promise<TagStamp> {
     const { head } = this.#keys
-    const { validSince } = await this.#lookups.lookup([head], { read, timeout, ttlMs: 0 })
+    const { validSince } = await this.#lookups.lookup({ chain: [head], options: { read, timeout, ttlMs: 0 } })
     // If the lookup could not create `head`, write it here, so that the caller learns the reason.
     const moment =
       validSince === Infinity
@@ -74,13 +80,31 @@ export class TagScope {
     return { origin: this.origin, moment }
   }
 
-  /** Makes the state of the tags exist for `ttlMs`. Do this before taking a moment, because a later refill may exceed that moment. */
-  async refill(tags: readonly string[], options: CheckOptions): Promise<void> {
-    const hard = options.allowStale ? tags.map((tag) => this.#lookup('hard', tag, options)) : []
-    await Promise.all([...tags.map((tag) => this.#lookup('tag', tag, options)), ...hard])
+  /**
+   * Makes the state of the tags exist for `ttlMs`, and takes a moment unless `since` is one of this scope. The state must exist before the
+   * load, because a later refill may exceed the moment.
+   */
+  async prepare(tags: readonly string[], options: CheckOptions, since?: TagStamp): Promise<Prepared> {
+    const refill = async (tag: string): Promise<readonly Validity[]> => {
+      const early = options.prefetched?.get(tag)
+      const state = early ?? this.#lookup('tag', tag, { ...options, allowStale: false })
+      if (!options.allowStale) return [await state]
+      return Promise.all([state, this.#lookupHard(early && (await early), tag, options)])
+    }
+    const isGiven = since?.origin === this.origin
+    const [stamp, refilled] = await Promise.all([
+      isGiven ? since : this.moment(options.read, options.timeout),
+      Promise.all(tags.map(refill)),
+    ])
+    const states = refilled.flat()
+    const written = Promise.all(states.map(async (state) => state.written))
+    if (isGiven) return { stamp, written }
+    // A refill may have found a later version of `head` than the read beside it. That version is a moment too.
+    const numbers = states.map(({ validSince }) => validSince).filter(Number.isFinite)
+    return { stamp: { ...stamp, moment: Math.max(stamp.moment, ...numbers) }, written }
   }
 
-  prefetch(tags: readonly string[], options: LookupOptions): Prefetched {
+  prefetch(tags: readonly string[], options: CheckOptions): Prefetched {
     // Skip the tags that a retry may invalidate. Their state could be read before it arrives, and be used when nothing is pending any more.
     const settled = this.#retries.isIdle
       ? tags
@@ -111,16 +135,16 @@ export class TagScope {
     const checkTag = async (tag: string): Promise<Freshness> => {
       // Ask before the lookups, because a retry that arrives during them would be in neither the queue nor their answers.
       const pending = this.#pendingKind(tag)
+      let state: Validity | undefined
       if (pending === null) {
-        const early = await options.prefetched?.get(tag)
-        const state =
-          early !== undefined && early.ttlMs >= options.ttlMs
-            ? early
-            : await this.#lookup('tag', tag, options)
-        if (state.validSince <= moment) return 'fresh'
+        state = await options.prefetched?.get(tag)
+        if (state === undefined || state.ttlMs < options.ttlMs)
+          state = await this.#lookup('tag', tag, options)
+        if (state.validSince <= moment) return whenWritten(state, 'fresh')
       }
       if (pending === 'hard' || !options.allowStale) return 'dead'
-      return (await this.#lookup('hard', tag, options)).validSince <= moment ? 'stale' : 'dead'
+      const hard = await this.#lookupHard(state, tag, options)
+      return hard.validSince <= moment ? whenWritten(hard, 'stale') : 'dead'
     }
     const all = await Promise.all(tags.map(checkTag))
     return all.includes('dead') ? 'dead' : all.includes('stale') ? 'stale' : 'fresh'
@@ -163,11 +187,26 @@ export class TagScope {
     return this.#retries.pendingKind(this.name, tag)
   }
 
-  #lookup(kind: 'tag' | 'hard', tag: string, options: LookupOptions): Promise<Validity> {
+  #lookup(kind: 'tag' | 'hard', tag: string, options: CheckOptions): Promise<Validity> {
     const keys = this.#keys
-    return this.#lookups.lookup([keys[kind](tag), keys.family(tag), keys.head], options)
+    const family = keys.family(tag)
+    const hasSibling = kind === 'tag' && options.allowStale
+    return this.#lookups.lookup({
+      chain: [keys[kind](tag), family, keys.head],
+      options,
+      siblingOf: hasSibling ? () => [keys.hard(tag), family, keys.head] : undefined,
+    })
+  }
+
+  /** Looks up the tag's `hard/` key, unless the lookup that found `state` has done so. */
+  #lookupHard(state: Validity | undefined, tag: string, options: CheckOptions): Promise<Validity> {
+    return state?.sibling ?? this.#lookup('hard', tag, options)
   }
 }
+
+/** An entry that stays depends on its state, so its check waits for the refill. The reload of a dead entry need not. */
+const whenWritten = ({ written }: Validity, freshness: Freshness): Freshness | Promise<Freshness> =>
+  written?.then(() => freshness) ?? freshness
 
 /** The version has a fixed width, so that the moments of one scope sort as strings. */
 export const formatMoment = ({ origin, moment }: TagStamp): Moment =>

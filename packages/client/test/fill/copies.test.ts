@@ -56,22 +56,15 @@ test.each(Object.entries(situations))('each caller gets a copy of its own when %
 
 test('a write that ends after its caller has returned does not store that caller’s changes', async () => {
   const { cluster, cache, other, run } = await openTwo()
-  const delayReadsOf = (part: string): void => {
-    cluster.script = (request) =>
-      request.type === 'read' && request.keys.some((key) => Buffer.from(key).includes(part))
-        ? refused('NO_LEADER')
-        : 'serve'
-  }
-  // A new tag takes several reads before the write. Each ends in time, but the caller waits only a third of its timeout for all.
-  const load = ({ tag }: LoadContext): Row => {
-    tag('row:1')
-    delayReadsOf('tag/')
-    cluster.time.timers.after(600, () => delayReadsOf('family/'))
+  // The loader ends during a renewal of the lease. The write waits for that renewal, but the caller does not.
+  const load = async (): Promise<Row> => {
+    cluster.script = ({ type }) => (type === 'read' ? refused('NO_LEADER') : 'serve')
+    await new Promise<void>((resolve) => void cluster.time.timers.after(310, resolve))
     return { name: 'tea', viewers: [] }
   }
-  const row = await run(cache.getOrSet('key', load, { timeout: 3_000 }))
+  const row = await run(cache.getOrSet('key', load, { timeout: 3_000, awayAfter: 100 }))
   row.viewers.push('a')
-  expect(await run(other.get('key'))).toBeUndefined()
+  expect(cluster.group(1).executed).toHaveLength(2)
   cluster.script = () => 'serve'
   await cluster.time.run(1_000)
   expect(await run(other.get('key'))).toEqual({ name: 'tea', viewers: [] })

@@ -76,6 +76,8 @@ test('callers with any deadlines share one load, which ends when it has a value 
     fc.asyncProperty(callers, fc.integer({ min: 1, max: 6_000 }), async (plans, loadMs) => {
       const { cluster, cache, other, run } = await openTwo()
       const { time } = cluster
+      // A call that may load by itself does so beside a load that has run for its whole timeout.
+      const whenAway = plans.every(({ timeout }) => timeout > loadMs + PAUSE_MS) ? 'load' : 'fail'
       const loads: Run[] = []
       const calls: Call[] = []
       const call = async (plan: Caller): Promise<void> => {
@@ -96,7 +98,7 @@ test('callers with any deadlines share one load, which ends when it has a value 
           })
         }
         made.end = await [cache, other][client]
-          ?.getOrSet('key', load, { timeout, signal: controller.signal })
+          ?.getOrSet('key', load, { timeout, signal: controller.signal, whenAway })
           .catch((error: { readonly code: string }) => error.code)
         made.toMs = time.nowMs
       }
@@ -152,7 +154,7 @@ test('a renewal does not recreate a deleted fill lease, and getOrSet returns the
   expect(await run(other.get('key'))).toBe('new')
 })
 
-test('a hanging loader is abandoned even if new callers keep arriving, and the next caller loads', async () => {
+test('with whenAway "fail", a hanging loader is abandoned even if new callers keep arriving, and the next caller loads', async () => {
   const { cluster, cache, run } = await openTwo()
   const loads: number[] = []
   const load = (): Promise<string> => {
@@ -162,7 +164,7 @@ test('a hanging loader is abandoned even if new callers keep arriving, and the n
   const begun = cluster.time.nowMs
   const ends: Promise<string>[] = []
   while (loads.length < 2) {
-    ends.push(cache.getOrSet('key', load).catch(({ code }: { code: string }) => code))
+    ends.push(cache.getOrSet('key', load, { whenAway: 'fail' }).catch(({ code }: { code: string }) => code))
     await cluster.time.run(1_000)
   }
   expect(cluster.time.nowMs - begun).toBeLessThanOrEqual(21_000)

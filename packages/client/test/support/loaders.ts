@@ -41,3 +41,21 @@ export function slow<V>({ time }: FakeCluster, value: V, ms = 100): Slow<V> {
   }
   return state
 }
+
+export const sleep = ({ time }: FakeCluster, ms: number): Promise<void> =>
+  new Promise((resolve) => void time.timers.after(ms, resolve))
+
+/** Lets each round trip between the clients and the nodes take `ms`. */
+export function setRoundTrip({ hub }: FakeCluster, ms: number): void {
+  hub.setFault(() => [ms / 2])
+}
+
+/** Resolves with the call's value or the code or message of its error, and with how long it took. */
+export async function timed(
+  cluster: FakeCluster,
+  call: () => Promise<unknown>,
+): Promise<{ end: unknown; ms: number }> {
+  const startMs = cluster.time.nowMs
+  const end = await call().catch((error: { code?: string; message: string }) => error.code ?? error.message)
+  return { end, ms: cluster.time.nowMs - startMs }
+}

@@ -1,0 +1,234 @@
+// The callers of one key in a client: when they read again, when they start a load, and which load's result they may share.
+//
+// A load without a lease serves only the calls that began before it, because the application's data may have changed since. A later caller
+// cannot know how long that load will take, so it starts its own after a tenth of its timeout. Starting at once would run a loader for
+// every call during an outage. Waiting for the end would fail every late caller of a loader that needs over half of the timeout.
+import assert from 'node:assert/strict'
+import { QuorateError } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { FillTimes } from '../api/get-or-set-options.ts'
+import { FILL_LOADS_MAX, FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN, FILL_SLOWDOWN } from '../limits.ts'
+import type { ClientRuntime } from '../runtime.ts'
+import type { Replay } from './shared-result.ts'
+
+/** A load that this client runs for the callers of a key. */
+export interface RunningLoad {
+  /** Whether the load has or is acquiring a lease, may replace the marker of an uncacheable value, or can store nothing. */
+  readonly kind: 'leased' | 'marked' | 'unstored'
+  /** When the fill lease was confirmed, in monotonic ms. Infinity until then. */
+  readonly heldAt: number
+  /** The sequence number of the load within the client. It is 0 while the load acquires its lease, so no call counts on it yet. */
+  readonly number: number
+  abort(reason: unknown): void
+}
+
+/** The load whose lease a caller saw last, and since when this client sees it, in monotonic ms. */
+export interface SeenLoad {
+  readonly id: number
+  readonly since: number
+}
+
+export interface LoadResult {
+  /** The `number` of the load. */
+  readonly load: number
+  /** The caller that supplied the loader. */
+  readonly owner: Waiter
+  readonly replay: Replay
+}
+
+/** A key that callers wait for. */
+export interface WaitedKey {
+  readonly name: string
+  readonly callers: Set<Waiter>
+  /** The longest `timeout` of any caller so far, in ms. */
+  maxMs: number
+  /** The running loads. There are several if the key was deleted or a lease expired during a load, or if a caller could not wait. */
+  readonly loads: Set<RunningLoad>
+  seenLoad: SeenLoad | null
+  /** How long the latest loader took, in ms. Infinity until one has ended. */
+  loaderMs: number
+  /** The result of this client's latest load that stored nothing in the cluster. */
+  unstored: LoadResult | null
+  /** The value from the latest load, while it is being written. */
+  unwritten: LoadResult | null
+  /** Fires when the polling callers should read again; null if none is waiting. */
+  timer: Timer | null
+}
+
+/** The keys that the callers of a client wait for. */
+export interface WaitedKeys {
+  readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>
+  find(name: string): WaitedKey | undefined
+  /** Drops a key whose last caller has left. */
+  forget(waited: WaitedKey): void
+}
+
+/** One caller that waits for a key. */
+export class Waiter {
+  /** The client's number of loads at the start of the call. The call may use the result of a load only if that has a higher number. */
+  readonly knownLoads: number
+  readonly #keys: WaitedKeys
+  readonly #waited: WaitedKey
+  /** Resolves the promise of `nextWake`; null while the caller does something else. */
+  #resume: (() => void) | null = null
+  #isPolling = false
+  #timer: Timer | null = null
+
+  constructor(keys: WaitedKeys, waited: WaitedKey, knownLoads: number) {
+    this.#keys = keys
+    this.#waited = waited
+    this.knownLoads = knownLoads
+  }
+
+  /** The longest `timeout` among this key's callers, in ms. */
+  get maxMs(): number {
+    return this.#waited.maxMs
+  }
+
+  /** Whether this client last saw the key's lease held. */
+  get seesLease(): boolean {
+    return this.#waited.seenLoad !== null
+  }
+
+  /**
+   * Resolves when one of this client's loads ends, after `maxMs`, which may be Infinity, or when the callers should read again. `waitedMs`
+   * is how long the current load has taken; null if the caller does not read any more.
+   */
+  nextWake(waitedMs: number | null, maxMs: number): Promise<void> {
+    const { timers, random } = this.#keys.runtime
+    const waited = this.#waited
+    this.#isPolling = waitedMs !== null
+    if (maxMs < Infinity) this.#timer = timers.after(maxMs, () => this.resume())
+    if (waitedMs !== null) {
+      // The pause is random, so that waiting clients do not all read at the same moments. A client's callers read in one batch.
+      const meanMs = Math.min(Math.max(waitedMs, FILL_PAUSE_MS_MIN), FILL_PAUSE_MS_MAX)
+      waited.timer ??= timers.after((meanMs * (1 + 2 * random.next())) / 3, () => {
+        waited.timer = null
+        for (const caller of waited.callers) if (caller.#isPolling) caller.resume()
+      })
+    }
+    return new Promise((resolve) => (this.#resume = resolve))
+  }
+
+  resume(): void {
+    this.#timer?.cancel()
+    this.#resume?.()
+    this.#timer = this.#resume = null
+  }
+
+  /** Wakes the other callers of the key, including those that came after this one had left. */
+  wakeOthers(): void {
+    const waited = this.#keys.find(this.#waited.name)
+    if (waited === undefined) return
+    waited.timer?.cancel()
+    waited.timer = null
+    for (const caller of waited.callers) if (caller !== this) caller.resume()
+  }
+
+  /** Notes the load that holds the key's lease, or null for none. Returns for how long this client has seen that load run, in ms. */
+  sawLease(id: number | null): number | null {
+    const waited = this.#waited
+    const now = this.#keys.runtime.clock.monotonicMs()
+    if (id !== waited.seenLoad?.id) waited.seenLoad = id === null ? null : { id, since: now }
+    return waited.seenLoad && now - waited.seenLoad.since
+  }
+
+  /** Notes the end of a load of this client, so that it is not remembered as running. */
+  leaseEnded(id: number): void {
+    if (this.#waited.seenLoad?.id === id) this.#waited.seenLoad = null
+  }
+
+  /**
+   * Whether the caller should acquire the lease that its read at `readAt` found free. That read may have missed a lease of this client that
+   * was confirmed later, or is still unconfirmed. Without `mayOverlap`, the caller also waits for every load that has no lease.
+   */
+  mayAcquire(readAt: number, mayOverlap: boolean): boolean {
+    for (const { kind, heldAt, number } of this.#waited.loads)
+      if (kind === 'leased' ? heldAt > readAt : number > this.knownLoads || !mayOverlap) return false
+    return !this.#mayUse(this.#waited.unwritten)
+  }
+
+  /** Returns how long after its call the caller may start a load without a lease, in ms. Infinity if it has to wait for a load to end. */
+  turnMs({ timeoutMs, loadsIfUnavailable }: FillTimes): number {
+    const { loads, loaderMs } = this.#waited
+    if (!loadsIfUnavailable) return loads.size === 0 ? 0 : Infinity
+    let unleased = 0
+    for (const { kind, number } of loads) {
+      if (number > this.knownLoads) return Infinity
+      if (kind !== 'leased') unleased += 1
+    }
+    if (unleased === 0) return 0
+    if (unleased >= FILL_LOADS_MAX) return Infinity
+    const leastMs = timeoutMs / FILL_LOADS_MAX
+    const expectedMs = FILL_SLOWDOWN * loaderMs
+    // If the loader is known to fit into the timeout twice, the caller has time to let the running load end first.
+    return 2 * expectedMs <= timeoutMs ? Math.max(leastMs, expectedMs) : leastMs
+  }
+
+  loaderTook(ms: number): void {
+    this.#waited.loaderMs = ms
+  }
+
+  /** Registers the load until `work` settles, so that it is aborted if no caller needs it any more. */
+  async trackLoad<T>(load: RunningLoad, work: Promise<T>): Promise<T> {
+    this.#waited.loads.add(load)
+    try {
+      return await work
+    } finally {
+      this.#waited.loads.delete(load)
+      // The end of a failed acquisition is no news. Callers would only hurry to lose the next race.
+      if (load.number > 0) this.wakeOthers()
+    }
+  }
+
+  /** Records the result of a load that stored nothing in the cluster, unless a later load has ended first: more callers may use that one. */
+  ended(load: number, replay: Replay): void {
+    if (load > (this.#waited.unstored?.load ?? 0)) this.#waited.unstored = { load, owner: this, replay }
+  }
+
+  /** Exposes a loaded value while it is being written, for callers that time out during the write, or do not read any more. */
+  async writing<T>(load: number, replay: Replay, write: Promise<T>): Promise<T> {
+    const waited = this.#waited
+    const unwritten = { load, owner: this, replay }
+    waited.unwritten = unwritten
+    for (const caller of waited.callers) if (!caller.#isPolling) caller.resume()
+    try {
+      return await write
+    } finally {
+      if (waited.unwritten === unwritten) waited.unwritten = null
+    }
+  }
+
+  /** Returns the result of a load that this caller cannot read from the cluster, or null. */
+  sharedResult(acceptsUnwritten: boolean): LoadResult | null {
+    const { unstored, unwritten } = this.#waited
+    if (acceptsUnwritten && this.#mayUse(unwritten)) return unwritten
+    return this.#mayUse(unstored) ? unstored : null
+  }
+
+  /** The result of a load that began before the call may be outdated, because the source may have changed in between. */
+  #mayUse(result: LoadResult | null): boolean {
+    return result !== null && result.load > this.knownLoads
+  }
+
+  /** Stops waiting, and aborts the loads that no caller needs any more. `reason` is the caller's error, or undefined if it got its value. */
+  leave(reason: unknown): void {
+    const waited = this.#waited
+    const { callers, loads } = waited
+    this.#timer?.cancel()
+    assert(callers.delete(this), 'a caller has left twice')
+    // A load that may store its value serves later callers too.
+    for (const load of loads)
+      if (callers.size === 0 || (load.kind === 'unstored' && !isSharedByAny(load, callers)))
+        load.abort(reason ?? abandonedError())
+    if (callers.size === 0) this.#keys.forget(waited)
+  }
+}
+
+function isSharedByAny({ number }: RunningLoad, callers: ReadonlySet<Waiter>): boolean {
+  for (const { knownLoads } of callers) if (number > knownLoads) return true
+  return false
+}
+
+const abandonedError = (): QuorateError =>
+  new QuorateError('ABORTED', 'not-done', 'no caller is waiting for the value any more')

@@ -1,0 +1,146 @@
+// How long a call waits for the loads of other callers (docs/correctness.md, rule 47).
+import { expect, test } from 'vitest'
+import { type Cache, connect, type GetOrSetOptions, type Loader } from '../../src/index.ts'
+import type { FakeCluster } from '../support/fake-cluster.ts'
+import { inVirtualTime, sleep, slow, timed } from '../support/loaders.ts'
+
+const clientsOf = ({ addresses, runtime }: FakeCluster, count: number): Promise<Cache[]> =>
+  Promise.all(Array.from({ length: count }, () => connect(addresses, { runtime })))
+
+/** Lets each client call `getOrSet` every `stepMs`. Resolves with the ends of the calls, in the order of their starts. */
+async function callSteadily(
+  cluster: FakeCluster,
+  clients: readonly Cache[],
+  { stepMs, steps, ...options }: GetOrSetOptions & { stepMs: number; steps: number },
+  loader: Loader<unknown>,
+) {
+  const calls = []
+  for (let step = 0; step < steps; step += 1) {
+    for (const cache of clients) calls.push(timed(cluster, () => cache.getOrSet('key', loader, options)))
+    await sleep(cluster, stepMs)
+  }
+  return Promise.all(calls)
+}
+
+function hangsOnce(): Loader<string> {
+  let calls = 0
+  return () => ((calls += 1) === 1 ? new Promise(() => undefined) : 'row')
+}
+
+test.each([undefined, 'the source is down'])('a load that ends with %s starves no client', (failure) =>
+  inVirtualTime(async ({ cluster }) => {
+    const loader = async () => {
+      await sleep(cluster, 300)
+      if (failure !== undefined) throw new Error(failure)
+    }
+    const ends = await callSteadily(cluster, await clientsOf(cluster, 4), { stepMs: 100, steps: 25 }, loader)
+    expect(new Set(ends.map(({ end }) => end))).toEqual(new Set([failure]))
+    // A call waits for one load with a lease and one without, and then runs its own.
+    expect(Math.max(...ends.map(({ ms }) => ms))).toBeLessThan(1_000)
+  }),
+)
+
+test('a burst for a missing row runs one loader in each client, and one in all for a row that exists', () =>
+  inVirtualTime(async ({ cluster }) => {
+    const clients = await clientsOf(cluster, 5)
+    const callers = clients.flatMap((cache) => Array.from({ length: 10 }, () => cache))
+    for (const [row, loaders] of [
+      [undefined, 5],
+      ['row', 1],
+    ] as const) {
+      const source = slow(cluster, row, 300)
+      await callSteadily(cluster, callers, { stepMs: 1_000, steps: 1 }, source.loader)
+      expect(source.calls).toBe(loaders)
+    }
+  }))
+
+test('a call that loses the lease twice loads without it', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const position = { epoch: 1, version: 1, t: cluster.logTime() }
+    const result = { type: 'lost', version: 1, value: null, valueOmitted: true } as const
+    cluster.script = ({ type }) => (type === 'write' ? [{ type: 'applied', position, result }] : 'serve')
+    const { end, ms } = await timed(cluster, () => cache.getOrSet('key', () => 'row'))
+    expect(end).toBe('row')
+    expect(ms).toBeLessThan(50)
+  }))
+
+test('after the holder of a lease has died, one other client loads and stores', () =>
+  inVirtualTime(async ({ cluster }) => {
+    const { addresses, runtime, hub } = cluster
+    const holder = await connect(addresses, { runtime: { ...runtime, network: hub.networkFor('holder') } })
+    holder.getOrSet('key', hangsOnce()).catch(() => undefined)
+    await sleep(cluster, 100)
+    hub.disconnect('holder')
+    const source = slow(cluster, 'row', 300)
+    const ends = await callSteadily(
+      cluster,
+      await clientsOf(cluster, 3),
+      { stepMs: 0, steps: 1 },
+      source.loader,
+    )
+    expect(ends.map(({ end }) => end)).toEqual(['row', 'row', 'row'])
+    expect(source.calls).toBe(1)
+  }))
+
+test('a hung load fails only the calls that began with it', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    const ends = await callSteadily(
+      cluster,
+      [cache, other],
+      { stepMs: 250, steps: 12, timeout: 1_000 },
+      hangsOnce(),
+    )
+    expect(ends.map(({ end }) => end)).toEqual(ends.map((_, at) => (at < 2 ? 'TIMEOUT' : 'row')))
+  }))
+
+test('a client remembers a hung load while it has no caller', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    const loader = hangsOnce()
+    other.getOrSet('key', loader, { timeout: 30_000 }).catch(() => undefined)
+    await sleep(cluster, 10)
+    const ends = await callSteadily(cluster, [cache], { stepMs: 1_500, steps: 2, timeout: 1_000 }, loader)
+    expect(ends).toMatchObject([{ end: 'TIMEOUT' }, { end: 'row', ms: 2 }])
+  }))
+
+test.each([{ lease: 10_000 }, { keepLoading: 10_000 }, { whenAway: 'fail' }] as const)(
+  'with %j, no loader runs beside a hung load',
+  (options) =>
+    inVirtualTime(async ({ cluster, cache, other }) => {
+      const ends = await callSteadily(
+        cluster,
+        [cache, other],
+        { stepMs: 500, steps: 6, timeout: 1_000, ...options },
+        hangsOnce(),
+      )
+      expect(new Set(ends.map(({ end }) => end))).toEqual(new Set(['TIMEOUT']))
+    }),
+)
+
+test('a loader that is always slower than the timeout fills the cache, and serves the calls that load beside it', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    const source = slow(cluster, 'row', 1_900)
+    const ends = await callSteadily(
+      cluster,
+      [cache, other],
+      { stepMs: 250, steps: 8, timeout: 1_000 },
+      source.loader,
+    )
+    expect(ends.map(({ end }) => end)).toEqual(ends.map((_, at) => (at < 8 ? 'TIMEOUT' : 'row')))
+    expect(await other.get('key')).toBe('row')
+  }))
+
+test('loads without a lease that hang are aborted when their callers have left, and block no later call', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const hangsUntil = cluster.time.nowMs + 3_000
+    const signals: AbortSignal[] = []
+    const loader: Loader<string> = ({ signal }) => {
+      if (cluster.time.nowMs >= hangsUntil) return 'row'
+      signals.push(signal)
+      // One of these loads has the lease.
+      expect(signals.filter(({ aborted }) => !aborted).length).toBeLessThanOrEqual(11)
+      return new Promise(() => undefined)
+    }
+    const ends = await callSteadily(cluster, [cache], { stepMs: 50, steps: 70, timeout: 1_000 }, loader)
+    expect(new Set(ends.slice(0, 55).map(({ end }) => end))).toEqual(new Set(['TIMEOUT', 'row']))
+    expect(new Set(ends.slice(60).map(({ end }) => end))).toEqual(new Set(['row']))
+  }))

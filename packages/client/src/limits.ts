@@ -79,6 +79,12 @@ export const OUTAGE_MS_MIN = 3_000
 export const OUTAGE_PAUSE_MS = 12
 /** The minimum interval, in ms, at which a failing operation may trigger an early probe of an unresponsive shard. */
 export const OUTAGE_PROBE_INTERVAL_MS = 250
+/** An operation that has had no answer from its shard for this many ms starts a probe, so that `away` does not depend on its `timeout`. */
+export const OUTAGE_PROBE_AFTER_MS = 2_000
+/** A probe has at least this many ms before the client emits `away`, because the silence may have been a stall of this process. */
+export const OUTAGE_CONFIRM_MS = 1_000
+/** The client emits `back` after this many ms without a new outage. That is longer than it takes to notice one, so the events do not flap. */
+export const BACK_AFTER_MS = 5_000
 /** The minimum interval between shard map refreshes, in ms. While slots move, every reply may report an outdated map. */
 export const MAP_REFRESH_MS_MIN = 100
 /** The upper limit of the refresh interval, which grows while no node responds, in ms. */

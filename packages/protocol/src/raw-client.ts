@@ -27,6 +27,14 @@ export interface TagChecker {
   freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): Promise<'fresh' | 'stale' | 'dead' | null>
 }
 
+/** The low-level client methods with which the test cache saves its clients the seconds that it takes to notice an outage. */
+export interface OutageSwitch {
+  /** Makes operations fail without being sent, whatever their timeout, and emits `away`. */
+  declareOutage(): void
+  /** Connects again, and emits `back`. */
+  endDeclaredOutage(): void
+}
+
 export interface RawWrite {
   readonly key: Uint8Array
   readonly command: CommandBody

@@ -12,6 +12,13 @@ export interface ClientEvents {
   /** The connection to a node ended. The client connects again when it needs that node. */
   reconnecting: { readonly address: string; readonly code: ErrorCode; readonly message: string }
   /**
+   * A shard, or the whole cluster, has answered none of this client's operations for 3 s. `error` names the first such shard and the reason.
+   * The event comes once for an outage, however many shards it affects (docs/guide/observing.md, "Away and back").
+   */
+  away: { readonly error: QuorateError }
+  /** All shards that were away have been answering again for 5 s. `awayMs` is the length of the outage, without those 5 s. */
+  back: { readonly awayMs: number }
+  /**
    * Another cluster answers at this client's addresses, and no node of its own cluster does. Calls, watches and locks fail with `error`, whose
    * code is `WRONG_CLUSTER`. To use the new cluster, restart the application or connect again.
    */

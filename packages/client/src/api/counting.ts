@@ -13,7 +13,6 @@ import {
   type LimitResult,
   limitResultOf,
 } from './limit.ts'
-import { promiseTry } from './promise-try.ts'
 import { ttlOf } from './ttl.ts'
 import { isUnavailable } from './unavailable.ts'
 
@@ -43,22 +42,27 @@ export interface CommandRunner {
   ): Promise<T>
 }
 
+/** Runs a call of the application, and turns an exception of `start` into a rejection. */
+export type CallRunner = <T>(method: keyof Counting, key: Key, start: () => Promise<T>) => Promise<T>
+
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
 
 export abstract class CountingCache implements Counting {
   readonly #runner: CommandRunner
+  readonly #call: CallRunner
 
-  constructor(runner: CommandRunner) {
+  constructor(runner: CommandRunner, call: CallRunner) {
     this.#runner = runner
+    this.#call = call
   }
 
   incr(key: Key, by = 1, options: IncrOptions<Duration> = none): Promise<number> {
-    return promiseTry(() => increment(this.#runner, key, by, options))
+    return this.#call('incr', key, () => increment(this.#runner, key, by, options))
   }
 
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return promiseTry(() => limitRate(this.#runner, key, options))
+    return this.#call('limit', key, () => limitRate(this.#runner, key, options))
   }
 }
 

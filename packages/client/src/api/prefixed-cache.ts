@@ -2,7 +2,7 @@
 import { KeyMap, KeySet, type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
-import { type CommandRunner, CountingCache } from './counting.ts'
+import { type CallRunner, type CommandRunner, CountingCache } from './counting.ts'
 import type { Duration } from './duration.ts'
 import { warnOfForeignOptions } from './foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './get-or-set-options.ts'
@@ -46,8 +46,17 @@ export class PrefixedCache<Value> extends CountingCache implements Keyspace<Valu
   readonly #prefixBytes: Uint8Array
   readonly #ttl: number | undefined
 
-  constructor(cache: DataCache, runner: CommandRunner, prefix: string, ttl: number | undefined) {
-    super({ run: async (key, body, options, map) => runner.run(this.#key(key), body, options, map) })
+  constructor(
+    cache: DataCache,
+    runner: CommandRunner,
+    call: CallRunner,
+    prefix: string,
+    ttl: number | undefined,
+  ) {
+    super(
+      { run: async (key, body, options, map) => runner.run(this.#key(key), body, options, map) },
+      (method, key, start) => call(method, this.#key(key), start),
+    )
     this.#cache = cache
     this.prefix = prefix
     this.#prefixBytes = encodeKey(prefix)

@@ -58,7 +58,7 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
       timer = runtime.timers.after(pauseMs, tryNext)
     }
     const stopListening = events.on('topology', () => {
-      if (isServing(topology)) finish(resolve)
+      if (topology.isServing) finish(resolve)
     })
     const stopCollecting = events.on('reconnecting', ({ address, code, message }) => {
       refusals.delete(address)
@@ -66,14 +66,6 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Dis
     })
     tryNext()
   })
-}
-
-/**
- * Whether the shard map assigns any slots. A node accepts clients even before its cluster is formed, and then sends a map without
- * assignments.
- */
-function isServing(topology: Topology): boolean {
-  return topology.map?.slots.some((group) => group !== 0) === true
 }
 
 function cannotConnect(failure: Failure | null, topology: Topology): QuorateError {

@@ -34,6 +34,7 @@ import { isStaleRead } from '../calls/operation-body.ts'
 import { ARRIVING_BACKOFF, OUTAGE_PAUSE_MS, IMMEDIATE_RETRIES_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
 import { Links, type LinksOwner } from '../link/links.ts'
 import type { NearCache } from '../near/near-cache.ts'
+import { Availability } from '../observe/availability.ts'
 import type { Events } from '../observe/events.ts'
 import { traceRetry } from '../observe/tracing.ts'
 import { NearestReplicas } from '../route/nearest-replicas.ts'
@@ -53,6 +54,7 @@ const sessionUnneeded: Failure = { code: 'WRONG_SHARD', message: 'the session is
 export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCallOwner, CircuitBreakerOwner {
   readonly links: Links
   readonly deadlines: Deadlines
+  readonly breaker: CircuitBreaker
   readonly drafts: Drafts = new Drafts()
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
@@ -61,7 +63,6 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly #timeoutMs: number
   readonly #sessions = new SessionPools()
   readonly #replicas: NearestReplicas
-  readonly #breaker: CircuitBreaker
   #closed = false
 
   constructor(
@@ -86,7 +87,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       calls: this,
       near,
     })
-    this.#breaker = new CircuitBreaker(topology, this, timeoutMs)
+    this.breaker = new CircuitBreaker(topology, this, timeoutMs, new Availability(runtime, events))
   }
 
   get isClosed(): boolean {
@@ -107,6 +108,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Fails all pending calls, then closes the sessions and connections. No call starts afterwards. Never rejects. */
   close(): Promise<void> {
     this.#closed = true
+    this.breaker.close()
     for (const call of this.deadlines.calls()) this.fail(call, clientClosed)
     this.deadlines.stop()
     return this.links.close()
@@ -121,7 +123,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     if (now >= call.deadlineAt && !call.extendDeadline(now)) return this.#timeOut(call, now)
     const wanted = call.groupIn(this.#topology)
     const replaced = call.openAttempts > 0 ? null : this.links.replaced
-    const outage = replaced ?? this.#breaker.failureFor(call, wanted, now)
+    const outage = replaced ?? this.breaker.failureFor(call, wanted, now)
     if (outage !== null) return this.#failForOutage(call, wanted, outage, now)
     const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
@@ -221,7 +223,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   remapped({ epoch }: ShardMap): void {
-    this.#breaker.remapped()
+    this.breaker.remapped()
     this.#events.emit('topology', { epoch })
     // Reroute the calls that are waiting for a session, because their slots may now belong to other shards.
     for (const pool of this.#sessions.pools) for (const call of pool.takeWaiting()) this.#attempt(call)
@@ -237,7 +239,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const { address } = destination
     if (this.#topology.recordLeader(group, address)) this.#events.emit('leader', { shard: group, address })
     this.#topology.noteTime(group, time)
-    this.#breaker.answered(group)
+    this.breaker.answered(group)
     if (session === null) return
     session.time = tighterTime(session.time, time)
     session.used(time.sentAt)
@@ -466,14 +468,14 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
 
   #timeOut(call: Call, now: number): void {
     const { code, message } = call.lastFailure ?? timedOut
-    this.#breaker.unanswered(call, call.groupIn(this.#topology), { code, message }, now)
+    this.breaker.unanswered(call, call.groupIn(this.#topology), { code, message }, now)
     this.fail(call, timedOut)
   }
 
   /** Fails a call without sending it. A new call first pauses briefly, in case a probe finds that the outage is over. */
   #failForOutage(call: Call, group: GroupId, outage: Failure, now: number): void {
     if (call.phase !== 'new') return this.fail(call, outage)
-    this.#breaker.expediteProbe(group, now)
+    this.breaker.expediteProbe(group, now)
     call.phase = 'backoff'
     this.deadlines.pause(call, Math.min(now + OUTAGE_PAUSE_MS, call.deadlineAt))
   }

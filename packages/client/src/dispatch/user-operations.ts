@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import {
   describeOverload,
-  type ErrorCode,
   type GroupId,
   type Outcome,
   type Program,
@@ -21,8 +20,11 @@ import { isConditional, type ReadBody, type OperationBody, valueBytesOf } from '
 import { ProgramCall } from '../calls/program-call.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
 import { copyOf, nearName } from '../near/near-cache.ts'
+import { inCurrentContext } from '../observe/async-context.ts'
+import { commandChannel } from '../observe/channels.ts'
 import type { Events } from '../observe/events.ts'
-import { commandChannel, traced } from '../observe/tracing.ts'
+import { failedEvent } from '../observe/failed-event.ts'
+import { traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
 import type { KeyScanDeps } from '../scan/key-scan.ts'
 import { PageCall, type ScanPageRequest } from '../scan/page-call.ts'
@@ -144,10 +146,7 @@ export class UserOperations implements CallOwner {
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> {
-    if (commandChannel.hasSubscribers)
-      return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
-        this.#start(bytes, body, tracedOptions, map),
-      )
+    if (commandChannel.hasSubscribers) return this.#startTraced(key, body, options, map, false)
     return this.#start(key, body, options, map)
   }
 
@@ -175,8 +174,9 @@ export class UserOperations implements CallOwner {
           : memory.stale(nearName(key), how.maxAge)
     if (found === null) return null
     if (!commandChannel.hasSubscribers) return memory.resolve(this.#serveHit(key, found, options, map))
+    const mapInCall = inCurrentContext(map)
     return traced(keyBytes(key), 'get', options, async (bytes, tracedOptions) =>
-      memory.resolve(this.#serveHit(bytes, found, tracedOptions, map)),
+      memory.resolve(this.#serveHit(bytes, found, tracedOptions, mapInCall)),
     )
   }
 
@@ -211,11 +211,22 @@ export class UserOperations implements CallOwner {
     options: OperationOptions<Duration>,
     map: AnswerMapper<T>,
   ): Promise<T> {
-    if (commandChannel.hasSubscribers)
-      return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
-        this.#start(bytes, body, tracedOptions, map, true),
-      )
+    if (commandChannel.hasSubscribers) return this.#startTraced(key, body, options, map, true)
     return this.#start(key, body, options, map, true)
+  }
+
+  #startTraced<T>(
+    key: Key,
+    body: OperationBody,
+    options: OperationOptions<Duration>,
+    map: AnswerMapper<T>,
+    isCleanup: boolean,
+  ): Promise<T> {
+    // The mapper runs in a socket's callback, and may start further operations of the same call to check tags.
+    const mapInCall = inCurrentContext(map)
+    return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
+      this.#start(bytes, body, tracedOptions, mapInCall, isCleanup),
+    )
   }
 
   #start<T>(
@@ -477,13 +488,3 @@ export class UserOperations implements CallOwner {
 
 /** Returns the call that the dispatcher handles for this operation. */
 const sentFor = (call: UserCall): Call => call.program ?? call
-
-function failedEvent(
-  op: OperationEvent['op'],
-  key: Uint8Array,
-  code: ErrorCode,
-  outcome: Outcome,
-  attempts: number,
-): OperationEvent {
-  return { op, key, outcome, code, group: null, position: null, result: null, attempts }
-}

@@ -79,6 +79,11 @@ export class LockAcquisition implements LockRequestOwner {
     return this.#place > 0 ? LOCK_SILENCE_MS : this.#deps.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
 
+  /** Whether the lock had another holder when the leader got the request. */
+  get wasQueued(): boolean {
+    return this.#place > 0
+  }
+
   buildRequest(): LockRequestBody {
     const { ttl, holder, timeout } = this.#settings
     return { type: 'acquire', id: this.#id, ttl, holder, place: this.#place, waits: timeout > 0 }

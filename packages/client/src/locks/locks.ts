@@ -16,6 +16,7 @@ import { clientClosed } from '../calls/failures.ts'
 import { CLOSE_LEASES_MS } from '../limits.ts'
 import type { Links } from '../link/links.ts'
 import type { Events } from '../observe/events.ts'
+import type { CallTrace } from '../observe/traces.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
@@ -71,8 +72,9 @@ export class Locks implements LockAcquisitionDeps {
   /** Implements all overloads of `Cache.lock`. */
   async lock(
     name: Key,
-    second?: LockOptions<Duration> | LockedWork<unknown>,
-    third?: LockedWork<unknown>,
+    second: LockOptions<Duration> | LockedWork<unknown> | undefined,
+    third: LockedWork<unknown> | undefined,
+    trace: CallTrace | undefined,
   ): Promise<unknown> {
     if (typeof second === 'function' && third !== undefined)
       throw argumentInvalid('the options of lock() must come before the callback')
@@ -80,7 +82,13 @@ export class Locks implements LockAcquisitionDeps {
     const settings = lockSettings(options, this.#holder)
     if (work !== undefined) checkWork(work)
     const acquisition = this.#acquisition(lockNameBytes(name), settings)
+    const { clock } = this.runtime
+    const askedAt = clock.monotonicMs()
     const heldLock = await acquisition.granted
+    if (trace !== undefined) {
+      trace['quorate.outcome'] = acquisition.wasQueued ? 'waited' : 'ok'
+      trace['quorate.wait_ms'] = Math.round(clock.monotonicMs() - askedAt)
+    }
     if (work !== undefined) return run(acquisition, heldLock, settings, work)
     const release = (): Promise<void> => acquisition.release()
     return {

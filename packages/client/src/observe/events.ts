@@ -2,7 +2,8 @@
 import process from 'node:process'
 import type { QuorateError } from '@quorate/protocol'
 import type { ClientEvents, Listener } from '../api/cluster.ts'
-import { connectChannel, leaderChannel, topologyChannel } from './tracing.ts'
+import { withoutContext } from './async-context.ts'
+import { connectChannel, leaderChannel, topologyChannel } from './channels.ts'
 
 /**
  * The listeners of one client. An exception from a listener is emitted as an `error` event, and affects neither the client nor other
@@ -23,12 +24,16 @@ export class Events {
     return () => void listeners.delete(registered)
   }
 
+  hasListener(type: keyof ClientEvents): boolean {
+    return (this.#listeners.get(type)?.size ?? 0) > 0
+  }
+
   /**
    * Emits the error of a loaded value that cannot be stored. The call itself succeeds, so without a listener nobody would learn that the
    * loader runs every time. The first such error therefore becomes a process warning.
    */
   emitNotCached(error: QuorateError): void {
-    if ((this.#listeners.get('error')?.size ?? 0) > 0) return this.emit('error', { error })
+    if (this.hasListener('error')) return this.emit('error', { error })
     if (this.#hasWarnedNotCached) return
     this.#hasWarnedNotCached = true
     const hint = error.hint === undefined ? '' : ` Hint: ${error.hint}.`
@@ -40,7 +45,7 @@ export class Events {
 
   /** Emits an error that must not go unnoticed. Without a listener, it becomes a process warning with this code. */
   emitOrWarn(error: QuorateError, code: string): void {
-    if ((this.#listeners.get('error')?.size ?? 0) > 0) this.emit('error', { error })
+    if (this.hasListener('error')) this.emit('error', { error })
     else process.emitWarning(error.message, { code, detail: error.hint })
   }
 
@@ -58,6 +63,12 @@ export class Events {
   }
 
   emit<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {
+    // An error may belong to the call that is running. The other events come from sockets and timers that all calls share.
+    if (type === 'error') this.#notify(type, event)
+    else withoutContext(() => this.#notify(type, event))
+  }
+
+  #notify<Type extends keyof ClientEvents>(type: Type, event: ClientEvents[Type]): void {
     publish(type, event)
     const listeners = this.#listeners.get(type)
     if (listeners === undefined) return

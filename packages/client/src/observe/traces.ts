@@ -2,6 +2,62 @@
 import type { OperationEvent } from '../api/options.ts'
 
 /**
+ * One call of the application, as the tracing channel `quorate:call` publishes it. Its operations, and the functions that you pass to it, run
+ * in its async context. Values are never included.
+ */
+export interface CallTrace {
+  /** Always `quorate`. */
+  readonly 'db.system.name': 'quorate'
+  /** The method that the application called, on the cache or on a keyspace. */
+  readonly 'db.operation.name':
+    | 'clear'
+    | 'del'
+    | 'delMany'
+    | 'get'
+    | 'getEntry'
+    | 'getMany'
+    | 'getOrSet'
+    | 'has'
+    | 'health'
+    | 'incr'
+    | 'invalidate'
+    | 'invalidateAll'
+    | 'limit'
+    | 'lock'
+    | 'moment'
+    | 'persist'
+    | 'scan'
+    | 'set'
+    | 'setMany'
+    | 'status'
+    | 'touch'
+    | 'transact'
+    | 'update'
+  /** The key, the name of the lock or the prefix, as bytes and with the keyspace's prefix. Missing if the call has no single key. */
+  readonly 'quorate.key'?: Uint8Array
+  /** How the call ended (docs/guide/observing.md, "Outcomes"). It is set when the call ends, like the attributes below. */
+  'quorate.outcome'?:
+    | 'ok'
+    | 'hit'
+    | 'miss'
+    | 'stale'
+    | 'loaded'
+    | 'waited'
+    | 'not-stored'
+    | 'not-applied'
+    | 'refused'
+    | 'away'
+    | 'keys-failed'
+    | 'not-done'
+    | 'unknown'
+    | 'threw'
+  /** For `lock`: how long it took to get the lock, in ms. */
+  'quorate.wait_ms'?: number
+  /** The code of the error, or the name of an error that your function threw. */
+  'error.type'?: string
+}
+
+/**
  * One operation, as the tracing channel `quorate:command` publishes it. Attributes follow OpenTelemetry's conventions for databases, or
  * begin with `quorate.`. Values are never included.
  */

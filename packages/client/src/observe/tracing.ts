@@ -1,17 +1,9 @@
-// The `node:diagnostics_channel` channels that tracers subscribe to. Without a subscriber, tracing costs one check per operation.
-import { channel, type Channel, tracingChannel, type TracingChannel } from 'node:diagnostics_channel'
+// Traces single operations on the channel `quorate:command`, and their retries.
 import { type ErrorCode, isPlaceholder, QuorateError, type Result, slotOf } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
+import { commandChannel, retryChannel } from './channels.ts'
 import type { CommandTrace } from './traces.ts'
-
-/** Traces every operation, on `tracing:quorate:command:start` and the related channels. */
-export const commandChannel: TracingChannel<string, CommandTrace> = tracingChannel('quorate:command')
-/** Publishes the `ready` and `reconnecting` events. */
-export const connectChannel: Channel = channel('quorate:connect')
-const retryChannel: Channel = channel('quorate:retry')
-export const topologyChannel: Channel = channel('quorate:topology')
-export const leaderChannel: Channel = channel('quorate:leader')
 
 /** Publishes a retry and the error code that caused it. */
 export function traceRetry(

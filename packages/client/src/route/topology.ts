@@ -38,6 +38,11 @@ export class Topology {
     return this.#map
   }
 
+  /** Whether the map assigns any slots. A node accepts clients even before its cluster is formed, and then sends a map without assignments. */
+  get isServing(): boolean {
+    return this.#map?.slots.some((group) => group !== 0) === true
+  }
+
   get epoch(): number {
     return this.#map?.epoch ?? 0
   }

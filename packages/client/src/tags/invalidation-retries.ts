@@ -13,6 +13,7 @@ import type { Duration } from '../api/duration.ts'
 import type { OperationOptions, RetryInvalidations } from '../api/options.ts'
 import type { DeadlineScope, DeadlineScopes } from '../compound/deadline-scope.ts'
 import { INVALIDATION_RETRY_MS, LOST_TAGS_SHOWN, PENDING_TAGS_MAX } from '../limits.ts'
+import { withoutContext } from '../observe/async-context.ts'
 import type { Events } from '../observe/events.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import {
@@ -169,7 +170,8 @@ export class InvalidationRetries {
     const { timers, random } = this.#deps.runtime
     // The pause is random, so that the clients of a recovering cluster do not all retry at once.
     const pauseMs = (INVALIDATION_RETRY_MS * (1 + random.next())) / 2
-    queue.timer = timers.after(pauseMs, () => void this.#retry(queue))
+    // A retry sends the tags of many calls, so a trace must not show it under the call that failed first.
+    queue.timer = timers.after(pauseMs, () => void withoutContext(() => this.#retry(queue)))
   }
 
   /** Sends the waiting tags until none is left or a request fails. Never rejects. */

@@ -8,6 +8,7 @@ import type { ReadBody } from '../calls/operation-body.ts'
 import { runMany } from '../dispatch/run-many.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
 import { TAG_STATE_TTL_MS_MIN } from '../limits.ts'
+import { inCurrentContext } from '../observe/async-context.ts'
 import { type SeenState, type StateEntry, stateReads, type StateStore } from './state-store.ts'
 
 export interface LookupOptions {
@@ -48,6 +49,8 @@ interface Lookup {
 
 interface QueuedLookup {
   lookup: Lookup
+  /** Runs the lookup in the async context of its first caller. Otherwise a trace would show all queued lookups under one call. */
+  readonly run: (lookup: Lookup) => Promise<Validity>
   readonly callers: ((result: Promise<Validity>) => void)[]
 }
 
@@ -74,7 +77,8 @@ export class StateLookups {
     if (this.#queued.size === 0) void Promise.resolve().then(() => this.#startQueued())
     const [key] = lookup.chain
     let queued = this.#queued.get(key)
-    if (queued === undefined) this.#queued.set(key, (queued = { lookup, callers: [] }))
+    if (queued === undefined)
+      this.#queued.set(key, (queued = { lookup, run: inCurrentContext(this.#run), callers: [] }))
     else queued.lookup = merged(queued.lookup, lookup)
     return new Promise((resolve) => void queued.callers.push(resolve))
   }
@@ -83,8 +87,8 @@ export class StateLookups {
     const lookups = [...this.#queued.values()]
     this.#queued.clear()
     await runMany<QueuedLookup, unknown>(this.#operations, lookups, {
-      start: ({ lookup, callers }) => {
-        const result = lookup.chain.length === 1 ? this.#lookupHead(lookup) : this.#lookupChild(lookup)
+      start: ({ lookup, run, callers }) => {
+        const result = run(lookup)
         for (const resolve of callers) resolve(result)
         return result
       },
@@ -92,6 +96,9 @@ export class StateLookups {
       recover: () => undefined,
     })
   }
+
+  readonly #run = (lookup: Lookup): Promise<Validity> =>
+    lookup.chain.length === 1 ? this.#lookupHead(lookup) : this.#lookupChild(lookup)
 
   async #lookupHead({ chain: [key], options, isWrite }: Lookup): Promise<Validity> {
     const read = (): Promise<SeenState> => this.#store.read(key, options.read, { timeout: options.timeout })

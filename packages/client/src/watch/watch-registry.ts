@@ -6,6 +6,7 @@ import type { Key } from '../api/options.ts'
 import { checkedTarget, type WatchOptions, type WatchTarget } from '../api/watch.ts'
 import { clientClosed } from '../calls/failures.ts'
 import type { UserOperations } from '../dispatch/user-operations.ts'
+import { withoutContext } from '../observe/async-context.ts'
 import type { Events } from '../observe/events.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
@@ -33,7 +34,7 @@ export class WatchRegistry {
   open(
     target: WatchTarget<Key>,
     options: WatchOptions,
-    entries: WatchSpec['entries'],
+    reads: WatchSpec['entries'],
     keysOnly = false,
   ): WatchRun {
     const { name, isPrefix } = checkedTarget(target)
@@ -49,9 +50,18 @@ export class WatchRegistry {
     // because no cursor can skip the bad one. A single-key watch fails instead, so that its key does not appear to be missing.
     const emit = (error: QuorateError): void => events.emit('error', { error })
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
+    // A watch starts its operations from the callbacks of a socket, whose context is that of the call which happened to open it.
+    const entries: WatchSpec['entries'] = {
+      valueOf: (key, value) => reads.valueOf(key, value),
+      isVisible: (entry, t) => withoutContext(() => reads.isVisible(entry, t)),
+    }
     const run = new WatchRun(
       { filter, current, cursor, keyOf, entries, onUnreadableEntry, onUnreadableChange },
-      { ...this.#deps, page: (spec, abort) => operations.page(spec, { signal: abort }), ended: this.#ended },
+      {
+        ...this.#deps,
+        page: (spec, abort) => withoutContext(() => operations.page(spec, { signal: abort })),
+        ended: this.#ended,
+      },
     )
     const aborted = (): void =>
       run.stop(new QuorateError('ABORTED', 'not-done', 'the watch was aborted', { cause: signal?.reason }))

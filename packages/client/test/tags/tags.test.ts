@@ -2,7 +2,7 @@
 import { isTaggedValue, STORED_VALUE_BYTES_MAX, tagStatePrefix } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { CommandTrace, LoadContext } from '../../src/index.ts'
-import { commandChannel } from '../../src/observe/tracing.ts'
+import { commandChannel } from '../../src/observe/channels.ts'
 import { must, type ReceivedRequest } from '../support/fake-cluster.ts'
 import { inVirtualTime, slow } from '../support/loaders.ts'
 import { ending, refused } from '../support/scripted.ts'

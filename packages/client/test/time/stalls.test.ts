@@ -260,3 +260,20 @@ test('without a cluster, an operation times out even if new operations start in 
   }
   expect(endedAt - startedAt).toBeLessThan(1_000 + 5 * LONG_TURN_MS)
 })
+
+test('a stall during an election does not cause the event away', async () => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  const events: unknown[] = []
+  cache.on('away', (event) => events.push(event))
+  const { leader } = cluster.group(1)
+  cluster.group(1).leader = null
+  const read = ending(cache.get('key'))
+  await time.run(200)
+  await stall(6_000)
+  cluster.group(1).leader = leader
+  expect(await time.until(read)).toMatchObject({ outcome: 'not-done' })
+  await time.run(5_000)
+  expect(events).toEqual([])
+})

@@ -1,0 +1,162 @@
+// The calls that send one operation: turns a key and a value into a body, and the answer into a result. They publish no `quorate:call`, so
+// that `getOrSet`, `update` and the calls on many keys can be built from them.
+import { type Change as WireChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from '@quorate/protocol'
+import { existed, touched, transacted, written } from './answer-decoder.ts'
+import { conditionOf } from './api/condition.ts'
+import type { Duration } from './api/duration.ts'
+import { warnOfIgnoredTags } from './api/foreign-options.ts'
+import type {
+  DelOptions,
+  GetEntryOptions,
+  Key,
+  OperationOptions,
+  ReadOptions,
+  SetOptions,
+  UnconditionalOptions,
+  UnconditionalSetOptions,
+} from './api/options.ts'
+import { promiseTry } from './api/promise-try.ts'
+import { relaxedReadOf } from './api/read-options.ts'
+import type { ConditionalResult, Entry, Written } from './api/results.ts'
+import { setBody } from './api/set-body.ts'
+import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
+import { checkedTtl } from './api/ttl.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import type { ReadBody } from './calls/operation-body.ts'
+import type { AnswerMapper } from './dispatch/user-call.ts'
+import type { UserOperations } from './dispatch/user-operations.ts'
+import { type ReadKind, TaggedReads } from './tagged-reads.ts'
+import { TaggedWrites } from './tagged-writes.ts'
+import type { Codec } from './values/codec.ts'
+
+/** Shared default, so that a call without options allocates nothing. */
+export const none = {} as const
+
+export class KeyCalls {
+  readonly #options: QuorateCacheOptions
+  readonly #operations: UserOperations
+  readonly #codec: Codec
+  readonly #reads: TaggedReads
+  readonly #tagged: TaggedWrites
+  /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
+  readonly #defaultRead: ReadBody
+  readonly #keepsHead: boolean
+
+  constructor(options: QuorateCacheOptions, reads: TaggedReads, tagged: TaggedWrites) {
+    this.#options = options
+    this.#operations = options.operations
+    this.#codec = options.codec
+    this.#reads = reads
+    this.#tagged = tagged
+    this.#keepsHead = KEEPS_LARGE_HEAD in options.codec
+    this.#defaultRead = this.#readBody(none)
+  }
+
+  get<V = unknown>(key: Key, options: ReadOptions<Duration> = none): Promise<V | undefined> {
+    // `get` and `set` avoid `promiseTry`, because its closure would cost as much as all the argument checks.
+    try {
+      return this.#read(key, options, 'value') as Promise<V | undefined>
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  /** Throws for invalid arguments instead of rejecting, as `has` does. Their only caller catches that anyway. */
+  getEntry<V = unknown>(key: Key, options: GetEntryOptions<Duration> = none): Promise<Entry<V> | undefined> {
+    return this.#read(key, options, 'entry') as Promise<Entry<V> | undefined>
+  }
+
+  has(key: Key, options: ReadOptions<Duration> = none): Promise<boolean> {
+    const body = { ...this.#readBody(options), isHeaderRead: true }
+    return this.#read(key, options, 'exists', body) as Promise<boolean>
+  }
+
+  /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, if a read would refuse the options. */
+  checkReadOptions(options: ReadOptions<Duration>): void {
+    this.#readBody(options)
+    this.#reads.tagsOf(options)
+  }
+
+  #read(
+    key: Key,
+    options: GetEntryOptions<Duration>,
+    kind: ReadKind,
+    body: ReadBody = options === none ? this.#defaultRead : this.#readBody(options),
+  ): Promise<unknown> {
+    if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
+      return this.#reads.read(kind, key, body, options)
+    const map = this.#reads[kind]
+    return (
+      this.#operations.fromNearCache(key, body, options, map) ?? this.#operations.run(key, body, options, map)
+    )
+  }
+
+  #readBody(options: ReadOptions<Duration>): ReadBody {
+    const { consistency, isNear } = this.#options
+    return { op: 'get', how: relaxedReadOf(options, consistency), isNear, keepsHead: this.#keepsHead }
+  }
+
+  set(key: Key, value: unknown, options?: UnconditionalSetOptions<Duration>): Promise<Written>
+  set<V = unknown>(key: Key, value: V, options: SetOptions<Duration>): Promise<ConditionalResult<V>>
+  set(key: Key, value: unknown, options: SetOptions<Duration> = none): Promise<ConditionalResult> {
+    try {
+      const body = setBody(value, this.#codec, options)
+      return this.#tagged.applyTo(options)
+        ? this.#tagged.set(key, body, options)
+        : this.#write(key, body, options, written)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    return promiseTry(() =>
+      this.#write(key, { op: 'del', condition: conditionOf(options) }, options, existed),
+    )
+  }
+
+  touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    return promiseTry(() => {
+      const condition = conditionOf(options)
+      return this.#write(key, { op: 'touch', condition, ttl: checkedTtl(ttl) }, options, touched)
+    })
+  }
+
+  persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
+  persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
+  persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    return promiseTry(() =>
+      this.#write(key, { op: 'persist', condition: conditionOf(options) }, options, touched),
+    )
+  }
+
+  #write<T>(
+    key: Key,
+    body: KeyCommandBody,
+    options: OperationOptions<Duration>,
+    unconditional: AnswerMapper<T>,
+  ): Promise<T | ConditionalResult> {
+    const map =
+      body.condition.type === 'always'
+        ? unconditional
+        : (this.#reads.conditional as AnswerMapper<ConditionalResult>)
+    return this.#operations.run<T | ConditionalResult>(key, body, options, map)
+  }
+
+  transact(
+    changes: Iterable<Change<unknown, Duration>>,
+    options: OperationOptions<Duration> = none,
+  ): Promise<Transacted> {
+    return promiseTry(() => {
+      warnOfIgnoredTags(options, 'transact')
+      const wanted = wireChanges(changes, this.#codec)
+      if (wanted.some(({ op }) => op === 'set')) this.#tagged.refuseUntagged('transact')
+      const [{ key }] = wanted as [WireChange]
+      return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
+    })
+  }
+}

@@ -1,0 +1,122 @@
+// The methods of a client that only Quorate's own packages call: the Redis port, the command line, the key browser and the test cache.
+import {
+  type CopyAttempt,
+  type Program,
+  type ProgramResult,
+  type GroupId,
+  type KeyRange,
+  limits,
+  type RawClient,
+  type RawWrite,
+  type PageRequest,
+  type PageScanner,
+  type Result,
+  type TagChecker,
+  type TagHeader,
+  type Value,
+  type OutageSwitch,
+} from '@quorate/protocol'
+import { requestCopy } from './admin/request-copy.ts'
+import { CountingCache } from './api/counting.ts'
+import type { OperationOptions } from './api/options.ts'
+import { promiseTry } from './api/promise-try.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { ProgramSender } from './dispatch/program-sender.ts'
+import { RawOperations } from './dispatch/raw-operations.ts'
+import type { UserOperations } from './dispatch/user-operations.ts'
+import { traceCall } from './observe/call-tracing.ts'
+import { countKeys, scanKeys } from './scan/key-scan.ts'
+import { scanPage } from './scan/scan.ts'
+import { TagInspector } from './tag-inspector.ts'
+
+export abstract class RawCache
+  extends CountingCache
+  implements RawClient, PageScanner, TagChecker, OutageSwitch
+{
+  readonly #options: QuorateCacheOptions
+  readonly #operations: UserOperations
+  #rawOperations: RawOperations | null = null
+  #programs: ProgramSender | null = null
+  #inspector: TagInspector | null = null
+
+  constructor(options: QuorateCacheOptions) {
+    super(options.operations, traceCall)
+    this.#options = options
+    this.#operations = options.operations
+  }
+
+  shardOf(slot: number): GroupId {
+    return this.#options.topology.groupOf(slot)
+  }
+
+  readRaw(keys: readonly Uint8Array[]): Promise<readonly (Value | null | undefined)[]> {
+    return this.#raw.read(keys)
+  }
+
+  writeInOrder(writes: readonly RawWrite[], isShared = false): Promise<readonly Result[] | null> {
+    return promiseTry(() => this.#raw.write(writes, isShared))
+  }
+
+  flush(): void {
+    this.#options.calls.links.flushEarly()
+  }
+
+  get #raw(): RawOperations {
+    const { calls, topology } = this.#options
+    return (this.#rawOperations ??= new RawOperations(this.#operations, calls.drafts, topology))
+  }
+
+  runProgram(program: Program): Promise<ProgramResult | null> {
+    this.#programs ??= new ProgramSender(this.#operations, this.#options.runtime)
+    return this.#programs.run(program)
+  }
+
+  scanKeys(
+    range: KeyRange,
+    limit: number = limits.scanEntries,
+    { timeout, signal }: Parameters<RawClient['scanKeys']>[2] = {},
+  ): ReturnType<RawClient['scanKeys']> {
+    const { topology } = this.#options
+    return scanKeys(range, limit, {
+      topology,
+      fetch: (page) => this.#operations.keyPage(page, timeout, signal),
+    })
+  }
+
+  countKeys(range: KeyRange, timeout?: number): ReturnType<RawClient['countKeys']> {
+    const { topology } = this.#options
+    return countKeys(range, { topology, fetch: (page) => this.#operations.keyPage(page, timeout) })
+  }
+
+  requestCopy(attempt: CopyAttempt): ReturnType<RawClient['requestCopy']> {
+    return requestCopy(this.#options, attempt)
+  }
+
+  scanPage(request: PageRequest, options: OperationOptions): ReturnType<PageScanner['scanPage']> {
+    return scanPage(request, this.#options.topology, (page) => this.#operations.page(page, options))
+  }
+
+  freshnessOf(key: Uint8Array, header: TagHeader, timeout: number): ReturnType<TagChecker['freshnessOf']> {
+    this.#inspector ??= new TagInspector(this.#options)
+    return this.#inspector.freshnessOf(key, header, timeout)
+  }
+
+  watchKeys(prefix: Uint8Array): ReturnType<RawClient['watchKeys']> {
+    return this.#options.watches.openKeys(prefix)
+  }
+
+  declareOutage(): void {
+    this.#options.calls.breaker.declareOutage()
+  }
+
+  endDeclaredOutage(): void {
+    const { calls, topology } = this.#options
+    // A new connection gives up the near cache leases of the old one, for which the writes of other clients would wait.
+    if (!calls.isClosed) for (const address of topology.seeds) calls.links.to(address)
+    calls.breaker.endDeclaredOutage()
+  }
+
+  protected closePrograms(): void {
+    this.#programs?.close()
+  }
+}

@@ -31,11 +31,16 @@ overrides:
   'wasmoon-lua5.1>lodash': '-'
   # The workspace has only the version that users get.
   'bullmq>msgpackr': 2.1.3
+  # The SDK accepts no newer version. Vitest has the API as a peer, so a second version would install Vitest twice.
+  '@opentelemetry/api': 1.9.1
 # commander, fast-check, keyv and vitest are the newest majors that run on Node 20; the next ones need 22.12.
 catalog:
   '@bomb.sh/tab': 0.0.22
   '@keyv/redis': 5.1.6
   '@keyv/test-suite': 2.1.2
+  '@opentelemetry/api': 1.9.1
+  '@opentelemetry/context-async-hooks': 2.12.2
+  '@opentelemetry/sdk-trace-node': 2.12.2
   '@peculiar/x509': 3.1.0
   '@types/express-session': ^1.18.2
   '@types/node': ^20.19.0

@@ -35,7 +35,8 @@ const optionsOf = (name: string, kind: Kind) =>
 
 // A project given as a glob string would not get the conditions, and would test whatever `dist` holds. `ssr.resolve` matters:
 // `resolve.conditions` has no effect on tests in the node environment.
-const CONDITIONS = ['module', 'node', 'development|production']
+// The condition `module` is for bundlers: with it, Node would load a build of the OpenTelemetry API that it cannot run.
+const CONDITIONS = ['node', 'development|production']
 const sources = { ssr: { resolve: { conditions: ['quorate-source', ...CONDITIONS] } } }
 // A tier runs right after a build. Node then loads the compiled modules itself, and Vite transforms only the tests.
 const compiled = {

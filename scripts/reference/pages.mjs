@@ -63,7 +63,7 @@ export const pages = [
     title: 'Test cache',
     guide: 'testing',
     covers: 'a cache in memory, for tests',
-    first: ['createTestCache'],
+    first: ['createTestCache', 'TestCache'],
   },
   {
     name: 'next',

@@ -1,1 +1,6 @@
-export { createTestCache, type TestCache, type TestCacheOptions } from './test-cache.ts'
+export {
+  createTestCache,
+  type InterruptibleTestCache,
+  type TestCache,
+  type TestCacheOptions,
+} from './test-cache.ts'

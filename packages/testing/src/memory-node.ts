@@ -5,6 +5,7 @@ import { limits } from '@quorate/protocol'
 import { createMemoryDisk, createRealRandom } from '@quorate/runtime'
 import { createMemoryStateWorld } from '@quorate/storage'
 import { createMemoryNetwork } from '@quorate/transport'
+import { SwitchedNetwork } from './switched-network.ts'
 import type { TestTime } from './test-time.ts'
 
 /** The log lives in memory and has no followers, so it is kept short. */
@@ -17,6 +18,7 @@ export interface MemoryNode {
   readonly node: QuorateNode
   /** The only runtime whose network reaches the node. */
   readonly clientRuntime: ClientRuntime
+  readonly clientNetwork: SwitchedNetwork
 }
 
 /** Resolves when the node serves. Skips the election timeouts instead of waiting for them. */
@@ -34,11 +36,16 @@ export async function startMemoryNode(time: TestTime): Promise<MemoryNode> {
     openStateStore: createMemoryStateWorld({ timers, random, latency: { minMs: 0, maxMs: 0 } }).open,
     settings: { segmentBytes: SEGMENT_BYTES, retainBytes: 0, checkpointLogBytes: CHECKPOINT_LOG_BYTES },
   })
+  const clientNetwork = new SwitchedNetwork(hub)
   await node.start()
   for (let tick = 0; tick < START_TICKS_MAX; tick += 1) {
     await time.advance(limits.heartbeatMs)
     if (node.readiness().every(({ ok }) => ok))
-      return { node, clientRuntime: { ...time.client, random, network: hub.networkFor('client') } }
+      return {
+        node,
+        clientNetwork,
+        clientRuntime: { ...time.client, random, network: clientNetwork.network },
+      }
   }
   const failed = node.readiness().filter(({ ok }) => !ok)
   await node.stop()

@@ -1,10 +1,12 @@
 // A client with its own node in memory, for the tests of applications (docs/guide/testing.md).
 import { type Cache, connect, type ConnectOptions, type Duration, durationMs } from '@quorate/client'
-import { limits, QuorateError } from '@quorate/protocol'
+import { limits, type OutageSwitch, QuorateError } from '@quorate/protocol'
 import { startMemoryNode } from './memory-node.ts'
 import { TestTime } from './test-time.ts'
 
 const NETWORK_OPTIONS = ['runtime', 'tls', 'token'] as const
+/** Longer than the pause before a watch, a lock or a failed invalidation tries again. */
+const RECOVERY_MS = 1_000
 
 /** The options of `connect`, except those for the network. */
 export type TestCacheOptions = Omit<ConnectOptions<Duration>, 'runtime' | 'tls' | 'token'>
@@ -19,26 +21,56 @@ export interface TestCache extends Cache {
   advanceTime(duration: Duration): Promise<void>
   /**
    * Connects another client to the same node, to play a second process. The new client inherits no options.
-   * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`; always `not-done`.
+   * @throws QuorateError `ARGUMENT_INVALID`, `CLOSED`, or without `lazy` `CANNOT_CONNECT` while the node is away; always `not-done`.
    */
   connect(options?: TestCacheOptions): Promise<Cache>
+}
+
+/** A test cache whose node can be away. It is a type of its own, so that an implementation or a mock of `TestCache` needs no outages. */
+export interface InterruptibleTestCache extends TestCache {
+  /**
+   * Cuts all clients off from the node, which keeps its entries. Each client emits `away`, and its operations fail with `CANNOT_CONNECT`
+   * without waiting for their `timeout`. No time passes. Does nothing if the node is already away.
+   * @throws QuorateError `CLOSED`, `not-done`.
+   */
+  goAway(): Promise<void>
+  /**
+   * Ends the outage, and each client emits `back`. Then advances the time by a second, in which watches and locks reconnect, and failed
+   * invalidations are repeated. Does nothing unless the node is away.
+   * @throws QuorateError `CLOSED`, `not-done`.
+   */
+  comeBack(): Promise<void>
 }
 
 /**
  * Starts an empty node that uses no file and no port, and resolves with its client. Each call has its own entries and its own time.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export async function createTestCache(options?: TestCacheOptions): Promise<TestCache> {
+export async function createTestCache(options?: TestCacheOptions): Promise<InterruptibleTestCache> {
   const time = new TestTime()
-  const { node, clientRuntime } = await startMemoryNode(time)
+  const { node, clientRuntime, clientNetwork } = await startMemoryNode(time)
   const others: Promise<Cache>[] = []
+  const connected: OutageSwitch[] = []
   let isClosed = false
 
   const assertOpen = (): void => {
     if (isClosed) throw new QuorateError('CLOSED', 'not-done', 'the test cache is closed')
   }
-  const connectClient = async (given: TestCacheOptions = {}): Promise<Cache> =>
-    connect(node.endpoint, { ...checkedOptions(given), runtime: clientRuntime })
+  const connectClient = async (given: TestCacheOptions = {}): Promise<Cache> => {
+    const checked = checkedOptions(given)
+    if (clientNetwork.isCut && checked.lazy !== true)
+      throw new QuorateError('CANNOT_CONNECT', 'not-done', 'the test cache is away', {
+        hint: 'pass lazy: true, or call comeBack first',
+      })
+    const client = (await connect(node.endpoint, { ...checked, runtime: clientRuntime })) as Cache &
+      OutageSwitch
+    connected.push(client)
+    // Wait for the end of the turn, so that the caller can listen for `away` first.
+    clientRuntime.timers.endOfTurn(() => {
+      if (clientNetwork.isCut) client.declareOutage()
+    })
+    return client
+  }
 
   const cache = await connectClient(options).catch(async (error: unknown) => {
     await node.stop()
@@ -46,10 +78,27 @@ export async function createTestCache(options?: TestCacheOptions): Promise<TestC
   })
   const closeClient = cache.close.bind(cache)
   // Extend the client itself instead of wrapping it, so that the code under test gets the same class as in production.
-  return Object.assign<Cache, Pick<TestCache, 'advanceTime' | 'connect' | 'close'>>(cache, {
+  return Object.assign<Cache, Omit<InterruptibleTestCache, Exclude<keyof Cache, 'close'>>>(cache, {
     advanceTime: async (duration) => {
       assertOpen()
       await time.advance(checkedAdvanceMs(duration))
+    },
+    goAway: async () => {
+      assertOpen()
+      // Operations that have already begun get their answers, so that a test does not depend on how far they have come.
+      await time.advance(0)
+      clientNetwork.cut()
+      for (const client of connected) client.declareOutage()
+      await time.advance(0)
+    },
+    comeBack: async () => {
+      assertOpen()
+      // A `goAway` that was not awaited comes first.
+      await time.advance(0)
+      if (!clientNetwork.isCut) return
+      clientNetwork.restore()
+      for (const client of connected) client.endDeclaredOutage()
+      await time.advance(RECOVERY_MS)
     },
     connect: async (given) => {
       assertOpen()

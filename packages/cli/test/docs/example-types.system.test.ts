@@ -20,6 +20,7 @@ const compilerOptions = {
   skipLibCheck: true,
   types: ['node'],
   paths: {
+    '@opentelemetry/*': [`${root}/packages/harness/node_modules/@opentelemetry/*/build/src/index.d.ts`],
     'express-session': [`${root}/packages/express-session/node_modules/@types/express-session/index.d.ts`],
   },
 }

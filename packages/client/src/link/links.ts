@@ -58,8 +58,6 @@ export class Links implements LinkEvents<NodeLink> {
   readonly #formerHolders = new Map<string, readonly number[]>()
   /** The number of connection failures since the last successful handshake. */
   #failures = 0
-  /** The round trip time that the latest handshake has shown, in ms. A new link expects the same. */
-  #roundTripMs = 0
 
   constructor(deps: LinksDeps) {
     this.#deps = deps
@@ -110,7 +108,7 @@ export class Links implements LinkEvents<NodeLink> {
   to(address: string): NodeLink {
     const known = this.#links.get(address)
     if (known !== undefined) return known
-    const link = new NodeLink(address, this.#deps, this, this.#roundTripMs)
+    const link = new NodeLink(address, this.#deps, this, this.#fastestRoundTripMs())
     this.#links.set(address, link)
     return link
   }
@@ -145,6 +143,12 @@ export class Links implements LinkEvents<NodeLink> {
       const timer = this.#deps.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
       this.#closeSessions(finish)
     })
+  }
+
+  /** Returns what a new link should expect, or 0 if no link is ready. Too low an estimate costs a probe, but too high a one holds calls. */
+  #fastestRoundTripMs(): number {
+    const ready = [...this.#links.values()].filter(({ isReady }) => isReady)
+    return ready.length === 0 ? 0 : Math.min(...ready.map(({ silence }) => silence.roundTripMs))
   }
 
   /** Sends the correction to the node that answered last. That node has probably counted the reads, and a restart then resets both. */
@@ -211,7 +215,6 @@ export class Links implements LinkEvents<NodeLink> {
     link.release(this.#formerHolders.get(link.address) ?? [])
     this.#formerHolders.delete(link.address)
     this.#failures = 0
-    this.#roundTripMs = link.silence.roundTripMs
     this.#refusedBy.clear()
     this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()

@@ -64,7 +64,7 @@ export class NodeLink implements Destination {
   readonly direct: DirectRequests = new DirectRequests({
     nextRequestId: () => (this.#lastRequestId += 1),
     mapEpoch: () => this.#topology.epoch,
-    send: (frame) => this.#connection.send(frame),
+    send: (frame) => this.#ask(frame),
   })
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
@@ -124,7 +124,7 @@ export class NodeLink implements Destination {
     this.locks = new LockChannel(runtime, this)
     this.watches = new WatchLink(runtime.timers, {
       send: (frame) => this.#connection.send(frame),
-      asked: () => this.silence.sent(runtime.clock.monotonicMs(), false),
+      ask: (frame) => this.#ask(frame),
       silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#handshakeDelayed())
@@ -167,9 +167,13 @@ export class NodeLink implements Destination {
 
   sendRequest(frame: Uint8Array): void {
     if (!this.isReady) return
-    const now = this.#runtime.clock.monotonicMs()
-    this.#waitingSince ??= now
-    this.silence.sent(now, false)
+    this.#waitingSince ??= this.#runtime.clock.monotonicMs()
+    this.#ask(frame)
+  }
+
+  /** Sends a frame that the node should answer at once. */
+  #ask(frame: Uint8Array): void {
+    this.silence.sent(this.#runtime.clock.monotonicMs(), false)
     this.#connection.send(frame)
   }
 

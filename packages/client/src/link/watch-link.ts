@@ -38,8 +38,8 @@ export interface StreamListener {
 
 export interface WatchLinkOwner {
   send(frame: Uint8Array): void
-  /** Called after sending a frame that the node has to answer. */
-  asked(): void
+  /** Sends a frame that the node has to answer. */
+  ask(frame: Uint8Array): void
   /** Called when the node has stopped sending although this client has open streams there. */
   silent(): void
 }
@@ -123,10 +123,9 @@ export class WatchLink {
     }
     // An older node sends the values too, which the watch ignores.
     const keysOnly = spec.filter.keysOnly === true && ((this.#features ?? 0) & FEATURE_CLIENT_TRACKING) !== 0
-    this.#owner.send(
+    this.#owner.ask(
       encodeClientFrame({ type: 'watch', stream, ...spec, filter: { ...spec.filter, keysOnly } }),
     )
-    this.#owner.asked()
   }
 
   #unwatch(stream: number): OpenStream | undefined {

@@ -51,7 +51,7 @@ it('every call ends within half a second of the election or of its start, whatev
     timeout: fc.constantFrom(5_000, 30_000, 60_000),
     shards: fc.integer({ min: 1, max: 4 }),
     nodes: fc.constantFrom(3, 5),
-    electionMs: fc.integer({ min: 250, max: 1_400 }),
+    electionMs: fc.integer({ min: 250, max: 4_000 }),
     // Before the election, the followers name the silent leader or none.
     namesNone: fc.boolean(),
     starts: fc.array(start, { minLength: 1, maxLength: 6 }),
@@ -237,6 +237,18 @@ it('a long stall does not delay the search at the next silence', async () => {
   freeze(cluster, 'n1')
   elect(cluster, N2)
   expect(await timeOf(cluster, cache.get('k'))).toBeLessThan(PROMISED_MS)
+})
+
+it('slow handshakes in the past do not delay the search when the client dials a silent node again', async () => {
+  const { cluster, cache } = await createScripted()
+  const { hub, time } = cluster
+  hub.setFault((from) => [from === 'n3' ? 900 : 1])
+  await time.until(cache.status())
+  hub.setFault(null)
+  freeze(cluster, 'n1')
+  // The first attempt times out and closes the link, and then a follower names the silent node.
+  time.timers.after(1_800, () => elect(cluster, N2))
+  expect(await timeOf(cluster, cache.get('k'))).toBeLessThan(1_800 + PROMISED_MS)
 })
 
 it('a probe reads a key that the waiting call may read, and that an older node can decode', async () => {

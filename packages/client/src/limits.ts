@@ -55,8 +55,13 @@ export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
 export const SESSION_POLL_MS = 500
 /** If the process has had no chance to read from a connection for this many ms, it reads before sending more. */
 export const UNREAD_MS_MAX = 1_000
-/** The minimum silence after a request, in ms, before a connection is closed as unresponsive. A shorter silence proves nothing. */
-export const SILENCE_MS_MIN = 500
+/**
+ * The minimum silence after a request, in ms beyond the link's usual round trip, before the link is closed as unresponsive. A shorter
+ * silence may be a network that has just become slow, and calls find a new leader without closing anything.
+ */
+export const SILENCE_MS_MIN = 1_000
+/** A running node sends a waiting client a keepalive within 400 ms. After this many ms and a round trip, the keepalive is overdue. */
+export const KEEPALIVE_OVERDUE_MS = 500
 /**
  * An answer is overdue after this many of the link's usual round trips, and at least `OVERDUE_MS_MIN` ms. The client then asks other nodes
  * who leads. No election ends sooner after a leader has fallen silent.

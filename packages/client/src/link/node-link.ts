@@ -210,7 +210,8 @@ export class NodeLink implements Destination {
   suspect(sentAt: number): void {
     if (this.#state !== 'ready' || this.lastContactAt >= sentAt || this.#waitingSince === null) return
     const silentMs = this.#runtime.clock.monotonicMs() - this.#waitingSince
-    if (silentMs >= SILENCE_MS_MIN) this.#giveUp('TIMEOUT', 'the node stopped responding')
+    if (silentMs >= SILENCE_MS_MIN + this.silence.roundTripMs)
+      this.#giveUp('TIMEOUT', 'the node stopped responding')
   }
 
   close(code: ErrorCode, reason: string): void {

@@ -3,7 +3,7 @@
 // A silence proves nothing, so it only starts a search for the leader. The detector reads no clock and sets no timer for a request: one
 // timer checks the link five times a second while it is in use.
 import type { Timer } from '@quorate/runtime'
-import { LEADER_PROBE_MS, OVERDUE_MS_MIN, OVERDUE_ROUND_TRIPS, SILENCE_MS_MIN } from '../limits.ts'
+import { KEEPALIVE_OVERDUE_MS, LEADER_PROBE_MS, OVERDUE_MS_MIN, OVERDUE_ROUND_TRIPS } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 /** The weight of a new sample in the moving average of round trips. It is high, so that a few calls correct a slow handshake. */
@@ -52,7 +52,7 @@ export class SilenceDetector {
 
   received(now: number): void {
     const waitedMs = now - this.#askedAt
-    if (this.#isOpening) this.roundTripMs = Math.min(waitedMs / HANDSHAKE_ROUND_TRIPS, SILENCE_MS_MIN)
+    if (this.#isOpening) this.roundTripMs = Math.min(waitedMs / HANDSHAKE_ROUND_TRIPS, KEEPALIVE_OVERDUE_MS)
     else if (waitedMs >= 0) this.roundTripMs += SMOOTHING * (this.#limited(waitedMs) - this.roundTripMs)
     this.#isOpening = this.#hasSentSinceFrame = false
     this.#askedAt = Number.POSITIVE_INFINITY
@@ -77,7 +77,7 @@ export class SilenceDetector {
   #overdueAt(): number {
     const answerAt = this.#askedAt + this.#patienceMs()
     if (!this.#owner.hasPendingRequests()) return answerAt
-    return Math.min(answerAt, this.#quietSince + SILENCE_MS_MIN + this.roundTripMs)
+    return Math.min(answerAt, this.#quietSince + KEEPALIVE_OVERDUE_MS + this.roundTripMs)
   }
 
   #arm(delayMs: number): void {

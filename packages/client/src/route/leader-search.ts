@@ -5,7 +5,7 @@ import type { Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { probeKeyFrom, probeKeyOf } from '../calls/probe-key.ts'
-import { SILENCE_MS_MIN } from '../limits.ts'
+import { KEEPALIVE_OVERDUE_MS } from '../limits.ts'
 import type { AttemptEvents } from '../link/attempt-events.ts'
 import type { DirectRequest } from '../link/direct-requests.ts'
 import type { NodeLink } from '../link/node-link.ts'
@@ -104,7 +104,7 @@ export class LeaderSearch {
       return address === undefined ? [] : [address]
     }
     const ready = next(true)
-    return ready.length > 0 && silentMs < SILENCE_MS_MIN ? ready : [...ready, ...next(false)]
+    return ready.length > 0 && silentMs < KEEPALIVE_OVERDUE_MS ? ready : [...ready, ...next(false)]
   }
 
   /** Only one hint is followed in a round, because two nodes may name each other. */

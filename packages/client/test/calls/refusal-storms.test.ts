@@ -183,7 +183,7 @@ test('the client replaces a connection that never answers, even if every operati
   const { cluster, cache } = scripted
   const hellos = cluster.nodes[0]?.helloCount ?? 0
   cluster.script = () => 'silent'
-  for (let round = 0; round < 10; round += 1)
+  for (let round = 0; round < 20; round += 1)
     await cluster.time.until(ending(cache.set('key', 1, { timeout: 90 })))
   expect(cluster.nodes[0]?.helloCount).toBeGreaterThan(hellos)
 })

@@ -26,9 +26,9 @@ test('a call gets its value by the deadline at any round-trip time', async () =>
   )
 })
 
-test('a cluster with round trips of 0.5 s still stores a tagged value', () =>
+test('a cluster with round trips of 0.6 s still stores a tagged value', () =>
   inVirtualTime(async ({ cluster, cache }) => {
-    setRoundTrip(cluster, 500)
+    setRoundTrip(cluster, 600)
     expect(await cache.getOrSet('key', slow(cluster, 'row', 1_500).loader, { tags })).toBe('row')
     expect(await cache.get('key')).toBe('row')
   }))

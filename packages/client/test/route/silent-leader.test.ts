@@ -251,6 +251,16 @@ it('slow handshakes in the past do not delay the search when the client dials a 
   expect(await timeOf(cluster, cache.get('k'))).toBeLessThan(1_800 + PROMISED_MS)
 })
 
+it('a link that becomes slower than the attempts of a call stays open', async () => {
+  const { cluster, cache } = await createScripted()
+  const reconnects: unknown[] = []
+  cache.on('reconnecting', (event) => reconnects.push(event))
+  await cluster.time.run(10)
+  cluster.hub.setFault(() => [300])
+  expect(await cluster.time.until(cache.get('warm up', { timeout: 1_650 }))).toBe(0)
+  expect(reconnects).toEqual([])
+})
+
 it('a probe reads a key that the waiting call may read, and that an older node can decode', async () => {
   const { cluster } = await createScripted()
   cluster.script = (_, { name }) => (name === 'n1' ? 'silent' : 'serve')

@@ -102,6 +102,18 @@ const uses: readonly (readonly [string, Use, number, number])[] = [
     1,
     1,
   ],
+  [
+    'waits until the lease for the reload of an old value expires',
+    async (cache) => {
+      const options = { ttl: '1s', staleIfError: '1m', lease: '1s' } as const
+      await cache.getOrSet('key', () => 1, options)
+      await node.advanceTime('2s')
+      const loaders = [() => node.advanceTime('2s').then(() => 2), () => 3]
+      await Promise.all(loaders.map((loader) => cache.getOrSet('key', loader, options)))
+    },
+    0,
+    3,
+  ],
 ]
 
 describe.each([

@@ -15,7 +15,7 @@ import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import type { ReadBody } from './calls/operation-body.ts'
 import type { KeyHandle } from './compound/key-handle.ts'
-import { countOnce } from './fill/count-once.ts'
+import { countNever, countOnce } from './fill/count-once.ts'
 import { type FillResult, isStale } from './fill/fill.ts'
 import { getOrSet } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/lease.ts'
@@ -78,9 +78,11 @@ export class ReadThrough {
     const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
     const query: TagQuery = { tags: known, allowStale: leaseKey !== null && mayServeStale(), read }
     const handle = this.#access.of<V>(key, options, body, this.#reads.seen(query))
-    const access = countOnce(handle, this.#options.calls.links.corrections, times)
+    const { corrections } = this.#options.calls.links
+    const access = countOnce(handle, corrections, times)
     const tags = { scope: tagScope, known, isDeclared: (options.tags ?? this.#options.tags) !== undefined }
-    const leaseAccess = leaseKey && ((): KeyHandle => this.#access.of(leaseKey, options))
+    const leaseAccess =
+      leaseKey && ((): KeyHandle => countNever(this.#access.of(leaseKey, options), corrections))
     if (known.length > 0)
       query.prefetched = tagScope.prefetch(known, {
         read,

@@ -263,8 +263,13 @@ export class TaggedReads {
     }
     if (tagged === null) return present('dead')
     const isNear = (query.read ?? this.stateRead(options)).isNear
-    if (isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs)) return present('fresh')
-    return this.#check(tagged, query, ttlMs, options, deadlineAt).then(present)
+    const result =
+      isNear && this.#isFreshInMemory(tagged, query.tags, ttlMs)
+        ? present('fresh')
+        : this.#check(tagged, query, ttlMs, options, deadlineAt).then(present)
+    // A `getOrSet` that reads again must not be held to the result, or the failure, of its first lookups.
+    if (query.prefetched !== undefined) query.prefetched = undefined
+    return result
   }
 
   /** Corrects the hit rate for an entry that the application does not see. A node has counted it as a hit, unless it is a placeholder. */
@@ -290,8 +295,6 @@ export class TaggedReads {
     const timeout = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const timeoutMs = deadlineAt === undefined ? timeout : deadlineAt - runtime.clock.monotonicMs()
     const { allowStale, prefetched, read = this.stateRead(options) } = query
-    // A `getOrSet` that reads again must not be held to the result, or the failure, of its first lookups.
-    if (prefetched !== undefined) query.prefetched = undefined
     const tags = union(tagged.tags, query.tags)
     return scopes.run({ timeoutMs, signal: options.signal }, (deadline) =>
       deadline.race(tagScope.check(tagged, tags, { read, timeout, ttlMs, allowStale, prefetched })),

@@ -27,8 +27,8 @@ export class Budget {
     return this.elapsedMs - this.#startMs
   }
 
-  get isSpent(): boolean {
-    return this.usedMs >= this.#times.awayAfterMs
+  get remainingMs(): number {
+    return Math.max(0, this.#times.awayAfterMs - this.usedMs)
   }
 
   /** Grants the whole budget again, after the call has waited for a load and not for the cluster. */
@@ -44,8 +44,8 @@ export class Budget {
   /** Reads the key. Resolves with null if the cluster is too slow or unavailable, and the options allow loading without it. */
   read<V>(access: KeyHandle<V>): Promise<KeyState<V> | null> {
     const options = this.#scope.callOptions(this.#times.requestTimeoutMs)
-    const remainingMs = this.#times.awayAfterMs - this.usedMs
-    if (remainingMs <= 0) return Promise.resolve(null)
+    const { remainingMs } = this
+    if (remainingMs === 0) return Promise.resolve(null)
     const reading = access.read(options)
     // An ordinary first read times out within the budget, so a hit needs no timer.
     return options.timeout <= remainingMs ? reading.catch((error) => this.#away(error)) : this.within(reading)

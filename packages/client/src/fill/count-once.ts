@@ -26,3 +26,12 @@ export function countOnce<V>(
   }
   return { ...access, read: (options) => access.read(options).then(correct) }
 }
+
+/** Wraps the handle of a lease key. A node counts a read that finds no lease there as a miss. */
+export function countNever(access: KeyHandle, corrections: ReadCorrections): KeyHandle {
+  const correct = (seen: KeyState): KeyState => {
+    if (seen.stored === null) corrections.falseMiss()
+    return seen
+  }
+  return { ...access, read: (options) => access.read(options).then(correct) }
+}

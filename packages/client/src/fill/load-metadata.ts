@@ -61,6 +61,10 @@ export class LoadMetadata {
     this.#ttl = deps.times.ttl
   }
 
+  get hasMoment(): boolean {
+    return this.#stamp !== null
+  }
+
   /**
    * Whether the value is likely to get tags. Other loads must not depend on the shard of the tags. A wrong guess is safe, because a tagged
    * value without a moment is not stored, and it happens once per client (decision 51).

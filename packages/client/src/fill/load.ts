@@ -84,8 +84,9 @@ export class Load<V> implements RunningLoad {
     moment.catch(ignore)
     const lease = await budget.within(acquiring)
     if (lease === 'lost') return lease
-    if (lease === null) {
-      // A lease that arrives after the loader has started is no fence for it, because a deletion may have come in between.
+    if (lease === null || (await this.#missesMoment(moment))) {
+      // Nobody should wait for a load that cannot store its value. A lease that arrives after the loader has started is no fence for it,
+      // because a deletion may have come in between.
       this.#wakeAfter(acquiring.then((late) => (late === 'lost' ? undefined : late.release()), ignore))
       return 'away'
     }
@@ -93,6 +94,16 @@ export class Load<V> implements RunningLoad {
     waiter.sawLease(lease.loadId)
     const fence = seen.leaseAccess === access ? lease : new ExistingEntry(access, seen.entry, lease)
     return this.#load(fence, moment).finally(() => waiter.leaseEnded(lease.loadId))
+  }
+
+  /** Waits for the moment of a call with tags. Resolves with true if their shard is away. `#load` reports any other error. */
+  async #missesMoment(moment: Promise<void>): Promise<boolean> {
+    const { tags, budget } = this.#deps
+    if (tags.known.length === 0) return false
+    return budget.within(moment).then(
+      () => !this.#metadata.hasMoment,
+      () => false,
+    )
   }
 
   async #acquire(seen: Observation<V>, timeout: number): Promise<FillLease | 'lost'> {
@@ -150,8 +161,10 @@ export class Load<V> implements RunningLoad {
     const copy: Replay = (callerCodec) => shareValue(value, codec)(callerCodec)
     const stored = await waiter.writing(this.number, copy, write)
     this.#limit?.cancel()
-    if (stored !== null && stored !== 'unfinished') return stored
-    waiter.ended(this.number, shareValue(value, codec))
+    const isStored = stored !== null && stored !== 'unfinished'
+    // Sharing encodes the value once more, which an ordinary miss without other callers should not pay for.
+    if (!isStored || waiter.hasOthers) waiter.ended(this.number, shareValue(value, codec), isStored)
+    if (isStored) return stored
     return { outcome: 'not-stored', value: stored === null ? value : (copy(codec) as V) }
   }
 

@@ -1,9 +1,9 @@
 // A `getOrSet` whose read found no value to return. It acquires the key's fill lease and loads, or waits for the holder of that lease, so
 // that one loader runs per key in the whole cluster (decision 20). If neither leads to a value in time, it loads without a lease.
 //
-// Every caller does its own linearizable read, even after waiting. A call that starts after a deletion therefore never gets a value loaded
-// before that deletion. Deleting or writing the key replaces the lease, so a load that is already running does not store its value (the
-// leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
+// A caller gets its value from a linearizable read of its own, or from a load that started after its call. A call that starts after a
+// deletion therefore never gets a value loaded before that deletion. Deleting or writing the key replaces the lease, so a load that is
+// already running does not store its value (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Prefetched } from '../tags/tag-scope.ts'
@@ -13,7 +13,7 @@ import { isMarkedUncacheable, leaseUntilOf, loadIdOf } from './lease.ts'
 import { Load, type Observation } from './load.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
 import { WaitPolicy } from './wait-policy.ts'
-import type { Waiter } from './waiter.ts'
+import type { Accepted, Waiter } from './waiter.ts'
 
 export class Miss<V> {
   readonly #fill: Fill<V>
@@ -49,7 +49,7 @@ export class Miss<V> {
       return result
     } catch (error) {
       // If a load has ended, and only its write or a read is taking too long, return its result anyway.
-      const result = this.#scope.isAborted ? null : this.#loadResult(true)
+      const result = this.#scope.isAborted ? null : this.#loadResult('writing')
       if (result !== null) return result
       failure = error
       throw error
@@ -65,7 +65,7 @@ export class Miss<V> {
         this.#waiter.sawLease(null)
         return serve(this.#fill, seen.entry, 'waited')
       }
-      const early = this.#loadResult(seen === null)
+      const early = this.#loadResult(seen === null ? 'writing' : 'stored')
       if (early !== null) return early
       const leaseAgeMs = seen && this.#observe(seen)
       const step = this.#stepAfter(seen, leaseAgeMs !== null)
@@ -78,8 +78,10 @@ export class Miss<V> {
       const turnMs = step === 'load' ? this.#startLoadInTurn(seen) : Infinity
       // The holder of a lease may still be quicker than the call's own loader, so the call keeps reading while there is one.
       if (this.#ownLoad !== null && leaseAgeMs === null) return this.#wait(this.#ownLoad)
-      await this.#wait(this.#waiter.nextWake(seen && (leaseAgeMs ?? this.#budget.usedMs), turnMs))
-      const late = this.#loadResult(seen === null)
+      // Only the wait for a lease is free. Any other pause between two reads ends with the budget.
+      const maxMs = seen !== null && leaseAgeMs === null ? Math.min(turnMs, this.#budget.remainingMs) : turnMs
+      await this.#wait(this.#waiter.nextWake(seen && (leaseAgeMs ?? this.#budget.usedMs), maxMs))
+      const late = this.#loadResult(seen === null ? 'writing' : 'unstored')
       if (late !== null) return late
       if (leaseAgeMs !== null) this.#budget.restart()
       seen &&= await this.#read(seen)
@@ -103,7 +105,7 @@ export class Miss<V> {
     // A call that has waited in vain has no time to spare for the lease, unless its wait was short.
     if (!policy.waits) this.#budget.undoRestarts()
     // Take no lease for an uncacheable value. Other clients would wait for this load, and then have to load the value themselves anyway.
-    if (isMarkedUncacheable(seen.entry) || !policy.acquires || this.#budget.isSpent) return 'load'
+    if (isMarkedUncacheable(seen.entry) || !policy.acquires || this.#budget.remainingMs === 0) return 'load'
     const mayOverlap = this.#fill.times.loadsIfUnavailable
     return this.#ownLoad === null && this.#waiter.mayAcquire(seen.readAt, mayOverlap) ? 'acquire' : 'wait'
   }
@@ -159,15 +161,12 @@ export class Miss<V> {
     return loading
   }
 
-  /**
-   * Returns the result of the call's own load, or else of one that it may share; null if there is none yet. A value that is being written
-   * counts only with `acceptsUnwritten`, because a read that follows the call should find it.
-   */
-  #loadResult(acceptsUnwritten: boolean): FillResult<V> | null {
+  /** Returns the result of the call's own load, or else of one that it may share; null if there is none yet. */
+  #loadResult(accepted: Accepted): FillResult<V> | null {
     if (this.#ownResult !== null) return this.#ownResult
     // The caller gets the value itself from its own load, and not a copy, so it waits for that load as long as it can.
-    if (this.#ownLoad !== null && !acceptsUnwritten) return null
-    const shared = this.#waiter.sharedResult(acceptsUnwritten)
+    if (this.#ownLoad !== null && accepted !== 'writing') return null
+    const shared = this.#waiter.sharedResult(accepted)
     if (shared === null) return null
     try {
       return {

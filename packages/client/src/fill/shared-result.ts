@@ -1,4 +1,4 @@
-// Passes the result of a load that stored nothing to the other callers in this process.
+// Passes the result of a load to the other callers in this process that cannot read it from the cluster.
 import { ownedCopy } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import { encodedBy } from '../values/value.ts'

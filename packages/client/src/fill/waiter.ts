@@ -34,7 +34,16 @@ export interface LoadResult {
   /** The caller that supplied the loader. */
   readonly owner: Waiter
   readonly replay: Replay
+  readonly isStored: boolean
 }
+
+/**
+ * Which results of other loads a caller takes. Each level includes the ones before it.
+ * - `unstored`: those that no read can find.
+ * - `stored`: also a stored value, once a read has missed it. It may have expired or been invalidated at once, and so may the next one.
+ * - `writing`: also a value that is being written, if the caller reads no more. A read that follows the call may not find it.
+ */
+export type Accepted = 'unstored' | 'stored' | 'writing'
 
 /** A key that callers wait for. */
 export interface WaitedKey {
@@ -47,8 +56,8 @@ export interface WaitedKey {
   seenLoad: SeenLoad | null
   /** How long the latest loader took, in ms. Infinity until one has ended. */
   loaderMs: number
-  /** The result of this client's latest load that stored nothing in the cluster. */
-  unstored: LoadResult | null
+  /** The result of this client's latest load that has ended. */
+  ended: LoadResult | null
   /** The value from the latest load, while it is being written. */
   unwritten: LoadResult | null
   /** Fires when the polling callers should read again; null if none is waiting. */
@@ -83,6 +92,12 @@ export class Waiter {
   /** The longest `timeout` among this key's callers, in ms. */
   get maxMs(): number {
     return this.#waited.maxMs
+  }
+
+  /** Whether a caller besides this one waits for the key. The caller itself may have left. */
+  get hasOthers(): boolean {
+    const { callers } = this.#waited
+    return callers.size > (callers.has(this) ? 1 : 0)
   }
 
   /** Whether this client last saw the key's lease held. */
@@ -181,15 +196,15 @@ export class Waiter {
     }
   }
 
-  /** Records the result of a load that stored nothing in the cluster, unless a later load has ended first: more callers may use that one. */
-  ended(load: number, replay: Replay): void {
-    if (load > (this.#waited.unstored?.load ?? 0)) this.#waited.unstored = { load, owner: this, replay }
+  /** Records the result of a load, unless a later load has ended first: more callers may use that one. */
+  ended(load: number, replay: Replay, isStored = false): void {
+    if (load > (this.#waited.ended?.load ?? 0)) this.#waited.ended = { load, owner: this, replay, isStored }
   }
 
   /** Exposes a loaded value while it is being written, for callers that time out during the write, or do not read any more. */
   async writing<T>(load: number, replay: Replay, write: Promise<T>): Promise<T> {
     const waited = this.#waited
-    const unwritten = { load, owner: this, replay }
+    const unwritten = { load, owner: this, replay, isStored: false }
     waited.unwritten = unwritten
     for (const caller of waited.callers) if (!caller.#isPolling) caller.resume()
     try {
@@ -199,11 +214,12 @@ export class Waiter {
     }
   }
 
-  /** Returns the result of a load that this caller cannot read from the cluster, or null. */
-  sharedResult(acceptsUnwritten: boolean): LoadResult | null {
-    const { unstored, unwritten } = this.#waited
-    if (acceptsUnwritten && this.#mayUse(unwritten)) return unwritten
-    return this.#mayUse(unstored) ? unstored : null
+  /** Returns the result of a load that this caller may share, or null. */
+  sharedResult(accepted: Accepted): LoadResult | null {
+    const { ended, unwritten } = this.#waited
+    if (accepted === 'writing' && this.#mayUse(unwritten)) return unwritten
+    if (accepted === 'unstored' && ended?.isStored === true) return null
+    return this.#mayUse(ended) ? ended : null
   }
 
   /** The result of a load that began before the call may be outdated, because the source may have changed in between. */

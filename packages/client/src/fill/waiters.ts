@@ -70,7 +70,7 @@ export class Waiters implements WaitedKeys {
       loads: new Set(),
       seenLoad: this.#seenLoads.get(name) ?? null,
       loaderMs: Number.POSITIVE_INFINITY,
-      unstored: null,
+      ended: null,
       unwritten: null,
       timer: null,
     }

@@ -54,6 +54,23 @@ test('a burst for a missing row runs one loader in each client, and one in all f
     }
   }))
 
+test.each([{ ttl: 1 }, { ttl: '1h', tags: ['busy'], staleIfError: '1h' }] as const)(
+  'with %j, callers share a stored value that is outdated before they can read it',
+  (options) =>
+    inVirtualTime(async ({ cluster, cache, other }) => {
+      const invalidate = () => other.invalidate('busy', { stale: true })
+      await cache.getOrSet('key', () => 'old', options).then(invalidate)
+      const source = slow(cluster, { name: 'row' }, 400)
+      const loader: Loader<unknown> = (context) => invalidate().then(() => source.loader(context))
+      const values = await Promise.all(
+        Array.from({ length: 4 }, () => cache.getOrSet('key', loader, { ...options, timeout: 1_000 })),
+      )
+      expect(values).toEqual(values.map(() => ({ name: 'row' })))
+      expect(new Set(values).size).toBe(4)
+      expect(source.calls).toBe(1)
+    }),
+)
+
 test('a call that loses the lease twice loads without it', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     const position = { epoch: 1, version: 1, t: cluster.logTime() }

@@ -1,4 +1,5 @@
 // A slow cluster fails no call whose loader needs at most half of the timeout (docs/correctness.md, rule 47).
+import { slotOf, tagStatePrefix } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { LoadContext } from '../../src/index.ts'
@@ -31,6 +32,28 @@ test('a cluster with round trips of 0.6 s still stores a tagged value', () =>
     setRoundTrip(cluster, 600)
     expect(await cache.getOrSet('key', slow(cluster, 'row', 1_500).loader, { tags })).toBe('row')
     expect(await cache.get('key')).toBe('row')
+  }))
+
+test('the pause after a lease that came too late ends with the budget', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('key', 'old').then(() => cache.del('key'))
+    // Two round trips take longer than the lease of 200 ms, and nearly the budget of 225 ms.
+    setRoundTrip(cluster, 110)
+    expect(await cache.getOrSet('key', slow(cluster, 'row', 250).loader, { timeout: 500 })).toBe('row')
+  }))
+
+test('while only the shard of the tags is away, no call waits for a load that cannot be stored', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    cluster.serves = (_, slot) => slot !== slotOf(Buffer.from(tagStatePrefix('')))
+    const source = slow(cluster, 'row', 700)
+    const calls = []
+    for (let step = 0; step < 8; step += 1) {
+      for (const client of [cache, other])
+        calls.push(timed(cluster, () => client.getOrSet('key', source.loader, { tags, timeout: 1_500 })))
+      await sleep(cluster, 50)
+    }
+    expect(new Set((await Promise.all(calls)).map(({ end }) => end))).toEqual(new Set(['row']))
+    expect(source.calls).toBeLessThanOrEqual(4)
   }))
 
 test('awayAfter limits the wait before the loader and the wait for the write', () =>

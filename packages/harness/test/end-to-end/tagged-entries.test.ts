@@ -25,6 +25,18 @@ test('a near cache serves a tagged entry without a request, until its tag is inv
   await readUntilInMemory(load, 'new')
 })
 
+test('staleIfError does not serve a value from a near cache whose tag was invalidated during the reload', async () => {
+  const near = await NearWorld.start()
+  const [{ cache: writer }, { cache }] = [await near.program(), await near.reader()]
+  const options = { tags, ttl: '5s', staleIfError: '1m' } as const
+  for (let second = 0; second < 5; second += 1) {
+    expect(await near.wait(cache.getOrSet('a', () => 'old', options))).toBe('old')
+    await near.pass(1_000)
+  }
+  const loader = () => writer.invalidate(tags).then(() => Promise.reject(new Error('the source is down')))
+  await expect(near.wait(cache.getOrSet('a', loader, options))).rejects.toThrow('the source is down')
+})
+
 test('a near cache obeys a failed invalidation, although the tag state in its memory is still valid', async () => {
   const near = await NearWorld.start()
   const [{ cache: other }, { cache, events }] = [

@@ -1,6 +1,7 @@
 // Models one client's machine, and injects faults by wrapping the client's clock, timers and network. It works the same in the simulator
 // and in runs on real processes, where all clients share the harness process.
 import type { Clock, Connection, ConnectionHandlers, Network, Runtime, Timer, Timers } from '@quorate/runtime'
+import { DelayLine } from './delay-line.ts'
 import type { ClockSkew } from './lab.ts'
 import type { FaultHandle } from './network.ts'
 import { Valve } from './valve.ts'
@@ -22,6 +23,8 @@ export class ClientHost {
   readonly #program: Valve
   readonly #in: Valve
   readonly #out: Valve
+  readonly #wayIn: DelayLine
+  readonly #wayOut: DelayLine
   readonly #connections = new Set<Connection>()
   #skew = NO_SKEW
   #isAsleep = false
@@ -42,6 +45,8 @@ export class ClientHost {
     this.#program = new Valve(base.timers)
     this.#in = new Valve(base.timers)
     this.#out = new Valve(base.timers)
+    this.#wayIn = new DelayLine(base.timers)
+    this.#wayOut = new DelayLine(base.timers)
     this.#changedAt = base.clock.monotonicMs()
     this.#localMsAtChange = this.#changedAt
     const clock: Clock = { monotonicMs: () => this.#monotonicMs(), wallMs: () => this.#wallMs() }
@@ -130,6 +135,19 @@ export class ClientHost {
     return shut(...(direction === 'out' ? [] : [this.#in]), ...(direction === 'in' ? [] : [this.#out]))
   }
 
+  /** Lengthens every round trip, by half of the time in each direction. Two such faults must not overlap. */
+  delay(roundTripMs: number): FaultHandle {
+    const lines = [this.#wayIn, this.#wayOut]
+    const before = this.#wayOut.delayed
+    for (const line of lines) line.delayMs = roundTripMs / 2
+    return {
+      evidence: () => (this.#wayOut.delayed > before ? 'frames were delayed' : null),
+      end: () => {
+        for (const line of lines) line.delayMs = 0
+      },
+    }
+  }
+
   /**
    * Breaks all connections. The nodes notice immediately, but the client only notices when the fault ends. Returns null if there is no
    * connection.
@@ -185,12 +203,15 @@ export class ClientHost {
 
   #dial(address: string, handlers: ConnectionHandlers): Connection {
     let isClosed = false
-    const arrive = (event: () => void): void => this.#in.pass(() => this.#program.pass(event))
+    const arrive = (event: () => void): void =>
+      this.#wayIn.pass(() => this.#in.pass(() => this.#program.pass(event)))
+    const leave = (event: () => void): void => this.#out.pass(() => this.#wayOut.pass(event))
     const connection = this.#base.network.dial(address, {
       opened: () => arrive(() => void (isClosed || handlers.opened?.())),
       frame: (bytes) => {
         // Copy the frame if its delivery is delayed, because the transport may reuse the buffer after this function returns.
-        const kept = this.#in.isClear && this.#program.isClear ? bytes : new Uint8Array(bytes)
+        const kept =
+          this.#wayIn.isClear && this.#in.isClear && this.#program.isClear ? bytes : new Uint8Array(bytes)
         arrive(() => void (isClosed || handlers.frame(kept)))
       },
       closed: (reason) => {
@@ -210,10 +231,10 @@ export class ClientHost {
       get isReached() {
         return connection.isReached === true
       },
-      send: (frame) => this.#out.pass(() => connection.send(frame)),
+      send: (frame) => leave(() => connection.send(frame)),
       close: () => {
         isClosed = true
-        this.#out.pass(() => connection.close())
+        leave(() => connection.close())
       },
     }
   }

@@ -14,6 +14,8 @@ const whole = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']]
 const brief = whole.map((flags) => ['--time', '20', ...flags])
 /** For workloads that run alone. Their clients hardly pause, so many short runs reach more orders of faults than a few long ones. */
 const dense = [[], ['--slot-moves']].map((flags) => ['--time', '4', '--shards', '2', ...flags])
+/** For a workload that runs alone, and needs several rounds of some seconds each. */
+const rounds = [[], ['--near', '--slot-moves']].map((flags) => ['--time', '8', '--shards', '2', ...flags])
 /** For workloads that write what only a newer level allows. */
 const upgrades = dense.map((flags) => [...flags, '--upgrade'])
 /** A third of the seeds of `dense` have large programs already. The last set adds near caches to them. */
@@ -31,6 +33,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   scan: { weight: 2, flagSets: brief },
   transfers: { weight: 2, flagSets: whole },
   fills: { weight: 2, flagSets: whole },
+  loads: { weight: 20, flagSets: rounds },
   tags: { weight: 30, flagSets: dense },
   scripts: { weight: 30, flagSets: programs },
   queues: { weight: 30, flagSets: programs },

@@ -52,7 +52,7 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   pinnedNode?: string,
-  { isNear = false, hasHost = false, batches, token }: Partial<SimulatedClientOptions> = {},
+  { isNear = false, hasHost = false, isLazy, batches, token }: Partial<SimulatedClientOptions> = {},
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = withNameResolution(
@@ -67,7 +67,7 @@ export function createSimulatedClient(
   }
   const endpoints = endpointsOf(cluster, pinnedNode)
   const host = isNear || hasHost ? new ClientHost(name, runtime) : null
-  const common = host === null ? { runtime } : optionsOn(host, isNear)
+  const common = host === null ? { runtime } : optionsOn(host, isNear, isLazy)
   const options = pinnedNode === undefined ? common : { ...common, timeout: PINNED_TIMEOUT_MS }
   const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
   // The workload uses a separate random stream from the client code.

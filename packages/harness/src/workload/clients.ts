@@ -25,6 +25,8 @@ export interface ClientsOptions {
   readonly isLoyal?: boolean
   /** Runs every client on a `ClientHost`, even without a near cache, so that the workload can inject client faults. Default false. */
   readonly hasHosts?: boolean
+  /** Connects with `lazy`, so that the steps begin before any node has answered. Needs `hasHosts`. Default false. */
+  readonly isLazy?: boolean
   /** Wraps each connected client before the steps use it. Default: no wrapper. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
   /** Extra reads that clients with a near cache make alongside their steps. They are recorded in `history`. Default: none. */
@@ -60,6 +62,7 @@ export interface ClientKind {
   readonly isNear: boolean
   /** A client with a near cache always has a host, regardless of this flag. */
   readonly hasHost?: boolean
+  readonly isLazy?: boolean
   /** If true, the client's token has no prefixes, even if that of its workload has. */
   readonly needsAllKeys?: boolean
 }
@@ -119,6 +122,7 @@ export class ClientGroup implements Clients {
       thinkMs: THINK_MS,
       isLoyal: false,
       hasHosts: false,
+      isLazy: false,
       wrap: (client) => client,
       bursts: null,
       ...options,
@@ -171,8 +175,8 @@ export class ClientGroup implements Clients {
     this.#spawned += 1
     const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0
     this.#nearSurplus += isNear ? 1 : -1
-    const { isLoyal, hasHosts } = this.options
-    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal, isNear, hasHost: hasHosts })
+    const { isLoyal, hasHosts, isLazy } = this.options
+    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal, isNear, hasHost: hasHosts, isLazy })
   }
 
   async #connect(process: ClientProcess): Promise<RunningClient | null> {

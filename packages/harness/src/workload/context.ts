@@ -53,7 +53,7 @@ export function openContext({
   const errors: unknown[] = []
   const world: ClientWorld = {
     near,
-    spawn: (name, { isNear, hasHost = false }) => {
+    spawn: (name, { isNear, hasHost = false, isLazy }) => {
       const own = new SeededRandom(seed, name)
       const host = isNear || hasHost ? new ClientHost(name, runtime()) : null
       const itsClock = host === null ? clock : clockOn(host, clock)
@@ -63,7 +63,7 @@ export function openContext({
         host,
         clock: itsClock,
         random: own,
-        connect: () => connect(host === null ? undefined : optionsOn(host, isNear)),
+        connect: () => connect(host === null ? undefined : optionsOn(host, isNear, isLazy)),
         think: (meanMs) => itsClock.sleep(own.exponential(meanMs)),
       }
     },

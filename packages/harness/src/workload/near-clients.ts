@@ -45,10 +45,10 @@ export class NearCacheHosts {
 }
 
 /** Returns the options of a client on a host, with or without a near cache. */
-export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOptions {
-  if (!isNear) return { runtime }
+export function optionsOn({ runtime }: ClientHost, isNear: boolean, lazy = false): ConnectOptions {
+  if (!isNear) return { runtime, lazy }
   const nearCacheBytes = CACHE_BYTES[runtime.random.next() < SMALL_CACHE_PROBABILITY ? 'scarce' : 'ample']
-  return { runtime, nearCacheBytes, consistency: 'lease' }
+  return { runtime, lazy, nearCacheBytes, consistency: 'lease' }
 }
 
 /**

@@ -7,6 +7,7 @@ import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
 import { largeCalls } from './large-calls.ts'
 import { limits } from './limits.ts'
+import { loads } from './loads.ts'
 import { locks } from './locks.ts'
 import { longKeys } from './long-keys.ts'
 import { longStrings } from './long-strings.ts'
@@ -70,6 +71,7 @@ export const workloads: readonly Workload[] = [
   scan,
   transfers,
   fills,
+  loads,
   tags,
   scripts,
   queues,

@@ -57,6 +57,13 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       counts: ['tagged entries restored', 'tag state deletions'],
     },
     {
+      seed: 2,
+      workload: 'loads',
+      seconds: 5,
+      shards: 2,
+      counts: ['promised calls on a quick cluster', 'loads with a lease', 'loads without a lease'],
+    },
+    {
       seed: 3,
       workload: 'evicting-database',
       seconds: 3,

@@ -163,6 +163,7 @@ const names = workloads
   .filter(
     (name) =>
       ![
+        'loads',
         'tags',
         'scripts',
         'queues',

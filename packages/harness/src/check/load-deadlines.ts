@@ -1,0 +1,78 @@
+// Checks that `getOrSet` fails no call that would succeed without a cache (docs/correctness.md).
+//
+// A call whose loader needs at most half of the timeout gets a value or a loader's error. A timeout is excused only if a single other load
+// took the time that the call needed. A load excuses nothing once the call's client has seen it run for a whole timeout.
+import {
+  describeCall,
+  type Interval,
+  type KeyHistory,
+  type LoadCall,
+  type LoadHistory,
+  overlaps,
+  PROBE_PAUSE_MS,
+  slowestMs,
+  wasStalled,
+} from './load-history.ts'
+
+/** The longest pause between two reads of a waiting call. */
+const POLL_MS = 60
+/** The round trips of a call that waits: the first read, the read that finds the lease gone, the lease, and two for the tags. */
+const ROUND_TRIPS = 5
+/** How late a timer may fire on a real machine without counting as a stall. */
+export const TIMER_SLACK_MS = 25
+
+export const isPromised = (history: LoadHistory, { client, loader, fromMs, toMs }: LoadCall): boolean =>
+  loader.afterMs <= history.timeoutMs / 2 && !wasStalled(history, client, fromMs, toMs)
+
+/** Returns what is wrong with the time or the rejection of the call, or null. */
+export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadCall): string | null {
+  const { timeoutMs } = history
+  const { client, fromMs, toMs, loader, outcome } = call
+  if (wasStalled(history, client, fromMs, toMs)) return null
+  if (toMs - fromMs > timeoutMs + TIMER_SLACK_MS) return `${describeCall(key, call)} outlasted its timeout`
+  if (outcome?.type !== 'rejected') return null
+  // A call that times out during a request has the code of that request, such as NO_LEADER.
+  if (toMs - fromMs < timeoutMs - TIMER_SLACK_MS)
+    return `${describeCall(key, call)} failed early with ${outcome.code}`
+  if (!isPromised(history, call)) return null
+  const waitedMs = longestWaitMs(history, key, call)
+  const slowest = slowestMs(history, fromMs, toMs)
+  const clusterMs = Math.min(timeoutMs / 2, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
+  if (waitedMs !== null && waitedMs + clusterMs + loader.afterMs >= timeoutMs) return null
+  const wait = waitedMs === null ? 'no other load' : `no other load for more than ${waitedMs.toFixed(0)} ms`
+  return `${describeCall(key, call)} timed out, but had to wait for ${wait}; the slowest probe took ${slowest.toFixed(0)} ms`
+}
+
+/** Returns a message if a call with `awayAfter` and no other load in its way started its loader later than that, or else null. */
+export function checkAwayAfter(history: LoadHistory, key: KeyHistory, call: LoadCall): string | null {
+  const { client, fromMs, toMs, awayAfterMs } = call
+  if (awayAfterMs === undefined || wasStalled(history, client, fromMs, toMs)) return null
+  const waitedMs = (key.loads.find((load) => load.call === call)?.fromMs ?? toMs) - fromMs
+  if (waitedMs <= awayAfterMs + TIMER_SLACK_MS) return null
+  if (loadsSeenBy(key, call).some((seen) => overlaps(seen, fromMs, fromMs + waitedMs))) return null
+  return `${describeCall(key, call)} waited ${waitedMs.toFixed(0)} ms for the cluster, with an awayAfter of ${awayAfterMs} ms`
+}
+
+/** Returns the longest time for which one other load may have held the call up, or null if none did. */
+function longestWaitMs(history: LoadHistory, key: KeyHistory, call: LoadCall): number | null {
+  const waits = loadsSeenBy(key, call).flatMap(({ fromMs, toMs }) => {
+    // A stalled client measures the timeout wrongly.
+    const overdueMs = wasStalled(history, call.client, fromMs, call.toMs)
+      ? Infinity
+      : fromMs + history.timeoutMs
+    const waitedMs = Math.min(toMs, overdueMs, call.toMs) - Math.max(fromMs, call.fromMs)
+    return waitedMs < 0 ? [] : [waitedMs]
+  })
+  return waits.length === 0 ? null : Math.max(...waits)
+}
+
+/** Returns the times in which the call's client saw other loads run: its own loaders, and each lease from its first sighting to its last. */
+function loadsSeenBy({ loads, sightings }: KeyHistory, call: LoadCall): Interval[] {
+  const leases = new Map<number, Interval>()
+  for (const { client, lease, atMs } of sightings)
+    if (client === call.client) leases.set(lease, { fromMs: leases.get(lease)?.fromMs ?? atMs, toMs: atMs })
+  return [
+    ...leases.values(),
+    ...loads.filter((load) => load.call.client === call.client && load.call !== call),
+  ]
+}

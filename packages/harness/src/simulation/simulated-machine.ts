@@ -174,12 +174,12 @@ export class SimulatedMachine {
     ]
   }
 
-  /** Sets the disk's latency range. Without arguments, it restores the normal latency. */
-  setDiskLatency(minMs?: number, maxMs?: number): void {
+  /** Sets the latency range of syncs, and by default also the state store's maximum. Without arguments, it restores the normal latency. */
+  setDiskLatency(minMs?: number, maxMs?: number, storeMsMax?: number): void {
     const slow = minMs !== undefined && maxMs !== undefined
     this.slowestSyncMs = Math.max(this.slowestSyncMs, maxMs ?? 0)
     this.#disk.syncLatencyMs = slow ? [minMs, maxMs] : SYNC_LATENCY_MS
-    this.#states.setLatency(slow ? { minMs: 0, maxMs } : STORE_LATENCY_MS)
+    this.#states.setLatency(slow ? { minMs: 0, maxMs: storeMsMax ?? maxMs } : STORE_LATENCY_MS)
   }
 
   /** Makes the nth write to the state store from now fail. Passing 0 cancels the failure. */

@@ -30,6 +30,10 @@ const FIRST_ROUNDS = 2
 const repetitions = (seed: number): Job[] => [
   tests('hostile-wire', 'node:unit', 'server/hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
   tests('fill-leases', 'harness:unit', 'end-to-end/fill-leases', { FILL_CLIENTS: 1_000 }),
+  tests('released-loads', 'harness:unit', 'compatibility/released-loads', {
+    RELEASED_STEPS: 300,
+    PROPERTY_SEED: seed,
+  }),
   tests('reconciliation', 'node:unit', 'control/slot-moves/reconciliation.', {
     RECONCILIATION_RUNS: 5_000,
     PROPERTY_SEED: seed,

@@ -50,7 +50,8 @@ export class NearWorld {
     return this.program({ nearCacheBytes: 1_000_000, consistency: 'lease', ...options })
   }
 
-  async program(options: ConnectOptions = {}): Promise<Program> {
+  /** Pass `open` to use the client of a release. */
+  async program(options: ConnectOptions = {}, open: typeof connect = connect): Promise<Program> {
     const { world, cluster } = this
     this.#programs += 1
     const name = `c${this.#programs}`
@@ -65,7 +66,7 @@ export class NearWorld {
     const events: OperationEvent[] = []
     const endpoints = cluster.machines.map((machine) => clientAddressOf(machine.name))
     const cache = await this.wait(
-      connect(endpoints, { runtime, observer: (event) => events.push(event), ...options }),
+      open(endpoints, { runtime, observer: (event) => events.push(event), ...options }),
     )
     return { cache, process, events }
   }

@@ -73,8 +73,8 @@ const nativeCalls: readonly Row[] = [
   ['scan', '2 + 0', scan, setMany],
   ['set', '2 + 1', set],
   ['set with a condition', '2 + 1', (key) => cache.set(key, 1, { ifAbsent: true })],
-  ['set with a new tag', '12 + 3', setTagged],
-  ['set with a known tag', '6 + 1', setTagged, setTagged],
+  ['set with a new tag', '6 + 2', setTagged],
+  ['set with a known tag', '4 + 1', setTagged, setTagged],
   ['the first set of a new client', '4 + 2', (key) => newcomer.set(key, 1), (key) => newcomer.get(key)],
   ['setMany', '2 + 1', setMany],
   ['del', '2 + 1', (key) => cache.del(key), set],
@@ -113,10 +113,10 @@ const nativeCalls: readonly Row[] = [
   ['getOrSet misses', '6 + 2', load()],
   ['getOrSet misses with staleWhileRevalidate', '6 + 2', loadRevalidating],
   ['getOrSet misses and finds nothing', '4 + 1', (key) => cache.getOrSet(key, () => undefined)],
-  ['getOrSet misses with a known tag', '14 + 2', loadTagged, loadNeighbour],
-  ['getOrSet misses with a new tag', '18 + 4', loadTagged],
-  ['getOrSet misses with a new tag that the loader adds', '18 + 4', loadAddingTag],
-  ['getOrSet misses after invalidate', '26 + 6', loadTagged, loadTagged, invalidate],
+  ['getOrSet misses with a known tag', '6 + 2', loadTagged, loadNeighbour],
+  ['getOrSet misses with a new tag', '6 + 2', loadTagged],
+  ['getOrSet misses with a new tag that the loader adds', '10 + 4', loadAddingTag],
+  ['getOrSet misses after invalidate', '8 + 3', loadTagged, loadTagged, invalidate],
 ]
 
 it.each(nativeCalls)('%s: %s round trips and syncs', async (name, waits, call, ...before) => {

@@ -3,6 +3,7 @@ import { TIMER_SLACK_MS } from './load-deadlines.ts'
 import {
   describeCall,
   describeLoad,
+  isLeased,
   type KeyHistory,
   type LoaderRun,
   type LoadHistory,
@@ -39,7 +40,7 @@ function whyNeedless(
   other: LoaderRun,
 ): string | null {
   // A call that began before the other load may have seen an earlier lease end without a value, and then waits no longer.
-  if (other !== key.loads[0] && !(other.hasLease && load.call.fromMs > other.fromMs)) return null
+  if (other !== key.loads[0] && !(isLeased(history, other) && load.call.fromMs > other.fromMs)) return null
   const isOverdue = load.fromMs >= other.fromMs + history.timeoutMs - SETTLE_MS
   if (load.fromMs < other.toMs && !isOverdue) return 'was running'
   const loadedMs = dueToStoreMs(key, other)

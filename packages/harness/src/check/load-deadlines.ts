@@ -1,7 +1,8 @@
 // Checks that `getOrSet` fails no call that would succeed without a cache (docs/correctness.md).
 //
 // A call whose loader needs at most half of the timeout gets a value or a loader's error. A timeout is excused only if a single other load
-// took the time that the call needed. A load excuses nothing once the call's client has seen it run for a whole timeout.
+// took the time that the call needed for its loader, or for a later load of its client that it shares. A load excuses nothing once the
+// call's client has seen it run for a whole timeout.
 import {
   describeCall,
   type Interval,
@@ -35,10 +36,16 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
   if (toMs - fromMs < timeoutMs - TIMER_SLACK_MS)
     return `${describeCall(key, call)} failed early with ${outcome.code}`
   if (!isPromised(history, call)) return null
-  const waitedMs = longestWaitMs(history, key, call)
   const slowest = slowestMs(history, fromMs, toMs)
   const clusterMs = Math.min(timeoutMs / 2, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
+  const waitedMs = longestWaitMs(history, key, call, toMs)
   if (waitedMs !== null && waitedMs + clusterMs + loader.afterMs >= timeoutMs) return null
+  for (const load of key.loads) {
+    if (load.call === call || load.call.client !== client || load.fromMs < fromMs) continue
+    if (load.fromMs > toMs || load.toMs < toMs) continue
+    // The call shares this load instead of running its own loader.
+    if ((longestWaitMs(history, key, call, load.fromMs) ?? 0) + clusterMs >= load.fromMs - fromMs) return null
+  }
   const wait = waitedMs === null ? 'no other load' : `no other load for more than ${waitedMs.toFixed(0)} ms`
   return `${describeCall(key, call)} timed out, but had to wait for ${wait}; the slowest probe took ${slowest.toFixed(0)} ms`
 }
@@ -53,14 +60,19 @@ export function checkAwayAfter(history: LoadHistory, key: KeyHistory, call: Load
   return `${describeCall(key, call)} waited ${waitedMs.toFixed(0)} ms for the cluster, with an awayAfter of ${awayAfterMs} ms`
 }
 
-/** Returns the longest time for which one other load may have held the call up, or null if none did. */
-function longestWaitMs(history: LoadHistory, key: KeyHistory, call: LoadCall): number | null {
+/** Returns the longest time for which one other load may have held the call up before `untilMs`, or null if none did. */
+function longestWaitMs(
+  history: LoadHistory,
+  key: KeyHistory,
+  call: LoadCall,
+  untilMs: number,
+): number | null {
   const waits = loadsSeenBy(key, call).flatMap(({ fromMs, toMs }) => {
     // A stalled client measures the timeout wrongly.
     const overdueMs = wasStalled(history, call.client, fromMs, call.toMs)
       ? Infinity
       : fromMs + history.timeoutMs
-    const waitedMs = Math.min(toMs, overdueMs, call.toMs) - Math.max(fromMs, call.fromMs)
+    const waitedMs = Math.min(toMs, overdueMs, untilMs) - Math.max(fromMs, call.fromMs)
     return waitedMs < 0 ? [] : [waitedMs]
   })
   return waits.length === 0 ? null : Math.max(...waits)

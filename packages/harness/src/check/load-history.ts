@@ -30,6 +30,7 @@ export interface LoaderRun extends Interval {
   readonly call: LoadCall
   /** The revision of the row, which the loader reads at its start. */
   readonly revision: number
+  /** Whether the call had written a lease before. */
   readonly hasLease: boolean
 }
 
@@ -102,6 +103,10 @@ export const wasQuick = (history: LoadHistory, fromMs: number, toMs: number): bo
 
 /** The time in which a quick cluster answers the requests that precede or follow a load. */
 export const SETTLE_MS: number = PROBE_PAUSE_MS + 4 * QUICK_MS
+
+/** Returns whether the load certainly ran under its lease. A call that runs out of time for the cluster gives its lease back. */
+export const isLeased = ({ timeoutMs }: LoadHistory, { hasLease, fromMs, call }: LoaderRun): boolean =>
+  hasLease && fromMs - call.fromMs < 0.9 * (call.awayAfterMs ?? timeoutMs / 3)
 
 export const describeCall = ({ key }: KeyHistory, { client, fromMs, toMs, loader }: LoadCall): string =>
   `${client}'s getOrSet of ${key} [${fromMs.toFixed(0)}, ${toMs.toFixed(0)}] (loader: ${loader.ends} after ${loader.afterMs.toFixed(0)} ms)`

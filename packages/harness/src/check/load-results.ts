@@ -4,6 +4,7 @@ import { TIMER_SLACK_MS } from './load-deadlines.ts'
 import {
   describeCall,
   describeLoad,
+  isLeased,
   type KeyHistory,
   type LoadCall,
   type LoaderRun,
@@ -69,7 +70,7 @@ export const isExpired = (history: LoadHistory, key: KeyHistory, load: LoaderRun
 
 /** Returns whether the value of the load, or of a later one, was certainly in the cache throughout the call. */
 function isStoredFor(history: LoadHistory, key: KeyHistory, load: LoaderRun, call: LoadCall): boolean {
-  const loadedMs = load.hasLease ? dueToStoreMs(key, load) : null
+  const loadedMs = isLeased(history, load) ? dueToStoreMs(key, load) : null
   if (loadedMs === null || loadedMs + SETTLE_MS > call.fromMs) return false
   // The second read needs time, and a loader that finds nothing deletes the old value.
   if (call.toMs > call.fromMs + history.timeoutMs - SETTLE_MS) return false

@@ -93,6 +93,16 @@ describe('deadlines', () => {
     expect(series.verdict).toContain('no other load for more than 290 ms')
   })
 
+  it('a load that the call shares takes the place of its loader, and excuses no wait before it', () => {
+    const script = new Script()
+    script.changes(0, 1)
+    script.timesOut('a', 0, value(10))
+    script.loads('a', 100, value(900), { waitMs: 500, hasLease: false })
+    expect(script.verdict).toContain('timed out')
+    script.sees('a', 0.1, 5, 590)
+    expect(script.verdict).toBe('')
+  })
+
   it('a load excuses nothing once the client has seen it run for a whole timeout', () => {
     const script = new Script()
     script.sees('a', 0.1, 5, 2_100)
@@ -144,8 +154,8 @@ describe('the number of loaders', () => {
   it('calls that have seen a load end without a value may load together, but a new call waits for a lease', () => {
     const script = new Script()
     script.loads('a', 0, nothing(300))
-    script.loads('b', 10, nothing(300), { waitMs: 310 })
-    script.loads('c', 20, nothing(300), { waitMs: 310, hasLease: false })
+    script.loads('b', 100, nothing(300), { waitMs: 220 })
+    script.loads('c', 110, nothing(300), { waitMs: 220, hasLease: false })
     expect(script.verdict).toBe('')
     script.loads('a', 400, nothing(300), { hasLease: false })
     expect(script.verdict).toContain("b's load with a lease [320, 620] was running")

@@ -6,6 +6,7 @@
 import {
   describeCall,
   type Interval,
+  isWithinBudget,
   type KeyHistory,
   type LoadCall,
   type LoadHistory,
@@ -56,8 +57,16 @@ export function checkAwayAfter(history: LoadHistory, key: KeyHistory, call: Load
   if (awayAfterMs === undefined || wasStalled(history, client, fromMs, toMs)) return null
   const waitedMs = (key.loads.find((load) => load.call === call)?.fromMs ?? toMs) - fromMs
   if (waitedMs <= awayAfterMs + TIMER_SLACK_MS) return null
-  if (loadsSeenBy(key, call).some((seen) => overlaps(seen, fromMs, fromMs + waitedMs))) return null
+  if (loadsSeenBy(history, key, call).some((seen) => overlaps(seen, fromMs, fromMs + waitedMs))) return null
   return `${describeCall(key, call)} waited ${waitedMs.toFixed(0)} ms for the cluster, with an awayAfter of ${awayAfterMs} ms`
+}
+
+/** Another load, from the first time that a client saw it until the last. */
+interface SeenLoad extends Interval {
+  /** When the client certainly knew of the load. It ignores an answer that comes too late for its call. */
+  readonly knownAtMs: number
+  /** The remaining time of its lease at `toMs`; Infinity for a load of the client itself. */
+  readonly remainingMs: number
 }
 
 /** Returns the longest time for which one other load may have held the call up before `untilMs`, or null if none did. */
@@ -67,24 +76,34 @@ function longestWaitMs(
   call: LoadCall,
   untilMs: number,
 ): number | null {
-  const waits = loadsSeenBy(key, call).flatMap(({ fromMs, toMs }) => {
+  const waits = loadsSeenBy(history, key, call).flatMap((seen) => {
     // A stalled client measures the timeout wrongly.
-    const overdueMs = wasStalled(history, call.client, fromMs, call.toMs)
-      ? Infinity
-      : fromMs + history.timeoutMs
-    const waitedMs = Math.min(toMs, overdueMs, untilMs) - Math.max(fromMs, call.fromMs)
-    return waitedMs < 0 ? [] : [waitedMs]
+    const isTimed = !wasStalled(history, call.client, seen.fromMs, call.toMs)
+    const overdueMs = isTimed ? seen.knownAtMs + history.timeoutMs : Infinity
+    const ms = Math.min(seen.toMs, overdueMs, untilMs) - Math.max(seen.fromMs, call.fromMs)
+    return ms < 0 ? [] : [{ seen, ms }]
   })
-  return waits.length === 0 ? null : Math.max(...waits)
+  // The lease of a dead holder counts together with the load that takes over, because the key should still have only one loader.
+  const betweenReadsMs = POLL_MS + Math.min(slowestMs(history, call.fromMs, untilMs), history.timeoutMs)
+  const expired = waits.filter(({ seen }) => seen.remainingMs <= betweenReadsMs + PROBE_PAUSE_MS)
+  const totals = waits.map(({ seen, ms }) => {
+    const before = expired.filter((wait) => wait.seen.toMs < seen.fromMs)
+    return ms + Math.max(0, ...before.map((wait) => wait.ms))
+  })
+  return totals.length === 0 ? null : Math.max(...totals)
 }
 
-/** Returns the times in which the call's client saw other loads run: its own loaders, and each lease from its first sighting to its last. */
-function loadsSeenBy({ loads, sightings }: KeyHistory, call: LoadCall): Interval[] {
-  const leases = new Map<number, Interval>()
-  for (const { client, lease, atMs } of sightings)
-    if (client === call.client) leases.set(lease, { fromMs: leases.get(lease)?.fromMs ?? atMs, toMs: atMs })
-  return [
-    ...leases.values(),
-    ...loads.filter((load) => load.call.client === call.client && load.call !== call),
-  ]
+/** Returns the other loads that the call's client saw: its own loaders, and the leases that answers showed it. */
+function loadsSeenBy(history: LoadHistory, { loads, sightings }: KeyHistory, call: LoadCall): SeenLoad[] {
+  const leases = new Map<number, SeenLoad>()
+  for (const { call: reader, lease, atMs, remainingMs } of sightings) {
+    if (reader.client !== call.client) continue
+    const { fromMs = atMs, knownAtMs = Infinity } = leases.get(lease) ?? {}
+    const usedAtMs = isWithinBudget(history, reader, atMs) ? atMs : Infinity
+    leases.set(lease, { fromMs, toMs: atMs, knownAtMs: Math.min(knownAtMs, usedAtMs), remainingMs })
+  }
+  const own = loads
+    .filter((load) => load.call.client === call.client && load.call !== call)
+    .map(({ fromMs, toMs }) => ({ fromMs, toMs, knownAtMs: fromMs, remainingMs: Infinity }))
+  return [...leases.values(), ...own]
 }

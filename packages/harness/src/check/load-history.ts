@@ -39,11 +39,13 @@ export interface RowChange extends Interval {
   readonly revision: number
 }
 
-/** An answer that showed a client an unexpired fill lease. */
+/** An answer that showed a call an unexpired fill lease. */
 export interface LeaseSighting {
-  readonly client: string
+  readonly call: LoadCall
   /** Identifies the lease across its renewals. */
   readonly lease: number
+  /** The time until the lease expires, unless it is renewed. */
+  readonly remainingMs: number
   readonly atMs: number
 }
 
@@ -104,9 +106,13 @@ export const wasQuick = (history: LoadHistory, fromMs: number, toMs: number): bo
 /** The time in which a quick cluster answers the requests that precede or follow a load. */
 export const SETTLE_MS: number = PROBE_PAUSE_MS + 4 * QUICK_MS
 
+/** Returns whether the call certainly still waited for the cluster at this time, and so used an answer that arrived then. */
+export const isWithinBudget = ({ timeoutMs }: LoadHistory, call: LoadCall, atMs: number): boolean =>
+  atMs < call.toMs && atMs - call.fromMs < 0.9 * (call.awayAfterMs ?? timeoutMs / 3)
+
 /** Returns whether the load certainly ran under its lease. A call that runs out of time for the cluster gives its lease back. */
-export const isLeased = ({ timeoutMs }: LoadHistory, { hasLease, fromMs, call }: LoaderRun): boolean =>
-  hasLease && fromMs - call.fromMs < 0.9 * (call.awayAfterMs ?? timeoutMs / 3)
+export const isLeased = (history: LoadHistory, { hasLease, fromMs, call }: LoaderRun): boolean =>
+  hasLease && isWithinBudget(history, call, fromMs)
 
 export const describeCall = ({ key }: KeyHistory, { client, fromMs, toMs, loader }: LoadCall): string =>
   `${client}'s getOrSet of ${key} [${fromMs.toFixed(0)}, ${toMs.toFixed(0)}] (loader: ${loader.ends} after ${loader.afterMs.toFixed(0)} ms)`

@@ -84,7 +84,7 @@ export class LoadRow {
     const observer = (event: OperationEvent): void => {
       // A call writes nothing but its lease before its loader starts.
       hasLease ||= event.result?.type === 'written'
-      this.#noteLease(worker, event)
+      this.#noteLease(worker, call, event)
     }
     // The client looks for the word `tag` in a loader's source, so the loader of the other rows must not contain it.
     const plain = ({ signal }: LoadContext): Promise<number | undefined> =>
@@ -136,7 +136,7 @@ export class LoadRow {
     return ends === 'value' ? index : undefined
   }
 
-  #noteLease({ name: client, clock }: Worker, { result, position }: OperationEvent): void {
+  #noteLease({ clock }: Worker, call: LoadCall, { result, position }: OperationEvent): void {
     const value = result !== null && 'value' in result ? result.value : null
     if (
       position === null ||
@@ -146,9 +146,10 @@ export class LoadRow {
     )
       return
     const leaseUntil = Buffer.from(value.bytes).readDoubleBE(PLACEHOLDER_MARK.byteLength)
+    const remainingMs = leaseUntil - position.t
     // A renewal changes the whole milliseconds of the expiry time, and keeps its random fraction.
-    if (leaseUntil > position.t)
-      this.history.sightings.push({ client, lease: leaseUntil % 1, atMs: clock.nowMs() })
+    const lease = leaseUntil % 1
+    if (remainingMs > 0) this.history.sightings.push({ call, lease, remainingMs, atMs: clock.nowMs() })
   }
 
   /** Each row has its own tag scope, because an invalidation may end other entries of its scope whose tag state is missing. */

@@ -61,8 +61,10 @@ class Script {
     })
   }
 
-  sees(client: string, lease: number, ...times: number[]): void {
-    for (const atMs of times) this.key.sightings.push({ client, lease, atMs })
+  /** Lets a call that began just before `fromMs` see the lease until `toMs`. */
+  sees(client: string, lease: number, fromMs: number, toMs: number, remainingMs = 400): void {
+    const call = { client, fromMs: fromMs - 5, toMs, loader: value(1) }
+    for (const atMs of [fromMs, toMs]) this.key.sightings.push({ call, lease, atMs, remainingMs })
   }
 
   changes(fromMs: number, toMs: number): void {
@@ -91,6 +93,17 @@ describe('deadlines', () => {
     for (const start of [5, 305, 605]) series.sees('a', start / 1_000, start, start + 290)
     expect(long.verdict).toBe('')
     expect(series.verdict).toContain('no other load for more than 290 ms')
+  })
+
+  it.each([
+    [20, ''],
+    [350, 'no other load for more than 400 ms'],
+  ])('two waits count together only if the first lease expired (%i ms were left)', (remainingMs, verdict) => {
+    const script = new Script()
+    script.timesOut('a', 0, value(300))
+    script.sees('a', 0.1, 5, 380, remainingMs)
+    script.sees('a', 0.2, 420, 820)
+    expect(script.verdict.replace(/.*wait for |;.*/g, '')).toBe(verdict)
   })
 
   it('a load that the call shares takes the place of its loader, and excuses no wait before it', () => {

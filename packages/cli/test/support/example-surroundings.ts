@@ -75,6 +75,27 @@ declare module 'mongoose' {
   export function connect(uri: string): Promise<unknown>
   export function disconnect(): Promise<void>
 }
+declare module 'express' {
+  interface Request {
+    ip: string
+    params: Record<string, string>
+    body: { price: number }
+  }
+  interface Response {
+    sendStatus(status: number): this
+    json(body: unknown): this
+  }
+  type Handler = (request: Request, response: Response, next: () => void) => unknown
+  interface Application {
+    set(name: string, value: string): this
+    use(handler: Handler): this
+    get(route: string, ...handlers: Handler[]): this
+    put(route: string, ...handlers: Handler[]): this
+    listen(port: number, host: string): import('node:http').Server
+  }
+  const express: { (): Application; json(): Handler }
+  export default express
+}
 declare module 'dataloader' {
   export default class DataLoader<Key, Value> {
     constructor(

@@ -10,10 +10,13 @@ const VERSIONS = '/usr/lib/postgresql'
 
 export const postgresPackages: Readonly<Record<string, string>> = { postgresql: VERSIONS }
 
-/** Starts an empty server, runs `setup` in it, and calls `work` with the environment variables that clients need. */
+/**
+ * Starts an empty server, runs `setup` in it, and calls `work` with the environment variables that clients need. `stop` ends the
+ * server early, as a crash would.
+ */
 export async function withPostgres<T>(
   setup: string,
-  work: (env: Readonly<Record<string, string>>) => Promise<T>,
+  work: (env: Readonly<Record<string, string>>, stop: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const version = Math.max(...readdirSync(VERSIONS).map(Number))
   const [port] = await freePorts(1)
@@ -46,11 +49,15 @@ export async function withPostgres<T>(
     )
     const flags = `-h ${env.PGHOST} -p ${env.PGPORT} -k ''`
     await run('pg_ctl', 'start', '--wait', '-D', data, '-l', path.join(data, 'log'), '-o', flags)
+    let stopping: Promise<string> | undefined
+    const stop = async (): Promise<void> => {
+      await (stopping ??= run('pg_ctl', 'stop', '--wait', '-D', data, '-m', 'immediate'))
+    }
     try {
       await run('psql', '--no-psqlrc', '--command', setup)
-      return await work(env)
+      return await work(env, stop)
     } finally {
-      await run('pg_ctl', 'stop', '--wait', '-D', data, '-m', 'immediate')
+      await stop()
     }
   } finally {
     removeWorkDirectory(directory)

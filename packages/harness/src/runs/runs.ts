@@ -21,6 +21,7 @@ import { nextJs } from './next/next.ts'
 import { openRace } from './open-race.ts'
 import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
+import { production } from './production/production.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { bullmqSuite } from './queues/bullmq-suite.ts'
 import { confirmedJobs } from './queues/confirmed-jobs.ts'
@@ -57,6 +58,7 @@ const checks = [
   redisPackages,
   redisLibraries,
   rows,
+  production,
   bullmqSuite,
   confirmedJobs,
   redisFailover,

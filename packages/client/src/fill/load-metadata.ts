@@ -61,6 +61,10 @@ export class LoadMetadata {
     this.#ttl = deps.times.ttl
   }
 
+  get hasLoaderStarted(): boolean {
+    return this.#hasLoaderStarted
+  }
+
   get hasMoment(): boolean {
     return this.#stamp !== null
   }

@@ -2,6 +2,7 @@
 // the load continues for the others.
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
+import { isUnavailable } from '../api/unavailable.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Budget } from './budget.ts'
@@ -213,9 +214,10 @@ export class Load<V> implements RunningLoad {
 
   /**
    * Whether the other waiting callers should fail with this error too. Aborts are never passed on, because those callers still want the
-   * value.
+   * value. Nor is an outage before the loader, because they may be allowed to load without the cluster.
    */
   #isShared(error: unknown): boolean {
+    if (!this.#metadata.hasLoaderStarted && isUnavailable(error)) return false
     return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)
   }
 

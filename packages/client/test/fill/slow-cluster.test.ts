@@ -56,6 +56,14 @@ test('while only the shard of the tags is away, no call waits for a load that ca
     expect(source.calls).toBeLessThanOrEqual(4)
   }))
 
+test('a call does not share the cluster’s error with which a caller with whenAway fail gives up', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    cluster.serves = (_, slot) => slot !== slotOf(Buffer.from(tagStatePrefix('')))
+    const strict = ending(cache.getOrSet('key', () => 'row', { tags, whenAway: 'fail', timeout: 200 }))
+    expect(await cache.getOrSet('key', () => 'row', { tags, timeout: 1_000 })).toBe('row')
+    expect(await strict).toHaveProperty('code')
+  }))
+
 test('awayAfter limits the wait before the loader and the wait for the write', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     const call = (key: string, loader: () => string) =>

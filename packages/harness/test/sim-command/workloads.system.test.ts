@@ -59,8 +59,10 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
     {
       seed: 2,
       workload: 'loads',
-      seconds: 5,
+      seconds: 3,
       shards: 2,
+      // The loaders are only counted on a quick cluster, so no fault may hit the second round, in which this seed's clients are healthy.
+      schedule: '0.3 partition-one node=n2 for=800',
       counts: ['promised calls on a quick cluster', 'loads with a lease', 'loads without a lease'],
     },
     {

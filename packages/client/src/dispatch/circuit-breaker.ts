@@ -6,7 +6,7 @@ import type { Drafts } from '../calls/drafts.ts'
 import { codeForUser, isLeaderUnreachable } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
-import { probeKeyOf } from '../calls/probe-key.ts'
+import { probeKeyOf } from '../link/probe-key.ts'
 import { ProgramCall } from '../calls/program-call.ts'
 import {
   OUTAGE_CONFIRM_MS,

@@ -14,7 +14,7 @@ import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_PROPAGATION_MS } from '../l
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { ReadCorrections } from '../observe/read-corrections.ts'
-import { LeaderSearch } from '../route/leader-search.ts'
+import { LeaderSearch } from './leader-search.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
 import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'

@@ -1,9 +1,9 @@
 // Chooses the key for a read that only asks whether a shard answers.
 import { keyOfDraft, limits } from '@quorate/protocol'
 import { PageCall } from '../scan/page-call.ts'
-import type { Call } from './call.ts'
-import { KeysCall } from './keys-call.ts'
-import { ProgramCall } from './program-call.ts'
+import type { Call } from '../calls/call.ts'
+import { KeysCall } from '../calls/keys-call.ts'
+import { ProgramCall } from '../calls/program-call.ts'
 
 /** The key to probe with if the call has none. It need not belong to the shard, because any answer will do. */
 const ANY_KEY = Uint8Array.of(0)

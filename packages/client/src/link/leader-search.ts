@@ -4,13 +4,13 @@ import { type ClientReply, type ClientRequest, encodeSection, type GroupId } fro
 import type { Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
-import { probeKeyFrom, probeKeyOf } from '../calls/probe-key.ts'
+import { probeKeyFrom, probeKeyOf } from './probe-key.ts'
 import { KEEPALIVE_OVERDUE_MS } from '../limits.ts'
-import type { AttemptEvents } from '../link/attempt-events.ts'
-import type { DirectRequest } from '../link/direct-requests.ts'
-import type { NodeLink } from '../link/node-link.ts'
+import type { AttemptEvents } from './attempt-events.ts'
+import type { DirectRequest } from './direct-requests.ts'
+import type { NodeLink } from './node-link.ts'
 import type { Events } from '../observe/events.ts'
-import type { Topology } from './topology.ts'
+import type { Topology } from '../route/topology.ts'
 
 export interface LeaderSearchDeps {
   readonly runtime: { readonly random: Random }

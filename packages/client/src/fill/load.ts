@@ -163,8 +163,9 @@ export class Load<V> implements RunningLoad {
     const stored = await waiter.writing(this.number, copy, write)
     this.#limit?.cancel()
     const isStored = stored !== null && stored !== 'unfinished'
-    // Sharing encodes the value once more, which an ordinary miss without other callers should not pay for.
-    if (!isStored || waiter.hasOthers) waiter.ended(this.number, shareValue(value, codec), isStored)
+    // Sharing encodes the value once more, which a miss without other callers should not pay for. A newer value they must read themselves.
+    if (!isStored || (stored.outcome === 'loaded' && waiter.hasOthers))
+      waiter.ended(this.number, shareValue(value, codec))
     if (isStored) return stored
     return { outcome: 'not-stored', value: stored === null ? value : (copy(codec) as V) }
   }
@@ -224,7 +225,7 @@ export class Load<V> implements RunningLoad {
   /** Lets the other callers read again once the lease is gone. */
   #wakeAfter(released: Promise<void> | undefined): void {
     const { waiters, waiter } = this.#deps
-    if (released !== undefined) void waiters.held(released).then(() => waiter.wakeOthers())
+    if (released !== undefined) void waiters.held(released).then(() => waiter.wakeAll())
   }
 }
 

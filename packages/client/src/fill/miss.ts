@@ -13,7 +13,7 @@ import { isMarkedUncacheable, leaseUntilOf, loadIdOf } from './lease.ts'
 import { Load, type Observation } from './load.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
 import { WaitPolicy } from './wait-policy.ts'
-import type { Accepted, Waiter } from './waiter.ts'
+import type { Waiter } from './waiter.ts'
 
 export class Miss<V> {
   readonly #fill: Fill<V>
@@ -23,9 +23,6 @@ export class Miss<V> {
   readonly #policy: WaitPolicy
   /** Undefined once the call has waited, because the tags may have been invalidated meanwhile. */
   #prefetched: Prefetched | undefined
-  /** Invariant: a call runs its loader at most once. */
-  #ownLoad: Promise<FillResult<V>> | null = null
-  #ownResult: FillResult<V> | null = null
 
   /** `knownLoads` is the client's number of loads at the start of the call. */
   constructor(fill: Fill<V>, scope: DeadlineScope, knownLoads: number) {
@@ -48,8 +45,8 @@ export class Miss<V> {
       if (result.outcome === 'failed') failure = result.error
       return result
     } catch (error) {
-      // If a load has ended, and only its write or a read is taking too long, return its result anyway.
-      const result = this.#scope.isAborted ? null : this.#loadResult('writing')
+      // If a loader has ended, and only its write or a read is taking too long, return its result anyway.
+      const result = this.#scope.isAborted ? null : this.#sharedResult(true)
       if (result !== null) return result
       failure = error
       throw error
@@ -58,33 +55,83 @@ export class Miss<V> {
     }
   }
 
-  /** `seen` is null once the cluster is away. The call then asks it nothing more. */
+  /** Reads the key until it has a value, or until the call loads. `seen` is null once the cluster is away. */
   async #resolve(seen: Observation<V> | null): Promise<FillResult<V>> {
-    for (;;) {
-      if (seen !== null && isServable(seen.entry, this.#fill.times)) {
-        this.#waiter.sawLease(null)
-        return serve(this.#fill, seen.entry, 'waited')
-      }
-      const early = this.#loadResult(seen === null ? 'writing' : 'stored')
-      if (early !== null) return early
-      const leaseAgeMs = seen && this.#observe(seen)
-      const step = this.#stepAfter(seen, leaseAgeMs !== null)
-      if (seen !== null && step === 'acquire') {
-        const end = await this.#loadWithLease(seen)
-        if (end === 'away') return this.#resolve(null)
+    const { times } = this.#fill
+    const [waiter, policy, budget] = [this.#waiter, this.#policy, this.#budget]
+    while (seen !== null) {
+      const result = this.#cachedResult(seen) ?? this.#sharedResult(false)
+      if (result !== null) return result
+      const leaseAgeMs = this.#observe(seen)
+      if (leaseAgeMs !== null) {
+        if (!policy.waits) return this.#loadBesideLease(seen)
+      } else if (isMarkedUncacheable(seen.entry)) {
+        // Take no lease. Other clients would wait for this load, and then have to load the value themselves anyway.
+        if (this.#untilTurnMs() <= 0) return this.#run(this.#newLoad().withoutLease(seen.entry))
+      } else if (!policy.acquires || budget.remainingMs === 0) break
+      else if (waiter.mayAcquire(seen.readAt, times.loadsIfUnavailable)) {
+        const { timeout } = this.#scope.callOptions(times.requestTimeoutMs)
+        const end = await this.#run(this.#newLoad().withLease(seen, timeout))
+        if (end === 'away') break
         if (end !== 'lost') return end
-        this.#policy.lostRace()
+        policy.lostRace()
       }
-      const turnMs = step === 'load' ? this.#startLoadInTurn(seen) : Infinity
-      // The holder of a lease may still be quicker than the call's own loader, so the call keeps reading while there is one.
-      if (this.#ownLoad !== null && leaseAgeMs === null) return this.#wait(this.#ownLoad)
-      // Only the wait for a lease is free. Any other pause between two reads ends with the budget.
-      const maxMs = seen !== null && leaseAgeMs === null ? Math.min(turnMs, this.#budget.remainingMs) : turnMs
-      await this.#wait(this.#waiter.nextWake(seen && (leaseAgeMs ?? this.#budget.usedMs), maxMs))
-      const late = this.#loadResult(seen === null ? 'writing' : 'unstored')
-      if (late !== null) return late
-      if (leaseAgeMs !== null) this.#budget.restart()
-      seen &&= await this.#read(seen)
+      // Only the wait for a lease is free. Any other pause counts against the budget, and ends with it.
+      await this.#wait(
+        waiter.nextPoll(leaseAgeMs ?? budget.usedMs, leaseAgeMs === null ? budget.remainingMs : Infinity),
+      )
+      if (leaseAgeMs !== null) budget.restart()
+      if (waiter.sharedResult(false) === null) seen = await this.#read(seen)
+    }
+    return this.#loadAlone()
+  }
+
+  /** Shares a load of this client, or starts one when it is the call's turn. The cluster is asked nothing, and nothing is stored. */
+  async #loadAlone(): Promise<FillResult<V>> {
+    for (;;) {
+      const result = this.#sharedResult(false)
+      if (result !== null) return result
+      const waitMs = this.#untilTurnMs()
+      if (waitMs <= 0) return this.#run(this.#newLoad().withoutLease(null))
+      await this.#wait(this.#waiter.nextEnd(waitMs))
+    }
+  }
+
+  /** The holder of the lease may still be quicker than the call's own loader, so the call keeps reading while there is a holder. */
+  async #loadBesideLease(first: Observation<V>): Promise<FillResult<V>> {
+    const readUntilValue = async (): Promise<FillResult<V> | null> => {
+      let seen: Observation<V> | null = first
+      while (seen !== null && this.#observe(seen) !== null) {
+        await this.#wait(this.#waiter.nextPoll(Infinity, Infinity))
+        this.#budget.restart()
+        seen = await this.#read(seen)
+      }
+      return seen && this.#cachedResult(seen)
+    }
+    const loading = this.#loadAlone()
+    try {
+      return (await Promise.race([loading, readUntilValue().catch(() => null)])) ?? (await loading)
+    } finally {
+      // The other of the two must not go on to read, or to start a loader.
+      this.#scope.end('ABORTED', 'the call has its result')
+    }
+  }
+
+  #cachedResult({ entry }: Observation<V>): FillResult<V> | null {
+    if (!isServable(entry, this.#fill.times)) return null
+    this.#waiter.sawLease(null)
+    return serve(this.#fill, entry, 'waited')
+  }
+
+  /** Returns the result of a load that began after the call, or null. A value that is being written counts only with `acceptsUnwritten`. */
+  #sharedResult(acceptsUnwritten: boolean): FillResult<V> | null {
+    const shared = this.#waiter.sharedResult(acceptsUnwritten)
+    if (shared === null) return null
+    try {
+      const value = shared.replay(this.#fill.codec) as V
+      return { outcome: shared.owner === this.#waiter ? 'not-stored' : 'waited', value }
+    } catch (error) {
+      return { outcome: 'failed', error }
     }
   }
 
@@ -94,46 +141,19 @@ export class Miss<V> {
     // Both times are on the log clock, so lease expiry never depends on a client's clock.
     const ageMs = this.#waiter.sawLease(until > lease.t ? loadIdOf(until) : null)
     this.#policy.observe(ageMs === null ? null : { until, ageMs }, lease.t)
+    // A call that has waited in vain has no time to spare for the lease, unless its wait was short.
+    if (!this.#policy.waits) this.#budget.undoRestarts()
     return ageMs
   }
 
-  /** Decides whether the call acquires the lease, loads without it, or only reads again. */
-  #stepAfter(seen: Observation<V> | null, isLeased: boolean): 'acquire' | 'load' | 'wait' {
-    const policy = this.#policy
-    if (seen === null) return 'load'
-    if (isLeased) return policy.waits ? 'wait' : 'load'
-    // A call that has waited in vain has no time to spare for the lease, unless its wait was short.
-    if (!policy.waits) this.#budget.undoRestarts()
-    // Take no lease for an uncacheable value. Other clients would wait for this load, and then have to load the value themselves anyway.
-    if (isMarkedUncacheable(seen.entry) || !policy.acquires || this.#budget.remainingMs === 0) return 'load'
-    const mayOverlap = this.#fill.times.loadsIfUnavailable
-    return this.#ownLoad === null && this.#waiter.mayAcquire(seen.readAt, mayOverlap) ? 'acquire' : 'wait'
-  }
-
-  async #loadWithLease(seen: Observation<V>): Promise<FillResult<V> | 'lost' | 'away'> {
-    const { times } = this.#fill
-    // The read may have ended after the deadline, for example in a paused process. This then throws TIMEOUT.
-    const { timeout } = this.#scope.callOptions(times.requestTimeoutMs)
-    const loading = this.#keep(this.#newLoad().withLease(seen, timeout))
-    return this.#scope.race(loading, () => loaderTimeout(times.timeoutMs))
-  }
-
-  /** Starts the call's load without a lease, unless it has to wait for other such loads. Returns for how long, in ms. */
-  #startLoadInTurn(seen: Observation<V> | null): number {
-    if (this.#ownLoad !== null) return Infinity
-    const turnMs = this.#waiter.turnMs(this.#fill.times) - this.#budget.elapsedMs
-    if (turnMs > 0) return turnMs
-    this.#scope.check()
-    const marker = seen !== null && isMarkedUncacheable(seen.entry) ? seen.entry : null
-    this.#ownLoad = this.#keep(this.#newLoad().withoutLease(marker)).then((result) => {
-      this.#ownResult = result
-      this.#waiter.resume()
-      return result
-    })
-    return Infinity
+  /** Returns how long the call must still wait before it starts a load without a lease, in ms. */
+  #untilTurnMs(): number {
+    return this.#waiter.turnMs(this.#fill.times) - this.#budget.elapsedMs
   }
 
   #newLoad(): Load<V> {
+    // The last read may have ended after the deadline, for example in a paused process. This then throws TIMEOUT.
+    this.#scope.check()
     const isAborted = (): boolean => this.#scope.isAborted
     return new Load({
       ...this.#fill,
@@ -144,10 +164,16 @@ export class Miss<V> {
     })
   }
 
-  /** With `keepLoading`, waits for the load as one more caller, so that it is not aborted when the real callers give up. */
-  #keep<T>(loading: Promise<T>): Promise<T> {
+  /** Waits for the call's own load. */
+  #run<T>(loading: Promise<T>): Promise<T> {
+    const { times } = this.#fill
+    if (times.keepMs > 0) this.#keep(loading)
+    return this.#scope.race(loading, () => loaderTimeout(times.timeoutMs))
+  }
+
+  /** Waits for the load as one more caller, so that it is not aborted when the real callers give up. */
+  #keep(loading: Promise<unknown>): void {
     const { key, waiters, scopes, times } = this.#fill
-    if (times.keepMs === 0) return loading
     const keeper = waiters.join(key, times.keepMs, this.#waiter.knownLoads)
     scopes
       .run({ timeoutMs: times.keepMs, signal: undefined, isBackground: true }, (scope) => {
@@ -158,32 +184,11 @@ export class Miss<V> {
         () => keeper.leave(undefined),
         (error: unknown) => keeper.leave(error),
       )
-    return loading
   }
 
-  /** Returns the result of the call's own load, or else of one that it may share; null if there is none yet. */
-  #loadResult(accepted: Accepted): FillResult<V> | null {
-    if (this.#ownResult !== null) return this.#ownResult
-    // The caller gets the value itself from its own load, and not a copy, so it waits for that load as long as it can.
-    if (this.#ownLoad !== null && accepted !== 'writing') return null
-    const shared = this.#waiter.sharedResult(accepted)
-    if (shared === null) return null
-    try {
-      return {
-        outcome: shared.owner === this.#waiter ? 'not-stored' : 'waited',
-        value: shared.replay(this.#fill.codec) as V,
-      }
-    } catch (error) {
-      return { outcome: 'failed', error }
-    }
-  }
-
-  #wait<T>(promise: Promise<T>): Promise<T> {
-    const { timeoutMs } = this.#fill.times
+  #wait(woken: Promise<void>): Promise<void> {
     this.#prefetched = undefined
-    return this.#scope.race(promise, () =>
-      (this.#ownLoad === null ? waiterTimeout : loaderTimeout)(timeoutMs),
-    )
+    return this.#scope.race(woken, () => waiterTimeout(this.#fill.times.timeoutMs))
   }
 
   /** Reads the key again. Resolves with null if the cluster is away. */

@@ -34,16 +34,7 @@ export interface LoadResult {
   /** The caller that supplied the loader. */
   readonly owner: Waiter
   readonly replay: Replay
-  readonly isStored: boolean
 }
-
-/**
- * Which results of other loads a caller takes. Each level includes the ones before it.
- * - `unstored`: those that no read can find.
- * - `stored`: also a stored value, once a read has missed it. It may have expired or been invalidated at once, and so may the next one.
- * - `writing`: also a value that is being written, if the caller reads no more. A read that follows the call may not find it.
- */
-export type Accepted = 'unstored' | 'stored' | 'writing'
 
 /** A key that callers wait for. */
 export interface WaitedKey {
@@ -60,7 +51,9 @@ export interface WaitedKey {
   ended: LoadResult | null
   /** The value from the latest load, while it is being written. */
   unwritten: LoadResult | null
-  /** Fires when the polling callers should read again; null if none is waiting. */
+  /** The promise resolvers of the callers that pause. */
+  paused: (() => void)[]
+  /** Fires when the paused callers should read again; null if none wants to. */
   timer: Timer | null
 }
 
@@ -78,9 +71,7 @@ export class Waiter {
   readonly knownLoads: number
   readonly #keys: WaitedKeys
   readonly #waited: WaitedKey
-  /** Resolves the promise of `nextWake`; null while the caller does something else. */
-  #resume: (() => void) | null = null
-  #isPolling = false
+  /** Limits the caller's latest pause. */
   #timer: Timer | null = null
 
   constructor(keys: WaitedKeys, waited: WaitedKey, knownLoads: number) {
@@ -105,39 +96,32 @@ export class Waiter {
     return this.#waited.seenLoad !== null
   }
 
-  /**
-   * Resolves when one of this client's loads ends, after `maxMs`, which may be Infinity, or when the callers should read again. `waitedMs`
-   * is how long the current load has taken; null if the caller does not read any more.
-   */
-  nextWake(waitedMs: number | null, maxMs: number): Promise<void> {
+  /** Resolves when one of this client's loads ends, or after `maxMs`, which may be Infinity. */
+  nextEnd(maxMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waited.paused.push(resolve)
+      if (maxMs === Infinity) return
+      this.#timer?.cancel()
+      this.#timer = this.#keys.runtime.timers.after(maxMs, resolve)
+    })
+  }
+
+  /** Like `nextEnd`, but also resolves when the callers should read again. `waitedMs` is how long the current load has taken. */
+  nextPoll(waitedMs: number, maxMs: number): Promise<void> {
     const { timers, random } = this.#keys.runtime
-    const waited = this.#waited
-    this.#isPolling = waitedMs !== null
-    if (maxMs < Infinity) this.#timer = timers.after(maxMs, () => this.resume())
-    if (waitedMs !== null) {
-      // The pause is random, so that waiting clients do not all read at the same moments. A client's callers read in one batch.
-      const meanMs = Math.min(Math.max(waitedMs, FILL_PAUSE_MS_MIN), FILL_PAUSE_MS_MAX)
-      waited.timer ??= timers.after((meanMs * (1 + 2 * random.next())) / 3, () => {
-        waited.timer = null
-        for (const caller of waited.callers) if (caller.#isPolling) caller.resume()
-      })
-    }
-    return new Promise((resolve) => (this.#resume = resolve))
+    // The pause is random, so that waiting clients do not all read at the same moments. A client's callers read in one batch.
+    const longestMs = Math.min(Math.max(waitedMs, FILL_PAUSE_MS_MIN), FILL_PAUSE_MS_MAX)
+    this.#waited.timer ??= timers.after((longestMs * (1 + 2 * random.next())) / 3, () => this.wakeAll())
+    return this.nextEnd(maxMs)
   }
 
-  resume(): void {
-    this.#timer?.cancel()
-    this.#resume?.()
-    this.#timer = this.#resume = null
-  }
-
-  /** Wakes the other callers of the key, including those that came after this one had left. */
-  wakeOthers(): void {
+  /** Wakes the callers of the key, including those that came after this one had left. */
+  wakeAll(): void {
     const waited = this.#keys.find(this.#waited.name)
     if (waited === undefined) return
     waited.timer?.cancel()
     waited.timer = null
-    for (const caller of waited.callers) if (caller !== this) caller.resume()
+    for (const resolve of waited.paused.splice(0)) resolve()
   }
 
   /** Notes the load that holds the key's lease, or null for none. Returns for how long this client has seen that load run, in ms. */
@@ -192,21 +176,20 @@ export class Waiter {
     } finally {
       this.#waited.loads.delete(load)
       // The end of a failed acquisition is no news. Callers would only hurry to lose the next race.
-      if (load.number > 0) this.wakeOthers()
+      if (load.number > 0) this.wakeAll()
     }
   }
 
   /** Records the result of a load, unless a later load has ended first: more callers may use that one. */
-  ended(load: number, replay: Replay, isStored = false): void {
-    if (load > (this.#waited.ended?.load ?? 0)) this.#waited.ended = { load, owner: this, replay, isStored }
+  ended(load: number, replay: Replay): void {
+    if (load > (this.#waited.ended?.load ?? 0)) this.#waited.ended = { load, owner: this, replay }
   }
 
-  /** Exposes a loaded value while it is being written, for callers that time out during the write, or do not read any more. */
+  /** Exposes a loaded value while it is being written, so that a caller that times out during the write still gets it. */
   async writing<T>(load: number, replay: Replay, write: Promise<T>): Promise<T> {
     const waited = this.#waited
-    const unwritten = { load, owner: this, replay, isStored: false }
+    const unwritten = { load, owner: this, replay }
     waited.unwritten = unwritten
-    for (const caller of waited.callers) if (!caller.#isPolling) caller.resume()
     try {
       return await write
     } finally {
@@ -215,10 +198,9 @@ export class Waiter {
   }
 
   /** Returns the result of a load that this caller may share, or null. */
-  sharedResult(accepted: Accepted): LoadResult | null {
+  sharedResult(acceptsUnwritten: boolean): LoadResult | null {
     const { ended, unwritten } = this.#waited
-    if (accepted === 'writing' && this.#mayUse(unwritten)) return unwritten
-    if (accepted === 'unstored' && ended?.isStored === true) return null
+    if (acceptsUnwritten && this.#mayUse(unwritten)) return unwritten
     return this.#mayUse(ended) ? ended : null
   }
 

@@ -72,6 +72,7 @@ export class Waiters implements WaitedKeys {
       loaderMs: Number.POSITIVE_INFINITY,
       ended: null,
       unwritten: null,
+      paused: [],
       timer: null,
     }
     this.#keys.set(name, waited)

@@ -41,6 +41,8 @@ test('a loaded value is not stored if its tag is invalidated during the load', (
     const overtaken = () => other.invalidate(tags).then(() => 'old')
     expect(await cache.getOrSet('known', overtaken, { tags })).toBe('old')
     expect(await cache.get('known')).toBeUndefined()
+    // The raw codec would show a dead value.
+    expect(await cache.keyspace('k', { codec: 'raw' }).get('nown')).toBeUndefined()
     await cache.getOrSet('late', ({ tag }) => overtaken().finally(() => tag(tags)))
     expect(await cache.get('late')).toBeUndefined()
     const since = await cache.moment()

@@ -38,7 +38,10 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
     return `${describeCall(key, call)} failed early with ${outcome.code}`
   if (!isPromised(history, call)) return null
   const slowest = slowestMs(history, fromMs, toMs)
-  const clusterMs = Math.min(timeoutMs / 2, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
+  // A call that has seen a lease cannot know that its next read will be slow, so it may give up on the cluster a second `awayAfter` later.
+  const sawLease = key.sightings.some((sighting) => sighting.call === call)
+  const clusterMsMax = sawLease ? timeoutMs : timeoutMs / 2
+  const clusterMs = Math.min(clusterMsMax, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
   const waitedMs = longestWaitMs(history, key, call, toMs)
   if (waitedMs !== null && waitedMs + clusterMs + loader.afterMs >= timeoutMs) return null
   for (const load of key.loads) {

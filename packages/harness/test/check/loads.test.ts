@@ -86,6 +86,15 @@ describe('deadlines', () => {
     expect(script.verdict).toMatch(/^b's .* timed out, but had to wait for no other load;/)
   })
 
+  it('a slow cluster excuses the timeout of a call that has seen a lease', () => {
+    const script = new Script()
+    const call = script.timesOut('a', 0, value(400))
+    script.key.sightings.push({ call, lease: 0.1, atMs: 300, remainingMs: 400 })
+    expect(script.verdict).toContain('timed out')
+    script.isSlow(0, 300)
+    expect(script.verdict).toBe('')
+  })
+
   it('one long load excuses a timeout, but a series of short loads does not', () => {
     const [long, series] = [new Script(), new Script()]
     for (const script of [long, series]) script.timesOut('a', 0, nothing(300))

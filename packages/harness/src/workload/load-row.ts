@@ -1,7 +1,7 @@
 // One row of the database in the `loads` workload. It runs the calls that read or change the row, and records them.
 import type { Keyspace, LoadContext, OperationEvent } from '@quorate/client'
 import { isPlaceholder, PLACEHOLDER_MARK, QuorateError } from '@quorate/protocol'
-import type { CallOutcome, KeyHistory, LoadCall, LoaderRun } from '../check/load-history.ts'
+import type { CallOutcome, KeyHistory, LoadCall, LoaderRun, Probe } from '../check/load-history.ts'
 import { cacheOf } from './cache-of.ts'
 import { loadersOf, type RowPlan, TIMEOUT_MS } from './load-plan.ts'
 import type { Worker } from './worker.ts'
@@ -29,12 +29,15 @@ class LoaderError extends Error {
 export class LoadRow {
   readonly history: KeyHistory
   readonly plan: RowPlan
+  readonly #probes: Probe[]
   #revision = 0
 
-  constructor(number: number, plan: RowPlan) {
+  /** The row adds its refused requests to `probes`. */
+  constructor(number: number, plan: RowPlan, probes: Probe[]) {
     const { kind, tagging, ttlMs, hasStaleIfError } = plan
     const key = tagging === 'none' ? `${kind}-${number}` : `${kind}-${tagging}-tag-${number}`
     this.plan = plan
+    this.#probes = probes
     this.history = { key, ttlMs, hasStaleIfError, calls: [], loads: [], changes: [], sightings: [] }
   }
 
@@ -85,6 +88,9 @@ export class LoadRow {
       // A call writes nothing but its lease before its loader starts.
       hasLease ||= event.result?.type === 'written'
       this.#noteLease(worker, call, event)
+      // A node with a full disk refuses a lease, but still answers the probes, which only read and delete.
+      if (event.code === 'DISK_FULL')
+        this.#probes.push({ fromMs: worker.clock.nowMs(), toMs: worker.clock.nowMs(), hasFailed: true })
     }
     // The client looks for the word `tag` in a loader's source, so the loader of the other rows must not contain it.
     const plain = ({ signal }: LoadContext): Promise<number | undefined> =>

@@ -132,7 +132,7 @@ class LoadRun {
   }
 
   #newRow(kind: RowKind): LoadRow {
-    const row = new LoadRow(this.#rows.length, drawRow(kind, this.#context.random))
+    const row = new LoadRow(this.#rows.length, drawRow(kind, this.#context.random), this.history.probes)
     this.#rows.push(row)
     this.history.keys.push(row.history)
     return row

@@ -105,6 +105,8 @@ export class Miss<V> {
         await this.#wait(this.#waiter.nextPoll(Infinity, Infinity))
         this.#budget.restart()
         seen = await this.#read(seen)
+        // The own loader may have ended the call during the read. Another pause would then last until the deadline, even after `close`.
+        this.#scope.check()
       }
       return seen && this.#cachedResult(seen)
     }

@@ -1,8 +1,9 @@
 // How long a call waits for the loads of other callers (docs/correctness.md, rule 47).
-import { expect, test } from 'vitest'
+import type { Timers } from '@quorate/runtime'
+import { expect, test, vi } from 'vitest'
 import { type Cache, connect, type GetOrSetOptions, type Loader } from '../../src/index.ts'
 import type { FakeCluster } from '../support/fake-cluster.ts'
-import { inVirtualTime, sleep, slow, timed } from '../support/loaders.ts'
+import { inVirtualTime, setRoundTrip, sleep, slow, timed } from '../support/loaders.ts'
 
 const clientsOf = ({ addresses, runtime }: FakeCluster, count: number): Promise<Cache[]> =>
   Promise.all(Array.from({ length: count }, () => connect(addresses, { runtime })))
@@ -160,4 +161,27 @@ test('loads without a lease that hang are aborted when their callers have left, 
     const ends = await callSteadily(cluster, [cache], { stepMs: 50, steps: 70, timeout: 1_000 }, loader)
     expect(new Set(ends.slice(0, 55).map(({ end }) => end))).toEqual(new Set(['TIMEOUT', 'row']))
     expect(new Set(ends.slice(60).map(({ end }) => end))).toEqual(new Set(['row']))
+  }))
+
+test('a call that has loaded beside a lease leaves no timer that would outlive its client', () =>
+  inVirtualTime(async ({ cluster, other }) => {
+    const { addresses, runtime } = cluster
+    const fired = vi.fn<(callback: () => void) => void>((callback) => callback())
+    const timers: Timers = {
+      ...runtime.timers,
+      after: (ms, callback) => runtime.timers.after(ms, () => fired(callback)),
+    }
+    const cache = await connect(addresses, { runtime: { ...runtime, timers } })
+    other.getOrSet('key', hangsOnce(), { timeout: 60_000 }).catch(() => undefined)
+    await sleep(cluster, 10)
+    await timed(cluster, () => cache.getOrSet('key', () => 'row', { timeout: 5_000 }))
+    // The loader ends while the call reads the lease again.
+    setRoundTrip(cluster, 400)
+    expect(await cache.getOrSet('key', slow(cluster, 'row', 300).loader, { timeout: 5_000 })).toBe('row')
+    await sleep(cluster, 1_000)
+    await cache.close()
+    await sleep(cluster, 1_000)
+    fired.mockClear()
+    await sleep(cluster, 5_000)
+    expect(fired).not.toHaveBeenCalled()
   }))

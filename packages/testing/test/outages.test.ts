@@ -51,6 +51,21 @@ test('getOrSet and limit follow whenAway', async () => {
   expect(await cache.getOrSet('key', () => 2)).toBe(2)
 })
 
+test('getOrSet does not wait for awayAfter, and staleIfError serves a value only while the node answers', async () => {
+  const cache = await open()
+  const options = { ttl: '1s', staleIfError: '1h', awayAfter: '50s', tags: ['tag'] } as const
+  const failing = () => Promise.reject(new Error('the source is down'))
+  await cache.getOrSet('key', () => 'old', options)
+  await cache.advanceTime('2s')
+  await expect(cache.getOrSet('key', () => cache.goAway().then(failing), options)).rejects.toThrow('is down')
+  await expect(cache.getOrSet('key', failing, options)).rejects.toThrow('is down')
+  expect(await cache.getOrSet('key', () => 'not stored', options)).toBe('not stored')
+  await cache.comeBack()
+  // The outage has kept the first reload from releasing its lease.
+  await cache.advanceTime('3s')
+  expect(await cache.getOrSet('key', failing, options)).toBe('old')
+})
+
 test('a failed invalidation has arrived when comeBack resolves', async () => {
   const cache = await open({ retryInvalidations: true })
   const other = await cache.connect()

@@ -89,6 +89,7 @@ declare module 'express' {
   interface Application {
     set(name: string, value: string): this
     use(handler: Handler): this
+    param(name: string, handler: (...args: [...Parameters<Handler>, value: string]) => unknown): this
     get(route: string, ...handlers: Handler[]): this
     put(route: string, ...handlers: Handler[]): this
     listen(port: number, host: string): import('node:http').Server

@@ -21,7 +21,10 @@ export interface LeaderSearchDeps {
 
 export interface SearchedLinks {
   readonly connected: readonly string[]
-  to(address: string): NodeLink
+  /** Sends the requests, and dials the node if necessary. If that fails, no event is emitted and no route changes. */
+  probe(address: string, requests: readonly DirectRequest[]): void
+  /** Whether a dial that `probe` began is under way, and not overdue yet. */
+  isDialingForProbe(address: string): boolean
 }
 
 /** One question about the leader of a shard. */
@@ -61,7 +64,7 @@ export class LeaderSearch {
       for (const address of this.#nextNodes(probe, silentMs))
         frames.set(address, [...(frames.get(address) ?? []), this.#ask(address, probe, true)])
     }
-    for (const [address, requests] of frames) this.#links.to(address).direct.submit(requests)
+    for (const [address, requests] of frames) this.#links.probe(address, requests)
     return keys.size > 0
   }
 
@@ -95,15 +98,17 @@ export class LeaderSearch {
     const search = this.#searchOf(group)
     search.round += 1
     const { connected } = this.#links
-    const others = this.#deps.topology
-      .replicasOf(group)
-      .filter((address) => address !== silent.address && !search.asked.has(address))
+    const replicas = this.#deps.topology.replicasOf(group)
+    const others = replicas.filter((address) => address !== silent.address && !search.asked.has(address))
     const next = (isConnected: boolean): string[] => {
       const addresses = others.filter((address) => connected.includes(address) === isConnected)
       const address = addresses[search.round % addresses.length]
       return address === undefined ? [] : [address]
     }
     const ready = next(true)
+    // If these nodes and the silent one are all down, no majority is left to elect anybody. If they are slow, more dials would add load.
+    const dials = replicas.filter((address) => this.#links.isDialingForProbe(address)).length
+    if (dials > 0 && dials + 1 >= replicas.length / 2) return ready
     return ready.length > 0 && silentMs < KEEPALIVE_OVERDUE_MS ? ready : [...ready, ...next(false)]
   }
 
@@ -120,7 +125,7 @@ export class LeaderSearch {
       if (leader === address) return this.#found(probe, leader)
       // A hint may stem from an older term, so the named node has to confirm it.
       if (followsHint && leader !== null && leader !== silent.address && !asked.has(leader))
-        this.#links.to(leader).direct.submit([this.#ask(leader, probe, false)])
+        this.#links.probe(leader, [this.#ask(leader, probe, false)])
     }
     return { build: (requestId) => requestOf(probe, requestId), answered }
   }

@@ -20,6 +20,7 @@ import { ReplacementDetector } from './replacement-detector.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import type { AttemptEvents } from './attempt-events.ts'
+import type { DirectRequest } from './direct-requests.ts'
 import type { LinkEvents } from './link-events.ts'
 import { NodeLink } from './node-link.ts'
 
@@ -106,8 +107,22 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Returns the link to a node, and connects if there is none. */
   to(address: string): NodeLink {
-    const known = this.#links.get(address)
-    if (known !== undefined) return known
+    const link = this.#links.get(address) ?? this.#dial(address)
+    link.isProbeDial = false
+    return link
+  }
+
+  probe(address: string, requests: readonly DirectRequest[]): void {
+    if (!this.#links.has(address)) this.#dial(address).isProbeDial = true
+    this.#links.get(address)?.direct.submit(requests)
+  }
+
+  isDialingForProbe(address: string): boolean {
+    const link = this.#links.get(address)
+    return link?.isProbeDial === true && !link.isUnresponsive
+  }
+
+  #dial(address: string): NodeLink {
     const link = new NodeLink(address, this.#deps, this, this.#fastestRoundTripMs())
     this.#links.set(address, link)
     return link
@@ -221,7 +236,8 @@ export class Links implements LinkEvents<NodeLink> {
   }
 
   /** Routes calls to other nodes first. The link stays open and may still become ready. */
-  handshakeDelayed({ address }: NodeLink, failure: Failure): void {
+  handshakeDelayed({ address, isProbeDial }: NodeLink, failure: Failure): void {
+    if (isProbeDial) return
     this.lastFailure = failure
     this.#failures += 1
     this.#deps.topology.avoidEverywhere(address)
@@ -234,6 +250,10 @@ export class Links implements LinkEvents<NodeLink> {
 
   /** Removes a closed link. No events are emitted once the client itself is closed. */
   closed(link: NodeLink, failure: Failure): void {
+    if (link.isProbeDial) {
+      if (this.#links.get(link.address) === link) this.#links.delete(link.address)
+      return
+    }
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))

@@ -85,6 +85,8 @@ export class NodeLink implements Destination {
   formerHolders: readonly number[] = []
   /** True if the node failed to respond in time, so that the link was closed or calls no longer wait for its handshake. */
   isUnresponsive = false
+  /** True while only probes wait for the handshake. Its failure then concerns no operation of the application. */
+  isProbeDial = false
   supportsMoves = false
   /** When the node's last frame arrived, in monotonic ms. */
   lastContactAt: number = Number.NEGATIVE_INFINITY
@@ -320,7 +322,7 @@ export class NodeLink implements Destination {
   #welcomed(features: number, nodeName: string): void {
     this.#welcomeTimer.cancel()
     this.#state = 'ready'
-    this.isUnresponsive = false
+    this.isUnresponsive = this.isProbeDial = false
     this.#adminRequests.welcomed(features, `${this.address}: ${nodeName}`)
     this.locks.welcomed(features)
     this.watches.welcomed(features)

@@ -70,6 +70,8 @@ export const OVERDUE_ROUND_TRIPS = 2
 export const OVERDUE_MS_MIN = 200
 /** While a node is silent, the client asks for the leader again after one to two times this many ms. */
 export const LEADER_PROBE_MS = 125
+/** The link to a node whose successor was found is closed after this many ms of silence, if nothing waits there. */
+export const REPLACED_SILENCE_MS = 3_000
 /** How long to wait for an unresponsive node before also trying the next node, in ms. */
 export const CONNECT_STAGGER_MS = 250
 /**

@@ -1,11 +1,11 @@
 // Asks other nodes who leads the shards for which calls, locks or watches wait at a silent node (docs/internals/sessions.md, "A silent
-// leader"). The search closes nothing, and moves nothing until another node has itself answered as the leader.
+// leader"). The search moves and closes nothing until another node has itself answered as the leader.
 import { type ClientReply, type ClientRequest, encodeSection, type GroupId } from '@quorate/protocol'
-import type { Random } from '@quorate/runtime'
+import type { Clock, Random } from '@quorate/runtime'
 import type { Call, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/operation-body.ts'
 import { probeKeyFrom, probeKeyOf } from './probe-key.ts'
-import { KEEPALIVE_OVERDUE_MS } from '../limits.ts'
+import { KEEPALIVE_OVERDUE_MS, REPLACED_SILENCE_MS } from '../limits.ts'
 import type { AttemptEvents } from './attempt-events.ts'
 import type { DirectRequest } from './direct-requests.ts'
 import type { NodeLink } from './node-link.ts'
@@ -13,7 +13,7 @@ import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 
 export interface LeaderSearchDeps {
-  readonly runtime: { readonly random: Random }
+  readonly runtime: { readonly clock: Clock; readonly random: Random }
   readonly topology: Topology
   readonly events: Events
   readonly calls: Pick<AttemptEvents, 'superseded'> & { readonly isClosed: boolean }
@@ -48,13 +48,15 @@ export class LeaderSearch {
   readonly #deps: LeaderSearchDeps
   readonly #links: SearchedLinks
   readonly #shards = new Map<GroupId, ShardSearch>()
+  /** The links whose node has been replaced as a leader, each with its `lastContactAt` at that time. */
+  readonly #replaced = new WeakMap<NodeLink, number>()
 
   constructor(deps: LeaderSearchDeps, links: SearchedLinks) {
     this.#deps = deps
     this.#links = links
   }
 
-  /** Runs one round, which sends at most one frame to each node. Returns false if nothing waits at the silent node. */
+  /** Runs one round, which sends at most one frame to each node. Returns false if no further round is needed. */
   run(silent: NodeLink, silentMs: number): boolean {
     if (this.#deps.calls.isClosed) return false
     const keys = this.#probeKeys(silent)
@@ -65,7 +67,18 @@ export class LeaderSearch {
         frames.set(address, [...(frames.get(address) ?? []), this.#ask(address, probe, true)])
     }
     for (const [address, requests] of frames) this.#links.probe(address, requests)
-    return keys.size > 0
+    return keys.size > 0 || this.#awaitReplaced(silent, silentMs)
+  }
+
+  /**
+   * Returns true while a replaced leader has time left to speak, and then closes its link. No attempt times out there any more, so the link
+   * would otherwise count as connected, and hold every admin request and status, until TCP gives up.
+   */
+  #awaitReplaced(silent: NodeLink, silentMs: number): boolean {
+    if (!silent.isReady || this.#replaced.get(silent) !== silent.lastContactAt) return false
+    if (silentMs < REPLACED_SILENCE_MS + silent.silence.roundTripMs) return true
+    silent.close('TIMEOUT', 'the node stopped responding')
+    return false
   }
 
   /** Returns `Probe.key` for each shard that something waits for at the node. */
@@ -131,7 +144,10 @@ export class LeaderSearch {
   }
 
   #found({ group, silent }: Probe, leader: string): void {
-    const { topology, calls, events } = this.#deps
+    const { runtime, topology, calls, events } = this.#deps
+    this.#replaced.set(silent, silent.lastContactAt)
+    // The node owes a frame even after its requests have ended elsewhere.
+    silent.silence.sent(runtime.clock.monotonicMs(), false)
     const waiting = silent.requests
       .filter((request) => request.group === group)
       .map((request) => [request, this.#waitingForLeader(request)] as const)

@@ -329,3 +329,23 @@ it.each([1, 35, 300])(
     expect([cluster.received.length, askedOthers(cluster)]).toEqual([30, []])
   },
 )
+
+it.each([false, true])(
+  'the link to a replaced leader is closed if it stays silent, so that admin requests do not wait there (keepalive: %s)',
+  async (hasKeepalive) => {
+    const { cluster, cache } = await createScripted({ timeout: 30_000 })
+    const closed: string[] = []
+    cache.on('reconnecting', ({ address }) => closed.push(address))
+    cluster.script = (_, { name }) => (name === 'n1' ? 'silent' : 'serve')
+    const read = cache.get('k')
+    await cluster.time.run(100)
+    if (hasKeepalive)
+      cluster.send(cluster.node(0), { type: 'replies', mapEpoch: cluster.map.epoch, replies: [] })
+    elect(cluster, N2)
+    await cluster.time.until(read)
+    await cluster.time.run(1_500)
+    expect(closed).toEqual([])
+    await cluster.time.run(2_500)
+    expect(closed).toEqual([N1])
+  },
+)

@@ -66,16 +66,16 @@ export class SilenceDetector {
 
   /** Limits a sample, because one long stall of either process would otherwise delay the detection of the next silence by seconds. */
   #limited(waitedMs: number): number {
-    return Math.min(waitedMs, this.#patienceMs())
+    return Math.min(waitedMs, this.#overdueAfterMs())
   }
 
-  #patienceMs(): number {
+  #overdueAfterMs(): number {
     const roundTrips = OVERDUE_ROUND_TRIPS * (this.#isOpening ? HANDSHAKE_ROUND_TRIPS : 1)
     return Math.max(OVERDUE_MS_MIN, roundTrips * this.roundTripMs)
   }
 
   #overdueAt(): number {
-    const answerAt = this.#askedAt + this.#patienceMs()
+    const answerAt = this.#askedAt + this.#overdueAfterMs()
     if (!this.#owner.hasPendingRequests()) return answerAt
     return Math.min(answerAt, this.#quietSince + KEEPALIVE_OVERDUE_MS + this.roundTripMs)
   }

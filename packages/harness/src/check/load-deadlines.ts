@@ -39,7 +39,7 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
   if (!isPromised(history, call)) return null
   const slowest = slowestMs(history, fromMs, toMs)
   // A call that has seen a lease cannot know that its next read will be slow, so it may give up on the cluster a second `awayAfter` later.
-  const sawLease = key.sightings.some((sighting) => sighting.call === call)
+  const sawLease = key.leaseReads.some((read) => read.call === call)
   const clusterMsMax = sawLease ? timeoutMs : timeoutMs / 2
   const clusterMs = Math.min(clusterMsMax, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
   const waitedMs = longestWaitMs(history, key, call, toMs)
@@ -97,9 +97,9 @@ function longestWaitMs(
 }
 
 /** Returns the other loads that the call's client saw: its own loaders, and the leases that answers showed it. */
-function loadsSeenBy(history: LoadHistory, { loads, sightings }: KeyHistory, call: LoadCall): SeenLoad[] {
+function loadsSeenBy(history: LoadHistory, { loads, leaseReads }: KeyHistory, call: LoadCall): SeenLoad[] {
   const leases = new Map<number, SeenLoad>()
-  for (const { call: reader, lease, atMs, remainingMs } of sightings) {
+  for (const { call: reader, lease, atMs, remainingMs } of leaseReads) {
     if (reader.client !== call.client) continue
     const { fromMs = atMs, knownAtMs = Infinity } = leases.get(lease) ?? {}
     const usedAtMs = isWithinBudget(history, reader, atMs) ? atMs : Infinity

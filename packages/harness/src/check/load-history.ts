@@ -40,7 +40,7 @@ export interface RowChange extends Interval {
 }
 
 /** An answer that showed a call an unexpired fill lease. */
-export interface LeaseSighting {
+export interface LeaseRead {
   readonly call: LoadCall
   /** Identifies the lease across its renewals. */
   readonly lease: number
@@ -57,7 +57,7 @@ export interface KeyHistory {
   readonly calls: LoadCall[]
   readonly loads: LoaderRun[]
   readonly changes: RowChange[]
-  readonly sightings: LeaseSighting[]
+  readonly leaseReads: LeaseRead[]
 }
 
 /** A request that measures how quickly the cluster answers a client. */

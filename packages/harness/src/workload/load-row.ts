@@ -38,7 +38,7 @@ export class LoadRow {
     const key = tagging === 'none' ? `${kind}-${number}` : `${kind}-${tagging}-tag-${number}`
     this.plan = plan
     this.#probes = probes
-    this.history = { key, ttlMs, hasStaleIfError, calls: [], loads: [], changes: [], sightings: [] }
+    this.history = { key, ttlMs, hasStaleIfError, calls: [], loads: [], changes: [], leaseReads: [] }
   }
 
   /** Changes the row, and then deletes its entry or invalidates its tag. */
@@ -155,7 +155,7 @@ export class LoadRow {
     const remainingMs = leaseUntil - position.t
     // A renewal changes the whole milliseconds of the expiry time, and keeps its random fraction.
     const lease = leaseUntil % 1
-    if (remainingMs > 0) this.history.sightings.push({ call, lease, remainingMs, atMs: clock.nowMs() })
+    if (remainingMs > 0) this.history.leaseReads.push({ call, lease, remainingMs, atMs: clock.nowMs() })
   }
 
   /** Each row has its own tag scope, because an invalidation may end other entries of its scope whose tag state is missing. */

@@ -19,7 +19,7 @@ class Script {
   readonly history: LoadHistory
 
   constructor({ ttlMs = 60_000, hasStaleIfError = false } = {}) {
-    this.key = { key: 'k', ttlMs, hasStaleIfError, calls: [], loads: [], changes: [], sightings: [] }
+    this.key = { key: 'k', ttlMs, hasStaleIfError, calls: [], loads: [], changes: [], leaseReads: [] }
     this.history = { timeoutMs: 1_000, keys: [this.key], probes: [], stalls: [] }
   }
 
@@ -64,7 +64,7 @@ class Script {
   /** Lets a call that began just before `fromMs` see the lease until `toMs`. */
   sees(client: string, lease: number, fromMs: number, toMs: number, remainingMs = 400): void {
     const call = { client, fromMs: fromMs - 5, toMs, loader: value(1) }
-    for (const atMs of [fromMs, toMs]) this.key.sightings.push({ call, lease, atMs, remainingMs })
+    for (const atMs of [fromMs, toMs]) this.key.leaseReads.push({ call, lease, atMs, remainingMs })
   }
 
   changes(fromMs: number, toMs: number): void {
@@ -89,7 +89,7 @@ describe('deadlines', () => {
   it('a slow cluster excuses the timeout of a call that has seen a lease', () => {
     const script = new Script()
     const call = script.timesOut('a', 0, value(400))
-    script.key.sightings.push({ call, lease: 0.1, atMs: 300, remainingMs: 400 })
+    script.key.leaseReads.push({ call, lease: 0.1, atMs: 300, remainingMs: 400 })
     expect(script.verdict).toContain('timed out')
     script.isSlow(0, 300)
     expect(script.verdict).toBe('')

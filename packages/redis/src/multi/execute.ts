@@ -30,6 +30,7 @@ import { newSeed, prepareCommand, type PreparedCommand } from '../programs/prepa
 import { publishAll, runProgram } from '../programs/run-program.ts'
 import { cacheScriptOf } from '../state/script-cache.ts'
 import { type CommandReply, TranscodedReply } from '../protocol/reply.ts'
+import { withoutOverwritten } from './placeholders.ts'
 import { type Part, type Plan, planOf, type Step, type Transaction, wavesOf } from './plan.ts'
 
 /**
@@ -182,6 +183,14 @@ class Execution {
     })
     if (result.type === 'watchFailed') return false
     if (result.type === 'refused') throw result.error
+    if (watched.length > 0) {
+      const { client } = this.#context
+      client.watched = withoutOverwritten(
+        client.watched,
+        sent.map(({ part }) => part),
+        result.replies,
+      )
+    }
     for (const { part, command } of prepared)
       if (command instanceof ErrorReply) this.#record({ part, reply: command })
     for (const [at, { part }] of sent.entries()) {

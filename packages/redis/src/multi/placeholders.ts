@@ -1,13 +1,22 @@
 // The placeholders that give a version to watched keys that are missing (decision 34). Reads do not see them. Without one, WATCH could not
 // detect that the key was created and deleted again.
+import { OK } from '@quorate/commands'
 import { isPlaceholder, PLACEHOLDER_MARK, VACANT } from '@quorate/protocol'
-import { type KeyRead, readKey } from '../keyspace/key-read.ts'
-import type { Store, WatchedKey } from '../state/store.ts'
+import { type KeyRead, nameOf, readKey } from '../keyspace/key-read.ts'
+import type { CommandReply } from '../protocol/reply.ts'
+import type { Store, Watched, WatchedKey } from '../state/store.ts'
+import type { Part } from './plan.ts'
 
 /** How long a missing key can be watched. After this time its placeholder expires and the transaction aborts. */
 const PLACEHOLDER_TTL_MS = 60_000
 /** WATCH replaces a placeholder that expires sooner, such as one that a closed connection has left. It shares any other placeholder. */
 const SHARED_TTL_MS_MIN = 10_000
+/** The commands that have written all their keys if they reply with OK or a positive number. */
+const CREATIONS = new Set(
+  'set setnx setex psetex mset msetnx incr incrby append hset hmset hsetnx hincrby lpush rpush sadd zadd'.split(
+    ' ',
+  ),
+)
 
 /** Returns the key with its current version, and writes a placeholder if the key is missing. */
 export async function watchKey(store: Store, key: Buffer): Promise<WatchedKey> {
@@ -19,8 +28,26 @@ export async function watchKey(store: Store, key: Buffer): Promise<WatchedKey> {
   return { key, version: mark.version, hasPlaceholder: mark.applied }
 }
 
+/** Returns `watched` without the placeholders that a committed transaction is known to have overwritten, which saves EXEC a read. */
+export function withoutOverwritten(
+  watched: Watched,
+  parts: readonly Part[],
+  replies: readonly CommandReply[],
+): Watched {
+  const remaining = new Map(watched)
+  for (const [at, { request, keys }] of parts.entries()) {
+    const reply = replies[at]
+    if (!CREATIONS.has(request.name) || !(reply === OK || (typeof reply === 'number' && reply > 0))) continue
+    for (const name of keys.map(nameOf)) {
+      const one = remaining.get(name)
+      if (one !== undefined) remaining.set(name, { ...one, hasPlaceholder: false })
+    }
+  }
+  return remaining
+}
+
 /**
- * Deletes the placeholder that `watchKey` wrote, if the key still has it. Most transactions have overwritten it, and cost only a read.
+ * Deletes the placeholder that `watchKey` wrote, if the key still has it.
  * A newer placeholder is another client's, unless an EXPIRE has extended this one, perhaps by years.
  */
 export async function deletePlaceholder(store: Store, { key, version }: WatchedKey): Promise<void> {

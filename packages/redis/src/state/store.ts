@@ -12,7 +12,7 @@ export interface Store
 export interface WatchedKey {
   readonly key: Buffer
   readonly version: number
-  /** True if the key was missing, and WATCH wrote a placeholder to give it a version. */
+  /** True if WATCH wrote a placeholder to give the missing key a version, and the key may still hold it. */
   readonly hasPlaceholder: boolean
 }
 

@@ -1,5 +1,5 @@
 // A client that is alone on a missing key never aborts its own transaction, and still sees every change by others (decision 34).
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { type NodePort, startNodes } from '../support/node-ports.ts'
 
 const { cluster, open } = await startNodes(['n1'])
@@ -43,6 +43,23 @@ it.each(endings)('after %s, the next connection of a pool commits, also at anoth
   await first.ask(`WATCH ${key}`, ...end(key))
   await next.ask(`WATCH ${key}`)
   expect(await commits(next, key)).toBe(true)
+})
+
+it.each([
+  ['SET KEY 1', false],
+  ['HSET KEY field 1', false],
+  ['INCR KEY', false],
+  ['SET KEY 1 XX', true],
+  ['ZADD KEY XX 1 member', true],
+  ['LTRIM KEY 0 1', true],
+  ['SET {KEY}other 1', true],
+])('after a transaction with %s, EXEC looks for its placeholder: %s', async (command, looks) => {
+  const [port, key] = [await open(), newKey()]
+  await port.ask(`WATCH ${key}`)
+  const [read, del] = [vi.spyOn(port.cache, 'getEntry'), vi.spyOn(port.cache, 'del')]
+  const [, , reply] = await port.ask('MULTI', command.replace('KEY', key), 'EXEC')
+  expect(reply).toBe('*1')
+  expect([read.mock.calls.length, del.mock.calls.length]).toEqual(looks ? [1, 1] : [0, 0])
 })
 
 it('a client that reconnects commits although the placeholder of its old connection is about to expire', async () => {

@@ -81,6 +81,8 @@ export class ConnectionCloser {
     this.isClosing = true
     replies.flush()
     socket.end()
+    // A client may keep its side open after QUIT, but it is no longer a subscriber or a reader of tracked keys.
+    queueMicrotask(() => this.#stopPushes())
     // A client that has closed its side sends nothing more, and may take its time to read.
     if (!this.hasInputEnded) discardInput(socket)
   }

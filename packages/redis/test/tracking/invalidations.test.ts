@@ -213,7 +213,6 @@ describe('at one node', async () => {
       expect(shared.nodeTracking.stats).toEqual({ clients: 1, keys: 1, items: 1, prefixes: 0 })
       expect(port.connection.listed.tracking).toEqual({ flags: 't', redirect: 0 })
       await port.ask(command)
-      if (command === 'QUIT') port.socket.destroy()
       await cluster.until('the watch ends', () => watchKeys.mock.results[0]?.value.isConnected === false)
       expect(shared.nodeTracking.stats).toEqual({ clients: 0, keys: 0, items: 0, prefixes: 0 })
     },

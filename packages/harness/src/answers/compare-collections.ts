@@ -9,6 +9,8 @@ export const ROUND_COMMANDS = 1000
 const PIPELINE_LENGTHS = [1, 1, 1, 1, 2, 3, 8, 30]
 /** A misplaced argument can become a key that only Redis accepts: empty, very long, in another slot, or outside the token's prefix. */
 const REFUSED_KEY = /-ERR a key must be|CROSSSLOT|NOPERM/
+/** A DEL is atomic only for each slot, so it deletes the keys that Quorate accepts, as it does in Redis. Only the replies differ. */
+const PARTLY_DONE = 'a part may have been done'
 const SHOWN_CHARACTERS = 400
 
 type Way = 'alone' | 'multi' | 'script' | 'script with RESP3'
@@ -104,11 +106,12 @@ export async function compareCollections(
     const length = Math.min(generator.pick(PIPELINE_LENGTHS), ROUND_COMMANDS - sent)
     const steps = Array.from({ length }, () => nextStep(generator))
     const actuals = await execute(quorate, steps)
-    const accepted = steps.filter((step) => !(step.isGarbled && REFUSED_KEY.test(actuals.get(step) ?? '')))
-    for (const [step, expected] of await execute(redis, accepted, clearErrno)) {
+    const isRefused = (step: Step): boolean => step.isGarbled && REFUSED_KEY.test(actuals.get(step) ?? '')
+    const executed = steps.filter((step) => !isRefused(step) || actuals.get(step)?.includes(PARTLY_DONE))
+    for (const [step, expected] of await execute(redis, executed, clearErrno)) {
       const { words, way } = step
       const actual = actuals.get(step) ?? ''
-      if (normalize(words, way, expected) === normalize(words, way, actual)) continue
+      if (isRefused(step) || normalize(words, way, expected) === normalize(words, way, actual)) continue
       const place = `step ${sent + steps.indexOf(step)} in the pipeline of steps ${sent} to ${sent + length - 1}`
       const lines = [
         `${place}, RESP${resp}, ${way}: ${JSON.stringify(words)}`,

@@ -73,6 +73,11 @@ const SETTLE_MS = 3_000
 const CALM_MS = 1_000
 const POLL_MS = 100
 const NO_NODE = '-DOWN'
+/**
+ * As in Redis, a flush sends only the null to the connections of its token at its node. Without tokens, flushes therefore go to this node,
+ * and the client that ignores the null stays away from it.
+ */
+const FLUSHING_NODE = 'n1'
 const HITS_MIN = 50
 const INVALIDATIONS_MIN = 20
 
@@ -244,11 +249,12 @@ class TrackingLoad {
   }
 
   async #read(name: string, mode: TrackingMode, isStopped: () => boolean): Promise<void> {
-    const { ports, clock, random } = this.#deps
+    const { ports, clock, random, tenant } = this.#deps
     const clients = this.#clients.get(name) ?? []
+    const avoided = mode.ignoresNull === true && !tenant.hasPrefixToken ? FLUSHING_NODE : null
     while (!isStopped()) {
       const client = clients.at(-1)
-      const nodes = random.shuffle(ports.nodes())
+      const nodes = random.shuffle(ports.nodes()).filter((node) => node !== avoided)
       if (client?.isOpen === true) await client.step()
       else if (nodes.length > 0) {
         const next = new TrackingClient(`${name}#${clients.length + 1}`, mode, nodes, this.#deps)
@@ -277,8 +283,10 @@ class TrackingLoad {
     const { random, clock, tenant, observe, nextValue } = this.#deps
     const callMs = clock.nowMs()
     const flushed = flushedDatabaseOf(tenant)
-    if (callMs < this.#calmFromMs && random.chance(FLUSH_PROBABILITY))
-      return void (await this.#send(flushed, ALL_KEYS_TOKEN, [['FLUSHDB']]))
+    if (callMs < this.#calmFromMs && random.chance(FLUSH_PROBABILITY)) {
+      const isAllowed = (node: string): boolean => tenant.hasPrefixToken || node === FLUSHING_NODE
+      return void (await this.#send(flushed, ALL_KEYS_TOKEN, [['FLUSHDB']], isAllowed))
+    }
     const pick = (): TrackedKey => pickKey(random, callMs, random.chance(0.3) ? flushed : tenant.database)
     const key = pick()
     const keys = [key, ...Array.from({ length: random.pick(PIPELINE_LENGTHS) - 1 }, pick)]
@@ -329,9 +337,14 @@ class TrackingLoad {
   }
 
   /** Sends the commands on a new connection without tracking, to a random node. Resolves with no replies if all nodes are down. */
-  async #send(database: number, token: string, commands: readonly Argv[]): Promise<string[]> {
+  async #send(
+    database: number,
+    token: string,
+    commands: readonly Argv[],
+    isAllowed: (node: string) => boolean = () => true,
+  ): Promise<string[]> {
     const { ports, random, tenant } = this.#deps
-    const [node] = random.shuffle(ports.nodes())
+    const node = random.shuffle(ports.nodes()).find(isAllowed)
     if (node === undefined) return []
     const connection = new PortConnection(ports, node, drawHandshake(random, tenant, database, token))
     const replies = await connection.send(commands)

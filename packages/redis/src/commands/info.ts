@@ -191,8 +191,11 @@ export async function info(args: readonly Buffer[], context: Context): Promise<s
 
 const isDefault = (name: string): boolean => name !== 'Commandstats'
 const defaultSections = Object.entries(sections).filter(([name]) => isDefault(name))
-/** Clients decide by these sections how to use the node, so even a plain INFO has them up to date. */
-const CURRENT_SECTIONS = new Set(['Server', 'Clients', 'Replication', 'Cluster'])
+/**
+ * Clients decide by these sections how to use the node, or compare their counters before and after a command. Even a plain INFO therefore
+ * has them up to date, except for the hits, misses, evictions and expiries, which are measured.
+ */
+const CURRENT_SECTIONS = new Set(['Server', 'Clients', 'Stats', 'Replication', 'Errorstats', 'Cluster'])
 
 /** For each shared measurement, the texts by the client's mode and database. A current section is null. */
 const sharedTexts = new WeakMap<Measurement, Map<string, Promise<readonly (string | null)[]>>>()

@@ -24,6 +24,15 @@ it('plain INFOs share one measurement for up to a second, while INFO keyspace an
   expect(await first.ask('INFO')).toContain('db0:keys=2,expires=0,avg_ttl=0')
 })
 
+it("a plain INFO has the port's own counters up to date", async () => {
+  const { ask } = await (await startNodes(['n1'])).open({ commandStats: new CommandStats() })
+  expect(await ask('INFO')).toContain('total_error_replies:0')
+  await ask('NOSUCHCOMMAND')
+  expect(await ask('INFO')).toEqual(
+    expect.arrayContaining(['total_error_replies:1', 'errorstat_ERR:count=1']),
+  )
+})
+
 const clusterEnabledIn = (lines: readonly string[]): string[] =>
   lines.flatMap((line) => /^cluster_enabled:(.)/.exec(line)?.[1] ?? [])
 

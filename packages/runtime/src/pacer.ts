@@ -17,6 +17,11 @@ import type { Timer, Timers } from './timers.ts'
 export const OVERLAP_MS = 0.05
 /** A batch that overlaps none takes this much, and may borrow it. Flights with less idle time than this never lead to an overlap. */
 export const SHORT_FLIGHT_MS = 1
+/**
+ * The bucket may owe this much, so that the average flight decides. Nodes that share their cores have a long flight now and then, while a
+ * peer waits for the CPU, and more batches would only slow that peer down.
+ */
+export const DEBT_MS_MAX = 16
 /** The size of the bucket. The clients that one batch has answered send again within a few turns, and none of them should wait. */
 const BUCKET_MS = 4
 /** A busy thread may lack the same small amount at every retry. */
@@ -37,7 +42,7 @@ export const idleMsOf = (clock: Clock, load?: CpuLoad): number => clock.monotoni
 export class Pacer {
   readonly #deps: PacerDeps
   readonly #retry: () => void
-  /** Invariant: from `-SHORT_FLIGHT_MS` to `BUCKET_MS`. */
+  /** Invariant: from `-DEBT_MS_MAX` to `BUCKET_MS`. */
   #bucketMs = 0
   /** The reading of `idleMs` up to which the bucket has been filled. Null exactly while nothing is in flight. */
   #filledUpTo: number | null = null
@@ -64,7 +69,7 @@ export class Pacer {
   sent(inFlight: number): void {
     this.#fill()
     const costMs = inFlight === 0 ? SHORT_FLIGHT_MS : inFlight * OVERLAP_MS
-    this.#bucketMs = Math.max(-SHORT_FLIGHT_MS, this.#bucketMs - costMs)
+    this.#bucketMs = Math.max(-DEBT_MS_MAX, this.#bucketMs - costMs)
     this.#cancel()
   }
 
@@ -82,7 +87,7 @@ export class Pacer {
     const moreMs = Math.max(0, idleMs - (this.#filledUpTo ?? idleMs))
     this.#bucketMs = Math.min(BUCKET_MS, this.#bucketMs + moreMs)
     this.#filledUpTo = idleMs
-    assert(this.#bucketMs >= -SHORT_FLIGHT_MS, 'the bucket is within its bounds')
+    assert(this.#bucketMs >= -DEBT_MS_MAX, 'the bucket is within its bounds')
   }
 
   #cancel(): void {

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { IN_FLIGHT_MAX, OVERLAP_MS, Pacer, SHORT_FLIGHT_MS } from '../src/pacer.ts'
+import { DEBT_MS_MAX, IN_FLIGHT_MAX, OVERLAP_MS, Pacer, SHORT_FLIGHT_MS } from '../src/pacer.ts'
 import { VirtualTime } from '../src/memory/virtual-time.ts'
 
 /** A sender whose thread is idle for as long as the test says. */
@@ -58,6 +58,20 @@ it('short flights never add up to an overlap, however long the thread is idle be
       }
     }),
   )
+})
+
+it('one long flight after many short ones allows no overlap, but a lasting delay soon does', () => {
+  const { state, trySend, end } = sender()
+  const overlapsAfter = (idleMs: number): boolean => {
+    trySend()
+    state.idleMs += idleMs
+    const overlaps = trySend()
+    while (state.inFlight > 0) end()
+    return overlaps
+  }
+  for (let flight = 0; flight < 1_000; flight += 1) overlapsAfter(SHORT_FLIGHT_MS / 2)
+  expect(overlapsAfter(DEBT_MS_MAX / 2)).toBe(false)
+  expect([1, 2, 3].map(() => overlapsAfter(DEBT_MS_MAX / 4))).toEqual([false, false, true])
 })
 
 it('after a long flight, a few batches leave at once, and further ones are spaced', () => {

@@ -8,21 +8,36 @@ import { type End, parseRedisUrl, type RedisUrl } from './redis-url.ts'
 
 export type EndFlags = Partial<Record<`${End}${'PasswordFile' | 'Ca' | 'Cert' | 'Key'}`, string>>
 
-/** A password in a file goes first, then one in the URL, then one in the environment. */
+/**
+ * A password in a file goes first, then one in the URL, then one in the environment. Without any of them, the name in `redis://NAME@HOST`
+ * is the password. With one of them, it is the user.
+ */
 export function resolveEnd(end: End, text: string, flags: EndFlags): RedisUrl {
   const url = parseRedisUrl(text, end)
   const passwordFile = flags[`${end}PasswordFile`]
-  const password = passwordFile === undefined ? url.password : readText(passwordFile).trim()
+  const password =
+    (passwordFile === undefined ? url.password : readText(passwordFile).trim()) ??
+    process.env[`QUORATE_${end.toUpperCase()}_PASSWORD`] ??
+    null
   const secureContext = secureContextOf(url, flags)
   return {
     ...url,
-    password: password ?? process.env[`QUORATE_${end.toUpperCase()}_PASSWORD`] ?? null,
+    // Whoever names an authority with a flag wants it to be used.
+    verifiesServer: url.verifiesServer || flags[`${end}Ca`] !== undefined,
+    ...(password === null && url.hasLoneName
+      ? { user: '', password: url.user }
+      : { password, hasLoneName: false }),
     ...(secureContext !== null && { secureContext }),
   }
 }
 
-function secureContextOf({ end, isTls }: RedisUrl, flags: EndFlags): SecureContext | null {
-  const files = { ca: flags[`${end}Ca`], cert: flags[`${end}Cert`], key: flags[`${end}Key`] }
+/** A flag goes before the URL's parameter for the same file. */
+function secureContextOf({ end, isTls, tlsFiles }: RedisUrl, flags: EndFlags): SecureContext | null {
+  const files = {
+    ca: flags[`${end}Ca`] ?? tlsFiles.ca ?? undefined,
+    cert: flags[`${end}Cert`] ?? tlsFiles.cert ?? undefined,
+    key: flags[`${end}Key`] ?? tlsFiles.key ?? undefined,
+  }
   const [given] = Object.entries(files).find(([, file]) => file !== undefined) ?? []
   if (given === undefined) return null
   if (!isTls) throw new UsageError(`--${end}-${given} needs a rediss:// URL as ${end.toUpperCase()}`)

@@ -69,9 +69,13 @@ export class RedisConnection {
     const { user, password } = url
     const connection = new RedisConnection(url, call)
     try {
-      if (password !== null)
-        await connection.send(['AUTH', ...(user === '' ? [password] : [user, password]).map(binaryOf)])
+      const secrets = password === null ? [] : user === '' ? [password] : [user, password]
+      const [login] =
+        secrets.length === 0 ? [] : await connection.pipeline([['AUTH', ...secrets.map(binaryOf)]])
+      // A lone name may be a user, as in `redis://default@HOST`, so go on if the server needs no password. redis-cli does the same.
+      if (login instanceof KeyError && !url.hasLoneName) throw login
       const [pong] = await connection.pipeline([['PING']])
+      if (login instanceof KeyError && pong instanceof KeyError && pong.code === 'NOAUTH') throw login
       if (!(pong instanceof KeyError)) return connection
       if (pong.code === 'MISCONF') connection.writeRefusal = pong
       // An ACL or a proxy may allow reads, and not PING.
@@ -131,7 +135,14 @@ export class RedisConnection {
 }
 
 /** A cluster may have one certificate for the name in its URL, and list its nodes by IP address. */
-function openSocket({ host, port, isTls, secureContext, clusterHost = host }: RedisUrl): Socket {
+function openSocket({
+  host,
+  port,
+  isTls,
+  secureContext,
+  verifiesServer,
+  clusterHost = host,
+}: RedisUrl): Socket {
   if (!isTls) return connect({ host, port })
   const servername = [host, clusterHost].find((name) => isIP(name) === 0)
   return connectTls({
@@ -139,6 +150,7 @@ function openSocket({ host, port, isTls, secureContext, clusterHost = host }: Re
     port,
     secureContext,
     servername,
+    ...(!verifiesServer && { rejectUnauthorized: false }),
     checkServerIdentity: (_, certificate) =>
       checkServerIdentity(host, certificate) && checkServerIdentity(clusterHost, certificate),
   })

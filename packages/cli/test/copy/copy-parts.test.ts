@@ -5,6 +5,7 @@ import { limits, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { batchesOf } from '../../src/copy/database.ts'
+import { resolveEnd } from '../../src/copy/end-flags.ts'
 import { Semaphore } from '../../src/copy/semaphore.ts'
 import { RedisConnection } from '../../src/copy/redis-connection.ts'
 import { parseRedisUrl } from '../../src/copy/redis-url.ts'
@@ -128,8 +129,29 @@ test('a URL gives the user, the decoded password, the IPv6 host and the database
     isTls: true,
     user: 'ada',
     password: 'p@ss',
+    hasLoneName: false,
     database: 16,
+    verifiesServer: true,
+    tlsFiles: { ca: null, cert: null, key: null },
   })
+})
+
+test.each([
+  ['redis://p%40ss@host', { user: '', password: 'p@ss' }],
+  ['redis://ada:@host', { user: 'ada', password: null }],
+  ['redis://ada@host?password=p%40ss&db=3', { user: 'ada', password: 'p@ss', database: 3 }],
+  ['rediss://:pw@host:6380?ssl_cert_reqs=none', { password: 'pw', verifiesServer: false }],
+  ['rediss://host/2?ssl_cert_reqs=CERT_NONE', { database: 2, verifiesServer: false }],
+  ['rediss://host/0?ssl_cert_reqs=CERT_OPTIONAL', { verifiesServer: true }],
+  ['rediss://host/0?ssl_cert_reqs=required', { verifiesServer: true }],
+])('%s, as redis-cli, Heroku or Celery write it, means %j', (text, meaning) => {
+  expect(resolveEnd('from', text, {})).toMatchObject(meaning)
+})
+
+test('the name in redis://NAME@HOST is the user if the environment has the password', () => {
+  vi.stubEnv('QUORATE_TO_PASSWORD', 'hunter2')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(resolveEnd('to', 'redis://ada@host', {})).toMatchObject({ user: 'ada', password: 'hunter2' })
 })
 
 test.each([
@@ -140,6 +162,10 @@ test.each([
   ['redis://:hunter2@127.0.0.1:1/1', ['--db', '0'], 'not both'],
   ['redis://:hunter2@127.0.0.1:1', ['--db', '0:2', '--db', '1:2'], 'twice'],
   ['rediss://:hunter2@127.0.0.1:1', ['--from-key', 'key.pem'], '--from-key needs --from-cert'],
+  ['redis://localhost?hunter2@127.0.0.1:1', [], 'percent-encode'],
+  ['redis://hunter2@127.0.0.1:1?ssl=true', [], 'unknown parameter'],
+  ['redis://hunter2@127.0.0.1:1?ssl_cert_reqs=none', [], 'ssl_cert_reqs needs a rediss:// URL'],
+  ['rediss://hunter2@127.0.0.1:1?ssl_cert_reqs=no', [], 'must be none, optional or required'],
   ['127.0.0.1:1', [], 'begin it with redis://'],
   ['redis://:hunter2@127.0.0.1:1', ['--from-ca', 'ca.pem'], 'needs a rediss:// URL'],
 ])('copy from %s with %j is a usage error that does not print the password', async (from, flags, message) => {

@@ -178,9 +178,25 @@ test('a copy over TLS needs the right authority and password, and prints no pass
   expect(refused).toMatchObject({ code: 4, err: expect.stringContaining('WRONGPASS') })
   expect(refused.err).not.toContain('hunter')
   expect(await runCopy(from, to, ...ca, ...password)).toMatchObject({ code: 0, copied: 1 })
+  const lone = `rediss://hunter2@127.0.0.1:${tlsPort}`
+  for (const query of ['ssl_cert_reqs=none', `ssl_cert_reqs=required&ssl_ca_certs=${ca[1]}`])
+    expect(await runCopy(`${lone}?${query}`, to)).toMatchObject({ code: 0, identical: 1 })
+  expect((await runCopy(`${lone}?ssl_cert_reqs=required`, to)).err).toContain('certificate')
+  const stranger = fileWith('stranger-ca.pem', (await createAuthority({ name: 'other', days: 1 })).cert)
+  expect((await runCopy(`${lone}?ssl_cert_reqs=none`, to, '--from-ca', stranger)).err).toContain(
+    'certificate',
+  )
+  expect((await runCopy(lone.replace('hunter2', 'hunter3'), to, ...ca)).err).toContain('WRONGPASS')
   vi.stubEnv('QUORATE_FROM_PASSWORD', 'hunter2')
   onTestFinished(() => void vi.unstubAllEnvs())
   expect(await runCopy(`rediss://127.0.0.1:${tlsPort}`, to, ...ca)).toMatchObject({ code: 0, identical: 1 })
+})
+
+test('a user without a password in the URL reaches a server that needs none', async () => {
+  const { url, redis } = await startRedis()
+  await redis.set('key', 'value')
+  const from = url.replace('//', '//default@')
+  expect(await runCopy(`${from}/0`, `${url}/1`)).toMatchObject({ code: 0, copied: 1 })
 })
 
 test('a cluster with client certificates, and one certificate for its name, is copied in both directions', async () => {

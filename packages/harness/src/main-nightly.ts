@@ -5,7 +5,7 @@ import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { addFlags, amount, count, optional, text, type Values } from './command/flags.ts'
 import { checkout } from './install/package.ts'
-import { allJobs, foreignSuites, isSelected, plannedJobs, seedJobs } from './nightly/jobs.ts'
+import { allJobs, foreignSuites, isSelected, logNameOf, plannedJobs, seedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
 import { EXIT_USAGE, HarnessUsageError } from './os/errors.ts'
@@ -49,7 +49,7 @@ await runMain(async () => {
   for (const job of allJobs(planned, { seed, out, only })) {
     const startMs = performance.now()
     if (startMs >= endMs) break
-    const logFile = path.join(out, `${results.length + 1}-${job.name}.log`)
+    const logFile = path.join(out, logNameOf(job, results.length + 1))
     const outcome = await runJob(job, { directory: checkout, logFile, remainingMs: endMs - startMs })
     results.push({ job, outcome, logFile })
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(0)

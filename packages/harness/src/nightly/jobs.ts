@@ -104,6 +104,10 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
   return [...jobs.slice(first), ...jobs.slice(0, first)]
 }
 
+/** Names the log of the night's job with this number. GitHub's `upload-artifact` refuses a name with a colon, as in `seeds:tags`. */
+export const logNameOf = ({ name }: Job, number: number): string =>
+  `${number}-${name.replaceAll(/[^\w-]/g, '-')}.log`
+
 /** Returns whether `--only` selects the job with this name. `seeds` selects the seeds of all workloads. */
 export const isSelected = (name: string, only: readonly string[] | undefined): boolean =>
   only === undefined || only.some((one) => name === one || name.startsWith(`${one}:`))

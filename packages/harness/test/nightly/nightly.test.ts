@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkout } from '../../src/install/package.ts'
-import { allJobs, plannedJobs, seedJobs } from '../../src/nightly/jobs.ts'
+import { allJobs, logNameOf, plannedJobs, seedJobs } from '../../src/nightly/jobs.ts'
 import { runJob } from '../../src/nightly/run-job.ts'
 import { describeSeeds, summarize } from '../../src/nightly/summary.ts'
 import { workloadWeights } from '../../src/nightly/workload-weights.ts'
@@ -169,4 +169,10 @@ describe('the summary', () => {
       ).isOk,
     ).toBe(isOk)
   })
+})
+
+it('no log has a character in its name that upload-artifact refuses', () => {
+  const names = [...seedJobs(500, 0, 'out'), ...plannedJobs(500, runs)].map((job) => logNameOf(job, 7))
+  expect(names).toContain('7-seeds-tags.log')
+  expect(names.filter((name) => /["*:<>?|\r\n/\\]/.test(name))).toEqual([])
 })

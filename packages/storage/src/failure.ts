@@ -1,5 +1,6 @@
 // Classifies disk errors. A transient or system-level failure is never reported as corruption, as another process's lock or as a read-only
 // disk, because a misleading message could make an operator delete a healthy directory.
+import process from 'node:process'
 import { DiskError, isError, messageOf, systemErrorCode } from '@quorate/runtime'
 
 /**
@@ -75,6 +76,10 @@ const PATH_ERROR_CODES: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EIS
 const OWNERSHIP_ADVICE =
   'This user cannot access the file. If root created it, make the service user the owner of the whole data directory (chown -R)'
 
+/** Windows refuses to sync a directory, with EPERM, whoever owns it. */
+const WINDOWS_ADVICE =
+  'A node cannot run on Windows itself: run it in WSL 2, with its data in the Linux file system, or in a container'
+
 const ADVICE: ReadonlyMap<string, string> = new Map([
   ['EDQUOT', 'The disk quota is used up'],
   ['EACCES', OWNERSHIP_ADVICE],
@@ -121,7 +126,7 @@ export function classifyDiskError(error: unknown, message: string = messageOf(er
   // A failed sync is wrapped in an error without a code, to prevent retries. Use its cause, so that the operator still sees the reason.
   const code = failureCode(error) ?? (isError(error) ? failureCode(error.cause) : null)
   if (code === null) return error
-  const advice = ADVICE.get(code)
+  const advice = code === 'EPERM' && process.platform === 'win32' ? WINDOWS_ADVICE : ADVICE.get(code)
   const text = advice === undefined ? message : `${message}. ${advice}`
   const refusal = REFUSALS.get(code)
   if (refusal !== undefined) return new StorageRefusedError(refusal, text, { cause: error })

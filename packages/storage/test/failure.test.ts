@@ -1,7 +1,8 @@
 // Each failure gets a name of its own, and only damage is called damage.
 import { DiskError } from '@quorate/runtime'
 import os from 'node:os'
-import { expect, test } from 'vitest'
+import process from 'node:process'
+import { expect, onTestFinished, test } from 'vitest'
 import { isDiskFullError, classifyDiskError, StorageRefusedError } from '../src/failure.ts'
 import { classifyDatabaseError } from '../src/state/level-database.ts'
 
@@ -68,4 +69,17 @@ test('classifyDiskError returns an error unchanged if it is not a system error',
   ])
     expect(classifyDiskError(error)).toBe(error)
   expect(isDiskFullError(last)).toBe(false)
+})
+
+test.each([
+  ['linux', 'chown -R'],
+  ['win32', 'WSL 2'],
+])('on %s, the advice for a refused sync of a directory is %s', (platform, advice) => {
+  const real = process.platform
+  onTestFinished(() => void Object.defineProperty(process, 'platform', { value: real }))
+  Object.defineProperty(process, 'platform', { value: platform })
+  const { message } = classifyDiskError(
+    new DiskError('EPERM', 'fsync data: operation not permitted'),
+  ) as Error
+  expect(message.match(/chown -R|WSL 2/g)).toEqual([advice])
 })

@@ -329,9 +329,6 @@ importers:
       '@bomb.sh/tab':
         specifier: 0.0.22
         version: 0.0.22(commander@14.0.3)
-      classic-level:
-        specifier: 3.0.0
-        version: 3.0.0
       commander:
         specifier: 14.0.3
         version: 14.0.3
@@ -390,6 +387,10 @@ importers:
       ws:
         specifier: 8.23.4
         version: 8.23.4
+    optionalDependencies:
+      classic-level:
+        specifier: 3.0.0
+        version: 3.0.0
 
   packages/bench:
     dependencies:

@@ -22,8 +22,10 @@ const sourceOf = (name) => path.join(root, 'packages', name, 'src', 'index.ts')
 const inputs = Object.fromEntries(Object.entries(entries).map(([entry, name]) => [entry, sourceOf(name)]))
 
 const { rolldown, esmExternalRequirePlugin, dts } = await loadTools()
-const { dependencies, peerDependencies } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
-const installed = Object.keys({ ...dependencies, ...peerDependencies })
+const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
+  readFileSync(path.join(root, 'package.json'), 'utf8'),
+)
+const installed = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
 
 /** Leads imports between the packages to their sources, as their manifests lead to what was last compiled. */
 const workspace = {

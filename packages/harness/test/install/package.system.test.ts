@@ -3,7 +3,16 @@
  * and needs other packages of the registry.
  */
 import { build } from 'esbuild'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -124,6 +133,20 @@ test('a node that cannot load LevelDB names the module, and does not blame its d
   )
 })
 
+test('without its optional dependencies, the package has a working client, and a node names what it lacks', async () => {
+  const lean = path.join(directory, 'lean')
+  cpSync(project, lean, { recursive: true, verbatimSymlinks: true })
+  await runIn(lean, 'npm', 'prune', '--omit=optional', '--offline', '--no-audit')
+  const program = `import { connect, QuorateError } from 'quorate'
+    import { createNode } from 'quorate/node'
+    ${overNetwork()}
+    await use()
+    await createNode({ name: 'n1', dataDirectory: 'data' }).start().catch((error) => console.log(error.message))`
+  const printed = await run(lean, 'lean.mjs', program)
+  expect(printed).toContain(used)
+  expect(printed).toMatch(/cannot load classic-level: Cannot find .* this optional dependency/)
+})
+
 test('errors from every entry point of the package are instances of the same QuorateError class', async () => {
   for (const name of ['express-session', 'keyv', 'unstorage'])
     symlinkSync(path.join(checkout, 'node_modules', name), path.join(project, 'node_modules', name))
@@ -193,20 +216,22 @@ test('the package contains no sources, tests or source maps, and no relative ref
 test('the package depends on exactly the modules that it imports, in the versions of the workspace', () => {
   const manifest = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8')) as {
     readonly dependencies: Record<string, string>
+    readonly optionalDependencies: Record<string, string>
     readonly peerDependencies: Record<string, string>
   }
+  const dependencies = { ...manifest.dependencies, ...manifest.optionalDependencies }
   const imported = referencesOf(path.join(installed, 'dist'), filesOf(path.join(installed, 'dist')))
     .filter(({ target }) => !target.startsWith('.') && !isBuiltin(target))
     .map(({ target }) => /^(?:@[^/]+\/)?[^/]+/.exec(target)?.[0] ?? '')
   // The package that an adapter is for may be missing.
   const needed = imported.filter((name) => !Object.hasOwn(manifest.peerDependencies, name))
-  expect([...new Set(needed)].toSorted()).toEqual(Object.keys(manifest.dependencies).toSorted())
+  expect([...new Set(needed)].toSorted()).toEqual(Object.keys(dependencies).toSorted())
   const lock = readFileSync(path.join(checkout, 'pnpm-lock.yaml'), 'utf8')
   const locked = [...lock.matchAll(/^ {2}'?(@?[^@'\n]+)@([^:('\n]+)/gm)].map(([, name, version]) => ({
     name,
     version,
   }))
-  for (const [name, version] of Object.entries(manifest.dependencies))
+  for (const [name, version] of Object.entries(dependencies))
     expect(new Set(locked.filter((one) => one.name === name).map((one) => one.version))).toEqual(
       new Set([version]),
     )

@@ -74,12 +74,18 @@ export async function deleteDatabase(directory: string): Promise<void> {
 /** Signals a broken installation. It must never be reported as damaged data, or an operator would delete a healthy directory. */
 class LevelLoadError extends Error {}
 
+const INSTALL_ADVICE =
+  'A node needs this optional dependency, which npm leaves out if it cannot compile it: install Python, make and a C++ compiler, ' +
+  'and then install Quorate again, without --omit=optional and --ignore-scripts'
+
 /** Loads the native module at its first use, so that a node in memory runs without it. */
 async function loadLevel(): Promise<typeof LevelClass> {
   try {
     return (await import('level')).Level
   } catch (error) {
-    throw new LevelLoadError(`cannot load classic-level: ${messageOf(error)}`, { cause: error })
+    // The further lines of Node's message list the importing modules.
+    const [reason] = messageOf(error).trim().split('\n')
+    throw new LevelLoadError(`cannot load classic-level: ${reason}. ${INSTALL_ADVICE}`, { cause: error })
   }
 }
 

@@ -6,7 +6,9 @@ import { pathOf, parsePart, parseTier, selectTests } from './scripts/test-tiers.
 
 const tier = parseTier(process.env['TEST_TIER'])
 const part = parsePart(process.env['TEST_PART'])
-const packages = readdirSync(new URL('packages', import.meta.url))
+const packages = readdirSync(new URL('packages', import.meta.url), { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name)
 const script = (name: string): string => fileURLToPath(new URL(`scripts/${name}`, import.meta.url))
 
 // The unit tests of a package share a process and what they import: to load that for each file takes longer than most tests. Those of

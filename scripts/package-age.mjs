@@ -1,7 +1,7 @@
 // Decides whether `dist`, which the command runs, has to be built again.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
-import { root } from './steps.mjs'
+import { packageNames, root } from './steps.mjs'
 
 const BUILD_INPUTS = [
   'package.json',
@@ -23,6 +23,6 @@ export function isPackageOld() {
     readdirSync(path.join(root, directory), { recursive: true, encoding: 'utf8' }).some((name) =>
       isNewer(path.join(directory, name)),
     )
-  const sources = readdirSync(path.join(root, 'packages')).map((name) => path.join('packages', name, 'src'))
+  const sources = packageNames.map((name) => path.join('packages', name, 'src'))
   return BUILD_INPUTS.some(isNewer) || sources.some(hasNewer)
 }

@@ -9,7 +9,7 @@ import { refusalOf } from '../packages/cli/bin/node-version.js'
 import { entries } from './entries.mjs'
 import { isPackageOld } from './package-age.mjs'
 import { stampCommit } from './stamp.mjs'
-import { programOf, root } from './steps.mjs'
+import { packageNames, programOf, root } from './steps.mjs'
 
 const refusal = refusalOf(process.version)
 if (refusal !== null) {
@@ -19,21 +19,22 @@ if (refusal !== null) {
 
 const { packageManager } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
 const stamp = path.join(root, 'node_modules', '.quorate-setup')
-const packages = readdirSync(path.join(root, 'packages')).toSorted()
 
 /** Returns a hash of what an installation depends on: the lock, the manifests' dependencies, and the platform and Node that it is for. */
 function installationKey() {
   const hash = createHash('sha256')
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml'])
     hash.update(file).update(readFileSync(path.join(root, file)))
-  for (const directory of ['.', 'scripts', ...packages.map((name) => `packages/${name}`)]) {
+  for (const directory of ['.', 'scripts', ...packageNames.map((name) => `packages/${name}`)]) {
     const file = path.join(root, directory, 'package.json')
     if (!existsSync(file)) continue
     // Only what pnpm acts upon counts, so that a changed script does not need the network.
-    const { name, bin, dependencies, devDependencies, peerDependencies } = JSON.parse(
+    const { name, bin, dependencies, devDependencies, optionalDependencies, peerDependencies } = JSON.parse(
       readFileSync(file, 'utf8'),
     )
-    hash.update(JSON.stringify([name, bin, dependencies, devDependencies, peerDependencies]))
+    hash.update(
+      JSON.stringify([name, bin, dependencies, devDependencies, optionalDependencies, peerDependencies]),
+    )
   }
   return hash
     .update([process.platform, process.arch, process.version, packageManager].join(' '))
@@ -93,7 +94,7 @@ if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   run('npx', ['--yes', `--package=${packageManager}`, '--', 'pnpm', ...install])
   writeFileSync(stamp, key)
 }
-for (const name of packages) removeStaleOutputs(path.join(root, 'packages', name))
+for (const name of packageNames) removeStaleOutputs(path.join(root, 'packages', name))
 run(process.execPath, [programOf('tsc'), '-b'])
 if (isPackageOld()) run(process.execPath, [path.join(root, 'scripts/package.mjs')])
 else stampCommit(root, path.join(root, 'dist'))

@@ -10,7 +10,15 @@ import path from 'node:path'
 import process from 'node:process'
 import { binaryOf, environmentOf } from './node-binary.mjs'
 import { beginRecord } from './release-record.mjs'
-import { programOf, root, runHarness, runTool, startScript, startToolInBackground } from './steps.mjs'
+import {
+  packageNames,
+  programOf,
+  root,
+  runHarness,
+  runTool,
+  startScript,
+  startToolInBackground,
+} from './steps.mjs'
 import {
   addReports,
   printFailures,
@@ -128,7 +136,7 @@ function printLeftOut() {
 }
 
 function countTestFiles() {
-  const packages = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}`)
+  const packages = packageNames.map((name) => `packages/${name}`)
   return [...packages, 'scripts']
     .flatMap((folder) => readdirSync(path.join(root, folder, 'test'), { recursive: true, encoding: 'utf8' }))
     .filter((file) => file.endsWith('.test.ts')).length

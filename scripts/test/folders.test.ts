@@ -1,8 +1,7 @@
 // Checks the one direction of imports between the folders of each package (docs/internals/architecture.md, "Packages").
-import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { importsOf, packages } from './imports-of.ts'
+import { importsOf, packageNames } from './imports-of.ts'
 
 /** The importing and the imported file, as paths within `src`. */
 type FileImport = readonly [file: string, imported: string]
@@ -31,7 +30,7 @@ function importsInCycles(imports: readonly FileImport[]): string[] {
     .map(([file, imported]) => `${file} imports ${imported}`)
 }
 
-test.each(readdirSync(packages))('the folders of %s import each other in one direction', (name) => {
+test.each(packageNames)('the folders of %s import each other in one direction', (name) => {
   const imports = importsOf(name, 'src')
     .filter(({ from }) => from.startsWith('.'))
     .map(({ file, from }): FileImport => {

@@ -4,6 +4,11 @@ import path from 'node:path'
 
 export const packages = path.resolve(import.meta.dirname, '../../packages')
 
+/** The folders in `packages`, without the files that Finder or Explorer leave there. */
+export const packageNames: readonly string[] = readdirSync(packages, { withFileTypes: true })
+  .filter((entry) => entry.isDirectory())
+  .map(({ name }) => name)
+
 export interface Import {
   readonly file: string
   readonly from: string

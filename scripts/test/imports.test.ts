@@ -1,8 +1,8 @@
 // Checks the one direction of imports (docs/internals/architecture.md, "Packages") in sources and manifests.
-import { readFileSync, readdirSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { importsOf, packages } from './imports-of.ts'
+import { importsOf, packageNames, packages } from './imports-of.ts'
 
 /** Which of our packages the sources of a package may import. */
 const allowed: Record<string, readonly string[]> = {
@@ -75,7 +75,7 @@ const ours = /^@quorate\/([^/]+)(\/.+)?$/
 const names = Object.keys(allowed)
 
 test('the import table lists every package', () => {
-  expect(readdirSync(packages).toSorted()).toEqual(names.toSorted())
+  expect(packageNames.toSorted()).toEqual(names.toSorted())
 })
 
 test('the package table in docs/internals/architecture.md matches the import table', () => {

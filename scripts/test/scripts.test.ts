@@ -14,6 +14,7 @@ import {
   type Tier,
   virtualSystemTests,
 } from '../test-tiers.ts'
+import { packageNames } from './imports-of.ts'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
@@ -26,7 +27,7 @@ test('the test tiers list only existing files of the right kind', () => {
   expect(files.filter((file) => file.includes('.system.'))).toEqual(system)
 })
 
-test.each([...readdirSync(path.join(root, 'packages')), 'scripts'])(
+test.each([...packageNames, 'scripts'])(
   'each test file of %s is in exactly one tier, and each slow one in exactly one part',
   (name) => {
     const all = readdirSync(path.join(root, pathOf(name), 'test'), { recursive: true, encoding: 'utf8' })

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { importsOf, packages } from './imports-of.ts'
+import { importsOf, packageNames, packages } from './imports-of.ts'
 
 /** A package with more test files than this directly in `test/` has to sort them into folders. */
 const TOP_LEVEL_TESTS_MAX = 20
@@ -13,7 +13,7 @@ const otherFolders: Readonly<Record<string, readonly string[]>> = {
   harness: ['compatibility', 'end-to-end', 'features', 'redis-port'],
 }
 
-describe.each(readdirSync(packages))('in packages/%s/test', (name) => {
+describe.each(packageNames)('in packages/%s/test', (name) => {
   const files = readdirSync(path.join(packages, name, 'test'), { recursive: true, encoding: 'utf8' })
     .map((file) => file.replaceAll(path.sep, '/'))
     .filter((file) => file.endsWith('.test.ts'))

@@ -6,7 +6,7 @@ import { replay } from './support/script.ts'
 
 const folder = new URL('transcripts/', import.meta.url)
 
-for (const name of readdirSync(folder)) {
+for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt'))) {
   const [title = name] = readFileSync(new URL(name, folder), 'utf8').split('\n')
   test(`${name}: ${title.replace(/^# /, '')}`, () => {
     const transcript = readFileSync(new URL(name, folder), 'utf8')

@@ -8,7 +8,9 @@ const root = path.resolve(import.meta.dirname, '../../..')
 const read = (...names: string[]): string => readFileSync(path.join(root, ...names), 'utf8')
 
 test('every package.json has the same version as buildVersion', () => {
-  const manifests = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}/package.json`)
+  const manifests = readdirSync(path.join(root, 'packages'), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => `packages/${name}/package.json`)
   for (const file of ['package.json', ...manifests])
     expect((JSON.parse(read(file)) as { readonly version: string }).version, file).toBe(buildVersion)
 })

@@ -116,6 +116,20 @@ test("a first start that a power loss interrupted can be repeated, even if Level
   await expect(open()).rejects.toMatchObject({ code: 'DAMAGED' })
 })
 
+test('the files of Finder and Explorer disturb neither the first start nor a later one', async () => {
+  const litter = (folder: string): void => {
+    for (const name of ['.DS_Store', 'Thumbs.db', '._000003.log', '._log-00000001.seg'])
+      fs.writeFileSync(path.join(data(), folder, name), 'not ours')
+  }
+  fs.mkdirSync(data(), { recursive: true })
+  litter('.')
+  await (await open()).storage.close()
+  for (const folder of ['log', 'state', 'guard']) litter(folder)
+  const { storage } = await open()
+  expect(storage.identity.boot).toBe(2)
+  await storage.close()
+})
+
 test('A8: a directory on a real disk is refused if its node.json is missing', async () => {
   await (await open()).storage.close()
   fs.rmSync(path.join(data(), 'node.json'))

@@ -9,6 +9,12 @@ import { type DevOptions, devDefaults } from '../dev-addresses.ts'
 const markerName = 'quorate-dev.json'
 /** Entries that `dev` itself creates; anything else belongs to the user. */
 const ownEntry = /^(?:n\d+|n\d+\.log|quorate-dev\.json|certs|token)$/
+/**
+ * Entries that Finder, Explorer, Dolphin or the file system leave in any folder. macOS writes `._NAME` beside each file on a volume
+ * without extended attributes. `dev` ignores them, and never deletes them.
+ */
+const systemEntry =
+  /^(?:\.DS_Store|\._.*|Icon\r|\.localized|\.Spotlight-V100|\.fseventsd|\.Trash(?:es|-\d+)|\.TemporaryItems|(?:eh)?thumbs\.db|desktop\.ini|\$RECYCLE\.BIN|System Volume Information|\.directory|lost\+found)$/i
 
 /**
  * Returns the options of the cluster stored in a directory, or null if the directory is missing or empty. Throws `UsageError` if `dev` did
@@ -16,7 +22,7 @@ const ownEntry = /^(?:n\d+|n\d+\.log|quorate-dev\.json|certs|token)$/
  */
 export function readCluster(directory: string): DevOptions | null {
   if (!existsSync(directory)) return null
-  const entries = readdirSync(directory)
+  const entries = readdirSync(directory).filter((entry) => !systemEntry.test(entry))
   if (entries.length === 0) return null
   const unknownEntry = entries.find((entry) => !ownEntry.test(entry))
   if (unknownEntry !== undefined || !entries.includes(markerName))

@@ -40,6 +40,18 @@ test('dev --fresh refuses to delete a directory that contains foreign files', as
   expect(readdirSync(directory)).toContain('thesis.txt')
 })
 
+test.each(['.DS_Store', '._n1', 'Icon\r', 'Thumbs.db', 'desktop.ini', '.directory', 'lost+found'])(
+  'dev ignores and keeps %j, which a file manager or the file system has made',
+  (name) => {
+    writeFileSync(path.join(directory, name), '')
+    expect(readCluster(directory)).toBeNull()
+    writeCluster(directory, cluster)
+    expect(readCluster(directory)).toEqual(cluster)
+    deleteCluster(directory)
+    expect(readdirSync(directory)).toEqual([name])
+  },
+)
+
 test('a damaged quorate-dev.json is refused', () => {
   for (const text of ['', '[]', '{"format":2}', '{"format":1,"nodes":"3","shards":8,"port":1}']) {
     writeFileSync(path.join(directory, 'quorate-dev.json'), text)

@@ -4,6 +4,8 @@ import type { Disk } from '@quorate/runtime'
 export const FLIGHT_DIRECTORY = 'flight'
 /** The number of recordings to keep. Older ones are deleted, because a recording is read either soon or never. */
 const FILES_MAX = 16
+/** Other files, such as Explorer's `Thumbs.db`, neither count nor are deleted. */
+const RECORDING_NAME = /^\d.*\.flight$/
 /**
  * A recording is only written if the free disk space is at least this multiple of its size, because the log and checkpoints have priority.
  */
@@ -40,7 +42,7 @@ export class FlightFiles {
       if (!isComplete) this.#disk.unlink(path)
     }
     await this.#disk.syncDirectory(this.#directory)
-    const names = this.#disk.list(this.#directory)
+    const names = this.#disk.list(this.#directory).filter((one) => RECORDING_NAME.test(one))
     for (const old of names.slice(0, Math.max(0, names.length - FILES_MAX)))
       this.#disk.unlink(`${this.#directory}/${old}`)
     return path

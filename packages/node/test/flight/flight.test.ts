@@ -103,7 +103,7 @@ describe('recordings on request', () => {
     await expect(cluster.wait(leader.node.record(77))).rejects.toThrow(RangeError)
   })
 
-  it('a node keeps only its newest sixteen recordings, across restarts', async () => {
+  it('a node keeps only its newest sixteen recordings, across restarts and beside other files', async () => {
     const { cluster } = await filled()
     const [machine] = cluster.followers()
     if (machine?.node == null) throw new Error('a follower')
@@ -111,10 +111,11 @@ describe('recordings on request', () => {
     machine.crash({ powerLoss: true })
     machine.start()
     await cluster.until('it is back', () => machine.shard(1)?.leader != null)
+    for (const name of ['.DS_Store', 'Thumbs.db']) machine.disk.disk.create(`${DATA}/flight/${name}`).close()
     await cluster.wait(machine.node.record(1))
     const names = machine.disk.disk.list(`${DATA}/flight`)
-    expect(names).toHaveLength(16)
-    expect(names.at(-1)).toBe('000002-000001-group-1.flight')
+    expect(names).toHaveLength(18)
+    expect([names[0], ...names.slice(-2)]).toEqual(['.DS_Store', '000002-000001-group-1.flight', 'Thumbs.db'])
   })
 })
 

@@ -6,7 +6,8 @@ import { StorageRefusedError } from '../failure.ts'
 import { type LiveTable, liveTables } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
 
-const TABLE_NAME = /\.(?:ldb|sst)$/
+/** The name of a table or a log of LevelDB, but not of the `._NAME` that macOS may leave beside it. */
+const DATA_FILE_NAME = /^\d+\.(?:ldb|sst|log)$/
 
 export function endOfTurn(): Promise<void> {
   return new Promise((resolve) => {
@@ -76,7 +77,7 @@ export async function syncDirectory(directory: string): Promise<void> {
  */
 export async function checkDatabaseFiles(directory: string): Promise<void> {
   const names = (await nullIfMissing(readdir(directory))) ?? []
-  if (!names.includes('CURRENT') && names.some((name) => TABLE_NAME.test(name) || name.endsWith('.log'))) {
+  if (!names.includes('CURRENT') && names.some((name) => DATA_FILE_NAME.test(name))) {
     throw new StorageRefusedError('DAMAGED', `${directory} holds tables or logs but no CURRENT file`)
   }
   const damage = await verifyTables(directory)

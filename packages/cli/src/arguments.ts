@@ -79,14 +79,15 @@ export function parseBootstrap(text: string): { name: string; address: string }[
 /** Parses a node's placement labels, such as `zone=a,host=h7`. Label names are lowercased, as in `node label`. */
 export function parseNodeLabels(text: string): Readonly<Record<string, string>> {
   const labels = splitList(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
-    const [, name, value] = /^([\w./-]*\w)=([^=]+)$/.exec(part) ?? []
+    const [, name, value] = /^([\w./-]*\w)=([^=]*)$/.exec(part) ?? []
     if (name === undefined || value === undefined)
       throw new InvalidArgumentError(`"${part}" is not a valid label. Use name=value, such as zone=a.`)
     return [name.toLowerCase(), value] as const
   })
   if (new Set(labels.map(([name]) => name)).size < labels.length)
     throw new InvalidArgumentError('Label names must be unique.')
-  return Object.fromEntries(labels)
+  // An empty value sets nothing, so that a template such as `zone=$(ZONE)` also works where there are no zones.
+  return Object.fromEntries(labels.filter(([, value]) => value !== ''))
 }
 
 function tryReadAddress(text: string): string | null {

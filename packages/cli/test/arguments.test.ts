@@ -114,6 +114,7 @@ test('a table pads each column to its widest cell, and its lines have no trailin
 test('node labels are parsed as key=value pairs separated by commas or spaces, and malformed labels are refused', () => {
   expect(parseNodeLabels('zone=a,host=h7')).toEqual({ zone: 'a', host: 'h7' })
   expect(parseNodeLabels(' Zone = eu-west-1a  host=h7 ')).toEqual({ zone: 'eu-west-1a', host: 'h7' })
-  for (const bad of ['', 'zone', 'zone=', '=a', 'zone=a,zone=b', 'a=b=c'])
+  expect(parseNodeLabels('zone=,host=h7')).toEqual({ host: 'h7' })
+  for (const bad of ['', 'zone', '=a', 'zone=a,zone=b', 'a=b=c'])
     expect(() => parseNodeLabels(bad), bad).toThrow(InvalidArgumentError)
 })

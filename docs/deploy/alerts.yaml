@@ -27,6 +27,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not answer. One more failure may stop shards.'
           task: docs/operations/tasks.md#when-a-node-does-not-come-back
+      # With service discovery, as in Kubernetes, the series `up` ends when its pod vanishes, but the other nodes still miss that node.
+      - alert: QuorateNodeSilent
+        expr: min by (job, peer) (quorate_peer_silence_seconds) > 60
+        labels: { severity: critical }
+        annotations:
+          summary: No node has heard from {{ $labels.peer }} for over a minute. Start it, or remove it from the cluster.
+          task: docs/operations/tasks.md#when-a-node-does-not-come-back
       # A new node is not ready until it has received its copies, which can take minutes.
       - alert: QuorateNodeNotReady
         expr: quorate_ready == 0

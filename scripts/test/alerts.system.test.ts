@@ -42,6 +42,9 @@ function soundCluster(job = 'quorate'): Record<string, string | null> {
       [`quorate_log_write_seconds_bucket{${labels},le="0.01"}`, '0+600x200'],
       [`quorate_log_write_seconds_bucket{${labels},le="1"}`, '0+600x200'],
       [`quorate_log_write_seconds_bucket{${labels},le="+Inf"}`, '0+600x200'],
+      ...nodes
+        .filter((peer) => peer !== node)
+        .map((peer) => [`quorate_peer_silence_seconds{${labels},peer="${peer}"}`, always(0.05)]),
       ...Object.keys(hosts).map((shard) => [
         `quorate_shard_copies_missing{${labels},shard="${shard}"}`,
         always(0),
@@ -109,6 +112,18 @@ const cases: readonly (readonly [
     { QuorateShardNotServed: ['2'] },
   ],
   ['all nodes are gone', gone(sound, nodes), 10, { QuorateGone: ['quorate'], QuorateNodeGone: nodes }],
+  [
+    'a pod vanishes, and its series up with it',
+    changed(changed(sound, /peer="n2"/, '0+60x200'), /(?:node|instance)="n2"/, null),
+    2,
+    { QuorateNodeSilent: ['n2'] },
+  ],
+  [
+    'a node is cut off from the others, but not from Prometheus',
+    changed(sound, /silence.*"n2"/, '0+60x200'),
+    2,
+    { QuorateNodeSilent: ['n2'] },
+  ],
   ['nothing is asked any more', {}, 10, { QuorateGone: [''] }],
   ['a node is not ready', changed(sound, /ready.*n2/, always(0)), 10, { QuorateNodeNotReady: ['n2'] }],
   ['a replica stops', changed(sound, /shard_live.*n2/, always(0)), 1, { QuorateReplicaStopped: ['1'] }],
@@ -167,7 +182,9 @@ function firedIn(report: string): Record<string, Record<string, string[]>> {
     const labels = [...got.matchAll(/Labels:\{(.*)\}/g)].map(([, text = '']) =>
       Object.fromEntries([...text.matchAll(/(\w+)="([^"]*)"/g)].map(([, name, value]) => [name, value])),
     )
-    const names = labels.map(({ shard, node, instance, job = '' }) => shard ?? node ?? instance ?? job)
+    const names = labels.map(
+      ({ shard, node, peer, instance, job = '' }) => shard ?? node ?? peer ?? instance ?? job,
+    )
     found[what] = { ...found[what], [alert]: names }
   }
   return found

@@ -1,4 +1,5 @@
-# Three nodes, each with a volume of its own: `connect('quorate://quorate-0.quorate:7400,quorate-1.quorate:7400')` in the same namespace.
+# Three nodes, each with a volume and a worker of its own: see docs/operations/kubernetes.md.
+# This Service gives each pod its name in the DNS.
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,10 +12,24 @@ spec:
   selector: { app: quorate }
   ports:
     - { name: client, port: 7400 }
+    - { name: redis, port: 7450 }
     - { name: peer, port: 7500 }
     - { name: http, port: 7600 }
 ---
-# A drain of machines takes one node at a time: with two down, no shard is served. This does not cover rollouts and deleted pods.
+# The address for applications. It leaves out pods that are starting or stopping.
+apiVersion: v1
+kind: Service
+metadata:
+  name: quorate-client
+  labels: { app: quorate }
+spec:
+  selector: { app: quorate }
+  ports:
+    - { name: client, port: 7400 }
+    - { name: redis, port: 7450 }
+---
+# A drain of machines takes one node at a time: with two down, no shard is served. This does not cover rollouts, scaling and
+# deleted pods.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -30,11 +45,14 @@ metadata:
   name: quorate
 spec:
   serviceName: quorate
+  # Drain nodes before you lower this number: docs/operations/kubernetes.md, "Remove nodes".
   replicas: 3
   # The first nodes have to start together: none is ready before all have met, so that with OrderedReady the second would never come. A rollout
   # still goes one by one, and waits until the new pod is ready. But it does not check whether another pod is down: see that all are ready first
   # (`quorate health`).
   podManagementPolicy: Parallel
+  # If pods are removed by mistake, their volumes may hold the copies that a shard needs for its majority.
+  persistentVolumeClaimRetentionPolicy: { whenScaled: Retain, whenDeleted: Retain }
   selector:
     matchLabels: { app: quorate }
   template:
@@ -43,15 +61,28 @@ spec:
     spec:
       # Otherwise the service's name sets variables such as QUORATE_PORT.
       enableServiceLinks: false
+      automountServiceAccountToken: false
       # QUORATE_STOP_TIMEOUT, two minutes, and a little more: a rollout does not check whether another pod is still receiving its copies, so
       # the pod that it stops waits for them.
       terminationGracePeriodSeconds: 150
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
-      # Spread the pods, so that a lost machine costs only one node.
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      # No two pods share a worker, so that a lost machine costs only one node.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { app: quorate }
       topologySpreadConstraints:
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
+          topologyKey: topology.kubernetes.io/zone
+          # DoNotSchedule would rule out every worker that has no zone.
+          whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: quorate }
       containers:
@@ -61,22 +92,41 @@ spec:
           env:
             - name: QUORATE_ID
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: QUORATE_ADVERTISE, value: '$(QUORATE_ID).quorate:7400' }
-            - { name: QUORATE_PEER_ADVERTISE, value: '$(QUORATE_ID).quorate:7500' }
+            - name: POD_NAMESPACE
+              valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
+            # Kubernetes copies this label from the worker since 1.35. Without it, the value is empty and sets nothing.
+            - name: POD_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - { name: QUORATE_LABELS, value: 'zone=$(POD_ZONE)' }
+            # Clients dial the advertised names, and only full names resolve in other namespaces.
+            - { name: POD_DOMAIN, value: 'quorate.$(POD_NAMESPACE).svc.cluster.local' }
+            - { name: QUORATE_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7400' }
+            - { name: QUORATE_PEER_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7500' }
+            - { name: QUORATE_REDIS, value: '0.0.0.0:7450' }
             - { name: QUORATE_HTTP, value: '0.0.0.0:7600' }
+            # Further pods join through these three, so the list stays the same when you add nodes.
             - name: QUORATE_BOOTSTRAP
-              value: quorate-0=quorate-0.quorate:7500,quorate-1=quorate-1.quorate:7500,quorate-2=quorate-2.quorate:7500
+              value: quorate-0=quorate-0.$(POD_DOMAIN):7500,quorate-1=quorate-1.$(POD_DOMAIN):7500,quorate-2=quorate-2.$(POD_DOMAIN):7500
             - { name: QUORATE_MAX_BYTES, value: 4GiB }
           ports:
             - { name: client, containerPort: 7400 }
+            - { name: redis, containerPort: 7450 }
             - { name: peer, containerPort: 7500 }
             - { name: http, containerPort: 7600 }
+          # A pod is not ready until /readyz has passed once, so rollouts and drains wait for its copies. That can take long, and a restart
+          # would not help, so the threshold is out of reach.
+          startupProbe:
+            httpGet: { path: /readyz, port: http }
+            periodSeconds: 2
+            failureThreshold: 1000000
+          # Not /readyz: it fails at all nodes at once if their disks are full or one shard has no leader. The Service would then have no
+          # pod left, although the nodes still serve most requests.
+          readinessProbe:
+            httpGet: { path: /healthz, port: http }
+            periodSeconds: 2
           livenessProbe:
             httpGet: { path: /healthz, port: http }
             failureThreshold: 6
-          readinessProbe:
-            httpGet: { path: /readyz, port: http }
-            periodSeconds: 2
           securityContext:
             { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           resources:

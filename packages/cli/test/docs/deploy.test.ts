@@ -7,6 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { buildVersion } from '@quorate/runtime'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
+import { type Container, environmentOf } from '../../../harness/src/runs/kubernetes/pod.ts'
 import { machineVariables, unitCommand } from '../../../harness/src/store/quorate-systemd-unit.ts'
 import { exitCodes } from '../../src/exit-code.ts'
 import { openTerminal } from '../support/fake-cache.ts'
@@ -93,54 +94,74 @@ test('the nodes of compose.yaml list one another as peers, and each node has a v
   }
 })
 
-interface StatefulSet {
-  readonly kind: string
+interface Service {
   readonly metadata: { readonly name: string }
   readonly spec: {
-    readonly replicas: number
-    readonly serviceName: string
-    readonly podManagementPolicy?: string
     readonly publishNotReadyAddresses?: boolean
+    readonly ports: readonly { readonly name: string; readonly port: number }[]
+  }
+}
+interface StatefulSet {
+  readonly spec: {
+    readonly serviceName: string
+    readonly podManagementPolicy: string
+    readonly persistentVolumeClaimRetentionPolicy: unknown
     readonly template: { readonly spec: { readonly containers: readonly [Container] } }
   }
 }
-interface Container {
-  readonly args: readonly string[]
-  readonly env: readonly { readonly name: string; readonly value?: string }[]
-  readonly livenessProbe: Probe
-  readonly readinessProbe: Probe
-}
-interface Probe {
-  readonly httpGet: { readonly path: string }
-}
 
-test('the nodes of kubernetes.yaml advertise and bootstrap with the DNS names of their service', async () => {
-  const documents = parseAllDocuments(read('kubernetes.yaml')).map((one) => {
-    expect(one.errors).toEqual([])
-    return one.toJS() as StatefulSet
-  })
-  const set = documents.find(({ kind }) => kind === 'StatefulSet')
-  if (set === undefined) throw new Error('there is no StatefulSet')
-  const { replicas, serviceName, podManagementPolicy, template } = set.spec
-  // The first nodes find each other before any of them is ready.
-  expect(podManagementPolicy).toBe('Parallel')
-  const service = documents.find(({ kind, metadata }) => kind === 'Service' && metadata.name === serviceName)
-  expect(service?.spec.publishNotReadyAddresses).toBe(true)
-  const [{ args, env, livenessProbe, readinessProbe }] = template.spec.containers
-  const pods = Array.from({ length: replicas }, (_, index) => `${set.metadata.name}-${index}`)
-  for (const pod of pods) {
-    const configured = env.map(({ name, value }) => [name, value?.replaceAll('$(QUORATE_ID)', pod) ?? pod])
-    const settings = await settingsOf(args, { ...imageEnvironment, ...Object.fromEntries(configured) })
-    expect(settings).toMatchObject({
-      id: pod,
-      advertise: `${pod}.${serviceName}:7400`,
-      peerAdvertise: `${pod}.${serviceName}:7500`,
+// `quorate-harness run kubernetes` applies the manifest to a real control plane.
+describe('kubernetes.yaml', () => {
+  const documents = parseAllDocuments(read('kubernetes.yaml')).map((one) => one.toJS() as unknown)
+  const [headless, forClients, , { spec }] = documents as [Service, Service, unknown, StatefulSet]
+  const [container] = spec.template.spec.containers
+  const settingsOfPod = (name: string, labels: Environment = {}): Promise<Record<string, unknown>> =>
+    settingsOf(container.args, {
+      ...imageEnvironment,
+      ...environmentOf(container, { name, namespace: 'shop', labels }),
     })
-    expect(settings['bootstrap']).toEqual(
-      pods.map((one) => ({ name: one, address: `${one}.${serviceName}:7500` })),
-    )
-  }
-  expect([livenessProbe, readinessProbe].map(({ httpGet }) => httpGet.path)).toEqual(['/healthz', '/readyz'])
+
+  test('the first pods and a later one advertise and bootstrap with their full DNS names', async () => {
+    const hostOf = (pod: string): string => `${pod}.${spec.serviceName}.shop.svc.cluster.local`
+    const first = ['quorate-0', 'quorate-1', 'quorate-2']
+    for (const pod of [...first, 'quorate-3'])
+      expect(await settingsOfPod(pod)).toMatchObject({
+        id: pod,
+        advertise: `${hostOf(pod)}:7400`,
+        peerAdvertise: `${hostOf(pod)}:7500`,
+        bootstrap: first.map((name) => ({ name, address: `${hostOf(name)}:7500` })),
+      })
+  })
+
+  test('the first pods start together, and find each other before they are ready', () => {
+    expect(spec.podManagementPolicy).toBe('Parallel')
+    expect(headless).toMatchObject({
+      metadata: { name: spec.serviceName },
+      spec: { publishNotReadyAddresses: true },
+    })
+  })
+
+  test('a node has the zone of its pod, and starts without a zone if the pod has none', async () => {
+    const inZone = await settingsOfPod('quorate-0', { 'topology.kubernetes.io/zone': 'eu-west-1a' })
+    expect(inZone['labels']).toEqual({ zone: 'eu-west-1a' })
+    expect((await settingsOfPod('quorate-0'))['labels']).toEqual({})
+  })
+
+  test('the Service for clients leads to the client port and the Redis port of the ready pods', async () => {
+    const { listen, redis } = await settingsOfPod('quorate-0')
+    expect(forClients.spec.ports.map(({ port }) => `0.0.0.0:${port}`)).toEqual([listen, redis])
+    expect(forClients.spec.publishNotReadyAddresses).toBeUndefined()
+  })
+
+  test('only the startup probe asks /readyz, which can fail at all nodes at once', () => {
+    const { startupProbe, readinessProbe, livenessProbe } = container
+    const paths = [startupProbe, readinessProbe, livenessProbe].map(({ httpGet }) => httpGet.path)
+    expect(paths).toEqual(['/readyz', '/healthz', '/healthz'])
+  })
+
+  test('volumes outlive their pods', () => {
+    expect(spec.persistentVolumeClaimRetentionPolicy).toEqual({ whenScaled: 'Retain', whenDeleted: 'Retain' })
+  })
 })
 
 test('quorate.service has valid settings, and does not restart after exit codes that a restart cannot fix', async () => {

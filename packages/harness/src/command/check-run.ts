@@ -9,8 +9,8 @@ import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { ensurePackages } from '../os/debian-package.ts'
 
-/** An environment variable that names the work directory once the run is confined to the loopback network. */
-const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'
+/** An environment variable that names the work directory once the run has left the host's network. */
+const PREPARED = 'QUORATE_HARNESS_PREPARED'
 
 export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
   /** The Debian packages that the check needs, each with a program that is used to detect whether it is installed. */
@@ -21,7 +21,7 @@ export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'r
    * - `loopback`: only loopback is available, so a browser and its page cannot reach anything else.
    */
   readonly network?: 'machines' | 'loopback'
-  /** For a `loopback` check: fills the directory while the host's network is still available, for example from the npm registry. */
+  /** For a check with a `network`: fills the directory while the host's network is still available, for example from the npm registry. */
   prepare?(values: Values<Table>, directory: string): Promise<void>
   /** Resolves with one message per violation. The directory is kept if there are violations or if the check throws. */
   check(values: Values<Table>, directory: string, operands: readonly string[]): Promise<readonly string[]>
@@ -38,10 +38,15 @@ export function checkRun<Table extends FlagTable>(check: Check<Table>): NamedRun
       if (network === 'machines' && !isInNamespaces && !canCreateNamespaces())
         throw new UnsupportedEnvironmentError('namespaces need root on Linux')
       ensurePackages([{ name, packages }], install)
-      if (network === 'loopback' && process.env[ON_LOOPBACK] === undefined) {
+      if (network === 'loopback' && process.env[PREPARED] === undefined) {
         const directory = makeWorkDirectory(name)
         await check.prepare?.(values, directory)
         return runOnLoopback(directory)
+      }
+      if (network === 'machines' && !isInNamespaces && check.prepare !== undefined) {
+        const directory = makeWorkDirectory(name)
+        await check.prepare(values, directory)
+        process.env[PREPARED] = directory
       }
       const code = network === 'machines' ? await rerunInNamespaces([], install) : null
       return code ?? runCheck(check, values, operands)
@@ -54,7 +59,7 @@ async function runCheck<Table extends FlagTable>(
   values: Values<Table>,
   operands: readonly string[],
 ): Promise<number> {
-  const directory = process.env[ON_LOOPBACK] ?? makeWorkDirectory(check.name)
+  const directory = process.env[PREPARED] ?? makeWorkDirectory(check.name)
   let isOk = false
   try {
     const violations = await check.check(values, directory, operands)
@@ -81,7 +86,7 @@ function runOnLoopback(directory: string): number {
   ]
   const { status, error } = spawnSync('unshare', [...user, '--net', ...command], {
     stdio: 'inherit',
-    env: { ...process.env, [ON_LOOPBACK]: directory },
+    env: { ...process.env, [PREPARED]: directory },
   })
   if (error !== undefined) throw error
   return status ?? 1

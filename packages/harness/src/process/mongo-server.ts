@@ -1,21 +1,14 @@
 // Runs a private MongoDB server on a free loopback port. Debian has no package of it, so it comes from the PATH or from conda-forge.
 import path from 'node:path'
-import { missingPackages } from '../os/debian-package.ts'
 import { freePorts } from '../os/free-ports.ts'
-import { progress } from './report.ts'
-import { type Launch, outputOf, RestartableProcess } from '../os/restartable-process.ts'
-
-const isOnPath = (program: string): boolean =>
-  missingPackages([{ name: program, packages: { [program]: program } }]).length === 0
+import { type Launch, RestartableProcess } from '../os/restartable-process.ts'
+import { installFromCondaForge, isOnPath } from './conda-forge.ts'
 
 /** Returns the path of `mongod`, which micromamba installs into `directory` if necessary. Returns null if neither program is found. */
 export async function findMongod(directory: string): Promise<string | null> {
   if (isOnPath('mongod')) return 'mongod'
-  if (!isOnPath('micromamba')) return null
   const prefix = path.join(directory, 'mongodb')
-  progress('installing mongodb from conda-forge')
-  await outputOf('micromamba', ['create', '--yes', '--prefix', prefix, '--channel', 'conda-forge', 'mongodb'])
-  return path.join(prefix, 'bin/mongod')
+  return (await installFromCondaForge(prefix, ['mongodb'])) ? path.join(prefix, 'bin/mongod') : null
 }
 
 /** It accepts connections a moment after `start`. MongoDB's drivers wait 30 s for that. */

@@ -10,6 +10,7 @@ import { files } from './files.ts'
 import { firstStart } from './first-start.ts'
 import { fuzzRun } from './fuzz.ts'
 import { install } from './install.ts'
+import { kubernetes } from './kubernetes/kubernetes.ts'
 import { luaAnswers } from './lua/lua-answers.ts'
 import { luaRunaways } from './lua/lua-runaways.ts'
 import { sharedMachines } from './machines/machines.ts'
@@ -46,6 +47,7 @@ const checks = [
   networkFaults,
   sharedMachines,
   moreCores,
+  kubernetes,
   browser,
   pageScreenshots,
   nextJs,

@@ -397,9 +397,6 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
-      '@quorate/commands':
-        specifier: workspace:*
-        version: link:../commands
       '@quorate/harness':
         specifier: workspace:*
         version: link:../harness

@@ -37,7 +37,7 @@ const allowed: Record<string, readonly string[]> = {
     'transport',
   ],
   // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
-  bench: ['client', 'commands', 'harness', 'node', 'page', 'protocol'],
+  bench: ['client', 'harness', 'node', 'page', 'protocol'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
   redis: ['client', 'commands', 'protocol', 'runtime'],

@@ -1,7 +1,7 @@
 // The parent's handle on a child process of a benchmark, which runs main-child.ts.
 import { RpcChildProcess } from '@quorate/harness'
 
-export type ChildRole = 'busy' | 'counted' | 'greedy' | 'limit' | 'load' | 'near' | 'watchers'
+export type ChildRole = 'counted' | 'greedy' | 'load' | 'near' | 'watchers'
 
 export class BenchChild<Command extends { readonly do: string }, Answer> extends RpcChildProcess<
   Command,

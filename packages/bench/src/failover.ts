@@ -34,9 +34,7 @@ export async function measureFailover(
 }
 
 /** Kills the node that leads the most shards, and restarts it once they have recovered. Returns the outage of each of these shards. */
-export async function killBusiestLeader(
-  cluster: QuorateCluster,
-): Promise<{ killed: string; gapsMs: number[] }> {
+async function killBusiestLeader(cluster: QuorateCluster): Promise<{ killed: string; gapsMs: number[] }> {
   const probe = await AvailabilityProbe.start(cluster.endpoints, cluster.shards)
   await sleep(WARMUP_MS)
   const led = await shardsLed(cluster)

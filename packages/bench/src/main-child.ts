@@ -8,10 +8,7 @@ import { enableCounting } from './profile/counter.ts'
 
 type Execute = (command: never) => unknown
 
-const BUSY_SLICE_MS = 100
-
 const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
-  busy: async () => keepBusy,
   counted: async () => {
     // V8 counts all calls only of code that is loaded afterwards.
     await enableCounting()
@@ -21,7 +18,6 @@ const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
     const client = new (await import('./runs/fairness/greedy-client.ts')).GreedyClient()
     return (command) => client.execute(command)
   },
-  limit: async () => (await import('./runs/limit-client.ts')).flood,
   load: async () => {
     const generator = new (await import('./load/load-generator.ts')).LoadGenerator()
     return (command) => generator.execute(command)
@@ -31,13 +27,6 @@ const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
     const pool = new (await import('./runs/watch/watcher-pool.ts')).WatcherPool()
     return (command) => pool.execute(command)
   },
-}
-
-/** Keeps one core busy. The process notices between two slices that its parent has gone. */
-function keepBusy(): void {
-  const endsAt = performance.now() + BUSY_SLICE_MS
-  while (performance.now() < endsAt);
-  setImmediate(keepBusy)
 }
 
 let loaded: Promise<Execute> | undefined

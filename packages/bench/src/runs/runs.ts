@@ -1,6 +1,5 @@
 // The table of named runs: `npm run bench -- run NAME`.
 import type { NamedRun } from '@quorate/harness'
-import { collectionBenchmark } from './collections.ts'
 import { operationCounts } from './counts/counts.ts'
 import { fairnessBenchmark } from './fairness/fairness.ts'
 import { firstGet } from './first-get.ts'
@@ -11,15 +10,11 @@ import { fullCache } from './full/full-cache.ts'
 import { keyCost } from './full/key-cost.ts'
 import { hitRate } from './hit-rate/hit-rate.ts'
 import { largeCalls } from './large/large-calls.ts'
-import { largeSlot } from './large-slot.ts'
-import { limitBenchmark } from './limit.ts'
 import { lockBenchmark } from './locks.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
 import { programBenchmark } from './programs.ts'
-import { starvation } from './starvation.ts'
-import { tagBenchmark } from './tags/tags.ts'
 import { watchBenchmark } from './watch/watch.ts'
 
 export const namedRuns: readonly NamedRun[] = [
@@ -32,16 +27,11 @@ export const namedRuns: readonly NamedRun[] = [
   allKeys,
   churn,
   largeCalls,
-  largeSlot,
-  limitBenchmark,
   lockBenchmark,
-  collectionBenchmark,
   near,
   inProcessClients,
   pageCost,
   programBenchmark,
   fairnessBenchmark,
-  starvation,
-  tagBenchmark,
   watchBenchmark,
 ]

@@ -149,3 +149,29 @@ test('every constant in the backpressure table exists in the package that its ro
   expect(rows.length).toBeGreaterThan(20)
   expect(missing).toEqual([])
 })
+
+/** Returns the names of source files in a page. Its examples may name the reader's own files, and it may link to `docs/examples`. */
+function sourcePointers(text: string): string[] {
+  return (
+    withoutCode(text).match(
+      /[\w./-]*\w\.ts\b|[\w./-]*\b(?:packages|scripts)\/[\w./-]*\.(?:[cm]?js|txt)\b|packages\/[\w-]+\/(?:src|test)\b/g,
+    ) ?? []
+  )
+}
+
+test('no page for users points to a source file, because the package ships none', () => {
+  const pages = [...texts].filter(([file]) =>
+    /^(?:README|docs\/(?:guide|operations|reference)\/.*)\.md$/.test(file),
+  )
+  expect(pages.length).toBeGreaterThan(40)
+  expect(pages.flatMap(([file, text]) => sourcePointers(text).map((name) => `${file}: ${name}`))).toEqual([])
+})
+
+test.each([
+  ['`files/expiry.ts` lists all forms.', ['files/expiry.ts']],
+  ['[the script](../../scripts/setup.mjs)', ['../../scripts/setup.mjs']],
+  ['See `packages/next/src/`.', ['packages/next/src']],
+  ['[an example](../examples/keyv.mjs), [the format](../../packages/protocol/README.md)', []],
+])('in the text %j, the pointers to sources are %j', (text, pointers) => {
+  expect(sourcePointers(text)).toEqual(pointers)
+})

@@ -1,4 +1,4 @@
-// A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The states of a job").
+// A command in its connection's pipeline, and the states that it passes through (docs/internals/redis-port.md, "The path of a command").
 import type { ErrorReply } from '@quorate/commands'
 import type { ClientState, MultiQueue, Request } from '../context.ts'
 import { prepareCommand, type PreparedCommand } from '../programs/prepare.ts'

@@ -1,5 +1,5 @@
-// Holds the unanswered commands of one connection, and makes every change of their states (docs/internals/redis-port.md, "The states of a
-// job").
+// Holds the unanswered commands of one connection, and makes every change of their states (docs/internals/redis-port.md, "The path of a
+// command").
 import assert from 'node:assert/strict'
 import type { PortReply } from '../protocol/reply.ts'
 import { Dependencies, unchain } from './dependencies.ts'

@@ -1,4 +1,5 @@
-// Describes the build that this process serves. Next.js passes a handler only the build's folder (docs/internals/tags.md, "Next.js").
+// Describes the build that this process serves. Next.js passes a handler only the build's folder (packages/next/README.md, "Stored
+// entries").
 import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// Finds the Redis collections in a backup, and joins each head with its pages (docs/internals/backup-format.md).
+// Finds the Redis collections in a backup, and joins each head with its pages (packages/cli/README.md, "The backup format").
 import {
   type CollectionHeader,
   collectionIdOf,

@@ -1,5 +1,5 @@
-// Generates backup files from their specification (docs/internals/backup-format.md). Most corruption is applied before the checksums
-// are computed, because a reader stops at the first checksum mismatch.
+// Generates backup files from their specification (packages/cli/README.md, "The backup format"). Most corruption is applied before the
+// checksums are computed, because a reader stops at the first checksum mismatch.
 import { crc32, gzipSync } from 'node:zlib'
 import { limits, slotOf } from '@quorate/protocol'
 import { MIB } from './caps.ts'

@@ -1,5 +1,5 @@
 // The interface through which faults act on a cluster's processes, links, disks and clocks, or issue operator commands. `RealLab`
-// implements it for real processes, and `VirtualLab` for the simulator (docs/contributing/harness.md, "A fault for both worlds").
+// implements it for real processes, and `VirtualLab` for the simulator (packages/harness/README.md, "A fault for both worlds").
 import type { ClusterView, PlanChange } from '@quorate/protocol'
 import type { SeededRandom } from '../seeded-random.ts'
 import type { Ability } from './abilities.ts'

@@ -1,4 +1,4 @@
-// The common interface of all faults, for real processes and for the simulator (docs/contributing/harness.md, "A fault for both worlds").
+// The common interface of all faults, for real processes and for the simulator (packages/harness/README.md, "A fault for both worlds").
 import type { Ability } from '../lab/abilities.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Lab, Operator } from '../lab/lab.ts'

@@ -1,5 +1,5 @@
 // A workload defines the operations that clients run against a store, and how the results are checked. The same workload runs on real
-// processes and in the simulator, so it must take time and randomness from its context (docs/contributing/harness.md, "A workload for both
+// processes and in the simulator, so it must take time and randomness from its context (packages/harness/README.md, "A workload for both
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
 import type { Pause } from '../check/tracking.ts'

@@ -191,7 +191,7 @@ it.each(broken)('the workload %s detects a store that %s', async (name, _, bugs)
 })
 
 it('the example workload of the guide accepts a correct store, and detects a store that loses writes', async () => {
-  const guide = readFileSync(new URL('../../../../docs/contributing/harness.md', import.meta.url), 'utf8')
+  const guide = readFileSync(new URL('../../README.md', import.meta.url), 'utf8')
   const [, code = ''] = /```js\n(export const workload.*?)```/s.exec(guide) ?? []
   const { workload } = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
     workload: Workload

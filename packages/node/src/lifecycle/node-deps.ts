@@ -2,7 +2,7 @@
 // uses (docs/internals/node.md, "Dependencies").
 //
 // A component declares those members with `Pick`, so a test can pass an object with only them. If a cycle or the table of folders
-// (docs/internals/node.md, "Folders") forbids the import, write out the method signatures instead; the compiler checks them here.
+// (packages/node/README.md, "Folders") forbids the import, write out the method signatures instead; the compiler checks them here.
 import { ProgramRunner } from '@quorate/commands'
 import type { DirId, GroupId, MapNode, ShardMap } from '@quorate/protocol'
 import {

@@ -1,4 +1,5 @@
-// No command runs with another meaning because an earlier command of its pipeline was refused (docs/internals/redis-replies.md).
+// No command runs with another meaning because an earlier command of its pipeline was refused (packages/redis/README.md, "Errors and pushes
+// of the Redis port").
 import { QuorateError } from '@quorate/client'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'

@@ -1,4 +1,4 @@
-// A batch is a block-aligned set of records written together, with a header that lists their replicas (docs/internals/storage.md, "Log
+// A batch is a block-aligned set of records written together, with a header that lists their replicas (packages/storage/README.md, "Log
 // format").
 import assert from 'node:assert/strict'
 import { checksum, seedAt } from './checksum.ts'

@@ -36,23 +36,33 @@ export function releaseBallast(disk: Disk, directory: string): boolean {
 
 export class DiskSpaceMonitor {
   readonly #options: DiskSpaceMonitorOptions
-  #low = false
+  /** The free bytes at the last check, or 0 if the ballast was needed since. */
+  #freeBytes: number = Number.POSITIVE_INFINITY
   #checkedAt: number = Number.NEGATIVE_INFINITY
 
   constructor(options: DiskSpaceMonitorOptions) {
     this.#options = options
   }
 
-  /** True if free space is low. Queries the file system at most once per second. */
+  /** True if less than the reserve is free. */
   get isLow(): boolean {
+    return this.#recentFreeBytes() < this.#options.lowBytes
+  }
+
+  /** True if less than half of the reserve is free. */
+  get isCritical(): boolean {
+    return this.#recentFreeBytes() < this.#options.lowBytes / 2
+  }
+
+  /** Queries the file system at most once per second. */
+  #recentFreeBytes(): number {
     const now = this.#options.clock.monotonicMs()
-    if (now - this.#checkedAt < SPACE_CHECK_MS) return this.#low
+    if (now - this.#checkedAt < SPACE_CHECK_MS) return this.#freeBytes
     this.#checkedAt = now
-    const free = this.#options.disk.freeBytes(this.#options.directory)
-    this.#low = free < this.#options.lowBytes
+    this.#freeBytes = this.#options.disk.freeBytes(this.#options.directory)
     // Delete the ballast file before the disk is completely full, because the next checkpoint needs space before any log can be freed.
-    if (free < this.#options.ballastBytes) this.release()
-    return this.#low
+    if (this.#freeBytes < this.#options.ballastBytes) this.release()
+    return this.#freeBytes
   }
 
   /** Makes the next `isLow` query the file system again. Called when there is less space than expected. */
@@ -72,7 +82,7 @@ export class DiskSpaceMonitor {
 
   /** Marks space as low and deletes the ballast file. Returns false if the file did not exist. */
   release(): boolean {
-    this.#low = true
+    this.#freeBytes = 0
     this.#checkedAt = this.#options.clock.monotonicMs()
     return releaseBallast(this.#options.disk, this.#options.directory)
   }

@@ -104,7 +104,7 @@ export function isDiskFullError(error: unknown): boolean {
 }
 
 /** Returns the system error code, including for errors reported through LevelDB. Returns null if this is not a system error. */
-function failureCode(error: unknown): string | null {
+export function failureCode(error: unknown): string | null {
   const code = systemErrorCode(error)
   if (!isError(error) || code === null || !code.startsWith('LEVEL_')) return code
   // The system's message follows the last colon. The text before it contains paths, which could contain anything.

@@ -1,5 +1,5 @@
 export { openStorage } from './open-storage.ts'
-export { isDiskFullError, StorageRefusedError } from './failure.ts'
+export { failureCode, isDiskFullError, StorageRefusedError } from './failure.ts'
 export { type InspectedStorage, inspectStorage } from './inspect-storage.ts'
 export {
   DamageError,

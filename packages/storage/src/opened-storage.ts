@@ -81,6 +81,9 @@ export function openedStorage(deps: OpenedStorageDeps): Storage {
     get lowOnSpace(): boolean {
       return space.isLow
     },
+    get criticallyLowOnSpace(): boolean {
+      return space.isCritical
+    },
     freeBytes: () => disk.freeBytes(directory),
     sizes,
     hasHeadroomAfter: (bytes) => space.hasHeadroomAfter(bytes),

@@ -79,6 +79,8 @@ export interface Storage {
   readFile(name: string): Uint8Array | null
   /** True if less than 1 GiB is free. The threshold is scaled down on file systems under 4 GiB. Checked about once per second. */
   readonly lowOnSpace: boolean
+  /** True if less than half of that is free. */
+  readonly criticallyLowOnSpace: boolean
   /** Asks the file system for its free space. */
   freeBytes(): number
   /** The limits derived from the size of the disk. */

@@ -131,6 +131,10 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
       'this node has no cluster yet: it is waiting for `nodes`, or has no nodes to bootstrap with or join',
   },
   bootstrap_refused: { level: 'warn', means: 'a node listed in `--bootstrap` or `--join` refused this node' },
+  entries_declined: {
+    level: 'warn',
+    means: 'the disk is nearly full, so this node takes no entries while the other nodes form a quorum',
+  },
   disk_watch: {
     level: 'warn',
     means: 'a disk write or sync is stalled (`handOver`, `stepDown`), or has recovered (`well`)',

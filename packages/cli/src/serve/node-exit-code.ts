@@ -1,5 +1,6 @@
 // Chooses a node's exit code, which indicates to the service manager whether to restart the node or to wait for an operator.
 import { isError } from '@quorate/runtime'
+import { failureCode } from '@quorate/storage'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 
 /** Errors that would recur on every restart. */
@@ -18,7 +19,8 @@ export function exitCodeForFailedStart(error: unknown): ExitCode {
  */
 export function exitCodeForHalt(error: unknown): ExitCode {
   for (let cause = error; isError(cause); { cause } = cause)
-    if (transientErrors.has(codeOf(cause))) return exitCodes.failed
+    if (transientErrors.has(codeOf(cause)) || transientErrors.has(failureCode(cause) ?? ''))
+      return exitCodes.failed
   return exitCodes.needsCare
 }
 

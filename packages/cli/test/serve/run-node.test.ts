@@ -121,6 +121,12 @@ test('a node exits 7 for an error that a restart would repeat, and 1 for a trans
   // The full disk is the cause behind the store's own error.
   for (const code of ['ENOSPC', 'EDQUOT', 'ENOMEM'])
     expect(await halt(failure('FAILED', failure(code))), code).toBe(1)
+  // LevelDB gives the cause only in its message.
+  const ofLevel = (text: string) =>
+    Object.assign(new Error(`IO error: state/000005.log: ${text}`), { code: 'LEVEL_IO_ERROR' })
+  for (const text of ['No space left on device', 'Disk quota exceeded', 'Too many open files'])
+    expect(await halt(failure('FAILED', ofLevel(text))), text).toBe(1)
+  expect(await halt(failure('FAILED', ofLevel('Input/output error')))).toBe(7)
 })
 
 test('a node with an invalid setting exits 2 and prints a hint', async () => {

@@ -20,6 +20,7 @@ import {
 import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../replication/checkpoint/checkpointer.ts'
 import { DiskReserve } from '../replication/checkpoint/disk-reserve.ts'
+import { FollowerSpace } from '../replication/checkpoint/follower-space.ts'
 import { SpaceReclaimer } from '../replication/checkpoint/space-reclaimer.ts'
 import { Scrubber } from '../replication/checkpoint/scrubber.ts'
 import { ShardCopies } from '../replication/checkpoint/shard-copies.ts'
@@ -378,6 +379,7 @@ export class NodeDeps implements NodeContext {
       quiet: this.quiet,
       memory: this.memory,
       reserve: new DiskReserve(this),
+      followerSpace: new FollowerSpace(this),
       checkpoints: this.checkpointer,
       snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,

@@ -156,6 +156,7 @@ export class SnapshotReceiver {
     // The new rows need space alongside the old rows until they replace them. Filling the disk would affect every replica of the node.
     const { storage } = this.#deps
     if (storage.lowOnSpace && !storage.hasHeadroomAfter(incoming.bytes)) return 'refused'
+    if (this.#host.followerSpace.declinesEntries(this.#replica.group)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
     if (chunk.rows.length > 0) await store.stage(this.#replica.group, incoming.generation, chunk.rows)
     incoming.rows += chunk.rows.length

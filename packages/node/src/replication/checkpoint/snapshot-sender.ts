@@ -22,6 +22,8 @@ import type { Replica } from '../group/replica.ts'
 export const SNAPSHOT_WINDOW_BYTES = 1_048_576
 /** An unacknowledged chunk is resent after this delay. */
 const RESEND_MS = 500
+/** A peer with a full disk that has refused a snapshot gets the next only after this time, because each costs the leader a checkpoint. */
+const FULL_PEER_RETRY_MS = 10_000
 
 type SnapshotAnswer = Extract<SnapshotFrame, { readonly type: 'snapshotAnswer' }>
 
@@ -65,6 +67,8 @@ export class SnapshotSender {
   readonly #host: ReplicaHost
   readonly #replica: Replica
   readonly #outgoing = new Map<number, OutgoingSnapshot>()
+  /** When each peer last refused a snapshot. */
+  readonly #refusedAt = new Map<number, number>()
   readonly #retention: LogRetention
   readonly #newId: () => string
   readonly #checkpointer: SenderDeps['checkpointer']
@@ -108,6 +112,7 @@ export class SnapshotSender {
     const outgoing = this.#outgoing.get(answer.from)
     if (outgoing === undefined || outgoing.identity?.id !== answer.snapshot) return
     outgoing.lastAckAt = this.#host.now()
+    if (answer.outcome === 'refused') this.#refusedAt.set(answer.from, outgoing.lastAckAt)
     if (answer.outcome !== 'more') return this.#end(outgoing, answer.outcome === 'installed')
     const { window } = outgoing
     const [first] = window
@@ -127,10 +132,19 @@ export class SnapshotSender {
   stop(): void {
     for (const outgoing of this.#outgoing.values()) this.#end(outgoing, false)
     this.#retention.clear()
+    this.#refusedAt.clear()
+  }
+
+  #isStillFull(peer: number): boolean {
+    const { map, peerHealth } = this.#host
+    if (this.#host.now() - (this.#refusedAt.get(peer) ?? -Infinity) >= FULL_PEER_RETRY_MS) return false
+    const node = map.nodeOf(this.#replica.group, peer)
+    return node !== null && peerHealth.eligibilityOf(node) === 'full'
   }
 
   #start(peer: number): void {
     if (this.#outgoing.has(peer)) return
+    if (this.#isStillFull(peer)) return this.#replica.step({ type: 'snapshotFailed', peer })
     const outgoing: OutgoingSnapshot = {
       peer,
       releasePermit: () => {},

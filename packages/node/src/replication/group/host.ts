@@ -83,7 +83,7 @@ export interface ReplicaHost {
     readonly isStandalone?: boolean
     notify(message: ChannelMessage): void
   }
-  readonly peerHealth: Pick<PeerHealth, 'clockOf'>
+  readonly peerHealth: Pick<PeerHealth, 'clockOf' | 'eligibilityOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<
     Quiescence<NodeReplica>,
@@ -98,6 +98,10 @@ export interface ReplicaHost {
     admit(writtenBytes: number, growthBytes: number): 'DISK_FULL' | 'disk_reserve' | null
     /** Called while there is space. */
     reset(): void
+  }
+  readonly followerSpace: {
+    /** Returns true while the disk is nearly full, and the group can commit without this node. */
+    declinesEntries(group: GroupId): boolean
   }
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {

@@ -1,0 +1,91 @@
+// A follower whose disk is fuller than the others (rule 52).
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { SnapshotReceiver } from '../../../src/replication/checkpoint/snapshot-receiver.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import type { Machine } from '../../support/machine.ts'
+import { codeOf, valueIn, written } from '../../support/test-client.ts'
+
+const MIB = 2 ** 20
+/** The reserve of such a disk is 37.5 MiB. */
+const DISK_BYTES = 100 * MIB
+const VALUE = 'v'.repeat(20_000)
+
+const leave = ({ disk }: Machine, freeBytes: number): void =>
+  void (disk.capacityBytes = disk.usedBytes + freeBytes)
+const lastIndexAt = (machine: Machine): number => machine.shard(1)?.lastIndex ?? NaN
+
+async function startWithFollowerAt(freeBytes: number) {
+  const cluster = new TestCluster()
+  for (const { disk } of cluster.machines) disk.capacityBytes = DISK_BYTES
+  const leader = await cluster.formed()
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  const [full, other] = cluster.followers()
+  leave(full, freeBytes)
+  await cluster.run(1_200)
+  const write = async (count: number): Promise<void> => {
+    for (let at = 0; at < count; at += 1)
+      expect(written(await cluster.wait(client.set(`k${at}`, VALUE)))).toBe(true)
+  }
+  return { cluster, client, leader, full, other, write }
+}
+
+it.each([
+  ['the log', 2],
+  ['a snapshot', 30],
+])(
+  'a nearly full follower takes no entries, and catches up from %s when it has space',
+  async (source, writes) => {
+    const { cluster, full, write } = await startWithFollowerAt(300_000)
+    const before = lastIndexAt(full)
+    await write(writes)
+    await cluster.run(3_000)
+    expect([full.halted, lastIndexAt(full), full.saw('entries_declined').length]).toEqual([null, before, 1])
+    full.disk.capacityBytes = DISK_BYTES
+    await cluster.converged()
+    expect(full.saw('snapshot_installed').length > 0).toBe(source === 'a snapshot')
+  },
+)
+
+it('a nearly full follower takes no entries after a restart either', async () => {
+  const { cluster, full, write } = await startWithFollowerAt(2 * MIB)
+  await write(2)
+  const before = lastIndexAt(full)
+  full.crash({ powerLoss: true })
+  // Other files take the space, so the size of the disk stays the same.
+  vi.spyOn(full.disk.disk, 'totalBytes').mockReturnValue(DISK_BYTES)
+  full.start()
+  await cluster.run(3_000)
+  expect([full.halted, lastIndexAt(full)]).toEqual([null, before])
+})
+
+it('the leader makes few snapshots for a follower that refuses them', async () => {
+  const { cluster, write } = await startWithFollowerAt(300_000)
+  await write(90)
+  await cluster.run(1_000)
+  const receive = vi.spyOn(SnapshotReceiver.prototype, 'receive')
+  onTestFinished(() => receive.mockRestore())
+  await cluster.run(10_000)
+  expect(new Set(receive.mock.calls.map(([{ snapshot }]) => snapshot.id)).size).toBe(1)
+})
+
+it('a follower that still has half of its reserve takes entries', async () => {
+  const { cluster, full, write } = await startWithFollowerAt(25 * MIB)
+  expect(full.status()?.lowOnSpace).toBe(true)
+  await write(2)
+  await cluster.converged()
+})
+
+it('a nearly full follower takes entries again, and votes, once the others are no quorum', async () => {
+  const { cluster, leader, full, other, write } = await startWithFollowerAt(2 * MIB)
+  await write(2)
+  leader.crash({ powerLoss: false })
+  await cluster.until('the other follower leads', () => cluster.leader() === other)
+  await cluster.served()
+  const client = await cluster.client(other.name)
+  await cluster.wait(client.open())
+  expect(valueIn(await cluster.wait(client.get('k1')))).toBe(VALUE)
+  expect(codeOf(await cluster.wait(client.set('more', '1')))).toBe('refused DISK_FULL')
+  expect(written(await cluster.wait(client.del('k1')))).toBe(true)
+  await cluster.converged(1, [full, other])
+})

@@ -14,13 +14,24 @@ if (refusal !== null) {
   process.stderr.write(`${refusal}\n`)
   process.exit(2)
 }
+// The kernel drops a signal that process 1 has no handler for, so a container that is stopped now would run until it is killed.
+const early =
+  process.pid === 1
+    ? Object.entries({ SIGINT: () => process.exit(130), SIGTERM: () => process.exit(143) })
+    : []
+for (const [signal, exit] of early) process.on(signal, exit)
 const environment = { ...process.env }
 const threadsBefore = process.env.UV_THREADPOOL_SIZE ? null : threadsNow()
 // libuv would read an empty variable as one thread.
 process.env.UV_THREADPOOL_SIZE ||= '12'
 // What users install, in a few files. It starts in half the time that hundreds of modules take, and a node that comes back is waited for.
 import('../../../dist/cli.js')
-  .then(({ main }) => main(process.argv.slice(2), { threadsBefore, environment }))
+  .then(({ main }) => {
+    // `main` has its own handlers by the time that it returns its promise.
+    const ended = main(process.argv.slice(2), { threadsBefore, environment })
+    for (const [signal, exit] of early) process.off(signal, exit)
+    return ended
+  })
   .catch((error) => {
     process.stderr.write(`${error?.stack ?? error}\n`)
     process.exitCode = 1

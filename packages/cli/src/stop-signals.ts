@@ -33,8 +33,10 @@ export function stopSignals(
   }
 }
 
-export function onStopSignals(handlers: StopHandlers): void {
+/** `earlier` is aborted if a signal has arrived while the command was loading. */
+export function onStopSignals(earlier: AbortSignal, handlers: StopHandlers): void {
   const handle = stopSignals(handlers, () => performance.now())
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, handle)
   process.on('SIGHUP', handlers.onHangup ?? handle)
+  if (earlier.aborted) queueMicrotask(() => handle('SIGTERM'))
 }

@@ -58,3 +58,38 @@ test('the command line loads neither the node nor the Redis commands before a co
     expect.arrayContaining(['chunk-node.js', 'chunk-commands.js']),
   )
 })
+
+// The agent sends the signal when the launcher has begun to import the program, or when it has handed the signals over to the program.
+test.for([
+  ['the command loads', "process.nextTick(() => process.kill(process.pid, 'SIGTERM'))", 143],
+  [
+    'serve loads',
+    "process.on('removeListener', (name) => name === 'SIGTERM' && !sent++ && process.kill(1, name))",
+    0,
+  ],
+] as const)('as process 1, a node ends on a SIGTERM that arrives while %s', ([, signal, code], context) => {
+  const namespace = ['--map-root-user', '--pid', '--kill-child', '--mount-proc']
+  if (spawnSync('unshare', [...namespace, 'true']).status !== 0) context.skip('cannot create a PID namespace')
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-launcher-'))
+  try {
+    const agent = path.join(directory, 'agent.cjs')
+    const once =
+      "const { runMain } = require('node:module'); let sent = 0; require('node:module').runMain = (...all) => { runMain(...all);"
+    writeFileSync(agent, `${once} ${signal} }`)
+    const serve = [
+      'serve',
+      '--id',
+      'n1',
+      '--data',
+      directory,
+      '--listen',
+      '127.0.0.1:0',
+      '--peer-listen',
+      '127.0.0.1:0',
+    ]
+    const args = [...namespace, process.execPath, '--require', agent, binPath, ...serve]
+    expect(spawnSync('unshare', args, { timeout: 60_000, killSignal: 'SIGKILL' }).status).toBe(code)
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
+})

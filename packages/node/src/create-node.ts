@@ -22,6 +22,7 @@ import { LabelPublisher } from './lifecycle/label-publisher.ts'
 import { AccessControl } from './access/access.ts'
 import { AuditLog } from './access/audit.ts'
 import { TokenUses } from './access/token-uses.ts'
+import type { Accept } from './server/accept-limits.ts'
 import { ClientAcceptor } from './server/native/client-acceptor.ts'
 import { clientService, sharedByClients } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedRuntime, guardWith } from './lifecycle/guarded-runtime.ts'
@@ -419,7 +420,8 @@ class Node implements QuorateNode {
       audit: new AuditLog(deps.now, this.#event),
     })
     this.#clients = clients
-    peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, deps.pairs.acceptor.accept)))
+    const accept: Accept = (one) => (one.isClient === true ? clients : deps.pairs.acceptor).accept(one)
+    peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, accept)))
     own.bound(this.#opened(await this.#runtime.network.listen(own.listens, clients.accept)))
   }
 

@@ -43,6 +43,8 @@ export interface Connection {
   readonly nodeNames?: readonly string[] | undefined
   /** The access token that the dialling side presented. Undefined if no token was presented, and on the dialling side itself. */
   readonly token?: string | undefined
+  /** True for an accepted connection whose dialling side has announced that it speaks the client protocol, even at a peer port. */
+  readonly isClient?: boolean | undefined
   /** Queues one frame; the caller must not touch the bytes afterwards. After close it does nothing. */
   send(frame: Uint8Array): void
   close(): void

@@ -44,3 +44,7 @@ export function isLoopback(address: string): boolean {
 export function isWildcard(address: string): boolean {
   return /^(?:0\.0\.0\.0|\[::(?:ffff:0:0)?\]):/.test(address)
 }
+
+/** Returns the address at which this machine reaches a port that listens on this normalized address. */
+export const localAddressOf = (listens: string): string =>
+  listens.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, 'localhost:')

@@ -1,4 +1,4 @@
-export { isLoopback, isWildcard, normalizeAddress } from './address.ts'
+export { isLoopback, isWildcard, localAddressOf, normalizeAddress } from './address.ts'
 export type { ConnectionInfo, FrameFault, BlackHolePredicate, LinkPredicate } from './memory/faults.ts'
 export { createMemoryNetwork, type MemoryHub, type MemoryNetworkOptions } from './memory/hub.ts'
 export { onceForEach, OriginGuard, parseOrigin, sanitizeName } from './origin-guard.ts'
@@ -13,3 +13,4 @@ export type {
   RefusedPage,
   WebSocketNetworkOptions,
 } from './websocket/options.ts'
+export { createPeerPortNetwork } from './websocket/peer-port-network.ts'

@@ -59,7 +59,7 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
     nodes.stop()
     setTimeout(() => nodes.killAll(), stopDeadlineMs).unref()
   }
-  onStopSignals({
+  onStopSignals(context.signal, {
     stop: (signal) => {
       context.err(`${signal === 'SIGINT' ? '\n' : ''}stopping ${pluralize(nodes.running.length, 'node')}\n`)
       stop(exitCodes.done)

@@ -1,29 +1,48 @@
-// A cluster client that runs inside a node, on behalf of users of the node's Redis and operator ports.
-import { type Cache, type Codec, connect, QuorateError } from '@quorate/client'
-import { createRealRuntime } from '@quorate/runtime'
-import { canBeBearer, createWebSocketNetwork, Credentials } from '@quorate/transport'
+// The network of the clients that run beside a node: those of its Redis and operator ports, and commands in its container.
+import type { MapNode } from '@quorate/protocol'
+import type { Network } from '@quorate/runtime'
+import {
+  createPeerPortNetwork,
+  createWebSocketNetwork,
+  Credentials,
+  localAddressOf,
+  type NetworkTls,
+} from '@quorate/transport'
 import type { ServeFlags } from './options.ts'
+import { type TlsFlags, tlsOf } from './tls-options.ts'
+
+export type NetworkFlags = TlsFlags & Partial<Pick<ServeFlags, 'advertise' | 'peerListen'>>
+
+export interface InternalNetworkDeps {
+  readonly flags: NetworkFlags
+  /** Returns the token to send to an address. */
+  readonly token: (address: string) => string | null
+  /** Returns the nodes of the cluster, as far as they are known. */
+  readonly nodes: () => readonly Pick<MapNode, 'clientAddress' | 'peerAddress'>[]
+}
 
 /**
- * Connects to the cluster as a client with the given token. Without TLS the token is forwarded unencrypted, which is also how this node
- * received it.
+ * With `--advertise`, the addresses for clients may lead nowhere from here, so this network dials peer ports instead.
  *
  * `tlsOptional` covers a migration to TLS, during which some nodes do not support TLS yet and others require it.
  */
-export async function connectInternalClient(
-  address: string,
-  { tlsCert, tlsCa: ca, tlsOptional: optional = false }: Pick<ServeFlags, `tls${'Cert' | 'Ca' | 'Optional'}`>,
-  token: string | null,
-  codec: Codec,
-): Promise<Cache> {
-  if (token !== null && !canBeBearer(token))
-    throw new QuorateError('NOT_ALLOWED', 'not-done', 'the token contains invalid characters')
-  const credentials = tlsCert === undefined ? null : new Credentials(ca === undefined ? {} : { ca })
-  const network = createWebSocketNetwork({
-    tls: credentials === null ? null : { credentials, between: 'clients', optional },
-    token: () => token,
-    direct: true,
+export function createInternalNetwork({ flags, token, nodes }: InternalNetworkDeps): Network {
+  const { advertise, peerListen, tlsOptional: optional = false } = flags
+  const files = tlsOf(flags)
+  const secure = (between: NetworkTls['between']): NetworkTls | null => {
+    if (files === null) return null
+    const own = between === 'nodes' ? (files.peers ?? files) : files.ca === undefined ? {} : { ca: files.ca }
+    return { credentials: new Credentials(own), between, optional }
+  }
+  const clients = createWebSocketNetwork({ tls: secure('clients'), token, direct: true })
+  if (advertise === undefined || peerListen === undefined || peerListen.endsWith(':0')) return clients
+  return createPeerPortNetwork({
+    peers: { tls: secure('nodes'), token, direct: true },
+    fallback: clients,
+    peerAddressOf: (address) =>
+      address === advertise
+        ? localAddressOf(peerListen)
+        : // A node that rejoined with an empty data directory is listed twice for a while, and the newer entry comes later.
+          (nodes().findLast(({ clientAddress }) => clientAddress === address)?.peerAddress ?? null),
   })
-  // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
-  return connect([address], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
 }

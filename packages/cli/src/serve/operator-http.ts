@@ -37,6 +37,8 @@ export interface OperatorHttpDeps {
   readonly redisClients: ReportDeps['redisClients']
   /** Connects to the cluster with the token of a status page viewer. */
   readonly connect: (token: string | null) => Promise<Cache>
+  /** Set if the node has a Redis port. */
+  readonly checkRedis?: (() => Promise<ReadinessCheck>) | undefined
 }
 
 /** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
@@ -64,7 +66,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
   }
 }
 
-interface HandlerContext extends ReportDeps {
+interface HandlerContext extends ReportDeps, Pick<OperatorHttpDeps, 'checkRedis'> {
   readonly node: OperatorHttpDeps['node']
   readonly metrics: Metrics
   readonly page: NodePage
@@ -81,8 +83,10 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
   switch (path) {
     case '/healthz':
       return halted ? { status: 503, body: 'halted\n' } : { status: 200, body: 'ok\n' }
-    case '/readyz':
-      return readiness(node.readiness(), query.has('verbose'))
+    case '/readyz': {
+      const redis = context.checkRedis === undefined ? [] : [await context.checkRedis()]
+      return readiness([...node.readiness(), ...redis], query.has('verbose'))
+    }
     case '/metrics':
       // Metrics require authorization, because they reveal node names and shard sizes. The health checks above are open, because probes
       // have no token.

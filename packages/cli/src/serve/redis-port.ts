@@ -16,6 +16,7 @@ import { createRealProcessMemory, hasRoomInContainer, messageOf, openSockets } f
 import { Credentials, onceForEach } from '@quorate/transport'
 import { CLOCK_CHECK_MS, CorrectedClock } from './corrected-clock.ts'
 import { connectInternalClient } from './internal-client.ts'
+import type { NetworkFlags } from './internal-network.ts'
 import type { ServeFlags } from './options.ts'
 
 export interface RedisPortDeps {
@@ -25,10 +26,7 @@ export interface RedisPortDeps {
   readonly isCluster?: boolean
   /** The node's data directory. Without it, loaded scripts are only in memory. */
   readonly dataDirectory?: string
-  readonly flags: Pick<
-    ServeFlags,
-    `tls${'Cert' | 'Key' | 'Ca' | 'Optional'}` | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`
-  >
+  readonly flags: NetworkFlags & Pick<ServeFlags, `redis${'Cluster' | 'Advertise' | 'Sentinel'}`>
   readonly node: Pick<
     QuorateNode,
     | 'admits'
@@ -118,7 +116,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     readablePrefixes: (token) => node.readablePrefixes(token ?? undefined),
     mayResetStats: (token) => node.admits(token ?? undefined, 'write'),
     allowsAnonymous: () => node.admits(undefined),
-    connect: (token) => connectInternalClient(clientAddress, flags, token, redisCodec),
+    connect: (token) => connectInternalClient(node, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (from, resume) => node.openShare(from, resume),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),

@@ -7,7 +7,9 @@ import {
   type NodeSettings,
   type QuorateNode,
 } from '@quorate/node'
+import type { ClusterMember } from '@quorate/protocol'
 import type { RedisServer } from '@quorate/redis'
+import { createRealTimers } from '@quorate/runtime'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anyCodec } from '../any-codec.ts'
@@ -16,10 +18,12 @@ import type { Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { isPoolSmall, letHeapGrow, limitYoungGeneration, optimizeSooner } from '../process-tuning.ts'
 import { onStopSignals } from '../stop-signals.ts'
+import { createInternalNetwork } from './internal-network.ts'
 import { createLog } from './log.ts'
 import { type ServeFlags, settingNames } from './options.ts'
 import type { OperatorHttpDeps } from './operator-http.ts'
 import { RecentEvents } from './recent-events.ts'
+import { RedisReadiness } from './redis-readiness.ts'
 import { type Port, type Process, runNode } from './run-node.ts'
 import { AdminToken } from './admin-token.ts'
 import { networkTlsOf, tlsOf } from './tls-options.ts'
@@ -109,18 +113,27 @@ const httpOf = (
     const { openOperatorHttp } = await import('./operator-http.ts')
     const connect = async (token: string | null): Promise<Cache> => {
       const { connectInternalClient } = await import('./internal-client.ts')
-      return connectInternalClient(node.clientAddress, flags, token, anyCodec)
+      return connectInternalClient(node, flags, token, anyCodec)
     }
     const { id: name, allowHost: allowHosts = [], allowOrigin: allowOrigins = [] } = flags
     const { listen, peerListen, advertise = listen, peerAdvertise = peerListen } = flags
     const ownNames = [hostname(), listen, peerListen, advertise, peerAdvertise]
     const tls = networkTlsOf(flags)
     const deps = { address, name, node, ownNames, allowHosts, allowOrigins, tls, log }
-    const port = await openOperatorHttp({ ...deps, ...reports, connect })
+    const hasRedis = flags.redis !== undefined || flags.redisCluster !== undefined
+    const checkRedis = hasRedis ? redisCheckOf(node, flags) : undefined
+    const port = await openOperatorHttp({ ...deps, ...reports, connect, checkRedis })
     opened(port.address)
     return port
   },
 })
+
+function redisCheckOf(node: QuorateNode, flags: ServeFlags): OperatorHttpDeps['checkRedis'] {
+  const members = (): readonly ClusterMember[] => node.portLink().members()
+  const network = createInternalNetwork({ flags, token: () => null, nodes: members })
+  const readiness = new RedisReadiness({ network, timers: createRealTimers(), members })
+  return () => readiness.check()
+}
 
 /** Defines a Redis port, which is added to `servers` when it opens. Its commands are executed by a client inside this node. */
 const redisOf = (
@@ -166,7 +179,7 @@ function processOf(context: CliContext, flags: ServeFlags, log: (event: NodeEven
     // Under `quorate dev`, do not wait for replacement replicas, because the other nodes are stopping too.
     stopTimeoutMs: flags.stopOnStdinEnd ? 0 : flags.stopTimeout,
     onStop: (stop, fastStop) => {
-      onStopSignals({
+      onStopSignals(context.signal, {
         stop,
         fastStop,
         force: () => process.exit(exitCodes.interrupted),

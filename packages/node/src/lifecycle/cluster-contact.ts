@@ -17,9 +17,10 @@ export function membersOf(deps: NodeDeps): ClusterMember[] {
   const own: DirId = deps.storage.identity.dirId
   // A node that rejoined with an empty data directory is listed twice for a while. The newer entry comes later, so it wins.
   const byName = new Map((deps.map.map?.nodes ?? []).map((node) => [node.name, node]))
-  return [...byName.values()].map(({ name, clientAddress, dirId }) => ({
+  return [...byName.values()].map(({ name, clientAddress, peerAddress, dirId }) => ({
     name,
     clientAddress,
+    peerAddress,
     isOwn: dirId === own,
     isActive: dirId === own || deps.peerHealth.isActive(dirId),
   }))

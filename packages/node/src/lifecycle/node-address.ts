@@ -1,7 +1,7 @@
 // A node's listen addresses and advertised addresses. They differ if the node is reached through a proxy, a container's network or a host
 // name.
 import { QuorateError } from '@quorate/protocol'
-import { isWildcard, normalizeAddress } from '@quorate/transport'
+import { isWildcard, localAddressOf, normalizeAddress } from '@quorate/transport'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
 import type { NodeEvent } from '../event.ts'
 
@@ -47,7 +47,7 @@ export class PortAddress {
 
   /** The address to use on this machine itself. */
   get local(): string {
-    return this.#listens.replace(/^0\.0\.0\.0:/, '127.0.0.1:').replace(/^\[::\]:/, 'localhost:')
+    return localAddressOf(this.#listens)
   }
 
   bound(address: string): void {

@@ -19,6 +19,7 @@ export interface PortLink {
 export interface ClusterMember {
   readonly name: string
   readonly clientAddress: string
+  readonly peerAddress: string
   readonly isOwn: boolean
   /** True for this node, and for a peer that it has heard from within the election timeout. */
   readonly isActive: boolean

@@ -69,7 +69,10 @@ class WebSocketSender {
 }
 
 /** The information about the peer that is available before the first frame. */
-export type RemoteInfo = Pick<Connection, 'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token'>
+export type RemoteInfo = Pick<
+  Connection,
+  'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token' | 'isClient'
+>
 
 export interface SocketDeps {
   /** `other` and `wire` may still be updated until the connection opens. */
@@ -83,6 +86,7 @@ export class WebSocketConnection implements Connection {
   readonly remote: string
   readonly listensAt: string | undefined
   readonly token: string | undefined
+  readonly isClient: boolean | undefined
   readonly #socket: WebSocket
   readonly #deps: SocketDeps
   readonly #sender: WebSocketSender
@@ -96,6 +100,7 @@ export class WebSocketConnection implements Connection {
     this.remote = other.remote
     this.listensAt = other.listensAt
     this.token = other.token
+    this.isClient = other.isClient
     this.#socket = socket
     this.#deps = deps
     this.#sender = new WebSocketSender(socket, wire, (frame) => this.#handlers?.frame(frame))

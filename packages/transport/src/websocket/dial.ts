@@ -8,7 +8,7 @@ import { offerDirectChannel } from '../direct/pairing.ts'
 import { sanitizeText } from '../origin-guard.ts'
 import { nodeNamesIn } from '../tls/node-names.ts'
 import { SPEAKS_PLAIN, WebSocketConnection } from './connection.ts'
-import { commonOptions, type NetworkTls, type WebSocketSettings } from './options.ts'
+import { CLIENT_HEADER, commonOptions, type NetworkTls, type WebSocketSettings } from './options.ts'
 import { Wire } from './wire.ts'
 
 /** Real sockets need real timers, so these timers are not injected. */
@@ -17,6 +17,9 @@ const timers = createRealTimers()
 const REFUSAL_BYTES_MAX = 1_024
 
 const REFUSED = 'the peer may have rejected the certificate of this node: see handshake_refused in its log'
+
+/** The reason for closing a connection that was announced as a client's, if the other side has not confirmed that. */
+export const CLIENT_UNCONFIRMED = 'the peer port does not accept clients'
 
 /** Opens outgoing connections. If TLS is optional, remembers which addresses do not support TLS yet. */
 export class Dialler {
@@ -73,7 +76,10 @@ function dial(
   const socket = new WebSocket(url, {
     ...commonOptions(settings),
     ...(tls === null ? {} : secureOptions(tls, address)),
-    ...(token === null ? {} : { headers: { authorization: `Bearer ${token}` } }),
+    headers: {
+      ...(token !== null && { authorization: `Bearer ${token}` }),
+      ...(settings.announcesClient && { [CLIENT_HEADER]: '1' }),
+    },
     generateMask: (mask) => void mask.fill(0),
     // Hook into the request to observe the TCP connect, because `ws` exposes the socket only after the peer has responded.
     finishRequest: (request) => {
@@ -101,8 +107,9 @@ function dial(
         hasSentCertificate && reason.startsWith('ECONNRESET') ? `${reason}; ${REFUSED}` : reason,
       ),
   })
-  socket.once('upgrade', ({ socket: raw }) => {
+  socket.once('upgrade', ({ socket: raw, headers }) => {
     hasSentCertificate = false
+    if (settings.announcesClient && !(CLIENT_HEADER in headers)) return abort(CLIENT_UNCONFIRMED)
     wire.socket = raw
     if (tls?.between === 'nodes') other.nodeNames = nodeNamesOf(raw)
   })
@@ -160,7 +167,7 @@ async function readRefusal(response: IncomingMessage, abort: (reason: string) =>
   abort(`Unexpected server response: ${response.statusCode}${description === '' ? '' : `: ${description}`}`)
 }
 
-function deadConnection(remote: string, handlers: ConnectionHandlers, reason: string): Connection {
+export function deadConnection(remote: string, handlers: ConnectionHandlers, reason: string): Connection {
   void Promise.resolve().then(() => handlers.closed(reason))
   return { remote, bufferedBytes: 0, send: () => undefined, close: () => undefined }
 }

@@ -19,6 +19,7 @@ import { type HttpHandlers, createHttpListener, createHttpsListener } from './ht
 import {
   type WebSocketNetworkOptions,
   type WebSocketSettings,
+  CLIENT_HEADER,
   commonOptions,
   webSocketSettings,
 } from './options.ts'
@@ -67,6 +68,9 @@ async function listen(
       else decide(false, 403, refusal, plainText)
     },
   })
+  sockets.on('headers', (headers, request) => {
+    if (CLIENT_HEADER in request.headers) headers.push(`${CLIENT_HEADER}: 1`)
+  })
   const options = {
     // These timeouts keep a client that never finishes its request from holding a socket forever.
     headersTimeout: settings.handshakeTimeoutMs,
@@ -82,7 +86,8 @@ async function listen(
       sockets.handleUpgrade(request, socket, head, (opened) => {
         const other = { ...callerOf(request, settings), listensAt }
         const wire = new Wire(socket)
-        if (settings.direct) acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
+        if (settings.direct || other.isClient === true)
+          acceptDirectChannel(request.socket, settings.maxFrameBytes, wire)
         const connection = new WebSocketConnection(opened, { other, wire, settings })
         connection.attach(accept(connection))
       })
@@ -146,6 +151,7 @@ function callerOf({ socket, headers }: IncomingMessage, { tls }: WebSocketSettin
   return {
     remote: formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0),
     ...(token === undefined ? {} : { token }),
+    ...(CLIENT_HEADER in headers && { isClient: true }),
     ...(tls?.between === 'nodes' && 'encrypted' in socket ? { nodeNames: nodeNamesOf(socket) } : {}),
   }
 }

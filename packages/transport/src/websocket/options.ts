@@ -31,7 +31,12 @@ export interface WebSocketNetworkOptions {
    * still opened and closed through its socket, with the same checks. Default false.
    */
   readonly direct?: boolean
+  /** Announces each dialled connection as a client's, and gives it up unless the other side confirms that. Default false. */
+  readonly announcesClient?: boolean
 }
+
+/** The header of the upgrade request that announces a client, and of the response that confirms it. */
+export const CLIENT_HEADER = 'quorate-client'
 
 export interface NetworkTls {
   readonly credentials: Credentials
@@ -70,6 +75,7 @@ const defaults: WebSocketSettings = {
   tls: null,
   token: () => null,
   direct: false,
+  announcesClient: false,
 }
 
 /** @throws RangeError if `allowOrigins` contains an invalid origin. */

@@ -1,0 +1,69 @@
+// Connects a command that runs in a node's container, as under `docker exec`, where the addresses for clients may lead nowhere. The
+// command inherits the node's variables, and reaches the cluster as that node does.
+import { type Cache, connect, type ConnectOptions } from '@quorate/client'
+import { createRealRuntime } from '@quorate/runtime'
+import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
+import { requiresTls } from './access.ts'
+import { createInternalNetwork, type NetworkFlags } from './serve/internal-network.ts'
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+const TLS_VARIABLES = {
+  tlsCert: 'QUORATE_TLS_CERT',
+  tlsKey: 'QUORATE_TLS_KEY',
+  tlsCa: 'QUORATE_TLS_CA',
+  tlsPeerCert: 'QUORATE_TLS_PEER_CERT',
+  tlsPeerKey: 'QUORATE_TLS_PEER_KEY',
+  tlsPeerCa: 'QUORATE_TLS_PEER_CA',
+} as const
+
+/** Connects as usual, unless the environment is that of a node with an advertised address, and one of the endpoints is that node. */
+export async function connectFromHere(
+  environment: Environment,
+  endpoints: readonly string[],
+  options: ConnectOptions,
+): Promise<Cache> {
+  const { tls, token = null, ...others } = options
+  const flags = ownNodeIn(environment, endpoints)
+  const wantsTls = typeof tls === 'object' || requiresTls(endpoints)
+  const isUsable = wantsTls === (flags?.tlsCert !== undefined) && (token === null || canBeBearer(token))
+  if (flags === null || !isUsable) return connect(endpoints, options)
+  let cache: Cache | null = null
+  const network = createInternalNetwork({
+    flags,
+    token: (address) => (wantsTls || tls === false || isLoopback(address) ? token : null),
+    nodes: () => cache?.shardMap().nodes ?? [],
+  })
+  cache = await connect([flags.advertise], { ...others, runtime: createRealRuntime({ network }) })
+  return cache
+}
+
+function ownNodeIn(
+  environment: Environment,
+  endpoints: readonly string[],
+): (NetworkFlags & { readonly advertise: string }) | null {
+  const advertise = addressIn(environment['QUORATE_ADVERTISE'])
+  const listen = addressIn(environment['QUORATE_LISTEN'])
+  const peerListen = addressIn(environment['QUORATE_PEER_LISTEN'])
+  if (advertise === null || listen === null || peerListen === null) return null
+  const own = [advertise, localAddressOf(listen)].map(withLoopbackIp)
+  if (!endpoints.some((one) => own.includes(withLoopbackIp(one.replace(/^quorates:\/\//, ''))))) return null
+  const files = Object.entries(TLS_VARIABLES).filter(([, variable]) => variable in environment)
+  return {
+    ...Object.fromEntries(files.map(([flag, variable]) => [flag, environment[variable]])),
+    tlsOptional: /^(?:true|yes|on|1)$/i.test(environment['QUORATE_TLS_OPTIONAL'] ?? ''),
+    advertise,
+    peerListen,
+  }
+}
+
+const withLoopbackIp = (address: string): string => address.replace(/^localhost:/, '127.0.0.1:')
+
+/** An invalid address is for `serve` to report. */
+function addressIn(text = ''): string | null {
+  try {
+    return normalizeAddress(text)
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,23 @@
+// A cluster client that runs inside a node, on behalf of users of the node's Redis and operator ports.
+import { type Cache, type Codec, connect, QuorateError } from '@quorate/client'
+import type { QuorateNode } from '@quorate/node'
+import { createRealRuntime } from '@quorate/runtime'
+import { canBeBearer } from '@quorate/transport'
+import { createInternalNetwork, type NetworkFlags } from './internal-network.ts'
+
+/**
+ * Connects to the cluster as a client with the given token. Without TLS the token is forwarded unencrypted, which is also how this node
+ * received it.
+ */
+export async function connectInternalClient(
+  node: Pick<QuorateNode, 'clientAddress' | 'portLink'>,
+  flags: NetworkFlags,
+  token: string | null,
+  codec: Codec,
+): Promise<Cache> {
+  if (token !== null && !canBeBearer(token))
+    throw new QuorateError('NOT_ALLOWED', 'not-done', 'the token contains invalid characters')
+  const network = createInternalNetwork({ flags, token: () => token, nodes: () => node.portLink().members() })
+  // Disable the near cache, because the ports that use this client promise linearizable reads that do not depend on clocks.
+  return connect([node.clientAddress], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
+}

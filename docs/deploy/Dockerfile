@@ -1,7 +1,7 @@
 # The image of a node, from the package that `npm pack` makes: see docs/operations/start.md. Its settings are QUORATE_ variables.
 FROM node:24-slim
-COPY quorate-*.tgz /tmp/package/
-RUN npm install --global /tmp/package/quorate-*.tgz && rm -r /tmp/package && install -d -o node -g node /data
+COPY quorate-0.7.0-dev.tgz /tmp/quorate.tgz
+RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && install -d -o node -g node /data
 USER node
 VOLUME /data
 ENV UV_THREADPOOL_SIZE=12 \

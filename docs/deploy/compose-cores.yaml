@@ -2,8 +2,9 @@
 #   docker compose --file compose-cores.yaml --env-file quorate.env up --detach
 # For another node, copy a service and its volume with the next number.
 x-node: &node
-  build: .
   image: quorate:0.7.0-dev
+  # You build this image yourself. An image of that name in a registry would be somebody else's.
+  pull_policy: never
   restart: unless-stopped
   # Other machines reach the nodes at this machine's address, without mapped ports.
   network_mode: host

@@ -1,8 +1,9 @@
-# Three nodes on one machine, for applications in the same network: `connect('quorate://n1:7400,n2:7400,n3:7400')`.
-# Prometheus in that network scrapes n1:7600, n2:7600 and n3:7600. No port is published to the host.
+# Three nodes on one machine, for applications in the same Compose network: `connect('quorate://n1:7400,n2:7400,n3:7400')`, or
+# redis://n1:7450. Prometheus there scrapes n1:7600, n2:7600 and n3:7600. For applications outside, add compose-ports.yaml.
 x-node: &node
-  build: .
   image: quorate:0.7.0-dev
+  # You build this image yourself. An image of that name in a registry would be somebody else's.
+  pull_policy: never
   restart: unless-stopped
   # Stopping takes up to ten seconds, and two minutes more while copies are in transit (QUORATE_STOP_TIMEOUT).
   stop_grace_period: 150s
@@ -10,6 +11,7 @@ x-node: &node
 x-environment: &environment
   QUORATE_BOOTSTRAP: n1=n1:7500,n2=n2:7500,n3=n3:7500
   QUORATE_MAX_BYTES: 1GiB
+  QUORATE_REDIS: 0.0.0.0:7450
 
 services:
   n1:

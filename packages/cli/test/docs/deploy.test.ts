@@ -94,6 +94,24 @@ test('the nodes of compose.yaml list one another as peers, and each node has a v
   }
 })
 
+test('compose-ports.yaml advertises the ports that it publishes', async () => {
+  const { services } = parse(read('compose.yaml'), { merge: true }) as Compose
+  const published = parse(read('compose-ports.yaml').replaceAll('${ADDRESS:-127.0.0.1}', '10.0.0.1'), {
+    merge: true,
+  })
+  for (const [name, { environment }] of Object.entries(services)) {
+    const { environment: more, ports } = published.services[name]
+    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...environment, ...more })
+    const redis = (settings['redisAdvertise'] as { name: string; address: string }[]).find(
+      (one) => one.name === name,
+    )
+    expect(settings).toMatchObject({ listen: '0.0.0.0:7400', redis: '0.0.0.0:7450' })
+    expect(ports).toEqual(
+      expect.arrayContaining([`${String(settings['advertise'])}:7400`, `${redis?.address}:7450`]),
+    )
+  }
+})
+
 interface Service {
   readonly metadata: { readonly name: string }
   readonly spec: {
@@ -236,6 +254,7 @@ describe('several nodes on one machine', () => {
 
 test('the deployment files and the operations pages name the current package version', () => {
   const strings = [
+    read('Dockerfile'),
     read('compose.yaml'),
     read('compose-cores.yaml'),
     read('kubernetes.yaml'),

@@ -3,6 +3,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { backup } from './backup.ts'
 import { benchAliases } from './bench-aliases.ts'
 import { browser } from './browser.ts'
+import { containers } from './containers/containers.ts'
 import { simulatedDrain } from './drain.ts'
 import { elastic } from './elastic.ts'
 import { eviction } from './eviction.ts'
@@ -48,6 +49,7 @@ const checks = [
   sharedMachines,
   moreCores,
   kubernetes,
+  containers,
   browser,
   pageScreenshots,
   nextJs,

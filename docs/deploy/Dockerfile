@@ -1,7 +1,10 @@
 # The image of a node, from the package that `npm pack` makes: see docs/operations/start.md. Its settings are QUORATE_ variables.
 FROM node:24-slim
 COPY quorate-0.7.0-dev.tgz /tmp/quorate.tgz
-RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && install -d -o node -g node /data
+# npm goes on without an optional dependency that it cannot install, but a node needs LevelDB.
+RUN npm install --global /tmp/quorate.tgz && rm /tmp/quorate.tgz && \
+    node --require "$(npm root --global)/quorate/node_modules/classic-level" --eval '' && \
+    install -d -o node -g node /data
 USER node
 VOLUME /data
 ENV UV_THREADPOOL_SIZE=12 \

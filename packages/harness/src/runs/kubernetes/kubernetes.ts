@@ -133,10 +133,10 @@ function commandsOf(heading: string): string {
 /** Returns the URL that the page gives to applications. */
 const urlOf = (scheme: string): string => new RegExp(`\`(${scheme}://.+?)\``).exec(readPage(PAGE))?.[1] ?? ''
 
-/** Rejects at the first command that fails. */
+/** Rejects at the first command that fails, with the output of all commands. */
 async function shell(directory: string, commands: string): Promise<void> {
   const env = { ...process.env, ...kubectlEnvironment(directory) }
-  const script = `${kubectlFunction(directory)}${commands}`
+  const script = `exec >&2${kubectlFunction(directory)}${commands}`
   await outputOf('sh', ['-ec', script], { cwd: checkout, env, timeout: COMMANDS_TIMEOUT_MS })
 }
 

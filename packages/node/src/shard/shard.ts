@@ -187,7 +187,8 @@ export class Shard implements ReplicaBehaviour {
     const lacksLevel = this.#host.requireLevel(header.level)
     if (lacksLevel !== null) return requester.refused(lacksLevel)
     const admission = this.#host.memory.admission
-    if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
+    if (admission === 'diskFull' && !deletesOnly)
+      return requester.refused(this.#host.eligibility.refusalForSpace(replica))
     if (!deletesOnly && this.#host.eligibility.quorumIsFull(replica)) return requester.refused('DISK_FULL')
     if (admission === 'overloaded') return requester.refused('checkpoint_lag')
     if (replica.proposals.queuedBytes + headroomFor(bytes.length) > QUEUED_BYTES)

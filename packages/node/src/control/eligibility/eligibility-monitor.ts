@@ -83,6 +83,19 @@ export class EligibilityMonitor {
   }
 
   /**
+   * Returns the refusal for a write that lacks disk space. If the other voters are a quorum with space, one of them is about to lead, so the
+   * client should retry, which it does not after `DISK_FULL`.
+   */
+  refusalForSpace({ group, incarnation, raft }: NodeReplica): 'DISK_FULL' | 'not_ready' {
+    const { map, peerHealth } = this.#deps
+    const hasSpace = (voter: number): boolean => {
+      const node = voter === incarnation ? null : map.nodeOf(group, voter)
+      return node !== null && peerHealth.isEligible(node)
+    }
+    return isQuorum(raft.configuration, hasSpace) ? 'not_ready' : 'DISK_FULL'
+  }
+
+  /**
    * Checks for a stalled disk on each tick, so that groups do not wait for a hanging write or sync while other nodes could lead them.
    * Returns true if the verdict changed. The caller must then, in the same tick, check every replica that leads or was waiting to campaign.
    */

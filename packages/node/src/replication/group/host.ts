@@ -122,6 +122,8 @@ export interface ReplicaHost {
     readonly mayLead: boolean
     /** Returns true if only full disks keep a quorum of the group from accepting more log entries. */
     quorumIsFull(replica: NodeReplica): boolean
+    /** Returns `not_ready` if only this node's disk is in the way, because another node is about to lead then. */
+    refusalForSpace(replica: NodeReplica): 'DISK_FULL' | 'not_ready'
     /** Transfers leadership to another voter. Called by a leader that has stopped applying entries. */
     resign(replica: NodeReplica): void
   }

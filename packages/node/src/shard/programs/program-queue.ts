@@ -171,7 +171,8 @@ export class ProgramQueue {
     if (lacksLevel !== null) return lacksLevel
     if (host.memory.admission === 'diskFull' || host.eligibility.quorumIsFull(replica)) {
       const refusal = this.#refusalOnFullDisk(writes)
-      if (refusal !== null) return refusal
+      if (refusal !== null)
+        return refusal === 'DISK_FULL' ? host.eligibility.refusalForSpace(replica) : refusal
     } else host.reserve.reset()
     return writes.storesValues ? admission.admitProgram(writes) : nothingReserved
   }

@@ -1,5 +1,6 @@
 // A follower whose disk is fuller than the others (rule 52).
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { EligibilityMonitor } from '../../../src/control/eligibility/eligibility-monitor.ts'
 import { SnapshotReceiver } from '../../../src/replication/checkpoint/snapshot-receiver.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
@@ -88,4 +89,17 @@ it('a nearly full follower takes entries again, and votes, once the others are n
   expect(codeOf(await cluster.wait(client.set('more', '1')))).toBe('refused DISK_FULL')
   expect(written(await cluster.wait(client.del('k1')))).toBe(true)
   await cluster.converged(1, [full, other])
+})
+
+it('a leader whose disk alone is full tells clients to retry until another node leads', async () => {
+  const { cluster, client, leader } = await startWithFollowerAt(DISK_BYTES)
+  // Without its transfers, the leader stays in the state that otherwise lasts for a round trip.
+  const shed = vi.spyOn(EligibilityMonitor.prototype, 'shedLeadership').mockReturnValue()
+  onTestFinished(() => shed.mockRestore())
+  leave(leader, 2 * MIB)
+  await cluster.run(1_200)
+  expect(codeOf(await cluster.wait(client.set('a', '1')))).toBe('refused OVERLOADED')
+  leave(cluster.followers()[0], 2 * MIB)
+  await cluster.run(1_500)
+  expect(codeOf(await cluster.wait(client.set('a', '1')))).toBe('refused DISK_FULL')
 })

@@ -1,8 +1,7 @@
 // Determines which nodes run on the same machine, from their `host` labels and their addresses.
 //
 // If all nodes have one address, no placement is better than another, so the addresses move no replica.
-import type { ClusterPlan, DirId, MapGroup, MapNode } from '@quorate/protocol'
-import { isSuperseded } from './superseded.ts'
+import { type ClusterPlan, type DirId, isSuperseded, type MapGroup, type MapNode } from '@quorate/protocol'
 
 /**
  * Returns the machine of each node, or null if it is unknown. A `host` label takes precedence over an address.

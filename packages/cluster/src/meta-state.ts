@@ -6,11 +6,12 @@ import {
   decodeShardMap,
   emptyShardMap,
   encodeShardMap,
-  validateShardMap,
   limits,
   type MapGroup,
   META_GROUP,
   type ShardMap,
+  supersededName,
+  validateShardMap,
 } from '@quorate/protocol'
 import type { AppliedEntry, Frozen, ReplicatedState, RowChange, RowKey } from '@quorate/state-machine'
 import type { BanCommand } from './ban-command.ts'
@@ -25,7 +26,6 @@ import { changeSlots } from './slots/change-slots.ts'
 import { epochOfIndex, stateAfterRecovery, recoveriesBefore } from './slots/recovered-numbers.ts'
 import type { SlotCommand, SlotReport } from './slots/slot-command.ts'
 import { decodeSlotRecord, encodeSlotRecord, noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
-import { supersededName } from './superseded.ts'
 
 /** The row kinds for the map, the plan and the slot moves, in storage order. Shards use lower kinds. */
 const MAP_ROW_KIND = 16

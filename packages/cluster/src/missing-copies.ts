@@ -4,6 +4,7 @@ import {
   type ClusterPlan,
   type DirId,
   type GroupId,
+  isSuperseded,
   type MapGroup,
   META_GROUP,
   type ShardMap,
@@ -12,7 +13,6 @@ import { nodesWithCopy } from './joining-nodes.ts'
 import { desiredMetaReplicas } from './change-members.ts'
 import { countMachines, machinesOf } from './machines.ts'
 import { oddAtMost } from './plan-copies.ts'
-import { isSuperseded } from './superseded.ts'
 
 /** One node's current view of all nodes, including itself. */
 export interface ReplicationView {

@@ -1,11 +1,17 @@
 // The planner's working copy of the replica placement. Each planned move is applied to it immediately, so that later moves take it into
 // account.
-import type { ClusterPlan, DirId, GroupId, MapGroup, ShardMap } from '@quorate/protocol'
+import {
+  type ClusterPlan,
+  type DirId,
+  type GroupId,
+  isSuperseded,
+  type MapGroup,
+  type ShardMap,
+} from '@quorate/protocol'
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
 import type { PlacementViews, PlannedMove } from './placement-plan.ts'
 import { spreadPenalty, classifyDomains, type FailureDomain, failureDomainsOf } from './spread.ts'
-import { isSuperseded } from './superseded.ts'
 
 /** A node and its state, as the planner sees them. */
 export interface DraftNode extends FailureDomain {

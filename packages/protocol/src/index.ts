@@ -130,6 +130,7 @@ export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pub
 // The shard map: which group has a slot, and which nodes host a group.
 export type * from './shard-map.ts'
 export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotEncoding } from './map/shard-map-codec.ts'
+export { isSuperseded, supersededName } from './map/superseded.ts'
 export { validateShardMap } from './map/check-shard-map.ts'
 export { defaultShards, validateMaxBytes } from './shard-count.ts'
 

@@ -1,6 +1,6 @@
 // The readiness check of a new node. A rolling replacement must not proceed to the next node while expected replicas are still missing.
-import { isSuperseded, type MissingCopy } from '@quorate/cluster'
-import { type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
+import type { MissingCopy } from '@quorate/cluster'
+import { type DirId, isSuperseded, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { isWaitedFor } from '../control/members/replication-monitor.ts'
 import type { ReadinessCheck } from '../status.ts'
 

@@ -1,7 +1,6 @@
 // Detects nodes that have been silent for long enough to be replaced. The meta group's leader decides, and reports the downtimes to the
 // other members so that its successor can continue from them (decision 25).
-import { isSuperseded } from '@quorate/cluster'
-import { type DirId, limits, type MapNode } from '@quorate/protocol'
+import { type DirId, isSuperseded, limits, type MapNode } from '@quorate/protocol'
 import { REPORT_VALIDITY_TICKS, REPORT_INTERVAL_TICKS } from './failure-report-table.ts'
 
 /**

@@ -1,7 +1,6 @@
 // Checks that a peer's certificate covers the node that the peer claims to be. Without TLS, `certificateNames` is undefined and nothing is
 // checked.
-import { supersededName } from '@quorate/cluster'
-import type { DirId } from '@quorate/protocol'
+import { type DirId, supersededName } from '@quorate/protocol'
 
 /** A certificate with this name is valid for every node. */
 const WILDCARD = '*'

@@ -39,6 +39,12 @@ export interface NodeStatus {
   readonly redis?: RedisSettings
   /** True while the disk is so full that writes are refused. */
   readonly lowOnSpace: boolean
+  /** The file system of the data directory. Absent from older nodes. */
+  readonly disk?: {
+    readonly freeBytes: number
+    /** With fewer free bytes, `lowOnSpace` is true. */
+    readonly reserveBytes: number
+  }
   /** The write-ahead log, counted since the process started. */
   readonly log: {
     readonly batches: number

@@ -1,6 +1,6 @@
 // Builds the node's status document on demand.
 import { isDefaultRedisSettings, NODE_FEATURES } from '@quorate/protocol'
-import { buildVersion } from '@quorate/runtime'
+import { buildVersion, DiskError } from '@quorate/runtime'
 import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../control/members/map-holder.ts'
@@ -121,6 +121,16 @@ function logStatus(
   return { batches, syncs, bytesWritten, meanWriteMs }
 }
 
+/** Omits the sizes if the file system cannot be queried, because the rest of the status matters most when a disk fails. */
+function diskStatus({ storage }: NodeDeps): Pick<NodeStatus, 'disk'> {
+  try {
+    return { disk: { freeBytes: storage.freeBytes(), reserveBytes: storage.sizes.lowBytes } }
+  } catch (error) {
+    if (error instanceof DiskError) return {}
+    throw error
+  }
+}
+
 export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
@@ -149,6 +159,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     maxBytes: deps.map.bytesMax,
     ...(!isDefaultRedisSettings(deps.plan.record.plan.redis) && { redis: deps.plan.record.plan.redis }),
     lowOnSpace: storage.lowOnSpace,
+    ...diskStatus(deps),
     log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),

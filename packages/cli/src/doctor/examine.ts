@@ -1,22 +1,15 @@
 // All checks of `quorate doctor`, keyed by the names used in machine-readable output.
+import { absentNodes } from './absent-nodes.ts'
 import { exceededLimits, slowNearCaches, throttledClients } from './client-checks.ts'
+import { fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import { distantLeaders, unmetPreference } from './leader-checks.ts'
-import {
-  invalidCertificates,
-  expiringCertificates,
-  lowMemory,
-  slowDisks,
-  skewedClocks,
-} from './machine-checks.ts'
+import { invalidCertificates, expiringCertificates, lowMemory, skewedClocks } from './machine-checks.ts'
 import {
   drainedNodes,
-  fullDisks,
   nonServingNodes,
   mixedVersions,
-  silentNodes,
   unfinalizedUpgrade,
-  unhealthyDisks,
   unreachableNodes,
 } from './node-checks.ts'
 import {
@@ -47,13 +40,13 @@ export const checks: Readonly<Record<string, Check>> = {
   'shards are served': unservedShards,
   /** A cluster that is still forming. */
   'slots are assigned': unassignedSlots,
-  /** A silent or lost node. */
-  'nodes are heard': silentNodes,
+  /** A silent or lost node, or the former data directory of a node. */
+  'nodes are heard': absentNodes,
   /** A node that this machine cannot reach. */
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
-  /** A full disk. */
+  /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. */
   'disks have space': fullDisks,
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
@@ -93,7 +86,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes are replaced': replacementDisabled,
   /** A node that leads too many shards, although leaders should be spread. */
   'leaders are even': unevenLeaders,
-  /** A leader whose round trip to a majority is twice as long as another node's would be, and at least 10 ms longer. */
+  /** A leader whose round trip to a majority is twice as long as another node's would be, and at least 10 ms longer, unless you prefer that leader. */
   'leaders are near': distantLeaders,
   /** A shard without a copy on a node that `--prefer-leaders` names, or an older node that suspends the preference. */
   'leaders can be preferred': unmetPreference,

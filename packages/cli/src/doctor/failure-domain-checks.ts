@@ -1,7 +1,16 @@
 // Checks whether copies of a shard could fail together (docs/internals/shards.md, "Placement of replicas").
-import type { NodeView } from '@quorate/client'
+import type { ClusterView, NodeView } from '@quorate/client'
+import { sum } from '../cache-totals.ts'
 import { nodesOf } from '../ring.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } from './finding.ts'
+import {
+  isAbsent,
+  isFormerDirectory,
+  placeCopies,
+  receiversOf,
+  startAgain,
+  startNewNodes,
+} from './repair-steps.ts'
 
 interface FailureDomain {
   readonly kind: 'zone' | 'host'
@@ -21,21 +30,18 @@ const hosts: FailureDomain = {
   of: ({ labels, machine }) => machine ?? labels['host'],
 }
 
-export const sharedFailureDomains: Check = withPlan(({ nodes }, info) => [
-  ...majorityInOneDomain(zones, nodes, info),
-  ...majorityInOneDomain(hosts, nodes, info),
-  ...pairsOnHost(nodes, info),
-  ...unlabeledSharedHosts(nodes, info),
+export const sharedFailureDomains: Check = withPlan((view, info) => [
+  ...majorityInOneDomain(zones, view, info),
+  ...majorityInOneDomain(hosts, view, info),
+  ...pairsOnHost(view, info),
+  ...unlabeledSharedHosts(view.nodes, info),
 ])
 
 /** Reports shards that would lose their majority if a single zone or machine failed. */
-function majorityInOneDomain(
-  domain: FailureDomain,
-  nodes: readonly NodeView[],
-  { map }: ClusterInfo,
-): Finding[] {
+function majorityInOneDomain(domain: FailureDomain, view: ClusterView, info: ClusterInfo): Finding[] {
+  const { map } = info
   const { kind, where } = domain
-  const shared = colocation(domain, nodes, map).filter(
+  const shared = colocation(domain, view.nodes, map).filter(
     ({ maxPerDomain, copies }) => copies > 1 && maxPerDomain * 2 > copies,
   )
   if (shared.length === 0) return []
@@ -47,17 +53,16 @@ function majorityInOneDomain(
       means: isAll
         ? `if that ${kind} fails, all copies fail with it`
         : `if that ${kind} fails, the remaining copies cannot form a majority`,
-      // Three failure domains are needed to keep a majority of copies out of any single domain. With only two, one domain always holds two
-      // of the three copies.
-      do: remedy(domain, nodes, isAll ? 2 : 3),
+      do: remedy(domain, view, info, shared, (copies) => (isAll ? copies - 1 : Math.floor(copies / 2))),
     },
   ]
 }
 
 /** Reports shards that have two of their five copies on one machine. */
-function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
+function pairsOnHost(view: ClusterView, info: ClusterInfo): Finding[] {
+  const { map } = info
   // Skip moving shards, because a copy that moves between two nodes of one machine appears twice until the move ends.
-  const shared = colocation(hosts, nodes, map).filter(
+  const shared = colocation(hosts, view.nodes, map).filter(
     ({ maxPerDomain, copies, isMoving }) => !isMoving && maxPerDomain > 1 && maxPerDomain * 2 <= copies,
   )
   if (shared.length === 0) return []
@@ -66,7 +71,7 @@ function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[
       level: 'advice',
       what: `two copies of ${named(shared, map)} are on one host`,
       means: 'the affected shards survive the loss of that host, but not of a second one',
-      do: remedy(hosts, nodes, Math.max(...shared.map(({ copies }) => copies))),
+      do: remedy(hosts, view, info, shared, () => 1),
     },
   ]
 }
@@ -84,13 +89,14 @@ function unlabeledSharedHosts(nodes: readonly NodeView[], info: ClusterInfo): Fi
     const colocated = boot == null ? [] : placed.filter(({ name }) => boots.get(name) === boot)
     if (new Set(colocated.map(hosts.of)).size < 2) return []
     const names = colocated.map(({ name }) => name)
+    const [first] = names
     return [
       {
         level: 'advice',
         what: `${names.join(', ')} run on one machine, but their addresses and labels do not show it`,
         means:
           'the cluster may put several copies of a shard on that machine, where they would fail together',
-        do: `give each of them the same label, as in: quorate node label ${names[0]} host=NAME`,
+        do: `give them one label: ${names.map((name) => `quorate node label ${name} host=${first}`).join(' && ')}`,
       },
     ]
   })
@@ -120,15 +126,30 @@ function colocation(
 const named = (shared: readonly Colocation[], map: ClusterInfo['map']): string =>
   shared.length === map.groups.length ? 'each shard' : formatShards(shared.map(({ group }) => group))
 
-/** Returns advice for spreading the copies, given that this requires `needed` failure domains. */
-function remedy(domain: FailureDomain, nodes: readonly NodeView[], needed: number): string {
-  const count = (some: readonly NodeView[]): number =>
-    new Set(some.flatMap((node) => domain.of(node) ?? [])).size
-  const lost = nodes.filter(({ state }) => state === 'lost')
-  if (count(nodes.filter((node) => !lost.includes(node))) >= needed)
-    return 'check whether the copies will be spread out: quorate rebalance plan'
-  const add = `add nodes ${domain.where} another ${domain.kind}`
-  return count(nodes) >= needed
-    ? `start ${lost.map(({ name }) => name).join(', ')} again, or ${add}; the copies are then spread again`
-    : `${add}; set a node's location with "quorate node label"`
+/** Returns advice for spreading the copies of `shared`, so that no domain holds more than `perDomainMax` of a shard's copies. */
+function remedy(
+  domain: FailureDomain,
+  view: ClusterView,
+  info: ClusterInfo,
+  shared: readonly Colocation[],
+  perDomainMax: (copies: number) => number,
+): string {
+  const { kind, where } = domain
+  // Counting the domains is not enough: five copies on five nodes have a majority in one zone if three of the nodes are there.
+  const suffice = (nodes: readonly NodeView[]): boolean => {
+    const domains = nodes.flatMap((node) => domain.of(node) ?? [])
+    const sizes = [...new Set(domains)].map((one) => domains.filter((other) => other === one).length)
+    return shared.some(
+      ({ copies }) => sum(sizes.map((size) => Math.min(size, perDomainMax(copies)))) >= copies,
+    )
+  }
+  const receivers = receiversOf(view, info)
+  // A moving shard has its old and its new copies, so its spread cannot be judged until the move ends.
+  if (suffice(receivers) || shared.some(({ isMoving }) => isMoving))
+    return placeCopies(view, view.replaceAfterMs > 0 || view.underWay.length + view.next.length > 0)
+  const add = `${where} another ${kind}, ${startNewNodes(info)}${kind === 'zone' ? ' and that zone in --labels' : ''}`
+  const absent = view.nodes.filter((node) => isAbsent(node) && !node.drained && !isFormerDirectory(node))
+  return suffice([...receivers, ...absent])
+    ? `${startAgain(absent.map(({ name }) => name))}; otherwise, ${add}`
+    : `${add}; if a node's ${kind} is wrong, correct it with "quorate node label"`
 }

@@ -20,7 +20,7 @@ export interface Finding {
   readonly node?: string
   readonly what: string
   readonly means: string
-  /** The fix, usually a command. */
+  /** The repair, usually with a command. Semicolons separate alternatives. */
   readonly do: string
 }
 

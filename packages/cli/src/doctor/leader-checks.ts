@@ -6,6 +6,7 @@ import { preferredNodes } from '../operator/preferred-leaders.ts'
 import { nodesOf } from '../ring.ts'
 import { type Check, formatShards, withPlan } from './finding.ts'
 import { type ShardDistances, shardDistances } from './majority-distances.ts'
+import { upgrade } from './repair-steps.ts'
 
 /** The label that the advice introduces if no label of the nodes separates the near ones from the far ones. */
 const NEW_LABEL = 'leads'
@@ -14,7 +15,12 @@ const PLAIN_LABEL = /^[a-z\d_./-]*[a-z\d_]=[\w./:-]+$/
 
 export const distantLeaders: Check = (info) => {
   const shards = shardDistances(info)
-  const distant = shards.filter(({ leader, far }) => far.includes(leader))
+  // An operator may prefer a far node on purpose, for example because the applications run beside it.
+  const chosen =
+    typeof info.view === 'string' || info.view.preferLeaders === undefined
+      ? []
+      : preferredNodes(info.view).map(({ name }) => name)
+  const distant = shards.filter(({ leader, far }) => far.includes(leader) && !chosen.includes(leader))
   if (distant.length === 0) return []
   const advice = typeof info.view === 'string' ? null : adviseOnPreference(info.view, shards, distant)
   return [...new Set(distant.map(({ leader }) => leader))].flatMap((leader) => {
@@ -80,7 +86,7 @@ export const unmetPreference: Check = withPlan((view, { nodes, map }) => {
         level: 'advice',
         what: `leaders should prefer ${label}, but the version of ${older.map(({ id }) => id).join(', ')} does not support that`,
         means: 'all nodes ignore the preference while an older node runs',
-        do: 'upgrade the older nodes; the preference then applies again',
+        do: `${upgrade(older.map(({ id }) => id))}; the preference then applies again`,
       },
     ]
   const preferred = new Set(preferredNodes(view).map(({ name }) => name))
@@ -97,7 +103,7 @@ export const unmetPreference: Check = withPlan((view, { nodes, map }) => {
           ? `leaders should prefer ${label}, but no node has that label`
           : `${formatShards(groups)} ${groups.length === 1 ? 'has' : 'have'} no copy on a node with ${label}`,
       means: 'the preference moves no copies, so any node may lead such a shard',
-      do: 'prefer a label that a node of each shard has ("quorate node label" sets one), or run: quorate rebalance set --prefer-leaders none',
+      do: 'end the preference: quorate rebalance set --prefer-leaders none; to keep one, prefer a label that a node of each shard has ("quorate node label" sets one)',
     },
   ]
 })

@@ -1,11 +1,9 @@
-// Checks each node's report on its machine: certificates, clock and disk speed.
+// Checks each node's report on its machine: certificates, clock and memory.
 import { limits } from '@quorate/protocol'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from '@quorate/transport'
 import { humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
 
-/** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
-const SLOW_WRITE_MS = 100
 /** Warn when a node uses this fraction of its container's memory limit. */
 const MEMORY_WARN_RATIO = 0.9
 
@@ -64,23 +62,7 @@ export const skewedClocks: Check = ({ nodes }) =>
         what: `the clock of ${node.id} is ${humanDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
         means:
           "the other nodes' clocks compensate for now; if one of those nodes fails, keys may expire early or late",
-        do: 'synchronize the clock with NTP; check it with "chronyc tracking" or "timedatectl"',
-      },
-    ]
-  })
-
-export const slowDisks: Check = ({ nodes }) =>
-  nodes.flatMap((node): Finding[] => {
-    if (node.state === 'unreachable') return []
-    const { meanWriteMs } = node.log
-    if (meanWriteMs == null || meanWriteMs < SLOW_WRITE_MS) return []
-    return [
-      {
-        level: 'wrong',
-        node: node.id,
-        what: `the disk of ${node.id} takes ${Math.round(meanWriteMs)} ms for a write`,
-        means: 'writes to the shards that this node leads are slow, and leadership may move to other nodes',
-        do: "check the disk's health, other processes using it, and any cloud IOPS limit: iostat -x 5",
+        do: `synchronize the clock of ${node.id} with NTP; check it with "chronyc tracking" or "timedatectl"`,
       },
     ]
   })
@@ -97,7 +79,7 @@ export const lowMemory: Check = ({ nodes }) =>
         what: `${node.id} is using ${Math.round((usedBytes / limitBytes) * 100)} % of its container's memory limit`,
         means:
           'the node will be killed if it runs out of memory, and its shards will pause to elect new leaders',
-        do: 'raise the container\'s memory limit or lower --memory; see docs/operations/settings.md, "Memory"',
+        do: `restart ${node.id} with a higher memory limit or a lower --memory; see docs/operations/settings.md, "Memory"`,
       },
     ]
   })

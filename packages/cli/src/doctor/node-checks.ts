@@ -1,76 +1,26 @@
 // Checks that individual nodes are reachable, healthy and running the same version.
-import type { ClusterView, ShardMap } from '@quorate/client'
-import { LEVEL_MIN, LONG_KEYS_LEVEL, META_GROUP } from '@quorate/protocol'
+import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { featureLevelsOf } from '../operator/feature-level.ts'
-import { humanDuration } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
+import { isAbsent, isFormerDirectory, openNetworkTo, startAgain, upgrade } from './repair-steps.ts'
 
-/** Reports nodes that their peers cannot reach. */
-export const silentNodes: Check = withPlan((view, { map }) =>
-  view.nodes.flatMap(({ name, dirId, state, replicas }): Finding[] => {
-    if (state !== 'lost' && state !== 'silent') return []
-    if (state === 'lost' && replicas === 0)
-      return [
-        {
-          level: 'advice',
-          node: name,
-          what: `${name} is lost and no longer hosts any replicas`,
-          means: 'its replicas have been rebuilt on other nodes',
-          do: `restart the node; if it is gone for good: quorate node remove ${name}`,
-        },
-      ]
-    const what = `${name} is ${state}`
-    if (view.replaceAfterMs > 0 && !isReplaceable(view, map, dirId))
-      return [
-        {
-          level: 'wrong',
-          node: name,
-          what,
-          means: 'its replicas cannot be replaced, because every eligible node already hosts the same shards',
-          do: 'restart the node and check its log; if it is gone for good, start a new node with --join',
-        },
-      ]
-    const after = humanDuration(view.replaceAfterMs)
-    if (state === 'lost')
-      return [
-        {
-          level: 'wrong',
-          node: name,
-          what,
-          means: `it has been unreachable for more than ${after}, so its replicas are being rebuilt on other nodes`,
-          do: 'restart the node; if it is gone for good, remove it once it hosts no replicas',
-        },
-      ]
-    const means =
-      view.replaceAfterMs === 0
-        ? 'its replicas will not be replaced automatically'
-        : `its replicas will be rebuilt on other nodes after ${after}`
-    return [{ level: 'wrong', node: name, what, means, do: 'start the node and check its log' }]
-  }),
-)
-
-/** Returns true if each shard on the lost node has an eligible replacement node that does not already host it. */
-function isReplaceable({ nodes }: ClusterView, { groups }: ShardMap, lost: string): boolean {
-  const candidates = nodes.filter(({ state, drained }) => state === 'up' && !drained)
-  return groups
-    .filter(({ group }) => group !== META_GROUP)
-    .map(({ replicas }) => replicas.map(({ node }) => node))
-    .every((hosts) => !hosts.includes(lost) || candidates.some(({ dirId }) => !hosts.includes(dirId)))
-}
-
-/** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `silentNodes`. */
-export const unreachableNodes: Check = ({ nodes, view }) =>
-  nodes.flatMap((node): Finding[] => {
+/** Reports nodes that this client cannot reach. Nodes that their peers cannot reach either are reported by `absentNodes`. */
+export const unreachableNodes: Check = (info) =>
+  info.nodes.flatMap((node): Finding[] => {
+    const { view } = info
     if (node.state !== 'unreachable') return []
     const seen = typeof view === 'string' ? undefined : view.nodes.find(({ name }) => name === node.id)
-    if (seen?.state === 'silent' || seen?.state === 'lost') return []
+    if (seen !== undefined && (isAbsent(seen) || isFormerDirectory(seen))) return []
+    const repair =
+      openNetworkTo([node.id], info) ??
+      `${startAgain([node.id])}; if it runs, make ${node.clientAddress} reachable from this machine`
     return [
       {
         level: 'wrong',
         node: node.id,
         what: `${node.id} is not responding`,
         means: `${seen === undefined ? 'it may be down' : 'its peers can reach it, but this machine cannot'}: ${node.error}`,
-        do: `check that the node is running and that ${node.clientAddress} can be reached from here`,
+        do: seen?.state === 'leaving' ? 'wait: the node is being removed' : repair,
       },
     ]
   })
@@ -87,7 +37,7 @@ export const nonServingNodes: Check = ({ nodes }) =>
           node: node.id,
           what,
           means: 'the node has stopped serving requests',
-          do: "check the node's log for the cause",
+          do: `remove the cause that the log of ${node.id} names, and restart ${node.id}`,
         },
       ]
     return [
@@ -101,33 +51,6 @@ export const nonServingNodes: Check = ({ nodes }) =>
     ]
   })
 
-export const fullDisks: Check = ({ nodes }) =>
-  nodes.flatMap((node): Finding[] =>
-    node.state === 'unreachable' || !node.lowOnSpace
-      ? []
-      : [
-          {
-            level: 'wrong',
-            node: node.id,
-            what: `the disk of ${node.id} is full`,
-            means: 'shards that it leads refuse writes, and it accepts no new replicas',
-            do: 'free some disk space; writes resume automatically',
-          },
-        ],
-  )
-
-export const unhealthyDisks: Check = withPlan(({ nodes }) =>
-  nodes
-    .filter(({ state }) => state === 'unfit')
-    .map(({ name }) => ({
-      level: 'wrong',
-      node: name,
-      what: `the disk of ${name} is unhealthy`,
-      means: 'the disk is stalled or holds corrupt data, so the node cannot lead shards',
-      do: `check the disk and the node’s log; to move its replicas away: quorate node drain ${name}`,
-    })),
-)
-
 /** Reports mixed node versions, which indicate an unfinished upgrade. */
 export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
   outdatedNodes.length === 0 || outdatedNodes.length === nodes.length
@@ -137,7 +60,7 @@ export const mixedVersions: Check = ({ nodes, outdatedNodes }) =>
           level: 'wrong',
           what: `${outdatedNodes.join(', ')} ${outdatedNodes.length === 1 ? 'runs' : 'run'} an older version`,
           means: 'until all nodes are upgraded, the cluster plan cannot be changed',
-          do: 'upgrade the remaining nodes, one at a time',
+          do: upgrade(outdatedNodes),
         },
       ]
 
@@ -160,12 +83,13 @@ export const unfinalizedUpgrade: Check = ({ nodes, map }) => {
 /** Reports drained, empty nodes, which an operator probably meant to stop or remove. */
 export const drainedNodes: Check = withPlan(({ nodes }) =>
   nodes
-    .filter(({ drained, replicas, state }) => drained && replicas === 0 && state !== 'leaving')
+    .filter((node) => node.drained && node.replicas === 0 && node.state !== 'leaving')
+    .filter((node) => !isAbsent(node) && !isFormerDirectory(node))
     .map(({ name }) => ({
       level: 'advice',
       node: name,
       what: `${name} is drained and empty`,
       means: 'the node can be stopped, and will not be assigned replicas',
-      do: `quorate node remove ${name}, or to use it again: quorate node undrain ${name}`,
+      do: `quorate node remove ${name}; to use it again: quorate node undrain ${name}`,
     })),
 )

@@ -1,8 +1,22 @@
 // Checks the cluster plan, which holds the settings made by operators.
+import type { ClusterView } from '@quorate/client'
 import { META_GROUP } from '@quorate/protocol'
-import { type Check, withPlan } from './finding.ts'
+import { type Check, type ClusterInfo, withPlan } from './finding.ts'
+import {
+  isAbsent,
+  isFormerDirectory,
+  receiversOf,
+  startAgain,
+  startNewNodes,
+  unreachableNames,
+  upgrade,
+} from './repair-steps.ts'
 
-export const unreadablePlan: Check = ({ view, nodes, outdatedNodes, shards }) => {
+/** With fewer nodes, no shard survives a failure. */
+const NODES_MIN = 3
+
+export const unreadablePlan: Check = (info) => {
+  const { view, nodes, outdatedNodes, shards } = info
   if (typeof view !== 'string') return []
   if (nodes.length > 0 && outdatedNodes.length === nodes.length)
     return [
@@ -10,11 +24,12 @@ export const unreadablePlan: Check = ({ view, nodes, outdatedNodes, shards }) =>
         level: 'advice',
         what: 'all nodes run an older version',
         means: 'that version has no cluster plan, so the plan checks were skipped',
-        do: 'upgrade the nodes one at a time',
+        do: upgrade(outdatedNodes),
       },
     ]
   // Only the meta group's leader can return the plan. During an outage, advice about access rights would mislead the operator.
   const hasMetaLeader = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
+  const missing = unreachableNames(info)
   return [
     {
       level: 'advice',
@@ -22,7 +37,7 @@ export const unreadablePlan: Check = ({ view, nodes, outdatedNodes, shards }) =>
       means: `the plan checks were skipped: ${view}`,
       do: hasMetaLeader
         ? "use an admin token; if tokens are disabled, run this on a node's machine with its address in --endpoints"
-        : 'start the missing nodes, and leave the others running: the plan can be read once the meta group has a leader',
+        : `${missing.length === 0 ? 'repair the network between the nodes' : `${startAgain(missing)}, and leave the others running`}: the plan can be read once the meta group has a leader`,
     },
   ]
 }
@@ -40,39 +55,57 @@ export const pausedMoves: Check = withPlan(({ paused, next }) =>
     : [],
 )
 
-export const blockedMoves: Check = withPlan(({ paused, waits, slots }) => {
+export const blockedMoves: Check = withPlan((view, info) => {
+  const { paused, waits, slots, nodes } = view
   if (paused) return []
-  const replicas = {
+  // Moves wait for a missing host. The finding about that host names the repair, and another node would not end the wait.
+  const isHostMissing = nodes.some((node) => node.replicas > 0 && (isAbsent(node) || isFormerDirectory(node)))
+  const ofReplicas = {
     level: 'wrong',
     what: `a move is blocked: ${waits}`,
     means: 'replicas cannot be placed as planned',
-    do: 'usually another node is needed: start one with --join; see "quorate rebalance status" for details',
+    do: unblock(view, info),
   } as const
   const ofSlots = {
     level: 'advice',
     what: `slot moves are blocked: ${slots?.waits}`,
     means: 'some shards have not received their planned slots yet',
-    do: 'check whether the moves resume: quorate rebalance status --watch',
+    do: 'wait: slots move on once that has ended; to leave them where they are: quorate rebalance cancel',
   } as const
-  return [...(waits === null ? [] : [replicas]), ...(slots?.waits == null ? [] : [ofSlots])]
+  return [
+    ...(waits === null || isHostMissing ? [] : [ofReplicas]),
+    ...(slots?.waits == null ? [] : [ofSlots]),
+  ]
 })
 
-export const singleCopies: Check = withPlan(({ copies, nodes }, { map }) => {
-  const isSmall = nodes.length < 3
+function unblock(view: ClusterView, info: ClusterInfo): string {
+  // The view does not list the moves that an operator has requested, so only the planner's words show that one is blocked.
+  if (view.waits?.includes('as requested') === true) return 'withdraw the request: quorate rebalance cancel'
+  const empty = receiversOf(view, info).find(({ replicas }) => replicas === 0)
+  if (empty !== undefined) return `wait: ${empty.name} has just joined, and can take replicas within seconds`
+  const drained = view.nodes.filter((node) => node.drained && node.state === 'up').map(({ name }) => name)
+  return drained.length === 0
+    ? startNewNodes(info)
+    : `${startNewNodes(info)}; to use the drained nodes instead: quorate node undrain ${drained.join(' ')}`
+}
+
+export const singleCopies: Check = withPlan(({ copies, nodes }, info) => {
+  const isSmall = nodes.length < NODES_MIN
   const isSingle =
-    copies === 1 && map.groups.some(({ group, replicas }) => group !== META_GROUP && replicas.length === 1)
+    copies === 1 &&
+    info.map.groups.some(({ group, replicas }) => group !== META_GROUP && replicas.length === 1)
   if (!isSingle && !isSmall) return []
   return [
     {
       level: 'advice',
       what: isSmall ? `there are fewer than three nodes` : 'some shards have only one copy',
       means: 'if a node fails, some keys become unavailable; if its disk is lost, so are those keys',
-      do: isSmall ? 'start more nodes with --join' : 'quorate rebalance set --copies 3',
+      do: isSmall ? startNewNodes(info, NODES_MIN - nodes.length) : 'quorate rebalance set --copies 3',
     },
   ]
 })
 
-export const replacementDisabled: Check = withPlan(({ replaceAfterMs }) =>
+export const replacementDisabled: Check = withPlan(({ replaceAfterMs }, { nodes }) =>
   replaceAfterMs > 0
     ? []
     : [
@@ -81,7 +114,7 @@ export const replacementDisabled: Check = withPlan(({ replaceAfterMs }) =>
           what: 'lost nodes are not replaced',
           means:
             'shards stay under-replicated after a node is lost until an operator acts, and new nodes get no replicas',
-          do: 'start all nodes with --replace-after 5m',
+          do: `restart ${nodes.map(({ id }) => id).join(', ')} one at a time with --replace-after 5m`,
         },
       ],
 )

@@ -1,13 +1,24 @@
 // Checks the availability, replication and leader placement of shards.
 import type { ShardStatus } from '@quorate/node'
-import { META_GROUP, pinnedDatabases, unservedGroups } from '@quorate/protocol'
+import { META_GROUP, PINNED_DATABASE_FRACTION, unservedGroups } from '@quorate/protocol'
 import { clockLeadsOf } from '../clock-leads.ts'
-import type { ListedNode } from '../cluster-status.ts'
 import { nodesOf } from '../ring.ts'
+import { byName } from '../operator/overview.ts'
 import { preferredNodes } from '../operator/preferred-leaders.ts'
 import { humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
-import { listDatabases } from '../pinned-databases.ts'
-import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
+import { listDatabases, nameOfDatabase } from '../pinned-databases.ts'
+import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } from './finding.ts'
+import {
+  comingMoves,
+  FOLLOW_COPIES,
+  isDispensable,
+  openNetworkTo,
+  placeCopies,
+  receiversOf,
+  startAgain,
+  startEmpty,
+  unreachableNames,
+} from './repair-steps.ts'
 
 /** Returns each shard in the map with the names of its nodes. The meta group is excluded. */
 const shardsOf = ({
@@ -17,10 +28,12 @@ const shardsOf = ({
     .filter(({ group }) => group !== META_GROUP)
     .map(({ group }) => ({ group, hosts: nodesOf(map, group) }))
 
-export const unservedShards: Check = ({ nodes, map }) => {
+export const unservedShards: Check = (info) => {
+  const { nodes, map } = info
   const unserved = unservedGroups(nodes, map)
   if (unserved.length === 0) return []
-  const hosts = [...new Set(unserved.flatMap((group) => nodesOf(map, group)))]
+  const hosts = [...new Set(unserved.flatMap((group) => nodesOf(map, group)))].toSorted(byName)
+  const missing = unreachableNames(info).filter((name) => hosts.includes(name))
   return [
     {
       level: 'wrong',
@@ -29,7 +42,11 @@ export const unservedShards: Check = ({ nodes, map }) => {
         unserved[0] === META_GROUP && unserved.length === 1
           ? 'keys are still served, but the cluster configuration cannot be changed'
           : 'their keys can neither be read nor written',
-      do: `make sure that a majority of each shard's nodes are running: ${hosts.join(', ')}`,
+      do:
+        missing.length === 0
+          ? `repair the network between ${hosts.join(', ')}, unless an election ends this within seconds`
+          : (openNetworkTo(missing, info) ??
+            `${startAgain(missing)}; if a majority is gone for good, see docs/operations/tasks.md, "When most copies are lost"`),
     },
   ]
 }
@@ -64,15 +81,13 @@ export const fullDatabases: Check = ({ nodes }) =>
         policy === undefined
           ? 'its keys are never evicted, so commands that add data fail with OOM once it is full'
           : `${policy} finds too few keys to evict, or the writers outrun it, so commands that add data may fail with OOM`,
-      do: 'remove finished jobs, add workers, or raise the size limit: quorate rebalance set --max-bytes',
+      do: `remove finished jobs or add workers; if the disks have room, raise the size limit: quorate rebalance set --max-bytes ${limitFor(Math.max(bytes, bytesMax))}`,
     }))
 
-/** Adds the number by which the clients of a standalone port know the database. */
-function nameOfDatabase(database: number, nodes: readonly ListedNode[]): string {
-  const isStandalone = nodes.some((node) => node.state !== 'unreachable' && node.redis?.standalone === true)
-  const shown = pinnedDatabases.findIndex(({ number }) => number === database)
-  return isStandalone ? `${database} (${shown} in standalone mode)` : String(database)
-}
+const MIB = 1_048_576
+
+/** Returns the cluster's size limit at which a database of this size is half full. */
+const limitFor = (bytes: number): string => `${Math.ceil((2 * bytes) / PINNED_DATABASE_FRACTION / MIB)}MiB`
 
 /** Every replica counts each eviction that it applies, so a shard's count is the highest of its replicas. */
 export const evictedQueues: Check = ({ nodes }) => {
@@ -111,39 +126,54 @@ export const leadingLogClocks: Check = ({ nodes }) => {
 }
 
 /** Reports stopped or quarantined replicas. */
-export const failingReplicas: Check = ({ shards }) =>
-  shards
+export const failingReplicas: Check = (info) =>
+  info.shards
     .filter(({ failing }) => failing.length > 0)
     .map(({ group, failing }) => ({
       level: 'wrong',
       what: `${formatShards([group])}: ${failing.join('; ')}`,
-      means: 'this replica is out of service; the other replicas are not affected',
-      do: 'if the replica is stopped, restart the node; if it is condemned (quarantined) or stops again, restart with an empty data directory, but only while all shards are available',
+      ...repairOfReplica(group, info),
     }))
 
-export const underReplicatedShards: Check = withPlan(
-  ({ copies, nodes, underWay, next, replaceAfterMs }, info) => {
-    const eligible = nodes.filter(({ drained, state }) => !drained && state === 'up').map(({ name }) => name)
-    const isMoving = new Set([...underWay, ...next].map(({ group }) => group))
-    const short = shardsOf(info).filter(
-      ({ hosts }) => hosts.length < copies && eligible.some((name) => !hosts.includes(name)),
-    )
-    const [first] = short
-    if (first === undefined) return []
-    const isRepairing = short.every(({ group }) => isMoving.has(group))
-    return [
-      {
-        level: 'wrong',
-        what: `${formatShards(short.map(({ group }) => group))} ${short.length === 1 ? 'has' : 'have'} fewer than ${copies} copies`,
-        means: 'under-replicated shards tolerate fewer node failures',
-        do:
-          isRepairing || replaceAfterMs > 0
-            ? 'replicas are being added automatically; to follow them: quorate moves'
-            : 'quorate rebalance apply',
-      },
-    ]
-  },
-)
+/** Names the repair of one replica, because two nodes of a shard must not be down together. */
+function repairOfReplica(group: number, info: ClusterInfo): Pick<Finding, 'means' | 'do'> {
+  const { nodes, view } = info
+  const hostOf = (state: ShardStatus['state']): string | undefined =>
+    nodes.find(({ shards }) => shards.some((one) => one.group === group && one.state === state))?.id
+  const stopped = hostOf('stopped')
+  const name = stopped ?? hostOf('condemned') ?? ''
+  const moves = typeof view === 'string' ? [] : comingMoves(view)
+  if (stopped === undefined && moves.some((move) => move.group === group && move.going.includes(name)))
+    return { means: 'the repair is under way: the replica is being rebuilt', do: FOLLOW_COPIES }
+  const means = 'this replica is out of service; the other replicas are not affected'
+  const renew = isDispensable(name, info)
+    ? `stop the node, and ${startEmpty(name)}`
+    : `keep the data directory of ${name}, which a shard needs for its majority, and repair the other nodes first or see docs/operations/tasks.md, "When most copies are lost"`
+  return {
+    means,
+    do: stopped === undefined ? renew : `restart ${name}; if the replica stops again, ${renew}`,
+  }
+}
+
+export const underReplicatedShards: Check = withPlan((view, info) => {
+  const { copies, underWay, next, replaceAfterMs } = view
+  const receivers = receiversOf(view, info)
+  const isMoving = new Set([...underWay, ...next].map(({ group }) => group))
+  // A shard only grows to an odd size, so one more node does not help a shard with one or three copies.
+  const canGrow = (hosts: readonly string[]): boolean =>
+    receivers.filter(({ name }) => !hosts.includes(name)).length > hosts.length % 2
+  const short = shardsOf(info).filter(({ hosts }) => hosts.length < copies && canGrow(hosts))
+  if (short.length === 0) return []
+  const isRepairing = replaceAfterMs > 0 || short.every(({ group }) => isMoving.has(group))
+  return [
+    {
+      level: 'wrong',
+      what: `${formatShards(short.map(({ group }) => group))} ${short.length === 1 ? 'has' : 'have'} fewer than ${copies} copies`,
+      means: 'under-replicated shards tolerate fewer node failures',
+      do: placeCopies(view, isRepairing),
+    },
+  ]
+})
 
 /** Reports a node that leads far more shards than average although the policy is `even`. Its clients wait while other nodes are idle. */
 export const unevenLeaders: Check = (info) => {

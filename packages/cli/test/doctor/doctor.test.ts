@@ -1,49 +1,20 @@
 // Each check of `quorate doctor` finds what it is for, and is silent about a sound cluster.
-import type { ClusterView } from '@quorate/client'
 import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../../src/cluster-status.ts'
 import { checks, runChecks } from '../../src/doctor/examine.ts'
 import type { ClusterInfo } from '../../src/doctor/finding.ts'
-import { FakeAdmin, moveView, nodeView } from '../support/fake-admin.ts'
 import {
-  answered,
-  nodeStatus,
-  openTerminal,
-  shardMap,
-  shardStatus,
-  type Terminal,
-  unanswered,
-} from '../support/fake-cache.ts'
-
-const names = ['n1', 'n2', 'n3']
-type Change = Partial<Omit<ClusterInfo, 'view'>> & { readonly view?: Partial<ClusterView> | string }
-
-const reports = names.map((name, index) =>
-  answered(
-    nodeStatus(
-      name,
-      [0, 1, 2, 3].map((group) =>
-        shardStatus(group, Math.max(0, group - 1) === index ? 'leader' : 'follower', { voters: names }),
-      ),
-    ),
-  ),
-)
-const soundView: ClusterView = { ...new FakeAdmin().current, nodes: names.map((name) => nodeView(name)) }
-
-/** Returns the facts of three sound nodes with three shards, but for what a test changes. */
-function infoWith({ view = {}, ...change }: Change = {}): ClusterInfo {
-  const nodes = change.nodes ?? listNodes(reports)
-  const map = change.map ?? shardMap([names, names, names], names)
-  const seen = typeof view === 'string' ? view : { ...soundView, ...view }
-  return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes: [], ...change, view: seen }
-}
-
-const withNode = (index: number, fields: object) =>
-  listNodes(reports).map((node, at) => (at === index ? { ...node, ...fields } : node)) as ClusterInfo['nodes']
-const viewOf = (fields: Parameters<typeof nodeView>[1]) => ({
-  view: { nodes: [nodeView('n1'), nodeView('n2'), nodeView('n3', fields)] },
-})
+  type Change,
+  infoWith,
+  names,
+  reports,
+  soundView,
+  viewOf,
+  withNode,
+} from '../support/cluster-info.ts'
+import { moveView, nodeView } from '../support/fake-admin.ts'
+import { openTerminal, shardMap, shardStatus, type Terminal, unanswered } from '../support/fake-cache.ts'
 
 const onMachines = (...machines: readonly (string | null)[]) =>
   machines.map((machine, at) => nodeView(`n${at + 1}`, { machine }))
@@ -71,7 +42,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'shards are served',
     { nodes: listNodes([unanswered('n1'), ...reports.slice(1)]) },
     'shards meta, 1 have no leader',
-    "make sure that a majority of each shard's nodes are running: n1, n2, n3",
+    'make n1:7400 reachable',
   ],
   ['slots are assigned', { map: shardMap([]) }, 'some slots are not assigned to a shard yet', '--bootstrap'],
   [
@@ -115,14 +86,19 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'shard 2 evicted 3 lists or streams without a time to live',
     'noeviction or volatile-lru',
   ],
-  ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'restart the node'],
+  [
+    'nodes are heard',
+    viewOf({ state: 'lost' }),
+    'n3 is lost',
+    'start a new node with --join n1:7500,n2:7500',
+  ],
   [
     'nodes are heard',
     viewOf({ state: 'lost', replicas: 0 }),
-    'n3 is lost and no longer hosts any replicas',
+    'n3 is lost and hosts no replicas',
     'quorate node remove n3',
   ],
-  ['nodes are heard', viewOf({ state: 'silent' }), 'n3 is silent', 'start the node'],
+  ['nodes are heard', viewOf({ state: 'silent' }), 'n3 is silent', 'start n3'],
   [
     'nodes answer',
     { nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]) },
@@ -135,7 +111,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'disks have space',
     { nodes: withNode(1, { lowOnSpace: true }) },
     'the disk of n2 is full',
-    'free some disk space',
+    'free space on the disk of n2',
   ],
   [
     'memory suffices',
@@ -191,7 +167,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       nodes: withNode(1, { shards: [shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })] }),
     },
     'shard 1: n2 condemned: damaged',
-    'restart with an empty data directory, but only while all shards are available',
+    'start n2 on an empty data directory',
   ],
   [
     'copies are complete',
@@ -203,7 +179,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'copies are complete',
     { map: shardMap([['n1', 'n2'], names, names], names), view: { next: [moveView(1)] } },
     'shard 1 has fewer than 3 copies',
-    'quorate moves',
+    'rebalance status --watch',
   ],
   [
     'moves go on',
@@ -242,7 +218,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       },
     },
     'most copies of each shard are on one host',
-    'add nodes on another host',
+    'on another host, start a new node',
   ],
   [
     'copies are spread',
@@ -257,7 +233,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       },
     },
     'most copies of shards 1, 2 are on one host',
-    'quorate rebalance plan',
+    'rebalance status --watch',
   ],
   [
     'copies are spread',
@@ -266,7 +242,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       view: { nodes: [...onMachines('a', 'a', 'b'), nodeView('n4', { machine: 'c', state: 'lost' })] },
     },
     'most copies of each shard are on one host',
-    'start n4 again, or add nodes on another host',
+    'start n4 with its data directory; otherwise, on another host',
   ],
   [
     'copies are spread',
@@ -275,7 +251,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       view: { nodes: onMachines('a', 'a', 'b', 'c', 'd') },
     },
     'two copies of shard 1 are on one host',
-    'add nodes on another host',
+    'on another host, start a new node',
   ],
   [
     'copies are spread',
@@ -389,6 +365,37 @@ test('doctor reports an unreachable node once, and lists problems before advice'
   ])
 })
 
+test('doctor advises waiting while the cluster rebuilds a quarantined replica by itself', () => {
+  const nodes = withNode(1, {
+    shards: [shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })],
+  })
+  const next = [{ ...moveView(1), going: ['n2'] }]
+  expect(checks['replicas are sound']?.(infoWith({ nodes, view: { next } }))).toMatchObject([
+    { means: expect.stringContaining('the repair is under way') },
+  ])
+})
+
+test('doctor advises no empty data directory while a shard needs the node for its majority', () => {
+  const condemned = shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })
+  const nodes = [...withNode(1, { shards: [condemned] }).slice(0, 2), ...listNodes([unanswered('n3')])]
+  const advice = runChecks(infoWith({ nodes, ...viewOf({ state: 'silent' }) })).map((finding) => finding.do)
+  expect(advice).toContainEqual(expect.stringContaining('keep the data directory of n2'))
+  expect(advice.join()).not.toMatch(/empty data directory|node drain|node remove/)
+})
+
+test.each([
+  [2e9, 0, []],
+  [1.9e9, 0, ['advice']],
+  [26e9, 100e9, []],
+  [25e9, 100e9, ['advice']],
+])(
+  'a disk with %i bytes free beside %i bytes of entries gives the findings %j',
+  (freeBytes, bytes, levels) => {
+    const fields = { disk: { freeBytes, reserveBytes: 1e9 }, shards: [shardStatus(2, 'leader', { bytes })] }
+    expect(runChecks(infoWith({ nodes: withNode(1, fields) })).map(({ level }) => level)).toEqual(levels)
+  },
+)
+
 test('doctor names only the five clients that delay other clients most often', () => {
   const delays = [1, 7, 2, 6, 3, 5, 4].map((recalls) => ({ recalls, token: `t${recalls}` }))
   const found = runChecks(infoWith(withDelays(...delays)))
@@ -426,7 +433,9 @@ test('if the cluster plan cannot be read, doctor still runs the checks that do n
 test('without a majority, doctor advises starting the missing nodes, not changing settings or rights', () => {
   const nodes = listNodes([unanswered('n1'), ...reports.slice(1, 2), unanswered('n3')])
   const found = runChecks(infoWith({ nodes, view: 'no leader' }))
-  expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(/^start the missing nodes/)
+  expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(
+    /^start n1, n3 with their data directories/,
+  )
   expect(found.map((finding) => finding.do).join('\n')).not.toMatch(/admin|--endpoints/)
 })
 

@@ -115,13 +115,11 @@ test('doctor advises a new label if no label helps, or if the command line could
   ])
 })
 
-test('doctor advises waiting if the preference helps, and another label if it names the far node', () => {
+test('doctor advises waiting if the preference helps, and is silent if it names the far leader', () => {
   expect(advice({ nodes: inZones, view: { preferLeaders: { zone: 'b' } } })).toEqual([
     expect.stringContaining('wait: leaders return to zone=b'),
   ])
-  expect(advice({ nodes: inZones, view: { preferLeaders: { zone: 'c' } } })).toEqual([
-    'quorate rebalance set --prefer-leaders zone=a',
-  ])
+  expect(advice({ nodes: inZones, view: { preferLeaders: { zone: 'c' } } })).toEqual([])
 })
 
 test('doctor advises a transfer if each near node is far in another shard', () => {

@@ -1,0 +1,84 @@
+// Checks the free space, the health and the speed of each node's disk.
+import type { NodeStatus } from '@quorate/node'
+import { sum } from '../cache-totals.ts'
+import { humanBytes } from '../operator/sizes.ts'
+import { type Check, type Finding, withPlan } from './finding.ts'
+import { isDispensable, retire, startEmpty } from './repair-steps.ts'
+
+/** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
+const SLOW_WRITE_MS = 100
+/** A node should have room to grow by this fraction of its entries' size. The reserve alone would warn too late on a large disk. */
+const GROWTH_FRACTION = 0.25
+/** The advice asks for this much more than ends the finding, so that the next few writes do not bring it back. */
+const FREE_FACTOR = 1.25
+
+export const fullDisks: Check = ({ nodes }) =>
+  nodes.flatMap((node): Finding[] => {
+    if (node.state === 'unreachable') return []
+    const { id, disk, lowOnSpace } = node
+    const wantedBytes = wantedFreeBytes(node)
+    const isShort = disk !== undefined && disk.freeBytes < wantedBytes
+    // Older nodes report no sizes, and a quota does not show in the free bytes.
+    const amount = isShort ? humanBytes(FREE_FACTOR * wantedBytes - disk.freeBytes) : 'space'
+    const free = `free ${amount} on the disk of ${id} or enlarge it, but delete no file in its data directory`
+    if (lowOnSpace)
+      return [
+        {
+          level: 'wrong',
+          node: id,
+          what: `the disk of ${id} is full`,
+          means:
+            'its replicas fall behind until it has room, so writes survive one failure less; a shard without a majority that has room refuses writes, but not reads and deletes',
+          do: free,
+        },
+      ]
+    if (!isShort) return []
+    return [
+      {
+        level: 'advice',
+        node: id,
+        what: `the disk of ${id} has only ${humanBytes(disk.freeBytes)} free`,
+        means: `below ${humanBytes(disk.reserveBytes)}, the node stops taking writes`,
+        do: free,
+      },
+    ]
+  })
+
+/** Returns the free bytes below which a disk is reported: the reserve, and at least as much again. */
+function wantedFreeBytes({ disk, shards }: NodeStatus): number {
+  const reserveBytes = disk?.reserveBytes ?? 0
+  return reserveBytes + Math.max(reserveBytes, GROWTH_FRACTION * sum(shards.map(({ bytes }) => bytes)))
+}
+
+export const unhealthyDisks: Check = withPlan((view, info) =>
+  view.nodes
+    .filter(({ state }) => state === 'unfit')
+    .map(({ name }) => ({
+      level: 'wrong',
+      node: name,
+      what: `the disk of ${name} is unhealthy`,
+      means: 'the disk is stalled or holds corrupt data, so the node cannot lead shards',
+      do: [
+        `repair the disk of ${name}, whose log names the fault`,
+        ...(isDispensable(name, info) ? [`if the disk is broken, replace it and ${startEmpty(name)}`] : []),
+        `to give up the node, ${retire(name, view, info)}`,
+      ].join('; '),
+    })),
+)
+
+export const slowDisks: Check = ({ nodes }) =>
+  nodes.flatMap((node): Finding[] => {
+    if (node.state === 'unreachable') return []
+    const { meanWriteMs } = node.log
+    if (meanWriteMs == null || meanWriteMs < SLOW_WRITE_MS) return []
+    return [
+      {
+        level: 'wrong',
+        node: node.id,
+        what: `the disk of ${node.id} takes ${Math.round(meanWriteMs)} ms for a write`,
+        means:
+          'writes to the shards that this node leads are slow, and leadership may move to other nodes; the figure covers the last minute',
+        do: `relieve the disk of ${node.id} of other processes, or raise its IOPS limit; "iostat -x 5" shows its load`,
+      },
+    ]
+  })

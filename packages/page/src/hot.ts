@@ -1,11 +1,10 @@
 // Merges the busiest and largest keys of several nodes into one summary. Each node reports on the shards that it leads.
+import { isBinaryName, splitDatabase } from './key-label.ts'
 import type { HotReport } from './reports.ts'
 import type { Query } from './route.ts'
-import { byteEscapesOf, escapeSearch, latin1Of } from './text.ts'
+import { byteEscapesOf, escapeSearch } from './text.ts'
 
 const ROWS_MAX = 10
-/** Matches the prefixes of packages/commands/src/databases.ts, which a browser cannot load. */
-const DATABASE_PREFIX = /^\0db(?:([1-9]|1[0-5])\0|(1[6-9]|2\d|3[01])\0\{\2\})/
 
 export interface HotSummary {
   /** The nodes that contributed measurements, and the total number of shards that they lead. */
@@ -72,23 +71,11 @@ function top(rows: readonly Row[]): Row[] {
     .slice(0, ROWS_MAX)
 }
 
-/** Splits a stored key into its Redis database, which is empty for database 0, and the name that Redis clients use. */
-export function splitDatabase(key: string): { readonly db: string; readonly name: string } {
-  const isBinary = isBinaryName(key)
-  const [prefix = '', evictable, pinned] = DATABASE_PREFIX.exec(isBinary ? latin1Of(key.slice(2)) : key) ?? []
-  const name = isBinary ? `0x${key.slice(2 + 2 * prefix.length)}` : key.slice(prefix.length)
-  return { db: evictable ?? pinned ?? '', name }
-}
-
 /** Returns the key browser's search for a key or prefix of a report. Internal keys have a zero byte, and belong to no database. */
 export function searchFor(key: string): Query {
-  const { db, name } = splitDatabase(key)
+  const { database, name } = splitDatabase(key)
   const match = isBinaryName(key)
     ? name.slice(2).replaceAll(/../g, '\\x$&')
     : escapeSearch(name.replaceAll(/[*\\]/g, byteEscapesOf))
-  return { db: db === '' && match.includes('\\x00') ? 'all' : db, match }
+  return { db: database === 0 && match.includes('\\x00') ? 'all' : String(database), match }
 }
-
-/** Reports write a key that is not UTF-8 in hexadecimal. Such a key has a byte above 127. */
-const isBinaryName = (name: string): boolean =>
-  /^0x(?:[0-7][\da-f])*[89a-f][\da-f](?:[\da-f]{2})*$/.test(name)

@@ -1,6 +1,7 @@
-// The types of the data that a server sends to the page. The page's entry point is `main-page.ts`, which `scripts/package.mjs` bundles for
+// The types of the data that a server sends to the page, and the labels of keys. The page's entry point is `main-page.ts`, which `scripts/package.mjs` bundles for
 // browsers.
 export type { EntryDetails, EntryPage, EntryRow, MemberPage, ShownValue, TagStatus } from './entries.ts'
+export { labelOf } from './key-label.ts'
 export type {
   CacheActivity,
   CacheTotals,

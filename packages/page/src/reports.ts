@@ -18,6 +18,8 @@ export interface LoggedEvent {
 
 export interface HotReport {
   readonly node: string
+  /** True if the Redis port is in standalone mode. Absent from older nodes. */
+  readonly standalone?: boolean
   readonly seconds: number
   /** The shards that the node leads. Only their keys are counted. */
   readonly shards: readonly number[]

@@ -60,11 +60,11 @@ test('the hot-key summary of an empty cluster counts as a complete sample', () =
 })
 
 test.each([
-  ['odd:\u202egpj*\n', '', String.raw`odd:\xe2\x80\xaegpj\x2a\x0a`],
-  ['0x41ff', '', String.raw`\x41\xff`],
+  ['odd:\u202egpj*\n', '0', String.raw`odd:\xe2\x80\xaegpj\x2a\x0a`],
+  ['0x41ff', '0', String.raw`\x41\xff`],
   ['0x006462330000ff', '3', String.raw`\x00\xff`],
   ['0x0064623136007b31367dff', '16', String.raw`\xff`],
-  ['0x41', '', '0x41'],
+  ['0x41', '0', '0x41'],
   ['\0db3\0{3}é', '3', '{3}é'],
   ['\0db16\0{16}0xff', '16', '0xff'],
   ['\0db16\0{17}a', 'all', String.raw`\x00db16\x00{17}a`],

@@ -1,5 +1,5 @@
 // `quorate hot`
-import type { HotReport } from '@quorate/page'
+import { type HotReport, labelOf } from '@quorate/page'
 import { Option } from 'commander'
 import { KeyMap } from '@quorate/protocol'
 import { integerBetween } from '../arguments.ts'
@@ -74,13 +74,18 @@ function tables(reports: readonly HotReport[], color: boolean): string {
     reports.reduce((all, report) => all + report[name], 0)
   const operations = sum('operations')
   const percentOf = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
+  const isStandalone = reports.some(({ standalone }) => standalone === true)
+  const labelled = (counts: Counts): Counts =>
+    summed(counts).map(([key, count]) => [keyText(key, isStandalone), count])
   // Merge the nodes' reports. A key has a single leader, but a prefix can span many nodes.
-  const keys = summed(reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)))
-  const prefixes = summed(
+  const keys = labelled(
+    reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)),
+  )
+  const prefixes = labelled(
     reports.flatMap((one) => one.busiestPrefixes.map((of) => [of.prefix, of.operations] as const)),
   )
-  const largest = summed(reports.flatMap((one) => one.largestKeys.map((of) => [of.key, of.bytes] as const)))
-  const largePrefixes = summed(
+  const largest = labelled(reports.flatMap((one) => one.largestKeys.map((of) => [of.key, of.bytes] as const)))
+  const largePrefixes = labelled(
     reports.flatMap((one) => one.largestPrefixes.map((of) => [of.prefix, of.bytes] as const)),
   )
   const seconds = Math.max(...reports.map((report) => report.seconds))
@@ -101,9 +106,14 @@ function tables(reports: readonly HotReport[], color: boolean): string {
     .join('\n')
 }
 
-function summed(
-  counts: readonly (readonly [name: string, count: number])[],
-): [name: string, count: number][] {
+type Counts = readonly (readonly [name: string, count: number])[]
+
+function keyText(key: string, isStandalone: boolean): string {
+  const { kind, name } = labelOf(key, isStandalone)
+  return kind === '' ? name : `[${kind}] ${name}`
+}
+
+function summed(counts: Counts): Counts {
   const sums = new KeyMap<string, number>()
   for (const [name, count] of counts) sums.set(name, (sums.get(name) ?? 0) + count)
   return [...sums].toSorted(([, one], [, other]) => other - one).slice(0, rowsMax)
@@ -111,7 +121,7 @@ function summed(
 
 const table = (
   heads: readonly string[],
-  rows: readonly (readonly [name: string, count: number])[],
+  rows: Counts,
   cellsOf: (count: number) => readonly string[],
   color: boolean,
 ): string =>

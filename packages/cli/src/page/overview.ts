@@ -5,6 +5,7 @@ import { META_GROUP } from '@quorate/protocol'
 import { cacheTotals } from '../cache-totals.ts'
 import { checks, runChecks } from '../doctor/examine.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
+import { isStandaloneMode } from '../pinned-databases.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 import { activityBetween } from './activity.ts'
 import { placementOf, slotMovesOf } from './placement.ts'
@@ -43,6 +44,7 @@ export function buildOverview(
     activity: before === null ? null : activityBetween(before, now),
     placement: placementOf(info),
     slotMoves: slotMovesOf(info),
+    ...(isStandaloneMode(info.nodes) && { isStandalone: true }),
     nodes: info.nodes.map((node) => {
       if (node.state === 'unreachable') return unreachableNode(node.id)
       const earlier = before?.nodes.find(({ id }) => id === node.id)

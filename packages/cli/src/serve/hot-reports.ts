@@ -31,7 +31,18 @@ export class HotReports {
       }
     this.#waiting += 1
     try {
-      return json(escapeJson(JSON.stringify({ node: name, ...readable(await node.hotKeys(seconds * 1000)) })))
+      const report = readable(await node.hotKeys(seconds * 1000))
+      const isStandalone = node.status()?.redis?.standalone === true
+      return json(
+        escapeJson(
+          JSON.stringify({
+            node: name,
+            /** True if the Redis port is in standalone mode. Keys have their stored names in either mode. */
+            standalone: isStandalone,
+            ...report,
+          }),
+        ),
+      )
     } catch (error) {
       return { status: 503, body: `${messageOf(error)}\n` }
     } finally {

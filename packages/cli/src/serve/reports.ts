@@ -7,7 +7,7 @@ import type { RecentEvents } from './recent-events.ts'
 
 export interface ReportDeps {
   readonly name: string
-  readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'tokenName'>
+  readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'status' | 'tokenName'>
   readonly events: Pick<RecentEvents, 'answer'>
   /** Returns the clients connected to the Redis ports. */
   readonly redisClients: () => readonly RedisClient[]

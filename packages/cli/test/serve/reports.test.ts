@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import type { ClientReport, HotReport } from '@quorate/node'
+import { tagStatePrefix } from '@quorate/protocol'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { waitingMax } from '../../src/serve/hot-reports.ts'
 import type { HttpPort } from '../../src/serve/http-port.ts'
@@ -13,6 +14,7 @@ import { operatorDeps, quietNode } from '../support/operator-deps.ts'
 let http: HttpPort
 let clients: readonly ClientReport[] = []
 let redisClients: ReturnType<OperatorHttpDeps['redisClients']> = []
+let standalone = false
 let hotKeys = quietNode.hotKeys
 let time = Date.parse('2026-12-22T12:00:00Z')
 let events: RecentEvents
@@ -22,12 +24,14 @@ let rights: Readonly<Record<string, readonly string[]>> | null = null
 async function open(): Promise<void> {
   events = new RecentEvents('n1', () => time)
   rights = null
+  standalone = false
   const node: OperatorHttpDeps['node'] = {
     ...quietNode,
     admits: (token = '', right) =>
       rights === null ||
       (rights[token] !== undefined && (right === undefined || rights[token].includes(right))),
     clients: () => clients,
+    status: () => ({ ...nodeStatus('n1', []), redis: { standalone, policies: {}, lockPrefixes: null } }),
     hotKeys: (durationMs) => hotKeys(durationMs),
     tokenName: (secret) => (secret === 'secret' ? 'web' : null),
   }
@@ -278,6 +282,22 @@ describe('/hot', () => {
     expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
     expect(out).toMatch(/^user:\\u001b\[2J\\u009b +30 +75\.0 %$/m)
     expect(out).toMatch(/^film +1\.0 MB$/m)
+  })
+
+  test('`hot` prints the names that applications use, and stored names in JSON', async () => {
+    await open()
+    standalone = true
+    const keys = ['\0db16\0{16}job', `${tagStatePrefix('')}tag/users`]
+    hotKeys = async () => ({
+      ...report,
+      busiestKeys: keys.map((key) => ({ key: Buffer.from(key), operations: 5 })),
+    })
+    const typed = async (...flags: string[]): Promise<string> =>
+      (await openTerminal().type('hot', '--node', http.address, ...flags)).out
+    expect(await typed()).toMatch(/^\[db 0\] job +5 .*\n\[tag\] users +5 /m)
+    expect(JSON.parse(await typed('-o', 'json'))).toMatchObject([
+      { busiestKeys: keys.map((key) => ({ key })) },
+    ])
   })
 
   test('/hot needs a token that may read all keys', async () => {

@@ -2,15 +2,17 @@
 import { useState } from 'preact/hooks'
 import { fetchHot } from '../api.ts'
 import { bytes, formatCount, percent, pluralize } from '../format.ts'
-import { type HotSummary, type Row, searchFor, splitDatabase, summarizeHot } from '../hot.ts'
+import { type HotSummary, type Row, searchFor, summarizeHot } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
+import { labelOf } from '../key-label.ts'
 import { linkTo } from '../route.ts'
-import { badge, bar, emptyState, errorBanner, literal, Panel } from './parts.ts'
+import { bar, emptyState, errorBanner, literal, Panel, type ViewProps } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
 const SECONDS = 5
 
-export function Hot(): Markup {
+export function Hot({ picture }: ViewProps): Markup {
+  const isStandalone = picture.isStandalone === true
   const [round, setRound] = useState(0)
   const { data, error, isLoading } = useRequest(() => fetchHot(SECONDS).then(summarizeHot), [round])
   return html`<div class="caption">
@@ -23,10 +25,10 @@ export function Hot(): Markup {
     </div>
     ${errorBanner(error)}
     <div class="rankings" aria-busy=${isLoading}>
-      ${ranking('Busiest keys', data?.busiestKeys, perSecond)}
-      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond)}
-      ${ranking('Largest keys', data?.largestKeys, bytes)}
-      ${ranking('Largest prefixes', data?.largestPrefixes, bytes)}
+      ${ranking('Busiest keys', data?.busiestKeys, perSecond, isStandalone)}
+      ${ranking('Busiest prefixes', data?.busiestPrefixes, perSecond, isStandalone)}
+      ${ranking('Largest keys', data?.largestKeys, bytes, isStandalone)}
+      ${ranking('Largest prefixes', data?.largestPrefixes, bytes, isStandalone)}
     </div>`
 }
 
@@ -41,19 +43,20 @@ function describeCount({ nodes, shards, operationsPerSecond, seen }: HotSummary)
   )
 }
 
-function keyLabel(key: string): Markup {
-  const { db, name } = splitDatabase(key)
-  return html`${db !== '' && badge(`db ${db}`)}${literal(name)}`
+function keyLabel(key: string, isStandalone: boolean): Markup {
+  const { kind, name } = labelOf(key, isStandalone)
+  return html`${kind !== '' && html`<span class="badge">${literal(kind)}</span>`}${literal(name)}`
 }
 
 function ranking(
   title: string,
   rows: readonly Row[] | undefined,
   textOf: (amount: number) => string,
+  isStandalone: boolean,
 ): Markup {
   const item = ({ name, amount }: Row): Markup =>
     html`<li key=${name}>
-      <a href=${linkTo('keys', searchFor(name))}>${keyLabel(name)}</a
+      <a href=${linkTo('keys', searchFor(name))}>${keyLabel(name, isStandalone)}</a
       >${bar(amount / (rows?.[0]?.amount ?? amount))}<span>${textOf(amount)}</span>
     </li>`
   return html`<${Panel} title=${title}>

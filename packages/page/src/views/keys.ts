@@ -4,6 +4,7 @@ import { fetchEntries } from '../api.ts'
 import type { EntryPage, EntryRow } from '../entries.ts'
 import { bytes, formatDuration, formatInteger, percent, pluralize } from '../format.ts'
 import { html, type Markup } from '../html.ts'
+import { databaseLabel, FIRST_STANDALONE } from '../key-label.ts'
 import { linkTo, type Query } from '../route.ts'
 import { fillPage } from '../search.ts'
 import { escapeSearch } from '../text.ts'
@@ -21,17 +22,24 @@ import {
 } from './parts.ts'
 import { useRequest } from './use-request.ts'
 
-const DATABASES = 32
+const DATABASES = Array.from({ length: 32 }, (_, number) => number)
+/** Standalone mode hides the databases 1 to 15 from clients. The keys of Quorate's own client are still in database 0. */
+const STANDALONE_DATABASES = [...DATABASES.slice(FIRST_STANDALONE), 0]
+
+interface BrowserProps {
+  readonly query: Query
+  readonly isStandalone: boolean
+}
 
 export const Keys = ({ picture, query }: ViewProps): Markup =>
   picture.showsKeys
-    ? html`<${KeyBrowser} query=${query} />`
+    ? html`<${KeyBrowser} query=${query} isStandalone=${picture.isStandalone === true} />`
     : html`<div class="panel">
         ${emptyState('Keys are hidden', 'Without tokens, a node shows keys only on its own machine, or through ssh -L.')}
       </div>`
 
-function KeyBrowser({ query }: { readonly query: Query }): Markup {
-  const { db = '', cursor = '', key = '' } = query
+function KeyBrowser({ query, isStandalone }: BrowserProps): Markup {
+  const { db = isStandalone ? String(FIRST_STANDALONE) : '', cursor = '', key = '' } = query
   const match = escapeSearch(query['match'] ?? '')
   const [typed, setTyped] = useState(match)
   const [round, setRound] = useState(0)
@@ -49,7 +57,7 @@ function KeyBrowser({ query }: { readonly query: Query }): Markup {
     location.assign(linkTo('keys', { db: currentTarget.value, match: typed }))
   return html`<form class="search" role="search" onSubmit=${search}>
       <select aria-label="Database" value=${db || '0'} onChange=${chooseDatabase}>
-        ${Array.from({ length: DATABASES }, (_, number) => html`<option value=${String(number)}>${`db ${number}`}</option>`)}
+        ${(isStandalone ? STANDALONE_DATABASES : DATABASES).map((number) => html`<option value=${String(number)}>${databaseLabel(number, isStandalone)}</option>`)}
         <option value="all">All keys</option>
       </select>
       <input
@@ -65,7 +73,7 @@ function KeyBrowser({ query }: { readonly query: Query }): Markup {
     ${errorBanner(error)}
     <div class=${key === '' ? 'browser' : 'browser open'}>
       <section class="panel key-list" aria-busy=${isLoading}>
-        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} query=${query} />`}
+        ${data && html`<${KeyTable} key=${linkTo('keys', { db, match, cursor })} page=${data} query=${query} isStandalone=${isStandalone} />`}
         ${data && html`<${Pager} key=${`${db} ${match}`} cursor=${cursor} next=${data.next} status=${(isLoading ? 'Searching… ' : '') + describePage(data)} linkOf=${(to: string) => linkTo('keys', { ...query, cursor: to })} />`}
       </section>
       ${key === '' ? html`<section class="panel entry">${emptyState('No key selected', 'Choose a key to see its value. This page never changes one.')}</section>` : html`<${Entry} key=${key} query=${query} />`}
@@ -75,10 +83,8 @@ function KeyBrowser({ query }: { readonly query: Query }): Markup {
 function KeyTable({
   page: { rows, next },
   query,
-}: {
-  readonly page: EntryPage
-  readonly query: Query
-}): Markup {
+  isStandalone,
+}: BrowserProps & { readonly page: EntryPage }): Markup {
   if (rows.length === 0)
     return next === null
       ? emptyState(
@@ -91,7 +97,7 @@ function KeyTable({
       href=${linkTo('keys', { ...query, key: row.id, from: '' })}
       aria-current=${row.id === query['key']}
     >
-      ${query['db'] === 'all' && row.database > 0 && badge(`db ${row.database}`)}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
+      ${query['db'] === 'all' && row.database > 0 && badge(databaseLabel(row.database, isStandalone))}${tagBadge(row)}${row.name === '' ? badge('empty name') : literal(row.name)}
     </a>`
   const columns: readonly Column<EntryRow>[] = [
     { title: 'Type', cell: typeBadge },

@@ -1,6 +1,7 @@
 // The six numbers at the top of the overview, and the limits of the Redis databases 16 to 31.
 import { bytes, formatCount, formatInteger, milliseconds, percent } from '../format.ts'
 import { html, type Markup } from '../html.ts'
+import { selectedNumber } from '../key-label.ts'
 import type { CacheTotals, ClusterOverview } from '../overview.ts'
 import { linkTo } from '../route.ts'
 import { hitRateOf, rateOf, recentReads, type Sample } from '../time-series.ts'
@@ -61,7 +62,7 @@ export function Tiles({ picture, samples }: ViewProps): Markup {
       totals !== null &&
       totals.databases.length > 0 &&
       html`<ul class="panel databases">
-        ${totals.databases.map(databaseUsage)}
+        ${totals.databases.map((one) => databaseUsage(one, picture.isStandalone === true))}
       </ul>`
     }`
 }
@@ -87,9 +88,14 @@ function sparkline(samples: readonly Sample[], measure: Measure): Markup {
   </svg>`
 }
 
-const databaseUsage = ({ database, bytes: used, bytesMax }: CacheTotals['databases'][number]): Markup =>
+const databaseUsage = (
+  { database, bytes: used, bytesMax }: CacheTotals['databases'][number],
+  isStandalone: boolean,
+): Markup =>
   html`<li class=${bytesMax > 0 && used > bytesMax * NEARLY_FULL ? 'warn' : ''}>
-    <a href=${linkTo('keys', { db: String(database) })}>${`Database ${database}`}</a>
+    <a href=${linkTo('keys', { db: String(database) })}
+      >${`Database ${selectedNumber(database, isStandalone)}`}</a
+    >
     ${bytesMax > 0 && bar(used / bytesMax)}
     <span class="note"
       >${`${bytes(used)}${bytesMax > 0 ? ` of ${bytes(bytesMax)}` : ''}, never evicted`}</span

@@ -268,3 +268,32 @@ test('the frame keeps the last data and says why if the server has stopped answe
     '.outdated .node b': ['n1', 'n2'],
   })
 })
+
+describe('in standalone mode', () => {
+  const standalone = (answers: Scene['answers'] = {}): Scene => ({
+    ...answering(answers),
+    samples: samplesOf({ ...well, isStandalone: true }),
+  })
+
+  test("the key browser opens the clients' database 0, and offers their numbers", async () => {
+    const requests = await show('#/keys', standalone())
+    expect(requests).toContainEqual(expect.stringContaining('/page/entries?db=16&'))
+    const numbers = Array.from({ length: 16 }, (_, number) => `db ${number}`)
+    expectContent({ option: [...numbers, 'Quorate clients', 'All keys'], 'option[value="16"]': ['db 0'] })
+  })
+
+  test("the overview has the clients' numbers", async () => {
+    await show('#/overview', standalone())
+    expectContent({ '.databases a[href="#/keys?db=16"]': ['Database 0'] })
+  })
+
+  test("hot keys have the clients' numbers, and tags their names", async () => {
+    const busiestKeys = ['\0db17\0{17}job', '\0tags{0000}tag/users', 'page'].map((key) => ({
+      key,
+      operations: 5,
+    }))
+    await show('#/hot', standalone({ hot: [{ ...nothingHot, busiestKeys }] }))
+    expectContent({ '.ranking a': ['db 1 job', 'tag users', 'page'] })
+    expect(element('.ranking li:last-child a').getAttribute('href')).toBe('#/keys?db=0&match=page')
+  })
+})

@@ -67,7 +67,6 @@ const typesOnly: Record<string, readonly string[]> = {
   protocol: ['raft'],
   cluster: ['raft', 'state-machine'],
   storage: ['raft'],
-  cli: ['page'],
   bench: ['node', 'page'],
 }
 

@@ -1,5 +1,6 @@
 // Connects a command that runs in a node's container, as under `docker exec`, where the addresses for clients may lead nowhere. The
 // command inherits the node's variables, and reaches the cluster as that node does.
+import { accessSync, constants } from 'node:fs'
 import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
@@ -17,7 +18,10 @@ const TLS_VARIABLES = {
   tlsPeerCa: 'QUORATE_TLS_PEER_CA',
 } as const
 
-/** Connects as usual, unless the environment is that of a node with an advertised address, and one of the endpoints is that node. */
+/**
+ * Connects as usual, unless the environment is that of a node with an advertised address, and the endpoints lead only to that node. A
+ * command never falls back from TLS, whatever the node's `tlsOptional` says.
+ */
 export async function connectFromHere(
   environment: Environment,
   endpoints: readonly string[],
@@ -27,7 +31,7 @@ export async function connectFromHere(
   const flags = ownNodeIn(environment, endpoints)
   const wantsTls = typeof tls === 'object' || requiresTls(endpoints)
   const isUsable = wantsTls === (flags?.tlsCert !== undefined) && (token === null || canBeBearer(token))
-  if (flags === null || !isUsable) return connect(endpoints, options)
+  if (flags === null || !isUsable || !canRead(flags)) return connect(endpoints, options)
   let cache: Cache | null = null
   const network = createInternalNetwork({
     flags,
@@ -47,13 +51,25 @@ function ownNodeIn(
   const peerListen = addressIn(environment['QUORATE_PEER_LISTEN'])
   if (advertise === null || listen === null || peerListen === null) return null
   const own = [advertise, localAddressOf(listen)].map(withLoopbackIp)
-  if (!endpoints.some((one) => own.includes(withLoopbackIp(one.replace(/^quorates:\/\//, ''))))) return null
+  const given = endpoints.map((one) => withLoopbackIp(one.replace(/^quorates:\/\//, '')))
+  // The default endpoints have further loopback addresses, which lead nowhere in a container.
+  const others = given.filter((one) => !own.includes(one))
+  if (others.length === given.length || !others.every(isLoopback)) return null
   const files = Object.entries(TLS_VARIABLES).filter(([, variable]) => variable in environment)
   return {
     ...Object.fromEntries(files.map(([flag, variable]) => [flag, environment[variable]])),
-    tlsOptional: /^(?:true|yes|on|1)$/i.test(environment['QUORATE_TLS_OPTIONAL'] ?? ''),
     advertise,
     peerListen,
+  }
+}
+
+/** Another user than the node's may lack the right to read its key. */
+function canRead({ tlsKey, tlsPeerKey: key = tlsKey }: NetworkFlags): boolean {
+  try {
+    if (key !== undefined) accessSync(key, constants.R_OK)
+    return true
+  } catch {
+    return false
   }
 }
 

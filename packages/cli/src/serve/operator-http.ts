@@ -44,7 +44,13 @@ export interface OperatorHttpDeps {
 /** Starts listening. Rejects with the underlying network error, such as `EADDRINUSE`. */
 export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort> {
   const { address, name, node, log, tls } = deps
-  const metrics = createMetrics(node, name)
+  let redis: ReadinessCheck[] = []
+  const lastChecks = (): ReadinessCheck[] => [...node.readiness(), ...redis]
+  const check = async (): Promise<ReadinessCheck[]> => {
+    if (deps.checkRedis !== undefined) redis = [await deps.checkRedis()]
+    return lastChecks()
+  }
+  const metrics = createMetrics({ measures: () => node.measures(), readiness: lastChecks }, name)
   const hot = new HotReports()
   const page = new NodePage(name, node, deps.connect)
   let halted = false
@@ -58,7 +64,7 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
       log({ code: 'host_refused', host, address }),
     ),
     tls,
-    answer: (request) => handleRequest(request, { ...deps, hot, metrics, page, halted }),
+    answer: (request) => handleRequest(request, { ...deps, hot, metrics, page, halted, check }),
   })
   return {
     address: port.address,
@@ -66,7 +72,9 @@ export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort
   }
 }
 
-interface HandlerContext extends ReportDeps, Pick<OperatorHttpDeps, 'checkRedis'> {
+interface HandlerContext extends ReportDeps {
+  /** Runs the checks of readiness. The metrics show the last result for the Redis port. */
+  readonly check: () => Promise<readonly ReadinessCheck[]>
   readonly node: OperatorHttpDeps['node']
   readonly metrics: Metrics
   readonly page: NodePage
@@ -83,14 +91,13 @@ async function handleRequest(request: IncomingMessage, context: HandlerContext):
   switch (path) {
     case '/healthz':
       return halted ? { status: 503, body: 'halted\n' } : { status: 200, body: 'ok\n' }
-    case '/readyz': {
-      const redis = context.checkRedis === undefined ? [] : [await context.checkRedis()]
-      return readiness([...node.readiness(), ...redis], query.has('verbose'))
-    }
+    case '/readyz':
+      return readiness(await context.check(), query.has('verbose'))
     case '/metrics':
       // Metrics require authorization, because they reveal node names and shard sizes. The health checks above are open, because probes
       // have no token.
       if (!node.admits(token)) return unauthorizedReply
+      await context.check()
       return { status: 200, body: await metrics.render(), type: metrics.contentType }
     default:
       return (

@@ -34,8 +34,8 @@ export class RedisReadiness {
   }
 
   async check(): Promise<ReadinessCheck> {
-    const probed = this.#deps
-      .members()
+    const members = this.#deps.members()
+    const probed = members
       .filter(({ isActive }) => isActive)
       .map((member) => ({ member, probe: this.#probe(member) }))
     this.#probes = new Map(probed.map(({ member, probe }) => [keyOf(member), probe]))
@@ -43,7 +43,7 @@ export class RedisReadiness {
     const failed = probed.filter(({ probe }) => probe.failure !== null)
     const reasons = failed.map(({ member, probe }) => `${member.name} (${probe.failure})`)
     const isCutOff =
-      failed.some(({ member }) => member.isOwn) || failed.length >= Math.max(1, probed.length - 1)
+      failed.some(({ member }) => member.isOwn) || failed.length >= Math.max(1, members.length - 1)
     const detail = failed.length === 0 ? 'reaches the nodes' : `cannot connect to ${reasons.join(', ')}`
     return healthCheck('redis port', !isCutOff, detail)
   }

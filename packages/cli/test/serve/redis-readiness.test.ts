@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { openOperatorHttp } from '../../src/serve/operator-http.ts'
 import { RedisReadiness } from '../../src/serve/redis-readiness.ts'
+import { operatorDeps } from '../support/operator-deps.ts'
 
 /** `answers` says how a dial of each node ends. n1 is the own node. */
 function readinessOf(answers: Record<string, 'opens' | 'refused' | 'silent' | 'down'>) {
@@ -32,7 +34,7 @@ test.each([
   [{ n1: 'opens', n2: 'opens', n3: 'opens' }, true],
   [{ n1: 'refused', n2: 'opens', n3: 'opens' }, false],
   [{ n1: 'opens', n2: 'refused', n3: 'refused' }, false],
-  [{ n1: 'opens', n2: 'refused', n3: 'down' }, false],
+  [{ n1: 'opens', n2: 'refused', n3: 'down' }, true],
   [{ n1: 'opens', n2: 'refused', n3: 'opens' }, true],
   [{ n1: 'opens', n2: 'down', n3: 'down' }, true],
   [{ n1: 'opens', n2: 'silent', n3: 'silent' }, true],
@@ -47,4 +49,12 @@ test('a node is dialled until it has answered once', async () => {
   expect(await check()).toMatchObject({ ok: false, detail: 'cannot connect to n2 (ECONNREFUSED)' })
   answers.n2 = 'opens'
   expect([(await check()).ok, (await check()).ok, dials]).toEqual([true, true, ['n1', 'n2', 'n2']])
+})
+
+test('a failed check fails /readyz, and the metric of readiness', async () => {
+  const port = await openOperatorHttp(operatorDeps({ checkRedis: readinessOf({ n1: 'refused' }).check }))
+  onTestFinished(() => port.close())
+  const get = async (path: string): Promise<string> => (await fetch(`http://${port.address}${path}`)).text()
+  expect(await get('/metrics')).toMatch(/^quorate_ready\{node="n1"\} 0$/m)
+  expect(await get('/readyz')).toBe('not ready: redis port\n')
 })

@@ -4,12 +4,24 @@
 // The follower begins only at half of its reserve. Disks that fill together reach their reserves at about the same time, and each of them
 // must then get the deletions that free it.
 import { type DirId, type GroupId, limits, type MapGroup, META_GROUP } from '@quorate/protocol'
+import type { Message } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 
 /** After a start, entries can arrive before the peers' first answers. For this long, such a peer counts as having space. */
 const FIRST_CONTACT_MS = 2 * limits.electionTimeoutMsMax
+/** An entry that stays uncommitted for this long needs this follower. Its leader would give up after half as long again. */
+const STALL_MS = 2 * limits.electionTimeoutMsMax
+
+type Append = Extract<Message, { readonly type: 'appendRequest' }>
+
+/** An entry that the leader of `term` has shown to this follower at the time `at`, and has not reported as committed since. */
+interface UncommittedEntry {
+  readonly term: number
+  readonly index: number
+  readonly at: number
+}
 
 export interface FollowerSpaceDeps extends Pick<NodeContext, 'self' | 'now' | 'event'> {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'criticallyLowOnSpace'>
@@ -23,31 +35,45 @@ export class FollowerSpace {
   #firstAskedAt: number | null = null
   /** True from the first declined entries until the reserve is free again. */
   #hasReported = false
+  readonly #uncommitted = new Map<GroupId, UncommittedEntry>()
 
   constructor(deps: FollowerSpaceDeps) {
     this.#deps = deps
   }
 
-  /** Returns true if the group's replica must drop appends and refuse snapshots. The meta group writes too little to matter. */
-  declinesEntries(group: GroupId): boolean {
+  /** Returns true if the group's replica must drop this append, or without one, refuse a snapshot. The meta group writes too little to matter. */
+  declinesEntries(group: GroupId, append?: Append): boolean {
     const { storage, event } = this.#deps
     if (this.#hasReported && !storage.lowOnSpace) this.#hasReported = false
-    if (!storage.criticallyLowOnSpace || group === META_GROUP || !this.#othersSuffice(group)) return false
+    if (!storage.criticallyLowOnSpace || group === META_GROUP) return false
+    if (append !== undefined) this.#observe(group, append)
+    if (!this.#othersHaveSpace(group) || this.#isStalled(group)) return false
     if (!this.#hasReported) event({ code: 'entries_declined' })
     this.#hasReported = true
     return true
   }
 
-  /**
-   * Returns true if the other replicas with space are a quorum. The map decides, because the configuration of a replica that takes no
-   * entries becomes outdated. During a change of members, the map does not say who votes, so all others must have space.
-   */
-  #othersSuffice(id: GroupId): boolean {
+  /** The map decides, because the configuration of a replica that takes no entries becomes outdated. */
+  #othersHaveSpace(id: GroupId): boolean {
     const { map, self } = this.#deps
-    const { replicas = [], change = null } = map.group(id) ?? {}
-    const others = replicas.filter(({ node }) => node !== self)
-    const withSpace = others.filter(({ node }) => this.#hasSpace(node)).length
-    return 2 * withSpace > replicas.length && (change === null || withSpace === others.length)
+    const { replicas = [] } = map.group(id) ?? {}
+    const withSpace = replicas.filter(({ node }) => node !== self && this.#hasSpace(node)).length
+    return 2 * withSpace > replicas.length
+  }
+
+  /** A replica on a node with space may still not count: it may be a learner, quarantined, or cut off from the leader. */
+  #isStalled(group: GroupId): boolean {
+    const entry = this.#uncommitted.get(group)
+    return entry !== undefined && this.#deps.now() - entry.at >= STALL_MS
+  }
+
+  #observe(group: GroupId, { term, previousIndex, entries, commitIndex }: Append): void {
+    const known = this.#uncommitted.get(group)
+    if (known !== undefined && (term < known.term || (term === known.term && commitIndex < known.index)))
+      return
+    const index = previousIndex + entries.length
+    if (index > commitIndex) this.#uncommitted.set(group, { term, index, at: this.#deps.now() })
+    else this.#uncommitted.delete(group)
   }
 
   #hasSpace(node: DirId): boolean {

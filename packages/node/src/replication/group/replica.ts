@@ -188,8 +188,12 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   receive(message: GroupMessage): void {
     if (this.condition === 'condemned') return
     if (this.installing && !allowedWhileInstalling.has(message.message.type)) return
+    const { followerSpace } = this.#host
     // To Raft this is a lost message. The leader keeps probing, so the replica catches up by itself.
-    if (message.message.type === 'appendRequest' && this.#host.followerSpace.declinesEntries(this.group))
+    if (
+      message.message.type === 'appendRequest' &&
+      followerSpace.declinesEntries(this.group, message.message)
+    )
       return
     if (message.message.type === 'timeoutNow') {
       if (!this.#mayTakeOver()) return

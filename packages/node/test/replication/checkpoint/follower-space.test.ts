@@ -2,6 +2,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { EligibilityMonitor } from '../../../src/control/eligibility/eligibility-monitor.ts'
 import { SnapshotReceiver } from '../../../src/replication/checkpoint/snapshot-receiver.ts'
+import { Replica } from '../../../src/replication/group/replica.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 import { codeOf, valueIn, written } from '../../support/test-client.ts'
@@ -102,4 +103,28 @@ it('a leader whose disk alone is full tells clients to retry until another node 
   leave(cluster.followers()[0], 2 * MIB)
   await cluster.run(1_500)
   expect(codeOf(await cluster.wait(client.set('a', '1')))).toBe('refused DISK_FULL')
+})
+
+it('a nearly full follower takes the entries that do not commit without it, although the other nodes have space', async () => {
+  const { cluster, client, leader, other, write } = await startWithFollowerAt(2 * MIB)
+  await write(2)
+  const receive = Reflect.get(Replica.prototype, 'receive')
+  const deaf = other.shard(1)?.incarnation
+  const lost = vi.spyOn(Replica.prototype, 'receive').mockImplementation(function (this: Replica, message) {
+    if (message.to !== deaf) receive.call(this, message)
+  })
+  onTestFinished(() => lost.mockRestore())
+  expect(written(await cluster.wait(client.del('k0')))).toBe(true)
+  expect(written(await cluster.wait(client.del('k1')))).toBe(true)
+  expect(cluster.leader()).toBe(leader)
+})
+
+it('a group shrinks to its nearly full follower', async () => {
+  const { cluster, full, write } = await startWithFollowerAt(2 * MIB)
+  await write(2)
+  await cluster.wait((await cluster.served(0)).node.changeMembership(1, [full.name]))
+  await cluster.until(
+    'it leads alone',
+    () => full.shard(1)?.role === 'leader' && full.shard(1)?.voters.length === 1,
+  )
 })

@@ -31,7 +31,7 @@ export interface NodeMeasures {
   readonly watches: WatchMeasures
   /** Version of the shard map on this node. */
   readonly mapEpoch: number
-  /** True while the disk is so full that writes are refused. */
+  /** True while the disk has less than its reserve free, so that the node accepts no writes as a leader. */
   readonly lowOnSpace: boolean
   /** The write-ahead log, counted since the process started. */
   readonly log: {

@@ -37,7 +37,7 @@ export interface NodeStatus {
   readonly maxBytes?: number
   /** The settings of the Redis port, as this node knows them. Absent while they are the defaults. */
   readonly redis?: RedisSettings
-  /** True while the disk is so full that writes are refused. */
+  /** True while the disk has less than its reserve free, so that the node accepts no writes as a leader. */
   readonly lowOnSpace: boolean
   /** The file system of the data directory. Absent from older nodes. */
   readonly disk?: {

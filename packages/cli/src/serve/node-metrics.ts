@@ -48,11 +48,8 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   nodeMetric('gauge', 'quorate_moves_paused', '1 while an operator has paused moves', ({ movesPaused }) =>
     flag(movesPaused),
   ),
-  nodeMetric(
-    'gauge',
-    'quorate_low_on_space',
-    '1 while the disk is so full that writes are refused',
-    (measures) => flag(measures.lowOnSpace),
+  nodeMetric('gauge', 'quorate_low_on_space', '1 while the disk has less than its reserve free', (measures) =>
+    flag(measures.lowOnSpace),
   ),
   nodeMetric('counter', 'quorate_log_batches_total', 'Batches written to the log', ({ log }) => log.batches),
   nodeMetric('counter', 'quorate_log_syncs_total', 'Syncs of the log', ({ log }) => log.syncs),

@@ -63,9 +63,12 @@ async function followManual(engine: Engine): Promise<void> {
     await untilHealthy('n1')
   })
   await step('HEALTHCHECK and commands work in a container', async () => {
-    const id = (await engine.compose('ps', '--quiet', 'n2')).trim()
+    const container = (await engine.compose('ps', '--quiet', 'n2')).trim()
     // A single probe gives up after a second, so engines repeat it too.
-    const passed = await waitFor(() => engine.podman('healthcheck', 'run', id).catch(() => null), STEP_MS_MAX)
+    const passed = await waitFor(
+      () => engine.podman('healthcheck', 'run', container).catch(() => null),
+      STEP_MS_MAX,
+    )
     assert(passed !== null, 'the container stays unhealthy')
     const nodes = JSON.parse(await inside('n2', 'status', '-o', 'json')) as { id: string; state: string }[]
     assert.deepEqual(nodes.map(({ id, state }) => `${id} ${state}`).toSorted(), [

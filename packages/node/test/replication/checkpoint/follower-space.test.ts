@@ -123,6 +123,6 @@ it('a group shrinks to its nearly full follower', async () => {
   const { cluster, full, write } = await startWithFollowerAt(2 * MIB)
   await write(2)
   await cluster.wait((await cluster.served(0)).node.changeMembership(1, [full.name]))
-  await cluster.until('it is the only voter', () => full.shard(1)?.voters.length === 1)
-  expect(await cluster.served()).toBe(full)
+  await cluster.until('it leads', () => cluster.leader() === full)
+  expect(full.shard(1)?.voters).toHaveLength(1)
 })

@@ -28,7 +28,7 @@ export const fullDisks: Check = ({ nodes }) =>
           node: id,
           what: `the disk of ${id} is full`,
           means:
-            'its replicas fall behind until it has room, so writes survive one failure less; a shard without a majority that has room refuses writes, but not reads and deletes',
+            'its replicas may fall behind until it has room, so its shards survive one failure less; if most disks of a shard are full, it refuses writes, but not reads and deletes',
           do: free,
         },
       ]

@@ -76,14 +76,24 @@ export function isReplaceable(name: string, view: ClusterView, info: ClusterInfo
     .every((hosts) => !hosts.includes(name) || receivers.some((node) => !hosts.includes(node.name)))
 }
 
-/** Whether every group of the node keeps a majority of live voters without it. Only then may its data directory be given up. */
-export function isDispensable(name: string, { nodes, map }: ClusterInfo): boolean {
+/**
+ * Whether every group of the node keeps a majority of working voters without it. Only then may it be stopped, or its data directory be
+ * given up. A voter does not work if its peers do not hear it, its disk is unhealthy, or its disk is so full that it may have fallen behind.
+ */
+export function isDispensable(name: string, { nodes, map, view }: ClusterInfo): boolean {
+  const impaired = new Set([
+    ...nodes.filter((node) => node.state !== 'unreachable' && node.lowOnSpace).map(({ id }) => id),
+    ...(typeof view === 'string' ? [] : view.nodes)
+      .filter((node) => isAbsent(node) || node.state === 'unfit')
+      .map((node) => node.name),
+  ])
   return assessGroups<ShardStatus>(nodes, map)
     .filter(({ group }) => nodesOf(map, group).includes(name))
     .every(({ group, leader, replicas }) => {
       const voters = leader?.voters ?? nodesOf(map, group)
       const others = replicas.filter(
-        ({ node, state }) => node !== name && state === 'live' && voters.includes(node),
+        ({ node, state }) =>
+          node !== name && state === 'live' && voters.includes(node) && !impaired.has(node),
       )
       return others.length * 2 > voters.length
     })

@@ -34,6 +34,13 @@ export const unservedShards: Check = (info) => {
   if (unserved.length === 0) return []
   const hosts = [...new Set(unserved.flatMap((group) => nodesOf(map, group)))].toSorted(byName)
   const missing = unreachableNames(info).filter((name) => hosts.includes(name))
+  const full = nodes.filter(
+    (node) => node.state !== 'unreachable' && node.lowOnSpace && hosts.includes(node.id),
+  )
+  const whileAllAnswer =
+    full.length > 0
+      ? `free space on the disk of ${full.map(({ id }) => id).join(', ')}, which may be unable to catch up`
+      : `repair the network between ${hosts.join(', ')}`
   return [
     {
       level: 'wrong',
@@ -44,7 +51,7 @@ export const unservedShards: Check = (info) => {
           : 'their keys can neither be read nor written',
       do:
         missing.length === 0
-          ? `repair the network between ${hosts.join(', ')}, unless an election ends this within seconds`
+          ? `${whileAllAnswer}, unless an election ends this within seconds`
           : (openNetworkTo(missing, info) ??
             `${startAgain(missing)}; if a majority is gone for good, see docs/operations/tasks.md, "When most copies are lost"`),
     },
@@ -146,9 +153,12 @@ function repairOfReplica(group: number, info: ClusterInfo): Pick<Finding, 'means
   if (stopped === undefined && moves.some((move) => move.group === group && move.going.includes(name)))
     return { means: 'the repair is under way: the replica is being rebuilt', do: FOLLOW_COPIES }
   const means = 'this replica is out of service; the other replicas are not affected'
-  const renew = isDispensable(name, info)
-    ? `stop the node, and ${startEmpty(name)}`
-    : `keep the data directory of ${name}, which a shard needs for its majority, and repair the other nodes first or see docs/operations/tasks.md, "When most copies are lost"`
+  if (!isDispensable(name, info))
+    return {
+      means,
+      do: `leave ${name} running with its data directory, which a shard needs for its majority, and repair the other nodes first or see docs/operations/tasks.md, "When most copies are lost"`,
+    }
+  const renew = `stop the node, and ${startEmpty(name)}`
   return {
     means,
     do: stopped === undefined ? renew : `restart ${name}; if the replica stops again, ${renew}`,

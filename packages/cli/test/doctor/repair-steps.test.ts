@@ -20,7 +20,7 @@ test('doctor advises no empty data directory while a shard needs the node for it
   const condemned = shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })
   const nodes = [...withNode(1, { shards: [condemned] }).slice(0, 2), ...listNodes([unanswered('n3')])]
   const advice = runChecks(infoWith({ nodes, ...viewOf({ state: 'silent' }) })).map((finding) => finding.do)
-  expect(advice).toContainEqual(expect.stringContaining('keep the data directory of n2'))
+  expect(advice).toContainEqual(expect.stringContaining('leave n2 running with its data directory'))
   expect(advice.join()).not.toMatch(/empty data directory|node drain|node remove/)
 })
 
@@ -34,5 +34,20 @@ test.each([
   (freeBytes, bytes, levels) => {
     const fields = { disk: { freeBytes, reserveBytes: 1e9 }, shards: [shardStatus(2, 'leader', { bytes })] }
     expect(runChecks(infoWith({ nodes: withNode(1, fields) })).map(({ level }) => level)).toEqual(levels)
+  },
+)
+
+test.each([
+  ['is full', { lowOnSpace: true }, {}],
+  ['is cut off from its peers', {}, { state: 'silent' }],
+  ['has an unhealthy disk', {}, { state: 'unfit' }],
+])(
+  'doctor advises neither a restart nor an empty directory for n2 while n3 answers but %s',
+  (_, status, view) => {
+    const nodes = withNode(1, { shards: [shardStatus(1, 'follower', { state: 'stopped', reason: 'bug' })] })
+    const findings = runChecks(
+      infoWith({ nodes: nodes.with(2, { ...nodes[2], ...status }), ...viewOf(view) }),
+    )
+    expect(findings.find(({ check }) => check === 'replicas are sound')?.do).toMatch(/^leave n2 running/)
   },
 )

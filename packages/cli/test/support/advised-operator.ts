@@ -122,12 +122,16 @@ export class AdvisedOperator {
    * alternatives in an advice, the operator takes the one that matches `choice`, and otherwise the first.
    */
   async followAdvice(check: string, choice?: RegExp): Promise<void> {
+    let hasChosen = choice === undefined
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       const findings = await this.findings()
       const finding = findings.find((one) => one.check === check) ?? findings[0]
-      if (finding === undefined) return
+      if (finding === undefined)
+        return expect(hasChosen, `no advice matches ${choice}\n${this.transcript}`).toBe(true)
       const alternatives = finding.do.split('; ')
-      await this.#follow(alternatives.find((one) => choice?.test(one)) ?? alternatives[0] ?? '')
+      const chosen = alternatives.find((one) => choice?.test(one))
+      hasChosen ||= chosen !== undefined
+      await this.#follow(chosen ?? alternatives[0] ?? '')
       await this.cluster.run(PAUSE_MS)
     }
     expect.unreachable(`the advice leads in a circle\n${this.transcript}`)

@@ -62,7 +62,7 @@ const maySeeDetails = ({ isLocal }: ReportRequest, { node }: ReportDeps): boolea
 
 const localOnlyReply: Report = {
   status: 403,
-  body: 'without --tokens, this report is available only from localhost\n',
+  body: 'without --tokens, this report is available only from localhost; for a container, run the command inside it\n',
 }
 
 export const unauthorizedReply: Report = {

@@ -105,18 +105,33 @@ it('a leader whose disk alone is full tells clients to retry until another node 
   expect(codeOf(await cluster.wait(client.set('a', '1')))).toBe('refused DISK_FULL')
 })
 
+/** The node still answers heartbeats, and reports that it has space. */
+function loseMessagesTo(machine: Machine): void {
+  const receive = Reflect.get(Replica.prototype, 'receive')
+  const incarnation = machine.shard(1)?.incarnation
+  const lost = vi.spyOn(Replica.prototype, 'receive').mockImplementation(function (this: Replica, message) {
+    if (message.to !== incarnation) receive.call(this, message)
+  })
+  onTestFinished(() => lost.mockRestore())
+}
+
 it('a nearly full follower takes the entries that do not commit without it, although the other nodes have space', async () => {
   const { cluster, client, leader, other, write } = await startWithFollowerAt(2 * MIB)
   await write(2)
-  const receive = Reflect.get(Replica.prototype, 'receive')
-  const deaf = other.shard(1)?.incarnation
-  const lost = vi.spyOn(Replica.prototype, 'receive').mockImplementation(function (this: Replica, message) {
-    if (message.to !== deaf) receive.call(this, message)
-  })
-  onTestFinished(() => lost.mockRestore())
+  loseMessagesTo(other)
   expect(written(await cluster.wait(client.del('k0')))).toBe(true)
   expect(written(await cluster.wait(client.del('k1')))).toBe(true)
   expect(cluster.leader()).toBe(leader)
+})
+
+it('a group whose other follower gets no messages commits again with a nearly full follower that is far behind', async () => {
+  const { cluster, client, full, other, write } = await startWithFollowerAt(15 * MIB)
+  await write(70)
+  const before = lastIndexAt(cluster.leader())
+  loseMessagesTo(other)
+  client.del('k0').catch(() => undefined)
+  await cluster.until('the follower has caught up', () => (full.shard(1)?.commitIndex ?? 0) > before, 10_000)
+  expect(full.halted).toBe(null)
 })
 
 it('a group shrinks to its nearly full follower', async () => {

@@ -76,7 +76,9 @@ export class TrackingClient implements TrackedConnection {
   /** The reads in flight whose key has not been invalidated since they were sent. */
   readonly #reading = new Set<{ readonly key: string }>()
 
-  /** `nodes` has the node of the connection, and then the node that receives redirected invalidations. */
+  /** `nodes` has the node of the connection, and then the node that receives redirected invalidations. */ /** The command of the newest `#write`. */
+  #lastWrite: Argv | null = null
+
   constructor(name: string, mode: TrackingMode, nodes: readonly string[], deps: TrackingClientDeps) {
     const [own = '', other = own] = nodes
     this.nodes = mode.redirect === undefined ? [own] : [own, other]
@@ -190,6 +192,7 @@ export class TrackingClient implements TrackedConnection {
     if (commands[0]?.[0] === 'EVAL') this.#record({ type: 'asked', key: key.name })
     const callMs = clock.nowMs()
     let isDue = false
+    this.#lastWrite = argv
     await this.#connection.send([...commands, ['PING']], (reply, index) => {
       if (reply.includes('push ')) this.#record({ type: 'malformed', text: reply })
       if (isSilent && index === commands.length - 1) {
@@ -199,7 +202,8 @@ export class TrackingClient implements TrackedConnection {
       }
       if (index === commands.length && isDue) this.#record({ type: 'replied' })
       if (index !== commands.length - 1 || !isCertain || /^\[?-/.test(reply)) return
-      observe(key, { callMs })
+      // One program may run all writes of a pipeline, and then changes nothing if the last undoes the others.
+      if (this.#lastWrite === argv) observe(key, { callMs })
       isDue = !isSilent && this.#receiver === null
       if (isDue) this.#record({ type: 'wrote', key: key.name })
     })

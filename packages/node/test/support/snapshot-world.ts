@@ -148,6 +148,10 @@ export class Side {
 
   host(traffic: SnapshotThrottle): ReplicaHost {
     const host: Partial<ReplicaHost> = {
+      followerSpace: { declinesEntries: () => false },
+      peerHealth: { eligibilityOf: () => 'fit' } as Partial<
+        ReplicaHost['peerHealth']
+      > as ReplicaHost['peerHealth'],
       timers: this.process.timers,
       store: this.store as unknown as StateStore,
       settings: { snapshotChunkBytes: 100_000 } as ReplicaHost['settings'],

@@ -56,6 +56,7 @@ function start(
   const sent: string[] = []
   let ticking = 0
   const host: Partial<ReplicaHost> = {
+    followerSpace: { declinesEntries: () => false },
     flight: { ring: () => ({ record: () => {} }) } as unknown as ReplicaHost['flight'],
     eligibility: { mayLead: true } as ReplicaHost['eligibility'],
     quiet: {

@@ -77,7 +77,7 @@ const NO_NODE = '-DOWN'
  * As in Redis, a flush sends only the null to the connections of its token at its node. Without tokens, flushes therefore go to this node,
  * and the client that ignores the null stays away from it.
  */
-const FLUSHING_NODE = 'n1'
+const FLUSHING_NODE = 'n2'
 const HITS_MIN = 50
 const INVALIDATIONS_MIN = 20
 

@@ -4,7 +4,7 @@
 // The follower begins only at half of its reserve. Disks that fill together reach their reserves at about the same time, and each of them
 // must then get the deletions that free it.
 import { type DirId, type GroupId, limits, type MapGroup, META_GROUP } from '@quorate/protocol'
-import type { Message } from '@quorate/raft'
+import type { AppendRequest } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
@@ -13,8 +13,6 @@ import type { PeerHealth } from '../heartbeat/peer-health.ts'
 const FIRST_CONTACT_MS = 2 * limits.electionTimeoutMsMax
 /** An entry that stays uncommitted for this long needs this follower. Its leader would give up after half as long again. */
 const STALL_MS = 2 * limits.electionTimeoutMsMax
-
-type Append = Extract<Message, { readonly type: 'appendRequest' }>
 
 /** An entry that the leader of `term` has shown to this follower at the time `at`, and has not reported as committed since. */
 interface UncommittedEntry {
@@ -42,7 +40,7 @@ export class FollowerSpace {
   }
 
   /** Returns true if the group's replica must drop this append, or without one, refuse a snapshot. The meta group writes too little to matter. */
-  declinesEntries(group: GroupId, append?: Append): boolean {
+  declinesEntries(group: GroupId, append?: AppendRequest): boolean {
     const { storage, event } = this.#deps
     if (this.#hasReported && !storage.lowOnSpace) this.#hasReported = false
     if (!storage.criticallyLowOnSpace || group === META_GROUP) return false
@@ -67,7 +65,7 @@ export class FollowerSpace {
     return entry !== undefined && this.#deps.now() - entry.at >= STALL_MS
   }
 
-  #observe(group: GroupId, { term, previousIndex, entries, commitIndex }: Append): void {
+  #observe(group: GroupId, { term, previousIndex, entries, commitIndex }: AppendRequest): void {
     const known = this.#uncommitted.get(group)
     if (known !== undefined && (term < known.term || (term === known.term && commitIndex < known.index)))
       return

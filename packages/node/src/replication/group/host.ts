@@ -1,6 +1,6 @@
 // The interface between a replica and its node. Its members are the node's own components, shared by all replicas of the node.
 import type { ChannelMessage, DirId, GroupId, PeerFrame, RedisSettings, ShardMap } from '@quorate/protocol'
-import type { Input, Message, Raft, RaftImage } from '@quorate/raft'
+import type { AppendRequest, Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
 import type { Timers } from '@quorate/runtime'
@@ -101,7 +101,7 @@ export interface ReplicaHost {
   }
   readonly followerSpace: {
     /** Returns true while the disk is nearly full, and the group can commit without this node. */
-    declinesEntries(group: GroupId, append?: Extract<Message, { readonly type: 'appendRequest' }>): boolean
+    declinesEntries(group: GroupId, append?: AppendRequest): boolean
   }
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {

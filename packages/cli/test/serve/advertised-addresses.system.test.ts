@@ -83,17 +83,24 @@ test.each([false, true])(
       'n2 n2',
     ])
 
-    const token = isSecure ? await command.admin.createToken('web', { rights: ['read', 'write'] }) : null
+    const token = isSecure
+      ? await command.admin.createToken('web', { rights: ['read', 'write'], prefixes: ['key'] })
+      : null
     for (const one of nodes) {
       const cache = await connectInternalClient(one.node, one.flags, token, anyCodec)
       onTestFinished(() => cache.close())
       await cache.set('key', one.flags.name, { timeout: 30_000 })
       expect(await cache.get('key')).toBe(one.flags.name)
+      const outsidePrefix = await cache.set('other', 1).then(
+        () => 'accepted',
+        ({ code }) => code,
+      )
       const withoutToken = await connectInternalClient(one.node, one.flags, null, anyCodec).then(
         (anonymous) => anonymous.close().then(() => 'accepted'),
         ({ code }) => code,
       )
-      expect(withoutToken).toBe(isSecure ? 'NOT_ALLOWED' : 'accepted')
+      for (const outcome of [outsidePrefix, withoutToken])
+        expect(outcome).toBe(isSecure ? 'NOT_ALLOWED' : 'accepted')
     }
   },
 )

@@ -22,7 +22,7 @@ export function resolveEnd(end: End, text: string, flags: EndFlags): RedisUrl {
   const secureContext = secureContextOf(url, flags)
   return {
     ...url,
-    // Whoever names an authority with a flag wants it to be used.
+    // A CA in a flag overrides `ssl_cert_reqs=none`, because the flag would otherwise have no effect.
     verifiesServer: url.verifiesServer || flags[`${end}Ca`] !== undefined,
     ...(password === null && url.hasLoneName
       ? { user: '', password: url.user }

@@ -7,7 +7,7 @@ import { Cluster, Redis } from 'ioredis'
 
 const HOST = '127.0.0.1'
 const REDIS_PORTS = [7450, 7451, 7452]
-/** So many keys lie in every shard. */
+/** Each Redis client writes this many keys, so that it reaches every shard. */
 const KEYS = 100
 
 /** `redisPort` is that of a running node, and `round` makes the keys of each call differ. */

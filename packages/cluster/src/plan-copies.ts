@@ -105,8 +105,8 @@ const oddSize = (copies: number, { members }: DraftShard, joining: number): numb
   oddAtMost(Math.min(copies, members.length + joining - members.filter(isCandidate).length))
 
 /**
- * Returns the best `count` members. Members are dropped in this order: damaged, unreachable, drained, worst for the spread over failure
- * domains, most loaded.
+ * Returns the best `count` members. Members are dropped in this order: damaged, unreachable, drained, with a full or unhealthy disk, worst
+ * for the spread over failure domains, most loaded. A full follower may be far behind, and the smaller group could not commit without it.
  */
 function keepBest(shard: DraftShard, members: readonly DraftNode[], count: number): DraftNode[] {
   const staying = [...members]
@@ -115,6 +115,7 @@ function keepBest(shard: DraftShard, members: readonly DraftNode[], count: numbe
     Number(healthy(node)),
     Number(node.isReachable),
     Number(node.mayHost),
+    Number(node.mayJoin),
     spreadPenalty(
       staying.filter((one) => one !== node),
       count,

@@ -89,6 +89,15 @@ describe('the number of copies', () => {
     expect(hostsNow(world)).toHaveLength(1)
   })
 
+  it.each([1, 2, 3])(
+    'a shard that shrinks to one copy keeps it on n%i, whose disk alone has space',
+    (kept) => {
+      const world = new PlacementWorld(mapOf(3, [[1, 2, 3]]), { copies: 1 })
+      for (const at of [1, 2, 3]) if (at !== kept) world.full.add(dirId(at))
+      expect(world.next().moves.map(({ nodes }) => nodes)).toEqual([[dirId(kept)]])
+    },
+  )
+
   it('a shard with four copies is reduced to three', () => {
     const world = worldOf(4, [1, 2, 3, 4])
     world.settle()

@@ -1,7 +1,7 @@
 // Lists the status reports of a cluster's nodes and summarises them per shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { assessGroups } from '@quorate/protocol'
+import { assessGroups, type GroupHealth, type PlacedReplica } from '@quorate/protocol'
 
 /** A placeholder for a node that did not respond. */
 export interface UnreachableNode {
@@ -18,7 +18,9 @@ export type ListedNode = NodeStatus | UnreachableNode
 
 /** Lists the nodes in natural name order, so `n2` comes before `n10`. */
 export function listNodes(reports: readonly NodeReport[]): ListedNode[] {
-  return reports.map(listNode).toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }))
+  // A node with a new data directory also answers at the address of its former one, and must not count twice.
+  const distinct = new Map(reports.map(listNode).map((node) => [`${node.id} ${node.clientAddress}`, node]))
+  return [...distinct.values()].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }))
 }
 
 function listNode({ name, clientAddress, status, error }: NodeReport): ListedNode {
@@ -85,6 +87,19 @@ export function summariseShards(
     }
   })
 }
+
+/**
+ * Returns the voters that need a snapshot, because the leader's log no longer has their next entry. They cannot help to commit until they
+ * have installed it. A lag in entries would not tell, because the nodes answer at different times.
+ */
+export const laggingVoters = ({ leader, replicas }: GroupHealth<ShardStatus>): PlacedReplica<ShardStatus>[] =>
+  replicas.filter(
+    ({ node, state, lastIndex }) =>
+      state === 'live' &&
+      leader !== null &&
+      leader.voters.includes(node) &&
+      lastIndex + 1 < leader.firstIndex,
+  )
 
 /** Uses 0 for fields that older nodes do not report. */
 function contentOf(

@@ -164,6 +164,7 @@ export {
   type GroupHealth,
   isServingLeader,
   assessGroups,
+  type PlacedReplica,
   replicaCheck,
   type ReplicaReadiness,
   type ReplicaStatus,

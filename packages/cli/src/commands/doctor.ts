@@ -1,6 +1,6 @@
 // `quorate doctor`
 //
-// Above its verdict, `doctor` says how many failures of nodes the cluster survives, counting the copies that run now. That depends on the
+// Above its verdict, `doctor` says how many failures of nodes the cluster survives, counting the copies that work now. That depends on the
 // copies of each shard, not on the number of nodes, so from five nodes on it names `--copies 5`. This line is no finding, and does not
 // change the exit code.
 //

@@ -8,13 +8,13 @@ import {
   comingMoves,
   FOLLOW_COPIES,
   isAbsent,
-  isDispensable,
   isFormerDirectory,
   isReplaceable,
   retire,
   startAgain,
   startEmpty,
 } from './repair-steps.ts'
+import { hasMajorityWithout } from './voters.ts'
 
 type Repair = Pick<Finding, 'means' | 'do'>
 
@@ -75,7 +75,7 @@ function repairOfFormer(node: NodeView, view: ClusterView, info: ClusterInfo): R
 
 function repairOf(node: NodeView, view: ClusterView, info: ClusterInfo): Repair {
   const { name, replicas } = node
-  if (!isDispensable(name, info))
+  if (!hasMajorityWithout(name, info))
     return {
       means: 'a shard has no majority without it, so its replicas cannot be rebuilt',
       do: startOr(node, 'see docs/operations/tasks.md, "When most copies are lost"'),
@@ -97,7 +97,7 @@ function repairOf(node: NodeView, view: ClusterView, info: ClusterInfo): Repair 
 
 /** Returns why the cluster will not rebuild the node's replicas by itself, or null. */
 function obstacleOf(node: NodeView, view: ClusterView, info: ClusterInfo): string | null {
-  if (!isDispensable(node.name, info)) return 'a shard has no majority without it'
+  if (!hasMajorityWithout(node.name, info)) return 'a shard has no majority without it'
   if (isOutage(view))
     return 'its replicas are not replaced while more than a third of the nodes are lost, which suggests a network failure'
   if (!isReplaceable(node.name, view, info))

@@ -1,9 +1,12 @@
 // Checks the free space, the health and the speed of each node's disk.
-import type { NodeStatus } from '@quorate/node'
+import type { NodeStatus, ShardStatus } from '@quorate/node'
+import { assessGroups } from '@quorate/protocol'
 import { sum } from '../cache-totals.ts'
+import { laggingVoters, type ListedNode } from '../cluster-status.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
-import { isDispensable, retire, startEmpty } from './repair-steps.ts'
+import { retire, startEmpty } from './repair-steps.ts'
+import { isDispensable } from './voters.ts'
 
 /** A disk is reported as slow at this latency, because every acknowledgement waits for a disk write. Suitable disks take 1 to 10 ms. */
 const SLOW_WRITE_MS = 100
@@ -16,7 +19,8 @@ export const fullDisks: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
     if (node.state === 'unreachable') return []
     const { id, disk, lowOnSpace } = node
-    const wantedBytes = wantedFreeBytes(node)
+    const snapshotBytes = snapshotBytesOf(id, nodes)
+    const wantedBytes = wantedFreeBytes(node, snapshotBytes)
     const isShort = disk !== undefined && disk.freeBytes < wantedBytes
     // Older nodes report no sizes, and a quota does not show in the free bytes.
     const amount = isShort ? humanBytes(FREE_FACTOR * wantedBytes - disk.freeBytes) : 'space'
@@ -33,6 +37,17 @@ export const fullDisks: Check = ({ nodes }) =>
         },
       ]
     if (!isShort) return []
+    if (disk.freeBytes < disk.reserveBytes + snapshotBytes && snapshotBytes > 0)
+      return [
+        {
+          level: 'wrong',
+          node: id,
+          what: `the disk of ${id} may have no space for the snapshots that it needs`,
+          means:
+            'a snapshot is stored beside the entries that it replaces, and without it the node stays behind',
+          do: free,
+        },
+      ]
     return [
       {
         level: 'advice',
@@ -45,10 +60,19 @@ export const fullDisks: Check = ({ nodes }) =>
   })
 
 /** Returns the free bytes below which a disk is reported: the reserve, and at least as much again. */
-function wantedFreeBytes({ disk, shards }: NodeStatus): number {
+function wantedFreeBytes({ disk, shards }: NodeStatus, snapshotBytes: number): number {
   const reserveBytes = disk?.reserveBytes ?? 0
-  return reserveBytes + Math.max(reserveBytes, GROWTH_FRACTION * sum(shards.map(({ bytes }) => bytes)))
+  const growthBytes = GROWTH_FRACTION * sum(shards.map(({ bytes }) => bytes))
+  return reserveBytes + Math.max(reserveBytes, growthBytes, snapshotBytes)
 }
+
+/** Returns the size of all snapshots that the node needs. They arrive together, and LevelDB frees the replaced rows only later. */
+const snapshotBytesOf = (name: string, nodes: readonly ListedNode[]): number =>
+  sum(
+    assessGroups<ShardStatus>(nodes)
+      .filter((group) => laggingVoters(group).some(({ node }) => node === name))
+      .map(({ leader }) => leader?.bytes ?? 0),
+  )
 
 export const unhealthyDisks: Check = withPlan((view, info) =>
   view.nodes

@@ -19,9 +19,9 @@ import {
   singleCopies,
   blockedMoves,
 } from './plan-checks.ts'
+import { failingReplicas, laggingReplicas } from './replica-checks.ts'
 import {
   evictedQueues,
-  failingReplicas,
   fullDatabases,
   leadingLogClocks,
   unassignedSlots,
@@ -46,7 +46,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
-  /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. */
+  /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. As wrong: no space for the snapshots that the node needs. */
   'disks have space': fullDisks,
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
@@ -64,8 +64,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'certificates are believed': invalidCertificates,
   /** A certificate that expires within three weeks, or a CA within three months. */
   'certificates hold': expiringCertificates,
-  /** A stopped or quarantined replica. */
-  'replicas are sound': failingReplicas,
+  /** A stopped or quarantined replica, or a voter that needs a snapshot. */
+  'replicas are sound': (info) => [...failingReplicas(info), ...laggingReplicas(info)],
   /** A shard with too few copies. */
   'copies are complete': underReplicatedShards,
   /** Moves that are still paused. */

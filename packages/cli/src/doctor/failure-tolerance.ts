@@ -1,22 +1,16 @@
 // Works out how many nodes may fail before a shard loses its majority.
-import type { ShardStatus } from '@quorate/node'
-import { assessGroups } from '@quorate/protocol'
 import { pluralize } from '../operator/sizes.ts'
 import type { ClusterInfo } from './finding.ts'
+import { listVoters } from './voters.ts'
 
 const COPIES_MAX = 5
 
-/** Counts only the voters that run now. Returns null if a shard has no leader. */
-export function failureToleranceOf({ nodes, map }: ClusterInfo): number | null {
-  const spare: number[] = []
-  for (const { group, leader, replicas } of assessGroups<ShardStatus>(nodes, map)) {
-    // A node can still host a replica of a shard that has left the map.
-    if (!map.groups.some((one) => one.group === group)) continue
-    if (leader === null) return null
-    const live = replicas.filter(({ node, state }) => state === 'live' && leader.voters.includes(node))
-    spare.push(live.length - Math.floor(leader.voters.length / 2) - 1)
-  }
-  return spare.length === 0 ? null : Math.max(0, Math.min(...spare))
+/** Counts only the voters that can commit now. Returns null if a shard has no leader. */
+export function failureToleranceOf(info: ClusterInfo): number | null {
+  const groups = listVoters(info)
+  if (groups.length === 0 || groups.some(({ hasLeader }) => !hasLeader)) return null
+  const spare = groups.map(({ all, working }) => working.length - Math.floor(all.length / 2) - 1)
+  return Math.max(0, Math.min(...spare))
 }
 
 /** Names `--copies` if the cluster has the nodes for more copies, because more nodes alone do not raise the tolerance. */

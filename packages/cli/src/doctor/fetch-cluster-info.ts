@@ -7,8 +7,7 @@ import type { ClusterInfo } from './finding.ts'
 
 export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise<ClusterInfo> {
   const [view, reports] = await Promise.all([viewOf(cache, call), cache.status(call)])
-  // A node with a new data directory also answers at the address of its former one, and must not count twice.
-  const nodes = [...new Map(listNodes(reports).map((node) => [node.id, node])).values()]
+  const nodes = listNodes(reports)
   const map = cache.shardMap()
   const outdatedNodes = reports
     .filter(({ features }) => features !== undefined && (features & FEATURE_CLUSTER_PLAN) === 0)

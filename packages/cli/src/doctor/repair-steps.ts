@@ -1,7 +1,6 @@
 // The steps that several findings advise, and the conditions under which they work (docs/operations/tasks.md).
 import type { ClusterView, NodeView } from '@quorate/client'
-import type { ShardStatus } from '@quorate/node'
-import { assessGroups, META_GROUP, supersededName } from '@quorate/protocol'
+import { META_GROUP, supersededName } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import type { ClusterInfo } from './finding.ts'
 
@@ -74,29 +73,6 @@ export function isReplaceable(name: string, view: ClusterView, info: ClusterInfo
     .filter(({ group }) => group !== META_GROUP)
     .map(({ group }) => view.underWay.find((move) => move.group === group)?.nodes ?? nodesOf(info.map, group))
     .every((hosts) => !hosts.includes(name) || receivers.some((node) => !hosts.includes(node.name)))
-}
-
-/**
- * Whether every group of the node keeps a majority of working voters without it. Only then may it be stopped, or its data directory be
- * given up. A voter does not work if its peers do not hear it, its disk is unhealthy, or its disk is so full that it may have fallen behind.
- */
-export function isDispensable(name: string, { nodes, map, view }: ClusterInfo): boolean {
-  const impaired = new Set([
-    ...nodes.filter((node) => node.state !== 'unreachable' && node.lowOnSpace).map(({ id }) => id),
-    ...(typeof view === 'string' ? [] : view.nodes)
-      .filter((node) => isAbsent(node) || node.state === 'unfit')
-      .map((node) => node.name),
-  ])
-  return assessGroups<ShardStatus>(nodes, map)
-    .filter(({ group }) => nodesOf(map, group).includes(name))
-    .every(({ group, leader, replicas }) => {
-      const voters = leader?.voters ?? nodesOf(map, group)
-      const others = replicas.filter(
-        ({ node, state }) =>
-          node !== name && state === 'live' && voters.includes(node) && !impaired.has(node),
-      )
-      return others.length * 2 > voters.length
-    })
 }
 
 /** Returns the running moves, and the planned moves unless they are paused. */

@@ -7,18 +7,8 @@ import { byName } from '../operator/overview.ts'
 import { preferredNodes } from '../operator/preferred-leaders.ts'
 import { humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
 import { listDatabases, nameOfDatabase } from '../pinned-databases.ts'
-import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } from './finding.ts'
-import {
-  comingMoves,
-  FOLLOW_COPIES,
-  isDispensable,
-  openNetworkTo,
-  placeCopies,
-  receiversOf,
-  startAgain,
-  startEmpty,
-  unreachableNames,
-} from './repair-steps.ts'
+import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
+import { openNetworkTo, placeCopies, receiversOf, startAgain, unreachableNames } from './repair-steps.ts'
 
 /** Returns each shard in the map with the names of its nodes. The meta group is excluded. */
 const shardsOf = ({
@@ -34,13 +24,6 @@ export const unservedShards: Check = (info) => {
   if (unserved.length === 0) return []
   const hosts = [...new Set(unserved.flatMap((group) => nodesOf(map, group)))].toSorted(byName)
   const missing = unreachableNames(info).filter((name) => hosts.includes(name))
-  const full = nodes.filter(
-    (node) => node.state !== 'unreachable' && node.lowOnSpace && hosts.includes(node.id),
-  )
-  const whileAllAnswer =
-    full.length > 0
-      ? `free space on the disk of ${full.map(({ id }) => id).join(', ')}, which may be unable to catch up`
-      : `repair the network between ${hosts.join(', ')}`
   return [
     {
       level: 'wrong',
@@ -51,11 +34,31 @@ export const unservedShards: Check = (info) => {
           : 'their keys can neither be read nor written',
       do:
         missing.length === 0
-          ? `${whileAllAnswer}, unless an election ends this within seconds`
+          ? repairOfAnswering(unserved, hosts, info)
           : (openNetworkTo(missing, info) ??
             `${startAgain(missing)}; if a majority is gone for good, see docs/operations/tasks.md, "When most copies are lost"`),
     },
   ]
+}
+
+/** Returns the repair of groups without a leader whose nodes all answer. */
+function repairOfAnswering(
+  groups: readonly number[],
+  hosts: readonly string[],
+  { nodes }: ClusterInfo,
+): string {
+  const stopped = nodes.find(({ shards }) =>
+    shards.some(({ group, state }) => groups.includes(group) && state === 'stopped'),
+  )
+  if (stopped !== undefined) return `restart ${stopped.id}`
+  const full = nodes.filter(
+    (node) => node.state !== 'unreachable' && node.lowOnSpace && hosts.includes(node.id),
+  )
+  const repair =
+    full.length > 0
+      ? `free space on the disk of ${full.map(({ id }) => id).join(', ')}, which may be unable to catch up`
+      : `repair the network between ${hosts.join(', ')}`
+  return `${repair}, unless an election ends this within seconds`
 }
 
 export const unassignedSlots: Check = ({ map }) =>
@@ -130,39 +133,6 @@ export const leadingLogClocks: Check = ({ nodes }) => {
       do: `keep the clocks synchronized with NTP; the lead is gone in about ${humanDuration(leadMs * RECOVERY_FACTOR)}`,
     },
   ]
-}
-
-/** Reports stopped or quarantined replicas. */
-export const failingReplicas: Check = (info) =>
-  info.shards
-    .filter(({ failing }) => failing.length > 0)
-    .map(({ group, failing }) => ({
-      level: 'wrong',
-      what: `${formatShards([group])}: ${failing.join('; ')}`,
-      ...repairOfReplica(group, info),
-    }))
-
-/** Names the repair of one replica, because two nodes of a shard must not be down together. */
-function repairOfReplica(group: number, info: ClusterInfo): Pick<Finding, 'means' | 'do'> {
-  const { nodes, view } = info
-  const hostOf = (state: ShardStatus['state']): string | undefined =>
-    nodes.find(({ shards }) => shards.some((one) => one.group === group && one.state === state))?.id
-  const stopped = hostOf('stopped')
-  const name = stopped ?? hostOf('condemned') ?? ''
-  const moves = typeof view === 'string' ? [] : comingMoves(view)
-  if (stopped === undefined && moves.some((move) => move.group === group && move.going.includes(name)))
-    return { means: 'the repair is under way: the replica is being rebuilt', do: FOLLOW_COPIES }
-  const means = 'this replica is out of service; the other replicas are not affected'
-  if (!isDispensable(name, info))
-    return {
-      means,
-      do: `leave ${name} running with its data directory, which a shard needs for its majority, and repair the other nodes first or see docs/operations/tasks.md, "When most copies are lost"`,
-    }
-  const renew = `stop the node, and ${startEmpty(name)}`
-  return {
-    means,
-    do: stopped === undefined ? renew : `restart ${name}; if the replica stops again, ${renew}`,
-  }
 }
 
 export const underReplicatedShards: Check = withPlan((view, info) => {

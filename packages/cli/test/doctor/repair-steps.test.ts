@@ -2,7 +2,9 @@
 import { expect, test } from 'vitest'
 import { listNodes } from '../../src/cluster-status.ts'
 import { checks, runChecks } from '../../src/doctor/examine.ts'
-import { infoWith, viewOf, withNode } from '../support/cluster-info.ts'
+import { failureToleranceOf } from '../../src/doctor/failure-tolerance.ts'
+import { healthOf } from '../../src/health.ts'
+import { infoWith, names, reports, viewOf, withNode } from '../support/cluster-info.ts'
 import { moveView } from '../support/fake-admin.ts'
 import { shardStatus, unanswered } from '../support/fake-cache.ts'
 
@@ -41,13 +43,51 @@ test.each([
   ['is full', { lowOnSpace: true }, {}],
   ['is cut off from its peers', {}, { state: 'silent' }],
   ['has an unhealthy disk', {}, { state: 'unfit' }],
+])('doctor advises a restart but no empty directory for n2 while n3 answers but %s', (_, status, view) => {
+  const nodes = withNode(1, { shards: [shardStatus(1, 'follower', { state: 'stopped', reason: 'bug' })] })
+  const findings = runChecks(infoWith({ nodes: nodes.with(2, { ...nodes[2], ...status }), ...viewOf(view) }))
+  expect(findings.find(({ check }) => check === 'replicas are sound')).toMatchObject({
+    means: expect.stringContaining('shards may pause'),
+    do: expect.stringMatching(/^restart n2; .* keep its data directory/),
+  })
+})
+
+test('doctor names no unsafe recovery for a lost node while a full node still forms a majority', () => {
+  const nodes = [...withNode(1, { lowOnSpace: true }).slice(0, 2), ...listNodes([unanswered('n3')])]
+  const led = nodes.with(0, { ...nodes[0], shards: [0, 1, 2, 3].map((group) => leaderOf(group)) })
+  const advice = runChecks(infoWith({ nodes: led, ...viewOf({ state: 'silent' }) })).map((one) => one.do)
+  expect(advice).toContainEqual(expect.stringContaining('start n3 on an empty data directory'))
+  expect(advice.join()).not.toContain('When most copies are lost')
+})
+
+const leaderOf = (group: number, fields = {}) => shardStatus(group, 'leader', { voters: names, ...fields })
+
+/** The log of n2 ends at 9 in shard 1, whose leader holds 10 GB. */
+function withLeaderFrom(firstIndex: number, freeBytes: number) {
+  const nodes = withNode(1, { disk: { freeBytes, reserveBytes: 1e9 } })
+  const ahead = (node, status) => ({ ...node, shards: node.shards.with(1, { ...status, lastIndex: 20 }) })
+  const leader = ahead(nodes[0], leaderOf(1, { firstIndex, bytes: 10e9 }))
+  return infoWith({ nodes: [leader, nodes[1], ahead(nodes[2], nodes[2].shards[1])] })
+}
+
+test.each([
+  [10, 5e9, 'healthy', 1, []],
+  [11, 12e9, 'degraded', 0, [/^wait/]],
+  [11, 5e9, 'degraded', 0, [/^free 8\.\d+ GB on the disk of n2/, /^wait/]],
 ])(
-  'doctor advises neither a restart nor an empty directory for n2 while n3 answers but %s',
-  (_, status, view) => {
-    const nodes = withNode(1, { shards: [shardStatus(1, 'follower', { state: 'stopped', reason: 'bug' })] })
-    const findings = runChecks(
-      infoWith({ nodes: nodes.with(2, { ...nodes[2], ...status }), ...viewOf(view) }),
-    )
-    expect(findings.find(({ check }) => check === 'replicas are sound')?.do).toMatch(/^leave n2 running/)
+  "if the leader's log begins at %i and a follower at 9 has %i bytes free, the cluster is %s and survives %i",
+  (firstIndex, freeBytes, verdict, tolerance, advice) => {
+    const info = withLeaderFrom(firstIndex, freeBytes)
+    expect([healthOf(info.map, info.nodes).verdict, failureToleranceOf(info)]).toEqual([verdict, tolerance])
+    expect(runChecks(info).map((one) => one.do)).toEqual(advice.map((words) => expect.stringMatching(words)))
   },
 )
+
+test('a full node does not count for the failures that the cluster survives', () => {
+  expect(failureToleranceOf(infoWith({ nodes: withNode(1, { lowOnSpace: true }) }))).toBe(0)
+})
+
+test('a node that also answers for its former data directory is listed once', () => {
+  const listed = listNodes([...reports, { ...reports[2], name: 'was-40693a' }])
+  expect(listed.map(({ id }) => id)).toEqual(names)
+})

@@ -57,17 +57,26 @@ const fillDisk =
     machine.disk.capacityBytes = machine.disk.usedBytes + Math.floor(reserves * reserveBytes)
   }
 
-/** Restarts n2 without memory for entries, and makes it lead, so that the next read meets the error in its store. */
-const failStore = (error: Error) => async (operator: AdvisedOperator) => {
-  const { cluster } = operator
-  await cluster.run(1_000)
-  await operator.restart('n2', { memory: 1 })
-  await operator.succeed('quorate shard transfer-leader 1 --to n2')
-  const machine = cluster.machine('n2')
-  machine.storeFault = (call, group) => (call === 'getMany' && group === 1 ? error : null)
-  await operator.succeed('quorate get key0')
-  machine.storeFault = () => null
-}
+/** Restarts the node without memory for entries, and makes it lead, so that the next reads meet the error in its store. */
+const failStore =
+  (error: Error, name = 'n2', shard = 1) =>
+  async (operator: AdvisedOperator) => {
+    const { cluster } = operator
+    await cluster.run(1_000)
+    await operator.restart(name, { memory: 1 })
+    await operator.succeed(`quorate shard transfer-leader ${shard} --to ${name}`)
+    const machine = cluster.machine(name)
+    machine.storeFault = (call, group) => (call === 'getMany' && group === shard ? error : null)
+    for (const key of KEYS)
+      if (machine.shard(shard)?.state === 'live') await operator.type(`quorate get ${key}`)
+    machine.storeFault = () => null
+  }
+
+/** Writes more than the log retains, so that a follower that declines the entries needs a snapshot. */
+const outrunLog = steps(
+  2_000,
+  ...Array.from({ length: 30 }, (_, at) => `quorate set large${at} ${'x'.repeat(20_000)}`),
+)
 
 const hide = ({ cluster }: AdvisedOperator): void =>
   cluster.hub.partition((from, to) => from.startsWith('client') && to === 'n3')
@@ -153,6 +162,18 @@ export const scenarios: readonly Scenario[] = [
   { check: 'disks have space', fault: 'a disk is nearly full', inject: fillDisk('n2', 1.9) },
   { check: 'disks have space', fault: 'a disk is full', isEssential: true, inject: fillDisk('n2', 0.9) },
   {
+    check: 'replicas are sound',
+    fault: 'a full follower is far behind',
+    shards: 1,
+    inject: steps(fillDisk('n2', 0.2), outrunLog),
+  },
+  {
+    check: 'nodes are heard',
+    fault: 'a disk is lost while another is full',
+    inject: steps(fillDisk('n2', 0.9), kill('n3')),
+    choice: /disk is lost/,
+  },
+  {
     check: 'databases have space',
     fault: 'a Redis database is nearly full',
     shards: 1,
@@ -204,6 +225,27 @@ export const scenarios: readonly Scenario[] = [
     shards: 1,
     settings: NEVER,
     inject: failStore(new DamagedRowError(1, 'rot')),
+  },
+  {
+    check: 'replicas are sound',
+    fault: 'replicas of two shards have stopped on different nodes',
+    inject: steps(failStore(new Error('poison'), 'n1', 1), failStore(new Error('poison'), 'n2', 2)),
+  },
+  {
+    check: 'replicas are sound',
+    fault: 'the only replica has stopped',
+    nodes: 1,
+    shards: 1,
+    inject: failStore(new Error('poison'), 'n1'),
+  },
+  {
+    check: 'replicas are sound',
+    fault: 'replicas of two shards are quarantined on different nodes of a cluster that does not heal',
+    settings: NEVER,
+    inject: steps(
+      failStore(new DamagedRowError(1, 'rot'), 'n1', 1),
+      failStore(new DamagedRowError(2, 'rot'), 'n2', 2),
+    ),
   },
   {
     check: 'copies are complete',

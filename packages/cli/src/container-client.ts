@@ -5,9 +5,11 @@ import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import { createRealRuntime } from '@quorate/runtime'
 import { canBeBearer, isLoopback, localAddressOf, normalizeAddress } from '@quorate/transport'
 import { requiresTls } from './access.ts'
+import type { KnownMembers } from './context.ts'
 import { createInternalNetwork, type NetworkFlags } from './serve/internal-network.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
+type OwnNode = NetworkFlags & { readonly advertise: string; readonly listen: string }
 
 const TLS_VARIABLES = {
   tlsCert: 'QUORATE_TLS_CERT',
@@ -19,48 +21,52 @@ const TLS_VARIABLES = {
 } as const
 
 /**
- * Connects as usual, unless the environment is that of a node with an advertised address, and the endpoints lead only to that node. A
- * command never falls back from TLS, whatever the node's `tlsOptional` says.
+ * Connects as usual, unless the environment is that of a node with an advertised address, and the endpoints lead only to that node or are
+ * those of `members`. A command never falls back from TLS, whatever the node's `tlsOptional` says.
  */
 export async function connectFromHere(
   environment: Environment,
   endpoints: readonly string[],
-  options: ConnectOptions,
+  { members = [], ...options }: ConnectOptions & KnownMembers,
 ): Promise<Cache> {
   const { tls, token = null, ...others } = options
-  const flags = ownNodeIn(environment, endpoints)
+  const flags = ownNodeIn(environment)
+  if (flags === null || (members.length === 0 && !leadOnlyTo(flags, endpoints)))
+    return connect(endpoints, options)
   const wantsTls = typeof tls === 'object' || requiresTls(endpoints)
-  const isUsable = wantsTls === (flags?.tlsCert !== undefined) && (token === null || canBeBearer(token))
-  if (flags === null || !isUsable || !canRead(flags)) return connect(endpoints, options)
+  const isUsable = wantsTls === (flags.tlsCert !== undefined) && (token === null || canBeBearer(token))
+  if (!isUsable || !canRead(flags)) return connect(endpoints, options)
   let cache: Cache | null = null
   const network = createInternalNetwork({
     flags,
     token: (address) => (wantsTls || tls === false || isLoopback(address) ? token : null),
-    nodes: () => cache?.shardMap().nodes ?? [],
+    nodes: () => cache?.shardMap().nodes ?? members,
   })
-  cache = await connect([flags.advertise], { ...others, runtime: createRealRuntime({ network }) })
+  const first = members.length === 0 ? [flags.advertise] : endpoints
+  cache = await connect(first, { ...others, runtime: createRealRuntime({ network }) })
   return cache
 }
 
-function ownNodeIn(
-  environment: Environment,
-  endpoints: readonly string[],
-): (NetworkFlags & { readonly advertise: string }) | null {
+function ownNodeIn(environment: Environment): OwnNode | null {
   const advertise = addressIn(environment['QUORATE_ADVERTISE'])
   const listen = addressIn(environment['QUORATE_LISTEN'])
   const peerListen = addressIn(environment['QUORATE_PEER_LISTEN'])
   if (advertise === null || listen === null || peerListen === null) return null
-  const own = [advertise, localAddressOf(listen)].map(withLoopbackIp)
-  const given = endpoints.map((one) => withLoopbackIp(one.replace(/^quorates:\/\//, '')))
-  // The default endpoints have further loopback addresses, which lead nowhere in a container.
-  const others = given.filter((one) => !own.includes(one))
-  if (others.length === given.length || !others.every(isLoopback)) return null
   const files = Object.entries(TLS_VARIABLES).filter(([, variable]) => variable in environment)
   return {
     ...Object.fromEntries(files.map(([flag, variable]) => [flag, environment[variable]])),
     advertise,
+    listen,
     peerListen,
   }
+}
+
+function leadOnlyTo({ advertise, listen }: OwnNode, endpoints: readonly string[]): boolean {
+  const own = [advertise, localAddressOf(listen)].map(withLoopbackIp)
+  const given = endpoints.map((one) => withLoopbackIp(one.replace(/^quorates:\/\//, '')))
+  // The default endpoints have further loopback addresses, which lead nowhere in a container.
+  const others = given.filter((one) => !own.includes(one))
+  return others.length < given.length && others.every(isLoopback)
 }
 
 /** Another user than the node's may lack the right to read its key. */

@@ -27,6 +27,11 @@ import type { Access } from './access.ts'
 import type { ExitCode } from './exit-code.ts'
 import type { Launch } from './process-tuning.ts'
 
+export interface KnownMembers {
+  /** The nodes that the endpoints belong to, if a stored shard map names them. In a container, only their peer ports may be reachable. */
+  readonly members?: ShardMap['nodes']
+}
+
 export interface CliContext {
   /** Writes text to standard output without adding a newline. */
   readonly out: (text: string) => void
@@ -49,7 +54,7 @@ export interface CliContext {
   /** Connects to a cluster. Unless `codec` is given, the codec of each value is detected automatically. */
   readonly connect: (
     endpoints: readonly string[],
-    options: CallOptions & Access & CodecChoice & { readonly tagScope?: string },
+    options: CallOptions & Access & CodecChoice & KnownMembers & { readonly tagScope?: string },
   ) => Promise<Cache>
 }
 

@@ -45,11 +45,12 @@ export async function fetchKnownMaps(
 /** Resolves with the node's shard map, or with an error message if the node does not respond. */
 async function fetchMap(
   context: Pick<CliContext, 'connect' | 'signal'>,
-  { clientAddress }: MapNode,
+  node: MapNode,
   access: Access,
 ): Promise<ShardMap | string> {
   try {
-    const cache = await context.connect([clientAddress], {
+    const cache = await context.connect([node.clientAddress], {
+      members: [node],
       timeout: CONNECT_TIMEOUT_MS,
       signal: context.signal,
       ...access,

@@ -83,6 +83,13 @@ test.each([false, true])(
       'n2 n2',
     ])
 
+    // `quorate recover` asks the other nodes for their maps, and must not depend on the node beside it.
+    const other = command.shardMap().nodes.filter(({ name }) => name === 'n1')
+    const stopped = { ...environment, QUORATE_PEER_LISTEN: `127.0.0.1:${await freePort()}` }
+    const asking = await connectFromHere(stopped, [other[0].clientAddress], { ...access, members: other })
+    onTestFinished(() => asking.close())
+    expect(asking.shardMap().nodes).toHaveLength(2)
+
     const token = isSecure
       ? await command.admin.createToken('web', { rights: ['read', 'write'], prefixes: ['key'] })
       : null

@@ -44,7 +44,10 @@ export class RedisReadiness {
     const reasons = failed.map(({ member, probe }) => `${member.name} (${probe.failure})`)
     const isCutOff =
       failed.some(({ member }) => member.isOwn) || failed.length >= Math.max(1, members.length - 1)
-    const detail = failed.length === 0 ? 'reaches the nodes' : `cannot connect to ${reasons.join(', ')}`
+    const progress = probed.some(({ probe }) => probe.outcome === null)
+      ? 'still connecting'
+      : 'reaches the nodes'
+    const detail = failed.length === 0 ? progress : `cannot connect to ${reasons.join(', ')}`
     return healthCheck('redis port', !isCutOff, detail)
   }
 

@@ -43,6 +43,14 @@ test.each([
   expect(await readinessOf(answers).check()).toMatchObject({ name: 'redis port', ok })
 })
 
+test('the check does not claim to reach a node that has not answered yet', async () => {
+  const detailOf = async (n2: string) => (await readinessOf({ n1: 'opens', n2 }).check()).detail
+  expect([await detailOf('silent'), await detailOf('opens')]).toEqual([
+    'still connecting',
+    'reaches the nodes',
+  ])
+})
+
 test('a node is dialled until it has answered once', async () => {
   const answers = { n1: 'opens', n2: 'refused' }
   const { check, dials } = readinessOf(answers)

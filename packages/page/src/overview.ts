@@ -53,6 +53,8 @@ export interface CacheTotals extends CacheCounts {
     readonly database: number
     readonly bytes: number
     readonly bytesMax: number
+    /** The eviction policy. Absent if the keys are never evicted. */
+    readonly policy?: string
   }[]
 }
 

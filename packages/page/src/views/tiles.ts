@@ -89,15 +89,15 @@ function sparkline(samples: readonly Sample[], measure: Measure): Markup {
 }
 
 const databaseUsage = (
-  { database, bytes: used, bytesMax }: CacheTotals['databases'][number],
+  { database, bytes: used, bytesMax, policy }: CacheTotals['databases'][number],
   isStandalone: boolean,
 ): Markup =>
-  html`<li class=${bytesMax > 0 && used > bytesMax * NEARLY_FULL ? 'warn' : ''}>
+  html`<li class=${policy === undefined && bytesMax > 0 && used > bytesMax * NEARLY_FULL ? 'warn' : ''}>
     <a href=${linkTo('keys', { db: String(database) })}
       >${`Database ${selectedNumber(database, isStandalone)}`}</a
     >
     ${bytesMax > 0 && bar(used / bytesMax)}
     <span class="note"
-      >${`${bytes(used)}${bytesMax > 0 ? ` of ${bytes(bytesMax)}` : ''}, never evicted`}</span
+      >${`${bytes(used)}${bytesMax > 0 ? ` of ${bytes(bytesMax)}` : ''}, ${policy ?? 'never evicted'}`}</span
     >
   </li>`

@@ -80,7 +80,10 @@ export const well: ClusterOverview = overview([busy, node('n2', { leads: 0, memo
     bytes: 64 * MIB,
     maxBytes: 128 * MIB,
     evictions: 17,
-    databases: [{ database: 16, bytes: 9 * MIB, bytesMax: 10 * MIB }],
+    databases: [
+      { database: 16, bytes: 9 * MIB, bytesMax: 10 * MIB },
+      { database: 17, bytes: 9 * MIB, bytesMax: 10 * MIB, policy: 'allkeys-lru' },
+    ],
   },
   activity: {
     seconds: 2,

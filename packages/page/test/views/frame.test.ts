@@ -30,7 +30,10 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Latency, p99 4.2 ms median 0.8 ms',
         'Evictions 17 3 per second',
       ],
-      '.databases li': ['Database 16 9.0 MiB of 10 MiB, never evicted'],
+      '.databases li': [
+        'Database 16 9.0 MiB of 10 MiB, never evicted',
+        'Database 17 9.0 MiB of 10 MiB, allkeys-lru',
+      ],
       [TITLES]: ['2 nodes, 2 shards', 'Recent events'],
       '.node': ['n1 1 2 750 ops/s · 90 MiB', 'n2 1 2 0 ops/s · 80 MiB'],
       '.health header > a': ['All events'],

@@ -28,8 +28,9 @@ groups:
           summary: '{{ $labels.instance }} does not answer. One more failure may stop shards.'
           task: docs/operations/tasks.md#when-a-node-does-not-come-back
       # With service discovery, as in Kubernetes, the series `up` ends when its pod vanishes, but the other nodes still miss that node.
+      # The former data directory of a node, `was-ID`, stays silent while the cluster rebuilds its replicas.
       - alert: QuorateNodeSilent
-        expr: min by (job, peer) (quorate_peer_silence_seconds) > 60
+        expr: min by (job, peer) (quorate_peer_silence_seconds{peer!~"was-.*"}) > 60
         labels: { severity: critical }
         annotations:
           summary: No node has heard from {{ $labels.peer }} for over a minute. Start it, or remove it from the cluster.

@@ -124,6 +124,12 @@ const cases: readonly (readonly [
     2,
     { QuorateNodeSilent: ['n2'] },
   ],
+  [
+    'the former data directory of a node is silent while its replicas are rebuilt',
+    { ...sound, 'quorate_peer_silence_seconds{job="quorate",node="n1",peer="was-40693a"}': '0+60x200' },
+    5,
+    {},
+  ],
   ['nothing is asked any more', {}, 10, { QuorateGone: [''] }],
   ['a node is not ready', changed(sound, /ready.*n2/, always(0)), 10, { QuorateNodeNotReady: ['n2'] }],
   ['a replica stops', changed(sound, /shard_live.*n2/, always(0)), 1, { QuorateReplicaStopped: ['1'] }],

@@ -92,7 +92,9 @@ else if (!app.logger.hasErrors()) {
 
 function checkPages() {
   const names = new Set(
-    [fresh, reference].flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : [])),
+    [fresh, reference]
+      .flatMap((folder) => (existsSync(folder) ? readdirSync(folder) : []))
+      .filter((name) => name.endsWith('.md') && !name.startsWith('.')),
   )
   const outdated = [...names].filter(
     (name) => textOf(path.join(fresh, name)) !== textOf(path.join(reference, name)),

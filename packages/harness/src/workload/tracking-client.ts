@@ -65,6 +65,8 @@ export class TrackingClient implements TrackedConnection {
   ignoredNulls = 0
   /** The numbers of kept writes that caused no invalidation. */
   readonly spared = { commands: 0, scripts: 0 }
+  /** The number of kept writes that a full database refused. */
+  refusedAsFull = 0
   readonly #mode: TrackingMode
   readonly #database: number
   readonly #deps: TrackingClientDeps
@@ -76,9 +78,10 @@ export class TrackingClient implements TrackedConnection {
   /** The reads in flight whose key has not been invalidated since they were sent. */
   readonly #reading = new Set<{ readonly key: string }>()
 
-  /** `nodes` has the node of the connection, and then the node that receives redirected invalidations. */ /** The command of the newest `#write`. */
+  /** The command of the newest `#write`. */
   #lastWrite: Argv | null = null
 
+  /** `nodes` has the node of the connection, and then the node that receives redirected invalidations. */
   constructor(name: string, mode: TrackingMode, nodes: readonly string[], deps: TrackingClientDeps) {
     const [own = '', other = own] = nodes
     this.nodes = mode.redirect === undefined ? [own] : [own, other]
@@ -222,6 +225,7 @@ export class TrackingClient implements TrackedConnection {
       isScript ? scriptOf(['SET', key.name, text], 'EVAL') : ['SET', key.name, text]
     const callMs = clock.nowMs()
     const written = this.#connection.send([readOf(earlier), writeOf(value)], (reply, index) => {
+      if (index === 1 && reply.startsWith('-OOM')) this.refusedAsFull += 1
       if (index === 0 || isError(reply)) return
       observe(key, { callMs })
       this.#cache.add(key.name)

@@ -70,7 +70,11 @@ export const upgrade: NamedRun = scriptedRun({
       shards,
       launcher: released.launcher,
       extraPorts: ['redis'],
-      flags: (machine: Machine) => ({ redis: machine.address('redis').listen }),
+      flags: (machine: Machine) => ({
+        redis: machine.address('redis').listen,
+        // As in containers, the Redis ports of these nodes dial peer ports, which the last release does not open to them.
+        ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
+      }),
       clients: Math.ceil(clients / builds.length),
       start: (context, cluster) => start(context, cluster, { builds, released, order: steps.split(',') }),
     }

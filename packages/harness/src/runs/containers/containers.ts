@@ -79,6 +79,10 @@ async function followManual(engine: Engine): Promise<void> {
     await inside('n3', 'rebalance', 'set', '--leaders', 'even', '--yes')
   })
   await runApplications('all', 7451)
+  await step('reports and the dashboard answer', async () => {
+    for (const report of ['hot', 'clients', 'events']) await inside('n2', report)
+    assert.match(await (await fetch('http://127.0.0.1:7600/')).text(), /<title>Quorate/)
+  })
   await step('n1 is killed', () => engine.compose('kill', 'n1'))
   await runApplications('killed', 7451)
   await step('the disk of n1 is replaced', async () => {

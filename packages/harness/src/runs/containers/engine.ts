@@ -61,7 +61,7 @@ export class Engine {
 
   /** Needs the registries. `debian` is a root file system to start from, or empty. */
   async build(tag: string, debian: string): Promise<void> {
-    const [root, context] = [path.join(this.#directory, 'base'), path.join(this.#directory, 'context')]
+    const root = path.join(this.#directory, 'base')
     if (!(await installFromCondaForge(path.join(this.#directory, 'compose'), ['docker-compose'])))
       throw new UnsupportedEnvironmentError(
         'Docker Compose comes from conda-forge, so the PATH needs micromamba',
@@ -80,7 +80,7 @@ export class Engine {
     const changes = Object.entries(variables).map(([name, value]) => `--change=ENV ${name}=${value}`)
     await this.podman('import', ...changes, `${root}.tar`, BASE)
     progress('building the image')
-    await packPackage(context)
+    await packPackage(checkout)
     const file = path.join(checkout, 'docs/deploy/Dockerfile')
     // Only Docker's format keeps the HEALTHCHECK.
     await this.podman(
@@ -92,7 +92,7 @@ export class Engine {
       tag,
       '--file',
       file,
-      context,
+      checkout,
     )
   }
 

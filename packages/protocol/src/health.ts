@@ -1,5 +1,5 @@
 // Determines from the nodes' status documents whether groups are served and replicas are healthy. Clients, CLI commands, probes and tests
-// all use this module, so they cannot disagree (docs/operations/commands.md, "Looking at a cluster").
+// all use this module, so they agree on which groups are served (docs/operations/commands.md, "Looking at a cluster").
 import { type GroupId, META_GROUP } from './identity.ts'
 
 /** The fields of a node's status document that determine whether a replica serves its group. */

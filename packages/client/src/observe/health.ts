@@ -4,7 +4,11 @@ import type { Health, NodeReport, ShardHealth } from '../api/cluster.ts'
 import type { Topology } from '../route/topology.ts'
 
 export function healthOf(reports: readonly NodeReport[], topology: Topology): Health {
-  const judged = assessGroups(reports.map((report) => ({ id: report.name, shards: replicasIn(report) })))
+  // A node with a new data directory also answers at the address of its former one, which comes earlier in the map.
+  const answers = new Map(reports.map((report) => [report.status?.['dirId'] ?? report, report]))
+  const judged = assessGroups(
+    [...answers.values()].map((report) => ({ id: report.name, shards: replicasIn(report) })),
+  )
   const byGroup = new Map(judged.map((health) => [health.group, health]))
   const shards = (topology.map?.groups ?? []).map(({ group, replicas: members }): ShardHealth => {
     const { leader = null, replicas = [] } = byGroup.get(group) ?? {}

@@ -30,7 +30,7 @@ groups:
       # With service discovery, as in Kubernetes, the series `up` ends when its pod vanishes, but the other nodes still miss that node.
       # The former data directory of a node, `was-ID`, stays silent while the cluster rebuilds its replicas.
       - alert: QuorateNodeSilent
-        expr: min by (job, peer) (quorate_peer_silence_seconds{peer!~"was-.*"}) > 60
+        expr: min by (job, peer) (quorate_peer_silence_seconds{peer!~"was-[0-9a-f]{32}"}) > 60
         labels: { severity: critical }
         annotations:
           summary: No node has heard from {{ $labels.peer }} for over a minute. Start it, or remove it from the cluster.

@@ -126,7 +126,10 @@ const cases: readonly (readonly [
   ],
   [
     'the former data directory of a node is silent while its replicas are rebuilt',
-    { ...sound, 'quorate_peer_silence_seconds{job="quorate",node="n1",peer="was-40693a"}': '0+60x200' },
+    {
+      ...sound,
+      [`quorate_peer_silence_seconds{job="quorate",node="n1",peer="was-${'4a'.repeat(16)}"}`]: '0+60x200',
+    },
     5,
     {},
   ],

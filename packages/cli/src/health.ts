@@ -8,7 +8,7 @@ import { pluralize } from './operator/sizes.ts'
 import { nodesOf } from './ring.ts'
 
 export interface Health {
-  /** `healthy`; `degraded`: every shard is served, but a node or replica is missing; `unhealthy`: a shard is not served. */
+  /** `healthy`; `degraded`: every shard is served, but a node or replica is missing or far behind; `unhealthy`: a shard is not served. */
   readonly verdict: 'healthy' | 'degraded' | 'unhealthy'
   readonly checks: readonly HealthCheck[]
 }

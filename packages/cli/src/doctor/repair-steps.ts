@@ -1,5 +1,6 @@
 // The steps that several findings advise, and the conditions under which they work (docs/operations/tasks.md).
 import type { ClusterView, NodeView } from '@quorate/client'
+import type { ShardStatus } from '@quorate/node'
 import { META_GROUP, supersededName } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import type { ClusterInfo } from './finding.ts'
@@ -34,6 +35,9 @@ export function startNewNodes({ nodes }: ClusterInfo, count: number = 1): string
   const addresses = nodes.flatMap((node) => (node.state === 'serving' ? node.peerAddress : []))
   return `start ${count === 1 ? 'a new node' : `${count} new nodes`} with --join ${addresses.slice(0, JOIN_ADDRESSES_MAX).join()}`
 }
+
+export const restart = (names: readonly string[]): string =>
+  `restart ${names.join(', ')}${names.length === 1 ? '' : ' one at a time'}`
 
 export const upgrade = (names: readonly string[]): string =>
   `upgrade ${names.join(', ')}${names.length === 1 ? '' : ' one at a time'}`
@@ -78,6 +82,16 @@ export function isReplaceable(name: string, view: ClusterView, info: ClusterInfo
 /** Returns the running moves, and the planned moves unless they are paused. */
 export const comingMoves = ({ underWay, next, paused }: ClusterView): ClusterView['next'] =>
   paused ? underWay : [...underWay, ...next]
+
+/** Returns the nodes whose replica of one of the groups is in this state. */
+export const hostsWith = (
+  state: ShardStatus['state'],
+  groups: readonly number[],
+  { nodes }: ClusterInfo,
+): string[] =>
+  nodes
+    .filter(({ shards }) => shards.some((one) => groups.includes(one.group) && one.state === state))
+    .map(({ id }) => id)
 
 export const unreachableNames = ({ nodes }: ClusterInfo): string[] =>
   nodes.filter(({ state }) => state === 'unreachable').map(({ id }) => id)

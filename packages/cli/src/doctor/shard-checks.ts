@@ -8,7 +8,15 @@ import { preferredNodes } from '../operator/preferred-leaders.ts'
 import { humanBytes, humanDuration, pluralize } from '../operator/sizes.ts'
 import { listDatabases, nameOfDatabase } from '../pinned-databases.ts'
 import { type Check, type ClusterInfo, formatShards, withPlan } from './finding.ts'
-import { openNetworkTo, placeCopies, receiversOf, startAgain, unreachableNames } from './repair-steps.ts'
+import {
+  openNetworkTo,
+  placeCopies,
+  hostsWith,
+  receiversOf,
+  restart,
+  startAgain,
+  unreachableNames,
+} from './repair-steps.ts'
 
 /** Returns each shard in the map with the names of its nodes. The meta group is excluded. */
 const shardsOf = ({
@@ -42,16 +50,11 @@ export const unservedShards: Check = (info) => {
 }
 
 /** Returns the repair of groups without a leader whose nodes all answer. */
-function repairOfAnswering(
-  groups: readonly number[],
-  hosts: readonly string[],
-  { nodes }: ClusterInfo,
-): string {
-  const stopped = nodes.find(({ shards }) =>
-    shards.some(({ group, state }) => groups.includes(group) && state === 'stopped'),
-  )
-  if (stopped !== undefined) return `restart ${stopped.id}`
-  const full = nodes.filter(
+function repairOfAnswering(groups: readonly number[], hosts: readonly string[], info: ClusterInfo): string {
+  const stopped = hostsWith('stopped', groups, info)
+  if (stopped.length > 0)
+    return `${restart(stopped)}; if the replicas stop again, see docs/operations/tasks.md, "When a shard has stopped"`
+  const full = info.nodes.filter(
     (node) => node.state !== 'unreachable' && node.lowOnSpace && hosts.includes(node.id),
   )
   const repair =

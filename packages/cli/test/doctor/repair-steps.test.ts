@@ -48,7 +48,7 @@ test.each([
   const findings = runChecks(infoWith({ nodes: nodes.with(2, { ...nodes[2], ...status }), ...viewOf(view) }))
   expect(findings.find(({ check }) => check === 'replicas are sound')).toMatchObject({
     means: expect.stringContaining('shards may pause'),
-    do: expect.stringMatching(/^restart n2; .* keep its data directory/),
+    do: expect.stringMatching(/^restart n2; .* leave n2 running with its data directory/),
   })
 })
 

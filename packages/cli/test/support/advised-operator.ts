@@ -171,7 +171,7 @@ export class AdvisedOperator {
       ),
       step('wait until it has served for ten seconds', () => cluster.run(10_000)),
       step(
-        `restart ${NAMES}$`,
+        `restart ${NAMES}(?: one at a time)?$`,
         each((name) => this.restart(name)),
       ),
       step(

@@ -233,6 +233,12 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     check: 'replicas are sound',
+    fault: 'replicas of two shards on different nodes are replaced, as if they stopped at each start',
+    inject: steps(failStore(new Error('poison'), 'n1', 1), failStore(new Error('poison'), 'n2', 2)),
+    choice: /stops again/,
+  },
+  {
+    check: 'replicas are sound',
     fault: 'the only replica has stopped',
     nodes: 1,
     shards: 1,

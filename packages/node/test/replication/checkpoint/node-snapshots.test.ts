@@ -105,7 +105,8 @@ describe('a follower behind the compacted log', () => {
     cluster.isolate(follower.name)
     follower.start()
     await cluster.until('it runs', () => follower.started)
-    await cluster.fill(follower.disk)
+    // If the other disks had space, the follower would decline any snapshot, whatever its size (rule 52).
+    await cluster.fill(...cluster.machines.map(({ disk }) => disk))
     cluster.heal()
     await cluster.run(3_000)
     expect(follower.node?.status().lowOnSpace).toBe(true)

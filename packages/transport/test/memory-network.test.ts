@@ -119,6 +119,19 @@ describe('faults of the memory network', () => {
     expect(log).toEqual(['3 b got 3', '7 b got 1', '32 b got 1'])
   })
 
+  test('the distance of a lossy link does not let a close overtake the last frame', async () => {
+    const { hub, time, near, log } = await pair()
+    hub.setFault(
+      () => [20.5],
+      () => true,
+      () => 20,
+    )
+    near.send(Uint8Array.of(1))
+    near.close()
+    await time.run(Infinity)
+    expect(log).toContainEqual(expect.stringContaining('b got 1'))
+  })
+
   test('a partition holds frames back, and they are delivered when it heals', async () => {
     const { hub, time, near, far, log } = await pair()
     hub.partition((from, to) => from === 'a' && to === 'b')

@@ -56,6 +56,7 @@ export class World {
     this.hub.setFault(
       (from, to, frame) => this.#delays(from, to, frame),
       (from, to) => this.conditions.isLossy(from, to),
+      (from, to) => this.#distanceMs(from, to),
     )
   }
 
@@ -110,8 +111,12 @@ export class World {
   /** Every frame of a link gets the same fixed delay, so the distance alone reorders nothing. */
   #delays(from: string, to: string, frame: Uint8Array): number[] {
     const delays = this.conditions.delays(from, to, frame)
-    const fixedMs = this.linkDelays?.[this.#siteOf(from)]?.[this.#siteOf(to)] ?? 0
+    const fixedMs = this.#distanceMs(from, to)
     return fixedMs === 0 ? delays : delays.map((ms) => ms + fixedMs)
+  }
+
+  #distanceMs(from: string, to: string): number {
+    return this.linkDelays?.[this.#siteOf(from)]?.[this.#siteOf(to)] ?? 0
   }
 
   #siteOf(host: string): string {

@@ -6,6 +6,9 @@ export type FrameFault = (from: string, to: string, frame: Uint8Array) => readon
 /** Selects directed links between hosts. `from` and `to` are host labels, not addresses. */
 export type LinkPredicate = (from: string, to: string) => boolean
 
+/** Returns the part of a link's delay in ms that is the same for all its frames. */
+export type LinkDistance = (from: string, to: string) => number
+
 /** Describes a connection, so that a fault can target only some of the connections between two hosts. */
 export interface ConnectionInfo {
   /** Host of the dialling side. */
@@ -39,13 +42,14 @@ export interface Faults {
   /** How long it takes to open or close a connection. */
   readonly latencyMs: number
   isLossy(from: string, to: string): boolean
+  distanceMs(from: string, to: string): number
   isPartitioned(from: string, to: string): boolean
   /** `connection` is evaluated lazily, only while a black hole is active, because this method is called several times per frame. */
   isBlackHoled(connection: () => ConnectionInfo, from: string, to: string): boolean
   add(link: Link): void
   remove(link: Link): void
   each(visit: (link: Link) => void): void
-  set(fault: FrameFault | null, lossy: LinkPredicate | undefined): void
+  set(fault: FrameFault | null, lossy: LinkPredicate | undefined, distance: LinkDistance | undefined): void
   partition(severed: LinkPredicate | null): void
   blackHole(holed: BlackHolePredicate | null): void
 }
@@ -57,6 +61,7 @@ export function createFaults(latencyMs: number): Faults {
   const links = new Set<Link>()
   let fault: FrameFault | null = null
   let lossy: LinkPredicate = never
+  let distance: LinkDistance | undefined
   let severed: LinkPredicate = never
   let holed: BlackHolePredicate | null = null
 
@@ -68,12 +73,14 @@ export function createFaults(latencyMs: number): Faults {
     latencyMs,
     delays: (from, to, frame) => (fault === null ? [latencyMs] : fault(from, to, frame)),
     isLossy: (from, to) => lossy(from, to),
+    distanceMs: (from, to) => distance?.(from, to) ?? 0,
     isPartitioned: (from, to) => severed(from, to),
     isBlackHoled: (connection, from, to) => holed !== null && holed(connection(), from, to),
     add: (link) => void links.add(link),
     remove: (link) => void links.delete(link),
     each,
-    set: (nextFault, nextLossy) => {
+    set: (nextFault, nextLossy, nextDistance) => {
+      distance = nextDistance
       fault = nextFault
       lossy = nextLossy ?? never
     },

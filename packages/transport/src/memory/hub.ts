@@ -7,6 +7,7 @@ import {
   type FrameFault,
   type BlackHolePredicate,
   type Incarnation,
+  type LinkDistance,
   type LinkPredicate,
 } from './faults.ts'
 
@@ -33,8 +34,10 @@ export interface MemoryHub {
    * - On links for which `lossy` returns true (default: none), frames can be lost, duplicated and reordered.
    * - All other links behave like TCP. Each frame is delivered exactly once and in order, after the longest delay that `fault` returns for
    *   it. A lost frame breaks the connection.
+   *
+   * `distance` tells how much of those delays is fixed. On a lossy link, a close takes that much longer too.
    */
-  setFault(fault: FrameFault | null, lossy?: LinkPredicate): void
+  setFault(fault: FrameFault | null, lossy?: LinkPredicate, distance?: LinkDistance): void
   /**
    * Partitions the hosts for which the predicate returns true. On TCP-like links, frames are held and delivered when the partition heals,
    * as with retransmission. On lossy links, frames are lost. Dials hang. Null heals all partitions.
@@ -103,7 +106,7 @@ export function createMemoryNetwork(options: MemoryNetworkOptions): MemoryHub {
 
   return {
     networkFor,
-    setFault: (fault, lossy) => faults.set(fault, lossy),
+    setFault: (fault, lossy, distance) => faults.set(fault, lossy, distance),
     partition: (severed) => faults.partition(severed),
     blackHole: (holed) => faults.blackHole(holed),
     disconnect: (host) => {

@@ -92,7 +92,9 @@ export function createPipe(options: PipeOptions): Pipe {
       return true
     },
     finish: (arrived) => {
-      if (!stopped) enqueue(0, faults.latencyMs, arrived)
+      // The frames of a lossy link bypass the queue. Without the distance, the marker would overtake every last frame, such as a refusal.
+      const distanceMs = faults.isLossy(from, to) ? faults.distanceMs(from, to) : 0
+      if (!stopped) enqueue(0, faults.latencyMs + distanceMs, arrived)
     },
     resume: drain,
     stop: () => {

@@ -81,7 +81,8 @@ async function followManual(engine: Engine): Promise<void> {
   await runApplications('all', 7451)
   await step('reports and the dashboard answer', async () => {
     for (const report of ['hot', 'clients', 'events']) await inside('n2', report)
-    assert.match(await (await fetch('http://127.0.0.1:7600/')).text(), /<title>Quorate/)
+    const page = await fetch('http://127.0.0.1:7600/', { headers: { accept: 'text/html' } })
+    assert.match(await page.text(), /<title>Quorate/)
   })
   await step('n1 is killed', () => engine.compose('kill', 'n1'))
   await runApplications('killed', 7451)

@@ -92,9 +92,7 @@ export function createPipe(options: PipeOptions): Pipe {
       return true
     },
     finish: (arrived) => {
-      // The frames of a lossy link bypass the queue. Without the distance, the marker would overtake every last frame, such as a refusal.
-      const distanceMs = faults.isLossy(from, to) ? faults.distanceMs(from, to) : 0
-      if (!stopped) enqueue(0, faults.latencyMs + distanceMs, arrived)
+      if (!stopped) enqueue(0, closeDelayMs(options), arrived)
     },
     resume: drain,
     stop: () => {
@@ -111,6 +109,10 @@ export function createPipe(options: PipeOptions): Pipe {
     },
   }
 }
+
+/** The frames of a lossy link bypass the queue. Without the distance, a close would overtake every last frame, such as a refusal. */
+const closeDelayMs = ({ faults, from, to }: PipeOptions): number =>
+  faults.latencyMs + (faults.isLossy(from, to) ? faults.distanceMs(from, to) : 0)
 
 function copyOf(frame: Uint8Array): Uint8Array {
   const copy = allocOwned(frame.length)

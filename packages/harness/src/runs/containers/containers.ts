@@ -87,10 +87,16 @@ async function followManual(engine: Engine): Promise<void> {
   await step('n1 is killed', () => engine.compose('kill', 'n1'))
   await runApplications('killed', 7451)
   await step('the disk of n1 is replaced', async () => {
+    const survivors = await engine.compose('ps', '--quiet', 'n2', 'n3')
     await engine.compose('rm', '--stop', '--force', 'n1')
     await engine.podman('volume', 'rm', 'deploy_n1')
-    await engine.compose('up', '--detach')
+    await engine.compose('up', '--detach', 'n1')
     await untilHealthy('n2')
+    assert.equal(
+      await engine.compose('ps', '--quiet', 'n2', 'n3'),
+      survivors,
+      'the other nodes were recreated',
+    )
     assert.match(await inside('n1', 'get', 'plain:all:7'), /^plain:all:7$/m)
   })
   await runApplications('replaced', 7450)

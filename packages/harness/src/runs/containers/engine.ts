@@ -31,8 +31,10 @@ export class Engine {
       storage,
       `[storage]\ndriver = "overlay"\ngraphroot = ${folder('graph')}\nrunroot = ${folder('run')}\n`,
     )
+    // No name server is reachable from the run's network, so the lookup of a stopped container times out. Node waits for a lookup before
+    // it exits.
     const sections = [
-      '[containers]\nlog_driver = "k8s-file"\ndefault_ulimits = []',
+      '[containers]\nlog_driver = "k8s-file"\ndefault_ulimits = []\ndns_options = ["timeout:1", "attempts:1"]',
       `[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\nruntime = "runc"\ntmp_dir = ${folder('tmp')}`,
       `[network]\nnetwork_backend = "netavark"\nnetwork_config_dir = ${folder('networks')}`,
     ]

@@ -281,8 +281,10 @@ function withPrograms(plan: RunPlan, seed: number, overrides: RunOverrides): Run
   }
   // Programs run at the leader alone, so more nodes would only slow the run.
   const spares = Math.min(1, plan.spares + plan.nodes - 3)
+  const extraBytes = requested.reduce((sum, { simulated }) => sum + (simulated?.extraPinnedBytes ?? 0), 0)
   const drawn = {
     ...plan,
+    maxBytes: pinned === undefined || plan.maxBytes === 0 ? plan.maxBytes : plan.maxBytes + extraBytes,
     nodes: 3,
     spares,
     settings,

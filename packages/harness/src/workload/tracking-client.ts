@@ -65,8 +65,6 @@ export class TrackingClient implements TrackedConnection {
   ignoredNulls = 0
   /** The numbers of kept writes that caused no invalidation. */
   readonly spared = { commands: 0, scripts: 0 }
-  /** The number of kept writes that a full database refused. */
-  refusedAsFull = 0
   readonly #mode: TrackingMode
   readonly #database: number
   readonly #deps: TrackingClientDeps
@@ -225,7 +223,6 @@ export class TrackingClient implements TrackedConnection {
       isScript ? scriptOf(['SET', key.name, text], 'EVAL') : ['SET', key.name, text]
     const callMs = clock.nowMs()
     const written = this.#connection.send([readOf(earlier), writeOf(value)], (reply, index) => {
-      if (index === 1 && reply.startsWith('-OOM')) this.refusedAsFull += 1
       if (index === 0 || isError(reply)) return
       observe(key, { callMs })
       this.#cache.add(key.name)

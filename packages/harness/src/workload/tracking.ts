@@ -8,8 +8,7 @@
 // - a read in a pipeline does not show the pipeline's last write of its key;
 // - a connection hears of a key that it does not track;
 // - without faults, a connection has all its keys invalidated more than once;
-// - a mode is barely exercised under the run's token and database: it has no hit or no invalidation, or `NOLOOP` spares nothing
-//   although the database has room.
+// - a mode is barely exercised under the run's token and database: it has no hit or no invalidation, or `NOLOOP` spares nothing.
 import {
   CALM_BOUND_MS,
   checkTracking,
@@ -89,6 +88,8 @@ export const tracking: Workload = {
   simulated: {
     ...programsSimulated,
     extraShardBytes: 3_000,
+    // The keys accumulate. This is room for a few seconds, so a longer run still meets a full database.
+    extraPinnedBytes: 100_000,
     toleratesEviction: isTrackedKey,
     keyPrefixes: PREFIXES,
   },
@@ -144,8 +145,6 @@ class TrackingLoad {
   /** A port that invalidates every reply at once loses no invalidation, so each mode must show that its cache works. */
   lacks(): Finding[] {
     const all = this.#history().connections
-    // A database from 16 to 31 evicts nothing, so in a run with a size limit it may refuse new keys almost from the start.
-    const isFull = all.some(({ refusedAsFull }) => refusedAsFull > 0)
     return [
       ...demand(sum(all, ({ hits }) => hits) >= HITS_MIN, `fewer than ${HITS_MIN} reads were cached`),
       ...demand(
@@ -159,8 +158,14 @@ class TrackingLoad {
         ),
         ...demand(countEvents(clients, 'invalidated') > 0, `the client ${name} heard of no key`),
       ]),
-      ...demand(isFull || all.some(({ spared }) => spared.commands > 0), 'NOLOOP spared no command'),
-      ...demand(isFull || all.some(({ spared }) => spared.scripts > 0), 'NOLOOP spared no script'),
+      ...demand(
+        all.some(({ spared }) => spared.commands > 0),
+        'NOLOOP spared no command',
+      ),
+      ...demand(
+        all.some(({ spared }) => spared.scripts > 0),
+        'NOLOOP spared no script',
+      ),
     ]
   }
 

@@ -43,6 +43,8 @@ export interface SimulatedLoad {
   readonly isExclusive?: boolean
   /** Raises the size limit of each shard in a run that requests this workload. Default 0. */
   readonly extraShardBytes?: number
+  /** Raises the cluster's size limit, if it has one and the run uses a database from 16 to 31, which evicts nothing. Default 0. */
+  readonly extraPinnedBytes?: number
   /**
    * The slots in which the workload runs programs; none by default. A run that requests such a workload moves these slots often, uses tiny
    * pages and little memory, and omits `combined`.

@@ -109,13 +109,11 @@ test('each node of `quorate dev` has an operator port that reports ready', async
       async () => {
         const response = await fetch(`http://127.0.0.1:${port + 200 + index}/readyz?verbose`)
         body = await response.text()
-        return response.status === 200 || undefined
+        return (response.status === 200 && !body.includes('still connecting')) || undefined
       },
       () => body,
     )
-    expect(body).toMatch(
-      /\[\+\] shard 4: .*\n\[\+\] redis port: (reaches the nodes|still connecting)\nready\n$/,
-    )
+    expect(body).toMatch(/\[\+\] shard 4: .*\n\[\+\] redis port: reaches the nodes\nready\n$/)
   }
 })
 

@@ -37,7 +37,9 @@ test('recover asks every live node for its map, including nodes that only other 
   }
   const context = {
     signal: new AbortController().signal,
-    connect: async ([address = '']: readonly string[]) => {
+    connect: async ([address = '']: readonly string[], { members }) => {
+      // In a container, only the member's peer address leads to it.
+      expect(members).toMatchObject([{ clientAddress: address, peerAddress: address.replace(':1', ':2') }])
       const map = maps[address]
       if (map === undefined) throw Object.assign(new Error('nobody listens'), { outcome: 'not-done' })
       return { shardMap: () => map, close: async () => {} } as unknown as Cache

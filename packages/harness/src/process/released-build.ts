@@ -7,8 +7,16 @@ import { checkout as root } from '../install/package.ts'
 import { UnsupportedEnvironmentError } from '../os/errors.ts'
 import { progress } from './report.ts'
 
-/** The commits of the releases that have archived builds: 0.1.0 to 0.6.0. */
-export const packedReleases = ['507e88b', '02fa112', '66dfe779', 'fe3f977b', 'b404f5d9', 'c4ab187b'] as const
+/** The commits of the releases that have archived builds: 0.1.0 to 0.7.0. */
+export const packedReleases = [
+  '507e88b',
+  '02fa112',
+  '66dfe779',
+  'fe3f977b',
+  'b404f5d9',
+  'c4ab187b',
+  '81f21308',
+] as const
 export type PackedRelease = (typeof packedReleases)[number]
 export const lastRelease: PackedRelease = 'c4ab187b'
 

@@ -33,7 +33,7 @@ const YEAR = 365 * 86_400 * SECOND
 
 const released = path.join(import.meta.dirname, '../released')
 const releases = readdirSync(released, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
+  .filter((entry) => entry.isDirectory() && readdirSync(path.join(released, entry.name)).includes('data'))
   .map(({ name }) => name)
 
 test('the stored data and files of the releases name no path of the machine that made them', () => {

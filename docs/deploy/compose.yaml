@@ -1,7 +1,7 @@
 # Three nodes on one machine, for applications in the same Compose network: `connect('quorate://n1:7400,n2:7400,n3:7400')`, or
 # redis://n1:7450. Prometheus there scrapes n1:7600, n2:7600 and n3:7600. For applications outside, add compose-ports.yaml.
 x-node: &node
-  image: quorate:0.7.0-dev
+  image: quorate:0.8.0-dev
   # You build this image yourself. An image of that name in a registry would be somebody else's.
   pull_policy: never
   restart: unless-stopped

@@ -1,4 +1,5 @@
-// Decides when a learner holds enough of the log to become a voter (rule 9), by rounds as in the Raft dissertation, 4.2.1.
+// Decides when a learner holds enough of the log to become a voter (rule 9), by rounds as in the Raft dissertation, 4.2.1. The voters that
+// stay in the group are measured in the same way.
 //
 // The rounds do not show whether the learner still runs. The Raft core therefore promotes only a learner that has answered within the
 // CheckQuorum time (packages/raft/src/configuration-change.ts).

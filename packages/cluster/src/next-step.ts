@@ -1,6 +1,6 @@
 // Decides the next step of a membership change, based on the group's log and the shard map (docs/internals/shards.md, "Members of a
 // group").
-import type { MapChange } from '@quorate/protocol'
+import { hasCurrentMajority, type MapChange, type ReplicaState } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import { ascending, sameMembers } from './members.ts'
 
@@ -14,14 +14,14 @@ export interface MembershipChangeView {
    */
   readonly configuration: Configuration
   readonly mayChange: boolean
-  /** Returns true if the learner answers, and holds what was committed a short while ago (rule 9). */
-  readonly isCaughtUp: (learner: number) => boolean
+  /** Returns the state of a member of the target. It is `current` if it answers, and holds what was committed a short while ago. */
+  readonly stateOf: (member: number) => ReplicaState
   /** Returns true if the voter could lead now: it is caught up and healthy, and its disk has space. */
   readonly mayLead: (voter: number) => boolean
 }
 
 export type MembershipStep =
-  | { readonly type: 'wait'; readonly why: 'configuration' | 'learners' }
+  | { readonly type: 'wait'; readonly why: 'configuration' | 'learners' | 'majority' }
   | { readonly type: 'configure'; readonly voters: readonly number[]; readonly learners: readonly number[] }
   /**
    * The leader is not among the new members. It transfers leadership to a remaining voter, so that its removal does not cause an election
@@ -32,11 +32,12 @@ export type MembershipStep =
   | { readonly type: 'settle'; readonly voters: readonly number[] }
 
 /**
- * Adds the learners, waits until all have caught up, changes the voters in one joint configuration, and then reports to the meta group. A
- * cancelled change is rolled back only if the joint configuration is not in the log yet; otherwise it is completed.
+ * Adds the learners, waits until they and a majority of the target have caught up (rule 9), changes the voters in one joint configuration,
+ * and then reports to the meta group. A cancelled change is rolled back only if the joint configuration is not in the log yet; otherwise it
+ * is completed.
  */
 export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
-  const { self, change, configuration, mayChange, isCaughtUp, mayLead } = view
+  const { self, change, configuration, mayChange, stateOf, mayLead } = view
   const { voters, outgoing, learners } = configuration
   if (!mayChange || outgoing.length > 0) return { type: 'wait', why: 'configuration' }
   if (sameMembers(voters, change.target) || change.cancelled)
@@ -45,8 +46,9 @@ export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
       : { type: 'settle', voters: ascending(voters) }
   const joiners = change.target.filter((incarnation) => !voters.includes(incarnation))
   if (!sameMembers(learners, joiners)) return { type: 'configure', voters, learners: ascending(joiners) }
-  // Use `filter` rather than `every`, which would short-circuit: each call to `isCaughtUp` also advances that learner's catch-up round.
-  if (joiners.filter(isCaughtUp).length < joiners.length) return { type: 'wait', why: 'learners' }
+  if (joiners.some((joiner) => stateOf(joiner) !== 'current')) return { type: 'wait', why: 'learners' }
+  // Once the joint configuration is in the log, nothing commits without a majority of the target, and the change cannot be cancelled.
+  if (!hasCurrentMajority(change.target.map(stateOf))) return { type: 'wait', why: 'majority' }
   if (voters.includes(self) && !change.target.includes(self)) {
     const successor = change.target.find(
       (incarnation) => voters.includes(incarnation) && mayLead(incarnation),

@@ -276,7 +276,7 @@ describe('membership changes', () => {
               change: { id: 9, target, cancelled, term: 1 },
               configuration: model.configuration,
               mayChange: true,
-              isCaughtUp: () => true,
+              stateOf: () => 'current',
               mayLead: () => leader % 2 === 0,
             })
             const settled = model.settled ?? (step.type === 'settle' ? step.voters : null)
@@ -300,9 +300,9 @@ describe('membership changes', () => {
 
   it('learners are promoted only when all have caught up and no other configuration is pending (rules 8, 9)', () => {
     const change = { id: 9, target: [2, 3, 4], cancelled: false, term: 1 }
-    const base = { self: 2, change, mayChange: true, isCaughtUp: () => true, mayLead: () => true }
+    const base = { self: 2, change, mayChange: true, stateOf: () => 'current' as const, mayLead: () => true }
     const configuration = { voters: [1, 2, 3], outgoing: [], learners: [4], learnersNext: [] }
-    expect(nextMembershipStep({ ...base, configuration, isCaughtUp: () => false })).toEqual({
+    expect(nextMembershipStep({ ...base, configuration, stateOf: () => 'behind' })).toEqual({
       type: 'wait',
       why: 'learners',
     })
@@ -324,6 +324,25 @@ describe('membership changes', () => {
       'configure',
     )
   })
+
+  it.each(['behind', 'declining', 'silent'] as const)(
+    'a change waits, and can be cancelled, while its target has no majority without a voter that is %s (rule 9)',
+    (state) => {
+      const stepTo = (target: number[], cancelled = false): MembershipStep =>
+        nextMembershipStep({
+          self: 1,
+          change: { id: 9, target, cancelled, term: 1 },
+          configuration: { voters: [1, 2, 3, 4], outgoing: [], learners: [], learnersNext: [] },
+          mayChange: true,
+          stateOf: (member) => (member === 3 ? state : 'current'),
+          mayLead: () => true,
+        })
+      expect(stepTo([3])).toEqual({ type: 'wait', why: 'majority' })
+      expect(stepTo([1, 3])).toEqual({ type: 'wait', why: 'majority' })
+      expect(stepTo([1, 3], true)).toEqual({ type: 'settle', voters: [1, 2, 3, 4] })
+      expect(stepTo([1, 2, 3]).type).toBe('configure')
+    },
+  )
 })
 
 describe('learners', () => {

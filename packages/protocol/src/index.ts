@@ -171,6 +171,7 @@ export {
   servingLeader,
   unservedGroups,
 } from './health.ts'
+export { hasCurrentMajority, type ReplicaState, replicaState } from './replica-state.ts'
 
 // Versions, feature bits and levels, which let different releases interoperate.
 export {

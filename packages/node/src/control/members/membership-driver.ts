@@ -1,7 +1,8 @@
 // Executes the pending membership changes of the groups that this node leads. It takes one step at a time, each derived only from committed
 // state (docs/internals/shards.md, "Members of a group").
+import assert from 'node:assert/strict'
 import { CatchUpTracker, nextMembershipStep, type MembershipStep } from '@quorate/cluster'
-import { limits, type MapChange } from '@quorate/protocol'
+import { limits, type MapChange, type ReplicaState, replicaState } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -14,7 +15,7 @@ const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
-  readonly nodes: Pick<NodeViews, 'isEligible'>
+  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'report'>
 }
@@ -22,10 +23,11 @@ export interface DriverDeps extends Pick<NodeContext, 'now'> {
 interface ChangeProgress {
   readonly change: number
   readonly term: number
-  readonly learners: Map<number, CatchUpTracker>
+  readonly catchUp: Map<number, CatchUpTracker>
   /** The current step. `actedAt` is the time of its last attempt. */
   step: string
   actedAt: number
+  /** Invariant: at most `TRANSFER_ATTEMPTS_MAX`, because each attempt blocks writes. */
   transferAttempts: number
 }
 
@@ -61,7 +63,7 @@ export class MembershipDriver {
     const term = replica.raft.currentTerm
     let progress = this.#progress.get(group)
     if (progress === undefined || progress.change !== change.id || progress.term !== term) {
-      progress = { change: change.id, term, learners: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
+      progress = { change: change.id, term, catchUp: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
       this.#progress.set(group, progress)
     }
     if (change.term !== term) {
@@ -78,16 +80,13 @@ export class MembershipDriver {
     progress: ChangeProgress,
   ): Parameters<typeof nextMembershipStep>[0] {
     const { raft, group, incarnation } = replica
+    const states = new Map(change.target.map((member) => [member, this.#observe(replica, member, progress)]))
     return {
       self: incarnation,
       change,
       configuration: raft.configuration,
       mayChange: raft.configurationIndex <= raft.commitIndex,
-      isCaughtUp: (learner) => {
-        const known = progress.learners.get(learner) ?? new CatchUpTracker()
-        progress.learners.set(learner, known)
-        return known.observe(raft.matchIndexOf(learner) ?? 0, raft.commitIndex, this.#deps.now())
-      },
+      stateOf: (member) => states.get(member) ?? 'silent',
       mayLead: (voter) => {
         const node = this.#deps.map.nodeOf(group, voter)
         const holds = (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex
@@ -101,11 +100,25 @@ export class MembershipDriver {
     }
   }
 
+  /** Advances the member's catch-up round, and returns its state. To a leader, a member that declines entries is merely behind. */
+  #observe({ raft, group, incarnation }: Replica, member: number, progress: ChangeProgress): ReplicaState {
+    if (member === incarnation) return 'current'
+    const { map, nodes, now } = this.#deps
+    const tracker = progress.catchUp.get(member) ?? new CatchUpTracker()
+    progress.catchUp.set(member, tracker)
+    const node = map.nodeOf(group, member)
+    const matchIndex = raft.matchIndexOf(member)
+    return replicaState({
+      isInContact: node !== null && nodes.isActive(node),
+      isCaughtUp: matchIndex !== null && tracker.observe(matchIndex, raft.commitIndex, now()),
+    })
+  }
+
   #execute(replica: Replica, progress: ChangeProgress, step: MembershipStep): void {
     const { group } = replica
     switch (step.type) {
       case 'wait':
-        progress.step = step.why === 'learners' ? 'catching up' : 'committing'
+        progress.step = step.why === 'configuration' ? 'committing' : 'catching up'
         return
       case 'configure':
         progress.step = 'configuring'
@@ -114,6 +127,7 @@ export class MembershipDriver {
       case 'transfer':
         if (!this.#isDue(progress, 'handing over', TRANSFER_RETRY_MS)) return
         progress.transferAttempts += 1
+        assert(progress.transferAttempts <= TRANSFER_ATTEMPTS_MAX, `transfer ${progress.transferAttempts}`)
         return replica.transferTo(step.to)
       case 'settle': {
         const { change, term } = progress

@@ -134,10 +134,14 @@ it('a group whose other follower gets no messages commits again with a nearly fu
   expect(full.halted).toBe(null)
 })
 
-it('a group shrinks to its nearly full follower', async () => {
-  const { cluster, full, write } = await startWithFollowerAt(2 * MIB)
-  await write(2)
+it('a group keeps serving, and shrinks to its nearly full follower only when that has caught up (rule 9)', async () => {
+  const { cluster, leader, full, write } = await startWithFollowerAt(300_000)
+  await write(30)
   await cluster.wait((await cluster.served(0)).node.changeMembership(1, [full.name]))
-  await cluster.until('it leads', () => cluster.leader() === full)
-  expect(full.shard(1)?.voters).toHaveLength(1)
+  await cluster.run(3_000)
+  await write(1)
+  expect(leader.status()?.changes).toMatchObject([{ step: 'catching up' }])
+  full.disk.capacityBytes = DISK_BYTES
+  await cluster.until('it is the only voter', () => full.shard(1)?.voters.length === 1)
+  expect(await cluster.served()).toBe(full)
 })

@@ -1,0 +1,34 @@
+// Names the state of a replica, for repair, changes of members, health checks and `quorate doctor` (docs/correctness.md, rules 9 and 52).
+
+/**
+ * - `current`: the replica can help to commit the next entry.
+ * - `behind`: it lacks entries, and catches up by itself. Lag alone replaces no replica, because a new one would start further behind.
+ * - `declining`: it votes and answers heartbeats, but takes no entries, because its disk is nearly full.
+ * - `silent`: it is out of contact, stopped or quarantined.
+ */
+export type ReplicaState = 'current' | 'behind' | 'declining' | 'silent'
+
+/**
+ * What an observer knows about a replica. No observer knows everything: for example, the meta group's leader does not see the log of a
+ * shard. A fact that is left out does not count against the replica.
+ */
+export interface ReplicaObservation {
+  readonly isInContact?: boolean
+  /** False if the replica is stopped or quarantined. */
+  readonly isLive?: boolean
+  /** As the replica's own node reports it. Nodes up to 0.7.0 do not. */
+  readonly isDeclining?: boolean
+  readonly isCaughtUp?: boolean
+}
+
+/** Names the cause before its effect: the last report of a silent replica is outdated, and a declining replica soon lacks entries too. */
+export function replicaState(observed: ReplicaObservation): ReplicaState {
+  const { isInContact = true, isLive = true, isDeclining = false, isCaughtUp = true } = observed
+  if (!isInContact || !isLive) return 'silent'
+  if (isDeclining) return 'declining'
+  return isCaughtUp ? 'current' : 'behind'
+}
+
+/** Returns true if voters in these states can commit an entry without waiting for one of them to recover. */
+export const hasCurrentMajority = (voters: readonly ReplicaState[]): boolean =>
+  2 * voters.filter((state) => state === 'current').length > voters.length

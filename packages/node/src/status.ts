@@ -52,6 +52,8 @@ export interface NodeStatus {
     readonly bytesWritten: number
     /** Mean duration of a write with its sync in the last minute; null without writes. */
     readonly meanWriteMs?: number | null
+    /** The fraction of its 2^32 segment numbers that the data directory has ever used. */
+    readonly lifetimeUsed?: number
   }
   /** In bytes. */
   readonly memory?: MemoryStatus

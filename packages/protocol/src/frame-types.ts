@@ -95,7 +95,7 @@ export const peerFrameTypes = {
   /** `count u32`, [Raft messages](packages/protocol/README.md#raft-messages) */
   messages: 0x44,
   /**
-   * `setNumber nat, sequence nat, answers nat, answersBoot nat, syncedLog nat, confirmedAge ms, wallMs ms, flags u8` (1 led groups follow,
+   * `setNumber nat, sequence nat, answers nat, answersBoot nat, syncedLog log, confirmedAge ms, wallMs ms, flags u8` (1 led groups follow,
    * 2 allows a delayed ack, 4 confirms, 8 idle), `[count u32`, each `group u32, term nat, leader pos, receiver pos]`, `count u32`, each
    * `group u32, commitIndex nat, capped bool`
    */

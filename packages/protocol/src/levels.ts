@@ -17,7 +17,8 @@ export const FIRST_LEVEL = 1
 
 /**
  * The data directory format that each level requires, from level 0. A level that adds anything to logs needs a new format, so that a
- * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46).
+ * downgraded node refuses to open its directory instead of skipping log entries (docs/correctness.md, rule 46). The next format is 11,
+ * because 10 marks a long log, and this release opens it.
  */
 const formatsByLevel = [1, 1, 1, 2, 2, 3, 4, 4, 4, 4, 5, 6, 7, 8, 9] as const
 
@@ -32,6 +33,8 @@ export const levelsOfFormat = (format: (typeof formatsByLevel)[number]): readonl
 
 /** The bits of `features` that earlier releases look for in a peer. Without them, they would refuse this node or send it no `readRound`. */
 const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048 | (2 ** 19)
+/** The node decodes log positions above the safe integers. Releases up to 0.7.0 refuse a frame with such a position. */
+export const PEER_LONG_LOGS = 256
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. Releases up to 0.6.0 neither set nor read them. */
@@ -40,7 +43,10 @@ const CLUSTER_LEVEL_MAX = 127
 
 /** Returns the `features` value that a node advertises to its peers if it supports `level`, and its cluster has `clusterLevel`. */
 export const peerFeatures = (level: number = LEVEL, clusterLevel: number = 0): number =>
-  RELEASED_BITS + (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) + level * LEVEL_UNIT
+  RELEASED_BITS +
+  PEER_LONG_LOGS +
+  (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) +
+  level * LEVEL_UNIT
 
 /** Returns the level that a peer knows its cluster to have, or 0 if the peer does not say. */
 export const clusterLevelFromFeatures = (features: number): number =>

@@ -53,6 +53,16 @@ function hasNewFlag(frame: object | null): boolean {
   return filter?.keysOnly === true || requests.some(({ section }) => section?.reportsVersions === true)
 }
 
+/** A node reports such a position only to a peer with `PEER_LONG_LOGS`, and does not work beside other peers once its hello has one. */
+function hasLongLog(frame: object | null): boolean {
+  const {
+    syncedLog = 0,
+    recoveredLog = 0,
+    earlierRuns = [],
+  } = (frame ?? {}) as Partial<protocol.PeerHello> & { syncedLog?: number }
+  return Math.max(syncedLog, recoveredLog, ...earlierRuns.map((run) => run[2])) > Number.MAX_SAFE_INTEGER
+}
+
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
@@ -158,6 +168,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
     if (before === null && hasNewFlag(now)) return true
+    if (before === null && hasLongLog(now)) return true
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)

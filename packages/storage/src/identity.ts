@@ -3,16 +3,22 @@
 import zlib from 'node:zlib'
 import type { Disk } from '@quorate/runtime'
 import type { LogPosition } from './log/log.ts'
+import { isLogPosition } from './log/position.ts'
 import { StorageRefusedError } from './failure.ts'
 import { readSmallFile, replaceFile } from './small-file.ts'
 import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 
-/** The newest directory format that this release supports. `node.json` has the same fields in all formats. */
-const FORMAT = Math.max(...directoryFormats)
+/**
+ * A directory with a long log states at least this format, which keeps out the releases up to 0.7.0. The format says nothing about the
+ * cluster's level, so such a directory stores the format of its level as `levelFormat` (decision 96).
+ */
+const LONG_LOG_FORMAT = 10
+/** The newest directory format that this release supports. */
+const FORMAT = Math.max(LONG_LOG_FORMAT, ...directoryFormats)
 /** A new directory stays readable by the previous release until its node uses a feature that requires a higher format. */
 export const NEW_DIRECTORY_FORMAT = 2
 
-/** The contents of `node.json`: the directory's identity and two log positions. */
+/** The contents of `node.json`: the directory's identity, and how far its log has come. */
 export interface NodeFile extends DirectoryIdentity {
   /** How far the log was synced when this file was written, or 0 if there was no log yet. A log that cannot be read this far is damaged. */
   readonly logPosition: LogPosition
@@ -21,6 +27,8 @@ export interface NodeFile extends DirectoryIdentity {
    * the latest run had contact with peers.
    */
   readonly silentSince: LogPosition | null
+  /** Invariant: true on disk before any segment above `SHORT_LOG_SEGMENT_MAX` exists, and never false again. */
+  readonly hasLongLog: boolean
 }
 
 /**
@@ -64,12 +72,10 @@ export class NodeFileWriter {
   }
 
   /** Updates some fields of the file. The update is durable when the promise resolves. */
-  change(
-    patch: Partial<Pick<NodeFile, 'format' | 'boot' | 'clusterId' | 'logPosition' | 'silentSince'>>,
-  ): Promise<void> {
+  change(patch: Partial<Omit<NodeFile, 'dirId' | 'name'>>): Promise<void> {
     const done = this.#last.then(async () => {
       const changed = { ...this.content, ...patch }
-      const text = JSON.stringify({ ...changed, checksum: checksumOf(changed) }, null, 2)
+      const text = JSON.stringify(storedFieldsOf(changed), null, 2)
       await replaceFile(this.#disk, this.#file, Buffer.from(`${text}\n`))
       this.content = changed
     })
@@ -92,19 +98,26 @@ function parse(text: string): Record<string, unknown> | null {
 }
 
 function validateNodeFile(parsed: Record<string, unknown>): NodeFile | null {
-  const format = directoryFormats.find((known) => known === parsed['format'])
+  const hasLongLog = 'levelFormat' in parsed
+  const format = directoryFormats.find((known) => known === parsed[hasLongLog ? 'levelFormat' : 'format'])
   const { dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
   if (format === undefined || typeof dirId !== 'string' || !/^[0-9a-f]{32}$/.test(dirId)) return null
   if (clusterId !== null && typeof clusterId !== 'string') return null
-  if (typeof name !== 'string' || !isCount(boot) || boot < 1 || !isCount(logPosition)) return null
-  if (silentSince !== null && !isCount(silentSince)) return null
-  const node: NodeFile = { format, dirId, clusterId, name, boot, logPosition, silentSince }
-  return checksum === checksumOf(node) ? node : null
+  if (typeof name !== 'string' || !isCount(boot) || boot < 1 || !isLogPosition(logPosition)) return null
+  if (silentSince !== null && !isLogPosition(silentSince)) return null
+  const node: NodeFile = { format, dirId, clusterId, name, boot, logPosition, silentSince, hasLongLog }
+  const expected = storedFieldsOf(node)
+  return checksum === expected['checksum'] && parsed['format'] === expected['format'] ? node : null
 }
 
-function checksumOf({ format, dirId, clusterId, name, boot, logPosition, silentSince }: NodeFile): number {
-  const fields = [format, dirId, clusterId, name, boot, logPosition]
-  return zlib.crc32(JSON.stringify(silentSince === null ? fields : [...fields, silentSince]))
+function storedFieldsOf({ hasLongLog, ...node }: NodeFile): Record<string, unknown> {
+  const { dirId, clusterId, name, boot, logPosition, silentSince } = node
+  const format = hasLongLog ? Math.max(LONG_LOG_FORMAT, node.format) : node.format
+  const covered = [format, dirId, clusterId, name, boot, logPosition]
+  if (silentSince !== null) covered.push(silentSince)
+  if (hasLongLog) covered.push(node.format)
+  const checksum = zlib.crc32(JSON.stringify(covered))
+  return hasLongLog ? { ...node, format, levelFormat: node.format, checksum } : { ...node, checksum }
 }
 
 function isCount(value: unknown): value is number {

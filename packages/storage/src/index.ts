@@ -8,6 +8,7 @@ export {
   type RecoveredReplica,
   type WriteAheadLog,
 } from './log/log.ts'
+export { beginLogAt } from './log/begin-log-at.ts'
 export { durationBoundsMs, DurationHistogram, type Durations } from './log/duration-histogram.ts'
 export type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './log/record.ts'
 export {

@@ -3,7 +3,7 @@ import type { DiskLimits } from './disk-limits.ts'
 import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
-/** The formats of a data directory that this program can open. */
+/** The formats that the levels of a cluster give a data directory. The next one is 11, because 10 marks a long log (identity.ts). */
 export const directoryFormats = [1, 2, 3, 4, 5, 6, 7, 8, 9] as const
 export type DirectoryFormat = (typeof directoryFormats)[number]
 
@@ -11,7 +11,7 @@ export type DirectoryFormat = (typeof directoryFormats)[number]
 export interface DirectoryIdentity {
   /**
    * Determines which releases may open the directory (see `raiseFormat`). Only 0.1.0 wrote format 1. A release refuses any format that it
-   * does not know.
+   * does not know. A long log does not change this field, because a node infers its cluster's level from it.
    */
   readonly format: DirectoryFormat
   readonly dirId: string

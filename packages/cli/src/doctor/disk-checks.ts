@@ -14,6 +14,8 @@ const SLOW_WRITE_MS = 100
 const GROWTH_FRACTION = 0.25
 /** The advice asks for this much more than ends the finding, so that the next few writes do not bring it back. */
 const FREE_FACTOR = 1.25
+/** The last quarter of a log's segment numbers lasts eight months at 100 MB/s, even with the segments of the smallest disk. */
+const LOG_LIFETIME_WARNING = 0.75
 
 export const fullDisks: Check = ({ nodes }) =>
   nodes.flatMap((node): Finding[] => {
@@ -73,6 +75,24 @@ const snapshotBytesOf = (name: string, nodes: readonly ListedNode[]): number =>
       .filter((group) => laggingVoters(group).some(({ node }) => node === name))
       .map(({ leader }) => leader?.bytes ?? 0),
   )
+
+export const endingLogs: Check = withPlan((view, info) =>
+  info.nodes.flatMap((node): Finding[] => {
+    if (node.state === 'unreachable') return []
+    const { lifetimeUsed = 0 } = node.log
+    if (lifetimeUsed < LOG_LIFETIME_WARNING) return []
+    return [
+      {
+        level: 'wrong',
+        node: node.id,
+        what: `the log of ${node.id} has used ${Math.floor(100 * lifetimeUsed)} % of its segment numbers`,
+        means:
+          'at 100 % the node halts for good with LOG_ENDED, and nodes of the same age get there together',
+        do: `to replace the node, ${retire(node.id, view, info)}`,
+      },
+    ]
+  }),
+)
 
 export const unhealthyDisks: Check = withPlan((view, info) =>
   view.nodes

@@ -1,7 +1,7 @@
 // All checks of `quorate doctor`, keyed by the names used in machine-readable output.
 import { absentNodes } from './absent-nodes.ts'
 import { exceededLimits, slowNearCaches, throttledClients } from './client-checks.ts'
-import { fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
+import { endingLogs, fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import { distantLeaders, unmetPreference } from './leader-checks.ts'
 import { invalidCertificates, expiringCertificates, lowMemory, skewedClocks } from './machine-checks.ts'
@@ -46,8 +46,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
-  /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. As wrong: no space for the snapshots that the node needs. */
-  'disks have space': fullDisks,
+  /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. As wrong: no space for the snapshots that the node needs, or a log that has used 75 % of its segment numbers. */
+  'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
   /** A list or stream without a time to live that was evicted since the nodes started. */

@@ -123,6 +123,12 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     "n2 is using 95 % of its container's memory limit",
     '--memory',
   ],
+  [
+    'disks have space',
+    { nodes: withNode(1, { log: { batches: 9, syncs: 9, bytesWritten: 9, lifetimeUsed: 0.76 } }) },
+    'the log of n2 has used 76 % of its segment numbers',
+    'quorate node drain n2',
+  ],
   ['disks are sound', viewOf({ state: 'unfit' }), 'the disk of n3 is unhealthy', 'quorate node drain n3'],
   [
     'disks are fast',

@@ -115,10 +115,10 @@ interface NodeInfo {
 }
 
 function logStatus(
-  { batches, syncs, bytesWritten }: LogStats,
+  { batches, syncs, bytesWritten, lifetimeUsed }: LogStats,
   meanWriteMs: number | null,
 ): NodeStatus['log'] {
-  return { batches, syncs, bytesWritten, meanWriteMs }
+  return { batches, syncs, bytesWritten, meanWriteMs, lifetimeUsed }
 }
 
 /** Omits the sizes if the file system cannot be queried, because the rest of the status matters most when a disk fails. */

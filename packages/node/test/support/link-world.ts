@@ -131,6 +131,7 @@ export class LinkWorld {
       },
       level: this.level,
       storage: {
+        recoveredPosition: 0,
         readFile: () => this.met,
         writeFile: async (_name, bytes) => {
           this.met = bytes

@@ -1,6 +1,6 @@
 // Reads the little-endian fields of the wire format from untrusted bytes. Throws only BadFrameError.
 import { BadFrameError } from '../bad-frame-error.ts'
-import { isInteger, isMilliseconds, isNatural } from './numbers.ts'
+import { isInteger, isLogPosition, isMilliseconds, isNatural } from './numbers.ts'
 import { ownedCopy, transientCopy } from './allocate.ts'
 import { hexOf, IDENTITY_BYTES, decodeUtf8 } from './text.ts'
 
@@ -61,6 +61,12 @@ export class ByteReader {
   natural(): number {
     const value = this.#f64()
     if (!isNatural(value)) this.fail('expected a non-negative safe integer')
+    return value
+  }
+
+  logPosition(): number {
+    const value = this.#f64()
+    if (!isLogPosition(value)) this.fail('expected a log position')
     return value
   }
 

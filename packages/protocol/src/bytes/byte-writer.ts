@@ -1,7 +1,7 @@
 // Writes the little-endian fields of the wire format. A value that does not fit its field is a programming error and fails an assertion.
 import assert from 'node:assert/strict'
 import { allocTransient } from './allocate.ts'
-import { isInteger, isMilliseconds, isNatural, U16_MAX, U32_MAX, U8_MAX } from './numbers.ts'
+import { isInteger, isLogPosition, isMilliseconds, isNatural, U16_MAX, U32_MAX, U8_MAX } from './numbers.ts'
 import { bytesOfHex, isIdentity, isWellFormed, utf8 } from './text.ts'
 
 /** A growable buffer with a write position. `finish` returns the written bytes, after which the writer cannot be used. */
@@ -43,6 +43,12 @@ export class ByteWriter {
   /** Writes a non-negative safe integer as float64. */
   natural(value: number, field: string): void {
     if (!isNatural(value)) failNumber(value, field)
+    this.#f64(value)
+  }
+
+  /** Writes a position in a node's write-ahead log as float64. */
+  logPosition(value: number, field: string): void {
+    if (!isLogPosition(value)) failNumber(value, field)
     this.#f64(value)
   }
 

@@ -6,7 +6,7 @@ import { isUtf8 } from 'node:buffer'
 import { Packr } from 'msgpackr'
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from './byte-reader.ts'
-import { isNatural } from './numbers.ts'
+import { isLogPosition } from './numbers.ts'
 import { isWellFormed } from './text.ts'
 
 /** The values allowed in a MessagePack frame. */
@@ -27,9 +27,9 @@ export function packFrame(type: number, fields: readonly PackableValue[]): Uint8
   return frame
 }
 
-/** Asserts that every number is a non-negative safe integer, and that every string is well-formed. */
+/** Asserts that every number is a non-negative safe integer or a log position, and that every string is well-formed. */
 function assertPackable(value: PackableValue): void {
-  if (typeof value === 'number' && !isNatural(value))
+  if (typeof value === 'number' && !isLogPosition(value))
     assert.fail(`expected a non-negative safe integer, got ${String(value)}`)
   if (typeof value === 'string' && !isWellFormed(value)) assert.fail('string contains a lone surrogate')
   if (Array.isArray(value)) value.forEach(assertPackable)

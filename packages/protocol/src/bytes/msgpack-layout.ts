@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { BadFrameError } from '../bad-frame-error.ts'
 import type { PackableValue } from './msgpack-frame.ts'
-import { isNatural, U32_MAX } from './numbers.ts'
+import { isLogPosition, isNatural, U32_MAX } from './numbers.ts'
 import { isIdentity } from './text.ts'
 
 /** How a value travels in a MessagePack frame. `Value` is both taken and returned, so a layout that omits a field does not compile. */
@@ -42,12 +42,17 @@ function plain<Value extends PackableValue>(
   }
 }
 
-export const integer = (min: number, max: number): Layout<number> =>
-  plain((packed) => isNatural(packed) && packed >= min && packed <= max, 'integer out of range')
+export const integer = (min: number, max: number): Layout<number> => ({
+  ...plain<number>((packed) => isNatural(packed) && packed >= min && packed <= max, 'integer out of range'),
+  // `packFrame` cannot tell an integer that has overflowed from a log position.
+  pack: (value) =>
+    value > Number.MAX_SAFE_INTEGER ? assert.fail(`expected a safe integer, got ${value}`) : value,
+})
 
 export const natural: Layout<number> = integer(0, Number.MAX_SAFE_INTEGER)
 export const positive: Layout<number> = integer(1, Number.MAX_SAFE_INTEGER)
 export const u32: Layout<number> = integer(0, U32_MAX)
+export const logPosition: Layout<number> = plain(isLogPosition, 'expected a log position')
 export const flag: Layout<boolean> = plain((packed) => typeof packed === 'boolean', 'expected a boolean')
 export const identity: Layout<string> = plain(isIdentity, 'expected 32 lower-case hex digits')
 /** Unpacks to a *view* of the frame. Use `binary` for bytes that are kept. */

@@ -18,3 +18,10 @@ export function isNatural(value: unknown): value is number {
 export function isMilliseconds(value: unknown): value is number {
   return typeof value === 'number' && value >= 0 && value <= Number.MAX_SAFE_INTEGER && !Object.is(value, -0)
 }
+
+/** True for a position in a node's write-ahead log: a natural number, or a multiple of 4,096 below 2^64, which a float64 holds exactly. */
+export function isLogPosition(value: unknown): value is number {
+  return (
+    isNatural(value) || (typeof value === 'number' && value > 0 && value < 2 ** 64 && value % 4_096 === 0)
+  )
+}

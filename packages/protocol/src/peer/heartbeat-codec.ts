@@ -28,7 +28,7 @@ export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
   writer.natural(frame.sequence, 'sequence')
   writer.natural(frame.answers, 'answers')
   writer.natural(frame.answersBoot, 'answersBoot')
-  writer.natural(frame.syncedLog, 'syncedLog')
+  writer.logPosition(frame.syncedLog, 'syncedLog')
   writer.milliseconds(frame.confirmedAge, 'confirmedAge')
   writer.milliseconds(frame.wallMs, 'wallMs')
   writer.u8(
@@ -54,7 +54,7 @@ export function decodeHeartbeat(bytes: Uint8Array): PairHeartbeat {
   const sequence = reader.natural()
   const answers = reader.natural()
   const answersBoot = reader.natural()
-  const syncedLog = reader.natural()
+  const syncedLog = reader.logPosition()
   const confirmedAge = reader.milliseconds()
   const wallMs = reader.milliseconds()
   const flags = reader.flags(HEARTBEAT_FLAGS)

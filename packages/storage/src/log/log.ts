@@ -4,7 +4,7 @@ import type { CompactionPoint, LogEntry, LogRecord, ReplicaKey } from './record.
 
 /**
  * A position in the write-ahead log: segment number * 2^32 + offset. Positions keep increasing across restarts, so the state store and
- * peers can record how far the log once reached.
+ * peers can record how far the log once reached. A position is exact, but need not be a safe integer (position.ts).
  */
 export type LogPosition = number
 
@@ -44,6 +44,8 @@ export interface LogStats {
   readonly syncs: number
   readonly bytesWritten: number
   readonly segments: number
+  /** The fraction of all segment numbers that this directory has used. At 1, the log fails with `LOG_ENDED`. */
+  readonly lifetimeUsed: number
   /** When the write or sync in flight started, in monotonic ms, or null if the log is idle. Used by the disk watchdog. */
   readonly busySince: number | null
 }

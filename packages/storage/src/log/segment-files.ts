@@ -3,7 +3,8 @@ import path from 'node:path'
 import type { Disk, DiskFile } from '@quorate/runtime'
 import { SEGMENT_MAX } from './position.ts'
 
-const NAME = /^log-(\d{8})\.seg$/
+/** Numbers are padded to eight digits and no further, so each segment has exactly one name. */
+const NAME = /^log-(\d{8}|[1-9]\d{8,9})\.seg$/
 
 export function segmentName(segment: number): string {
   return `log-${String(segment).padStart(8, '0')}.seg`

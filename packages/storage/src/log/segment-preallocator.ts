@@ -5,6 +5,7 @@
 import { asError, type Clock, type Disk, type DiskFile } from '@quorate/runtime'
 import { isDiskFullError, StorageRefusedError } from '../failure.ts'
 import { BOOT_SEGMENT_BYTES, SPACE_CHECK_MS, ZERO_SLICE_BYTES } from './limits.ts'
+import type { SegmentLimit } from './log-options.ts'
 import { SEGMENT_MAX } from './position.ts'
 import { segmentName } from './segment-files.ts'
 
@@ -19,6 +20,7 @@ export interface SegmentPreallocatorOptions {
   readonly clock: Clock
   readonly directory: string
   readonly segmentBytes: number
+  readonly segmentLimit: SegmentLimit
   readonly firstNumber: number
   /** Called when space runs out while creating a segment. Frees the reserved space, and returns false if it was already freed. */
   readonly releaseSpace: () => boolean
@@ -82,9 +84,9 @@ export class SegmentPreallocator {
    * needed or this file is unsuitable.
    */
   recycle(file: DiskFile, rename: (number: number) => Promise<void>): Promise<void> | null {
-    const { segmentBytes, ready } = this.#options
+    const { segmentBytes, segmentLimit, ready } = this.#options
     if (this.#closed || this.#prepared !== null || this.#working !== null) return null
-    if (file.size() !== segmentBytes || this.#next > SEGMENT_MAX) return null
+    if (file.size() !== segmentBytes || this.#next > segmentLimit.max()) return null
     const number = this.#next
     this.#next += 1
     const renamed = rename(number).then(() => {
@@ -150,7 +152,7 @@ export class SegmentPreallocator {
       const number = this.#next
       this.#next += 1
       try {
-        const made = await makeSegment(disk, directory, number, bytes, () => this.#closed)
+        const made = await makeSegment(this.#options, number, bytes, () => this.#closed)
         this.#bytes = Math.min(segmentBytes, 2 * bytes)
         return made
       } catch (error) {
@@ -189,18 +191,17 @@ export class SegmentPreallocator {
  * the promise rejects and the unfinished file remains on disk.
  */
 export async function makeSegment(
-  disk: Disk,
-  directory: string,
+  { disk, directory, segmentLimit }: Pick<SegmentPreallocatorOptions, 'disk' | 'directory' | 'segmentLimit'>,
   number: number,
   bytes: number,
   isAbandoned: () => boolean = () => false,
 ): Promise<PreparedSegment> {
-  // Positions in such a segment would not be safe integers, so its records could be written but never found again.
   if (number > SEGMENT_MAX)
     throw new StorageRefusedError(
       'LOG_ENDED',
-      `the log has reached its last segment number, ${SEGMENT_MAX}: empty the data directory and let the node rejoin`,
+      `the log has reached its last segment number, ${SEGMENT_MAX}: if the other nodes serve all shards, let this node rejoin with an empty data directory`,
     )
+  if (number > segmentLimit.max()) await segmentLimit.raise()
   const file = disk.create(`${directory}/${segmentName(number)}`)
   try {
     for (let at = 0; at < bytes; at += ZERO_SLICE_BYTES) {

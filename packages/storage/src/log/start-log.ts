@@ -43,6 +43,7 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
     disk,
     directory,
     segmentBytes,
+    segmentLimit: options.segmentLimit,
     firstNumber: prepared.number + 1,
     clock: options.clock,
     releaseSpace: options.releaseSpace,
@@ -76,7 +77,7 @@ async function makeFirstSegment(
 ): Promise<PreparedSegment> {
   const { disk, directory, releaseSpace } = options
   try {
-    return await makeSegment(disk, directory, number, bytes)
+    return await makeSegment(options, number, bytes)
   } catch (error) {
     // Delete the partial file, which holds only zeros. Otherwise each failed startup would use up more of the remaining space.
     removeIfPossible(disk, `${directory}/${segmentName(number)}`)

@@ -8,7 +8,7 @@ import type { EntryReader } from './entry-reader.ts'
 import { IDLE_MARKER_MS, REWRITE_AFTER_SEGMENTS, REWRITE_FRACTION } from './limits.ts'
 import type { LogOptions } from './log-options.ts'
 import type { LogPosition, LogStats, WriteAheadLog } from './log.ts'
-import { positionOf } from './position.ts'
+import { positionOf, SEGMENT_MAX } from './position.ts'
 import {
   excessUpTo,
   type PinningGroup,
@@ -135,6 +135,7 @@ export class SegmentedLog implements WriteAheadLog {
       syncs: this.#syncs,
       bytesWritten: this.#bytesWritten,
       segments: this.#deps.files.all.length,
+      lifetimeUsed: this.#current.number / SEGMENT_MAX,
       busySince: this.#busySince,
     }
   }

@@ -2,6 +2,7 @@
 // (docs/internals/storage.md, "The state store").
 import assert from 'node:assert/strict'
 import type { LogPosition } from '../log/log.ts'
+import { isLogPosition } from '../log/position.ts'
 import { encodeHead } from './head-row.ts'
 import { headKey, openRows, type OpenedRows, readFirstRows, readHeads } from './open-rows.ts'
 import { type RawRow, type RowBatch, type RowEngine, UnreadableRowError } from './row-engine.ts'
@@ -421,7 +422,7 @@ function nameOf(group: number, generation: number): string {
 }
 
 function assertPosition(position: LogPosition): void {
-  assert(Number.isSafeInteger(position) && position >= 0, `not a log position: ${position}`)
+  assert(isLogPosition(position), `not a log position: ${position}`)
 }
 
 /** Resolves when the write settles, even if it fails. The caller that started the write receives the error. */

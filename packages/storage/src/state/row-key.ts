@@ -27,6 +27,11 @@ export interface RowKeyPrefix {
 
 export function writeUint53(bytes: Buffer, value: number, offset: number): void {
   if (!Number.isSafeInteger(value) || value < 0) assert.fail(`not an unsigned safe integer: ${value}`)
+  writeUint64(bytes, value, offset)
+}
+
+/** Writes an integer below 2^64. The caller must know that the value is exact, as a log position is. */
+export function writeUint64(bytes: Buffer, value: number, offset: number): void {
   bytes.writeUInt32BE(Math.floor(value / TWO_TO_32), offset)
   bytes.writeUInt32BE(value % TWO_TO_32, offset + 4)
 }

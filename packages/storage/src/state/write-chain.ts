@@ -1,6 +1,8 @@
 // Detects lost batches. LevelDB opens without an error even if a batch in the middle of its log is damaged. Each batch therefore writes a
 // row with its sequence number, and an unbroken chain of numbers proves that no earlier batch is missing.
-import { parseKeyPrefix, readUint64, SYSTEM_KIND, systemKey, systemRange, writeUint53 } from './row-key.ts'
+import assert from 'node:assert/strict'
+import { isLogPosition } from '../log/position.ts'
+import { parseKeyPrefix, readUint64, SYSTEM_KIND, systemKey, systemRange, writeUint64 } from './row-key.ts'
 import type { RowBatch, RowEngine } from './row-engine.ts'
 import { appendChecksum, verifyChecksum } from './row-checksum.ts'
 
@@ -66,9 +68,10 @@ export async function readChains(
 
 function putNumbers(batch: RowBatch, kind: number, numbers: readonly number[]): void {
   const [number = 0] = numbers
+  assert(areExact(kind, numbers), `a row of kind ${kind} cannot hold ${numbers.join(', ')}`)
   const key = systemKey(kind, number % CHAIN_ROWS)
   const value = Buffer.allocUnsafe(numbers.length * NUMBER_BYTES)
-  numbers.forEach((each, at) => writeUint53(value, each, at * NUMBER_BYTES))
+  numbers.forEach((each, at) => writeUint64(value, each, at * NUMBER_BYTES))
   batch.put(key, appendChecksum(key, value))
 }
 
@@ -81,7 +84,7 @@ async function readChain(engine: RowEngine, kind: number, width: number): Promis
   try {
     for (let rows = await view.next(READ_ROWS); rows.length > 0; rows = await view.next(READ_ROWS)) {
       for (const [key, sealed] of rows) {
-        const numbers = readNumbers(key, sealed, width)
+        const numbers = readNumbers(key, sealed, kind, width)
         if (numbers === null) return { newest, damage: `a row of the ${name} numbers fails its checksum` }
         const [number = 0] = numbers
         found.push(number)
@@ -109,12 +112,19 @@ function gap(found: readonly number[], newest: number, name: string): string | n
   return `${name} ${missing} is missing below ${newest}`
 }
 
-function readNumbers(key: Uint8Array, sealed: Uint8Array, width: number): number[] | null {
+function readNumbers(key: Uint8Array, sealed: Uint8Array, kind: number, width: number): number[] | null {
   const value = verifyChecksum(key, sealed)
   if (value === null || value.length !== width * NUMBER_BYTES) return null
   const bytes = Buffer.from(value)
   const numbers = Array.from({ length: width }, (_, at) => readUint64(bytes, at * NUMBER_BYTES))
   const [number = 0] = numbers
-  if (number === 0 || !numbers.every(Number.isSafeInteger)) return null
+  if (number === 0 || !areExact(kind, numbers)) return null
   return parseKeyPrefix(key)?.slot === number % CHAIN_ROWS ? numbers : null
+}
+
+/** All numbers are counters, except the log position in a checkpoint's row. */
+function areExact(kind: number, numbers: readonly number[]): boolean {
+  return numbers.every((number, at) =>
+    kind === SYSTEM_KIND.checkpoint && at === 1 ? isLogPosition(number) : Number.isSafeInteger(number),
+  )
 }

@@ -1,5 +1,6 @@
 // A data directory on a memory disk, under virtual time, with a state store whose content the test writes.
 import { createMemoryDisk, createSeededRandom, type MemoryDisk, VirtualTime } from '@quorate/runtime'
+import { beginLogAt } from '../../src/log/begin-log-at.ts'
 import { openStorage } from '../../src/open-storage.ts'
 import type { LogEntry, LogRecord } from '../../src/log/record.ts'
 import type { ReplicaHead, StateStore } from '../../src/state/state-store.ts'
@@ -27,6 +28,7 @@ export interface StoreContent {
 export interface RigOptions {
   readonly seed?: number
   readonly segmentBytes?: number
+  readonly firstSegment?: number
   readonly retainBytes?: number
   readonly capacityBytes?: number
   readonly quotaBytes?: number
@@ -61,7 +63,7 @@ export class Rig {
     this.syncedTicket = 0
     this.failures = []
     this.time = new VirtualTime()
-    const { segmentBytes = 64 * 1024, retainBytes } = this.options
+    const { segmentBytes = 64 * 1024, retainBytes, firstSegment } = this.options
     return openStorage({
       disk: this.world.disk,
       clock: this.time.clock,
@@ -69,7 +71,10 @@ export class Rig {
       random: createSeededRandom(this.options.seed ?? 1),
       directory: DIRECTORY,
       name: 'n1',
-      openStateStore: async (_directory, dirId) => this.#store(dirId),
+      openStateStore: async (_directory, dirId) => {
+        if (firstSegment !== undefined) beginLogAt(this.world.disk, DIRECTORY, firstSegment)
+        return this.#store(dirId)
+      },
       segmentBytes,
       ...(retainBytes === undefined ? {} : { retainBytes }),
       onSynced: (ticket) => {
@@ -95,6 +100,14 @@ export class Rig {
 
   segments(): string[] {
     return this.world.paths().filter((path) => path.endsWith('.seg'))
+  }
+
+  /** Returns the fields of `node.json`, as an older release would find them. */
+  nodeFile(): Record<string, unknown> {
+    return JSON.parse(Buffer.from(this.world.readFile(`${DIRECTORY}/node.json`)).toString()) as Record<
+      string,
+      unknown
+    >
   }
 
   #store(dirId: string): StateStore {

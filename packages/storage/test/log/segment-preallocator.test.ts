@@ -8,6 +8,7 @@ const MIB = 1024 * 1024
 /** No space can be freed, and no time passes. */
 const surroundings = {
   clock: { monotonicMs: () => 0, wallMs: () => 0 },
+  segmentLimit: { max: () => SEGMENT_MAX, raise: async () => {} },
   releaseSpace: () => false,
   onLowSpace: () => {},
 }
@@ -54,10 +55,11 @@ test('the segments of a boot double in size up to the full size, so that a resta
   expect(made).toEqual([8, 16, 32, 40])
 })
 
-test('makeSegment rejects with LOG_ENDED after the last segment whose positions are safe integers', async () => {
-  const last = await makeSegment(measuringDisk(), '/log', SEGMENT_MAX, MIB)
+test('makeSegment rejects with LOG_ENDED after the last segment that a batch header can name', async () => {
+  const options = { ...surroundings, disk: measuringDisk(), directory: '/log' }
+  const last = await makeSegment(options, SEGMENT_MAX, MIB)
   expect(last.number).toBe(SEGMENT_MAX)
-  await expect(makeSegment(measuringDisk(), '/log', SEGMENT_MAX + 1, MIB)).rejects.toMatchObject({
+  await expect(makeSegment(options, SEGMENT_MAX + 1, MIB)).rejects.toMatchObject({
     code: 'LOG_ENDED',
   })
 })
@@ -101,6 +103,6 @@ test('a segment gets its full size on a disk that has no writeZeros', async () =
     },
   }
   const bytes = 2 * MIB + 4_096
-  const { file } = await makeSegment(plain, '/log', 1, bytes)
+  const { file } = await makeSegment({ ...surroundings, disk: plain, directory: '/log' }, 1, bytes)
   expect(file.size()).toBe(bytes)
 })

@@ -195,7 +195,7 @@ export class PeerTransport {
       const fields = {
         answers,
         answersBoot,
-        syncedLog: journal.syncedPosition,
+        syncedLog: this.acceptor.syncedLogFor(dirId, journal.syncedPosition),
         wallMs: clock.wallMs(),
         confirmedAge,
         allowsDelayedAck: isLocalIdle && peer.hasSentHeartbeat,

@@ -75,7 +75,7 @@ class Side {
       options: { bootstrap: [], join: [] },
       addresses: { peers: { listens: nodeOf(dirId).peerAddress } },
       ownNode: () => nodeOf(dirId),
-      storage: { readFile: () => null, writeFile: () => Promise.resolve() },
+      storage: { recoveredPosition: 0, readFile: () => null, writeFile: () => Promise.resolve() },
       handshake: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
       journal: { whenSynced: () => Promise.resolve(), syncedPosition: 0 },
       eligibility: this.disk,

@@ -9,7 +9,7 @@ import { refusalOf } from '../packages/cli/bin/node-version.js'
 import { entries } from './entries.mjs'
 import { isPackageOld } from './package-age.mjs'
 import { stampCommit } from './stamp.mjs'
-import { packageNames, programOf, root } from './steps.mjs'
+import { ONE_CHECKER, packageNames, programOf, root } from './steps.mjs'
 
 const refusal = refusalOf(process.version)
 if (refusal !== null) {
@@ -95,7 +95,7 @@ if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   writeFileSync(stamp, key)
 }
 for (const name of packageNames) removeStaleOutputs(path.join(root, 'packages', name))
-run(process.execPath, [programOf('tsc'), '-b'])
+run(process.execPath, [programOf('tsc'), '-b', ...ONE_CHECKER])
 if (isPackageOld()) run(process.execPath, [path.join(root, 'scripts/package.mjs')])
 else stampCommit(root, path.join(root, 'dist'))
 offerPackage()

@@ -18,6 +18,14 @@ export const packageNames = readdirSync(path.join(root, 'packages'), { withFileT
 /** On Linux such a thread gets a fifth of the time that an ordinary one gets. With less, tests could starve until their time-out. */
 const BACKGROUND_NICE = 7
 
+/** Each checker of the compiler resolves the same libraries again. Packages are built side by side anyway. */
+export const ONE_CHECKER = ['--checkers', '1']
+
+// The compiler and the linter's type checker are Go programs, which by default collect garbage whenever their heap has doubled. With these
+// settings they collect less often, until they approach the limit.
+process.env.GOGC ??= '400'
+process.env.GOMEMLIMIT ??= '2GiB'
+
 /** Runs a tool of this workspace, with its output passed through. Returns the exit code. */
 export function runTool(name, ...args) {
   return runNode(programOf(name), ...args)

@@ -30,7 +30,7 @@ import {
 
 const VERIFY_STEPS = {
   quick: ['types', 'lint-changed', 'format', 'wrap'],
-  slow: ['lint', 'unused', 'catalogue', 'api', 'mutants'],
+  slow: ['declarations', 'lint', 'unused', 'catalogue', 'api', 'mutants'],
 }
 const CONTENTS = {
   quick: '`npm test` has types, formatting and the quick test files',

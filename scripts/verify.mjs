@@ -1,15 +1,17 @@
 // `npm run verify [-- STEP...]` checks everything that can be said of the sources without running them. It changes no tracked file.
 import process from 'node:process'
 import { changedFiles } from './changed-files.mjs'
-import { root, runHarness, runScript, runTool } from './steps.mjs'
+import { ONE_CHECKER, root, runHarness, runScript, runTool } from './steps.mjs'
 
 /** More paths might not fit into a command line on Windows. */
 const CHANGED_FILES_MAX = 200
 
+const tsc = (...args) => runTool('tsc', ...args, ...ONE_CHECKER)
 const lint = (...args) => runTool('oxlint', '--deny-warnings', '--report-unused-disable-directives', ...args)
 
 const steps = {
-  types: () => runTool('tsc', '-b') || runTool('tsc', '-p', 'scripts'),
+  types: () => tsc('-b') || tsc('-p', 'scripts'),
+  declarations: () => tsc('-p', 'tsconfig.declarations.json'),
   lint: () => lint(),
   format: () => runTool('oxfmt', '--check', '.'),
   wrap: () => runScript('wrap.mjs'),

@@ -37,6 +37,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/answers/replay.test.ts',
   'harness/test/compatibility/released-data.test.ts',
   'harness/test/compatibility/released-loads.test.ts',
+  'harness/test/end-to-end/abandoned-commands.test.ts',
   'harness/test/end-to-end/fairness.test.ts',
   'harness/test/end-to-end/fill-leases.test.ts',
   'harness/test/end-to-end/lock-capacity.test.ts',

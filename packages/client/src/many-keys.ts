@@ -1,5 +1,5 @@
 // Implements `getMany` and `delMany`, which run one operation per key within one timeout.
-import { KeyMap, KeySet, QuorateError } from '@quorate/protocol'
+import { type AbortOption, IS_ABORTED, KeyMap, KeySet, QuorateError } from '@quorate/protocol'
 import type { Duration } from './api/duration.ts'
 import { keyBytes } from './api/key.ts'
 import { checkedTimeout, type GetManyOptions, type Key, type OperationOptions } from './api/options.ts'
@@ -42,14 +42,15 @@ export async function getMany<V, K extends Key>(
 export async function delMany<K extends Key>(
   { operations, timeoutMs }: QuorateCacheOptions,
   keys: Iterable<K>,
-  options: OperationOptions<Duration>,
+  options: OperationOptions<Duration> & AbortOption,
   del: (key: K, options: OperationOptions<Duration>) => Promise<boolean>,
 ): Promise<Map<K, boolean | QuorateError>> {
-  const { timeout, signal, observer } = options
+  const { timeout, signal, observer, [IS_ABORTED]: isAborted } = options
   const each = {
     ...(timeout === undefined ? {} : { timeout: checkedTimeout(timeout, timeoutMs) }),
     ...(signal === undefined ? {} : { signal }),
     ...(observer === undefined ? {} : { observer }),
+    ...(isAborted === undefined ? {} : { [IS_ABORTED]: isAborted }),
   }
   const results = await runMany<K, [K, boolean | QuorateError]>(operations, [...new KeySet(keys)], {
     start: async (key) => [key, await del(key, each)],

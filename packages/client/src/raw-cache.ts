@@ -1,6 +1,8 @@
 // The methods of a client that only Quorate's own packages call: the Redis port, the command line, the key browser and the test cache.
 import {
+  type AbortCheck,
   type CopyAttempt,
+  type ElectionWaits,
   type Program,
   type ProgramResult,
   type GroupId,
@@ -47,6 +49,10 @@ export abstract class RawCache
     this.#operations = options.operations
   }
 
+  get electionWaits(): ElectionWaits {
+    return this.#options.calls.elections
+  }
+
   shardOf(slot: number): GroupId {
     return this.#options.topology.groupOf(slot)
   }
@@ -55,8 +61,12 @@ export abstract class RawCache
     return this.#raw.read(keys)
   }
 
-  writeInOrder(writes: readonly RawWrite[], isShared = false): Promise<readonly Result[] | Refused> {
-    return promiseTry(() => this.#raw.write(writes, isShared))
+  writeInOrder(
+    writes: readonly RawWrite[],
+    isShared = false,
+    isAborted?: AbortCheck,
+  ): Promise<readonly Result[] | Refused> {
+    return promiseTry(() => this.#raw.write(writes, isShared, isAborted))
   }
 
   flush(): void {

@@ -269,6 +269,7 @@ export {
 } from './large-value-program.ts'
 export type {
   Effect,
+  AbortCheck,
   EffectsSection,
   LoggedEffect,
   LoggedProgram,

@@ -3,6 +3,12 @@
 import type { GroupId, SessionId } from './identity.ts'
 import type { Value } from './value.ts'
 
+/**
+ * Asked before each attempt of a call. If it returns true, the client sends no further attempt, and fails the call with `ABORTED`. The
+ * outcome is `unknown` if an attempt is open. A stall of the process never extends the deadline of a call with such a check.
+ */
+export type AbortCheck = (hasOpenAttempt: boolean) => boolean
+
 export interface Program {
   /** Any key of the slot in which the program runs. Rights are checked only for the keys that the program uses. */
   readonly key: Uint8Array
@@ -21,10 +27,9 @@ export interface Program {
    * under the same name, for as long as a session can last. Set it if the reply is the only copy of something.
    */
   readonly awaitsReply?: (() => boolean) | undefined
-  /** Asked each time that `awaitsReply` has moved the deadline. Returns the body of the further attempts, which has the same length. */
+  /** Asked after `awaitsReply` or `isAborted` has let the call go on. Returns the body of the further attempts, which has the same length. */
   readonly laterBody?: (() => Uint8Array) | undefined
-  /** Asked before each attempt. Once it returns true, the client sends no further attempt, and fails the call with `ABORTED`. */
-  readonly isAborted?: (() => boolean) | undefined
+  readonly isAborted?: AbortCheck | undefined
   /**
    * Set it for a large program whose caller holds something that calls to other shards need. If the shard has had no leader for the
    * client's ordinary timeout, the call then fails, although its deadline is later. If an attempt is open, the client calls this function

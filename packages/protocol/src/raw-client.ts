@@ -3,7 +3,7 @@ import type { CommandBody, Result } from './command.ts'
 import type { CopyAnswer, ShardCopyRequest } from './copy.ts'
 import type { GroupId } from './identity.ts'
 import type { CountPage, KeyPage } from './key-scan.ts'
-import type { Program, ProgramResult, SharedProgram } from './program.ts'
+import type { AbortCheck, Program, ProgramResult, SharedProgram } from './program.ts'
 import type { ScanCursor } from './scan.ts'
 import type { TagHeader } from './tags.ts'
 import type { Value } from './value.ts'
@@ -66,7 +66,22 @@ export interface KeyWatch extends AsyncIterable<
   return(): Promise<unknown>
 }
 
+/** The option that gives `set`, `delMany` or `transact` an `AbortCheck`. */
+export const IS_ABORTED: unique symbol = Symbol('is aborted')
+
+export interface AbortOption {
+  readonly [IS_ABORTED]?: AbortCheck
+}
+
+export interface ElectionWaits {
+  /** Rises before each further attempt of a call that has waited for an election. */
+  readonly count: number
+  /** Returns the value to which a call to this shard has last raised `count`, or 0. */
+  lastCountOf(group: GroupId): number
+}
+
 export interface RawClient {
+  readonly electionWaits: ElectionWaits
   /** Returns the shard that the client would ask for a key of this slot, or 0 if it knows none. */
   shardOf(slot: number): GroupId
   /**
@@ -79,7 +94,11 @@ export interface RawClient {
    * a unit, and an error applies to all of them. The caller must validate the values and keep the commands within the limits of one
    * section. Only a call with `isShared` can resolve with `REFUSED`.
    */
-  writeInOrder(writes: readonly RawWrite[], isShared?: boolean): Promise<readonly Result[] | Refused>
+  writeInOrder(
+    writes: readonly RawWrite[],
+    isShared?: boolean,
+    isAborted?: AbortCheck,
+  ): Promise<readonly Result[] | Refused>
   /**
    * Runs a program at its shard's leader, exactly once. The caller must not modify the program's bytes until the promise settles.
    *

@@ -8,7 +8,7 @@ import {
   type EvalSpec,
   storedKey,
 } from '@quorate/commands'
-import type { CommandBody, ScanCursor } from '@quorate/protocol'
+import type { AbortCheck, CommandBody, ScanCursor } from '@quorate/protocol'
 import type { Batcher } from './batch/batcher.ts'
 import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
@@ -90,6 +90,8 @@ export interface MultiQueue {
   bytes: number
   /** True if a command was rejected while queuing, so EXEC will discard the whole transaction. */
   isDirty: boolean
+  /** If set, EXEC discards the transaction with this error. */
+  refusal?: ErrorReply
 }
 
 export interface Context {
@@ -102,6 +104,8 @@ export interface Context {
   readonly isEnding: () => boolean
   /** Returns true once the client has closed its side, or the socket is gone. */
   readonly hasLeft: () => boolean
+  /** Every call that changes a client's keys must carry this check, or it could undo a later write (rule 53). */
+  readonly isAbandoned: AbortCheck
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking

@@ -1,5 +1,6 @@
 // Calls (operations in flight) and the requests that carry their attempts. The two classes reference each other, so they are in one file.
 import {
+  type AbortCheck,
   type Answer,
   type CommandForm,
   commandForms,
@@ -38,6 +39,14 @@ export interface NearReadOptions {
    */
   readonly known: Extract<Result, { type: 'entry' }> | null
   readonly remembers: boolean
+}
+
+/** A call's search for the leader of `group`, which began at the monotonic time `since`. */
+interface LeaderWait {
+  readonly group: GroupId
+  since: number
+  failures: number
+  hasMetFailedNode: boolean
 }
 
 /**
@@ -105,6 +114,8 @@ export abstract class Call implements DraftOwner {
   /** Addresses of the nodes that refused this stale read or did not answer it in time. Allocated on first use. */
   triedAddresses: Set<string> | null = null
   lastFailure: Failure | null = null
+  /** Null unless an attempt has found no leader. Only `ElectionDetector` changes it. */
+  leaderWait: LeaderWait | null = null
 
   /**
    * `now` is the monotonic time in ms from which the timeout is measured. The arguments are positional to avoid allocating an options
@@ -165,9 +176,14 @@ export abstract class Call implements DraftOwner {
     this.isUnbatched = true
   }
 
+  /** Only the writes of the Redis port have one. */
+  get abortCheck(): AbortCheck | undefined {
+    return undefined
+  }
+
   /** True if the caller no longer wants the call, which must then make no further attempt. */
   get isAborted(): boolean {
-    return false
+    return this.abortCheck?.(this.openAttempts > 0) === true
   }
 
   /** Called when the deadline has passed. Returns true if the call has moved its deadline and goes on. */

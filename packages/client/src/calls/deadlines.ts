@@ -5,10 +5,13 @@ import type { ClientRuntime } from '../runtime.ts'
 import { STALL_THRESHOLD_MS } from '../time/stall-tolerant-timers.ts'
 import { TimerWheel } from '../time/timer-wheel.ts'
 import { type Call, type CallAlarm, PauseAlarm, type Request } from './call.ts'
+import { callAborted } from './failures.ts'
+import type { Failure } from './outcome.ts'
 
 export interface DeadlinesOwner {
   /** Called when the call's pause ends or its latest attempt times out. The deadline may have passed too. */
   wake(call: Call): void
+  fail(call: Call, failure: Failure): void
 }
 
 /**
@@ -129,6 +132,12 @@ export class Deadlines {
     this.#compensateStall(turn, since)
   }
 
+  /** Asks again whether the calls of unsent requests are still wanted, after they have waited for a handshake or through a stall. */
+  failAborted(requests: readonly Request[]): void {
+    for (const request of requests)
+      for (const call of waitingIn(request)) if (call.isAborted) this.#owner.fail(call, callAborted)
+  }
+
   readonly #endTurn = (): void => {
     const startedAt = this.#turnStartedAt ?? this.#clock.monotonicMs()
     this.#turnStartedAt = null
@@ -138,13 +147,14 @@ export class Deadlines {
   /**
    * If the event loop has stalled since `since`, extends the deadlines of the unsent calls that started in `turn`, because they had no
    * chance to be sent. Calls from other turns are not extended: if every turn were long, a call that cannot reach a node would never time
-   * out. Returns the extension in ms.
+   * out. Nor are the writes of the Redis port, whose clients have kept running and may have given up. Returns the extension in ms.
    */
   #compensateStall(turn: number, since: number): number {
     const delayMs = this.#clock.monotonicMs() - since
     if (delayMs < STALL_THRESHOLD_MS) return 0
     for (const call of this.calls())
-      if (call.turn === turn && call.attempts === 0) this.#postpone(call, delayMs)
+      if (call.turn === turn && call.attempts === 0 && call.abortCheck === undefined)
+        this.#postpone(call, delayMs)
     return delayMs
   }
 

@@ -14,6 +14,9 @@ import type { Failure } from './outcome.ts'
 
 export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passed' }
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
+export const noNodeAnswered: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
+export const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }
+export const sessionUnneeded: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
 
 export const callAborted: Failure = { code: 'ABORTED', message: 'the operation was aborted' }
 
@@ -29,7 +32,15 @@ const uncacheableCodes: ReadonlySet<ErrorCode> = new Set(invalidValueCodes)
 const refused: ReadonlySet<ErrorCode> = new Set([...invalidValueCodes, ...capacityCodes, 'ARGUMENT_INVALID'])
 
 /** Whether the responding node is not the shard's leader, or knows of no leader. */
-export const isLeaderless = ({ code }: Failure): boolean => code === 'NO_LEADER' || code === 'NOT_LEADER'
+const isLeaderless = ({ code }: Failure): boolean => code === 'NO_LEADER' || code === 'NOT_LEADER'
+
+/** Prefers an earlier "no leader" refusal to a connection error. It is more informative, for example when the majority is down. */
+export const afterUnsent = (known: Failure | null, failure: Failure): Failure =>
+  known !== null && isLeaderless(known) ? { ...known, elsewhere: failure.message } : failure
+
+/** Keeps the leader's overload error if the new failure is only a follower's redirect back to the leader. */
+export const afterSent = (known: Failure | null, failure: Failure, leader: string | null): Failure =>
+  failure.code === 'NOT_LEADER' && leader !== null && known?.reason !== undefined ? known : failure
 
 /**
  * Whether the failure means that the call did not reach the shard's leader. Other refusals come from a leader that is merely busy or full.

@@ -1,5 +1,12 @@
 // The call that reads or writes several keys in one section, without an object or a promise for each key.
-import { type Answer, type GroupId, type Outcome, quotedKey, slotOf } from '@quorate/protocol'
+import {
+  type AbortCheck,
+  type Answer,
+  type GroupId,
+  type Outcome,
+  quotedKey,
+  slotOf,
+} from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 import { Call } from './call.ts'
 import type { Drafts } from './drafts.ts'
@@ -12,6 +19,7 @@ export type KeysResult =
 export class KeysCall extends Call {
   /** The last key. Its answer is that of the call, so it also chooses the shard. */
   readonly key: Uint8Array
+  givenAbortCheck: AbortCheck | undefined = undefined
   readonly #slot: number
   readonly #drafts: Drafts
   readonly #ended: (result: KeysResult) => void
@@ -33,6 +41,10 @@ export class KeysCall extends Call {
     this.#slot = slotOf(lastKey)
     this.#drafts = drafts
     this.#ended = ended
+  }
+
+  override get abortCheck(): AbortCheck | undefined {
+    return this.givenAbortCheck
   }
 
   override target(): string {

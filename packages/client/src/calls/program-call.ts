@@ -1,5 +1,6 @@
 // The call that runs a program at its shard's leader. It travels alone, because the answers of one request must fit into one frame.
 import {
+  type AbortCheck,
   FRAGMENT_BYTES,
   type GroupId,
   limits,
@@ -77,8 +78,14 @@ export class ProgramCall extends Call {
     )
   }
 
+  override get abortCheck(): AbortCheck | undefined {
+    return this.program.isAborted
+  }
+
   override get isAborted(): boolean {
-    return this.program.isAborted?.() === true
+    if (super.isAborted) return true
+    if (this.program.laterBody !== undefined) this.#body = this.program.laterBody()
+    return false
   }
 
   override get kind(): 'read' | 'write' {

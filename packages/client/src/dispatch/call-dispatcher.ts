@@ -4,13 +4,17 @@ import type { Call, Request } from '../calls/call.ts'
 import { Deadlines, type DeadlinesOwner } from '../calls/deadlines.ts'
 import { Drafts } from '../calls/drafts.ts'
 import {
+  afterSent,
+  afterUnsent,
   callAborted,
   clientClosed,
   explain,
-  isLeaderless,
+  noNodeAnswered,
   refusalCause,
   overloadCause,
+  sessionUnneeded,
   timedOut,
+  unassigned,
 } from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import {
@@ -42,10 +46,7 @@ import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { CircuitBreaker, type CircuitBreakerOwner } from './circuit-breaker.ts'
-
-const noNodeAnswered: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
-const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }
-const sessionUnneeded: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
+import { ElectionDetector } from './election-detector.ts'
 
 /**
  * A pending call waits for one of three things (`Call.phase`): a session, the end of a backoff, or the result of its latest attempt. Each
@@ -55,6 +56,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   readonly links: Links
   readonly deadlines: Deadlines
   readonly breaker: CircuitBreaker
+  readonly elections: ElectionDetector
   readonly drafts: Drafts = new Drafts()
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
@@ -77,6 +79,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     this.#events = events
     this.#timeoutMs = timeoutMs
     this.#replicas = new NearestReplicas(topology)
+    this.elections = new ElectionDetector(runtime.clock)
     this.deadlines = new Deadlines(runtime, this)
     this.links = new Links({
       runtime,
@@ -119,6 +122,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   /** Starts the next attempt, unless the call first has to wait for a shard map or a session. */
   #attempt(call: Call, now: number = this.now): void {
     if (call.done) return
+    this.elections.check(call)
     if (call.isAborted) return this.fail(call, callAborted)
     if (now >= call.deadlineAt && !call.extendDeadline(now)) return this.#timeOut(call, now)
     const wanted = call.groupIn(this.#topology)
@@ -305,10 +309,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void {
     const message = `${request.destination.address}: ${reason}`
     if (code === 'MIXED_VERSIONS' && call.openAttempts === 0) return this.fail(call, { code, message })
-    const known = call.lastFailure
-    // Prefer an earlier "no leader" refusal to a connection error. It is more informative, for example when the majority is down.
-    call.lastFailure =
-      known !== null && isLeaderless(known) ? { ...known, elsewhere: message } : { code, message }
+    call.lastFailure = afterUnsent(call.lastFailure, { code, message })
     // Fail now if access is denied, because each retry would open a new connection only to be refused again.
     if (call.openAttempts === 0 && this.links.isAccessDenied) return this.fail(call, call.lastFailure)
     this.#avoid(call, request)
@@ -349,6 +350,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   }
 
   #leaveAttempt(call: Call, request: Request, code: ErrorCode): void {
+    this.elections.attemptLeft(call, request, code === 'NOT_LEADER')
     call.leaveAttempt(request)
     traceRetry(call, code)
     this.drafts.isolate(call)
@@ -368,12 +370,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
     const { destination, group } = request
     const { code } = failure
     const isRepeated = call.lastFailure?.code === code
-    // Keep the leader's overload error if the new failure is only a follower's redirect back to the leader.
-    const overload =
-      code === 'NOT_LEADER' && leader !== null && call.lastFailure?.reason !== undefined
-        ? call.lastFailure
-        : null
-    call.lastFailure = overload ?? failure
+    call.lastFailure = afterSent(call.lastFailure, failure, leader)
     // An overloaded leader gives its own address as the leader hint, so the retry should use the same node.
     const isLeader = code === 'OVERLOADED' && leader === destination.address
     // Choose the node for the retry. After `WRONG_SHARD`, try the other nodes first, because this node may be a former leader that no
@@ -449,6 +446,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   #retry(call: Call, request: Request, isImmediate: boolean, fraction: number = 1): void {
     if (call.request !== request || call.phase !== 'attempt') return
     call.request = null
+    this.elections.attemptFailed(call, request)
     traceRetry(call, call.lastFailure?.code ?? null)
     if (!isImmediate || call.immediateRetries >= IMMEDIATE_RETRIES_MAX) return this.#backOff(call, fraction)
     call.immediateRetries += 1
@@ -490,6 +488,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
   #end(call: Call): boolean {
     if (call.done) return false
     call.done = true
+    this.elections.callEnded(call)
     this.deadlines.resume(call)
     if (call.phase === 'session') this.#sessions.leave(call)
     call.forgetAttempts()

@@ -1,6 +1,14 @@
 // The internal operations `readRaw` and `writeInOrder`, with which the Redis port reads and writes strings.
 import assert from 'node:assert/strict'
-import { type Answer, type RawWrite, REFUSED, type Refused, type Result, type Value } from '@quorate/protocol'
+import {
+  type AbortCheck,
+  type Answer,
+  type RawWrite,
+  REFUSED,
+  type Refused,
+  type Result,
+  type Value,
+} from '@quorate/protocol'
 import { borrowKeyBytes } from '../api/key.ts'
 import type { Drafts } from '../calls/drafts.ts'
 import { errorOf } from '../calls/failures.ts'
@@ -35,7 +43,11 @@ export class RawOperations {
   }
 
   /** @throws QuorateError `KEY_INVALID` */
-  write(writes: readonly RawWrite[], isShared: boolean): Promise<readonly Result[] | Refused> {
+  write(
+    writes: readonly RawWrite[],
+    isShared: boolean,
+    isAborted?: AbortCheck,
+  ): Promise<readonly Result[] | Refused> {
     const { key, command } = writes.at(-1) ?? assert.fail('nothing to write')
     borrowKeyBytes(key)
     let bytes = 0
@@ -44,6 +56,7 @@ export class RawOperations {
       .runInternal<KeysResult>(bytes, (now, ended, timeoutMs) => {
         const call = new KeysCall(command.op, key, isShared, now, timeoutMs, this.#drafts, ended)
         call.isConditional = isConditional(command)
+        call.givenAbortCheck = isAborted
         const group = call.groupIn(this.#topology)
         if (writes.length === 1) this.#drafts.write(call, group, key, command)
         else {

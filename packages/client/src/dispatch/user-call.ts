@@ -1,6 +1,6 @@
 // A user's operation in flight: a call, together with the promise that it settles.
 import { asError } from '@quorate/runtime'
-import type { GroupId, Outcome } from '@quorate/protocol'
+import { type AbortCheck, type AbortOption, type GroupId, IS_ABORTED, type Outcome } from '@quorate/protocol'
 import type { Duration } from '../api/duration.ts'
 import type { OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
@@ -45,7 +45,7 @@ export class UserCall extends Call {
   program: ProgramCall | null = null
   /** Whether the call is a read that fetches a large value after finding its head. */
   fetchesLarge = false
-  readonly options: OperationOptions<Duration>
+  readonly options: OperationOptions<Duration> & AbortOption
   readonly promise: Promise<unknown>
   /** Removes the listener from the user's signal; null if there is none. */
   stopListening: (() => void) | null = null
@@ -69,6 +69,10 @@ export class UserCall extends Call {
     this.promise = new Promise<unknown>(capture)
     this.#resolve = captured.resolve
     this.#reject = captured.reject
+  }
+
+  override get abortCheck(): AbortCheck | undefined {
+    return this.options[IS_ABORTED]
   }
 
   groupIn(topology: Topology): GroupId {

@@ -328,6 +328,7 @@ export class NodeLink implements Destination {
     this.watches.welcomed(features)
     this.#links.welcomed(this)
     this.direct.welcomed()
+    this.#deadlines.failAborted(this.#batcher.requests)
     this.#armFlush(this.#runtime.clock.monotonicMs())
   }
 
@@ -357,6 +358,7 @@ export class NodeLink implements Destination {
     const { clock, timers } = this.#runtime
     const now = clock.monotonicMs()
     if (this.#hasWaited) this.#deadlines.released()
+    if (this.#hasWaited) this.#deadlines.failAborted(this.#batcher.requests)
     this.#hasWaited = !this.#hasWaited && this.#isUnread(now)
     this.#readAt = now
     if (this.#hasWaited) {

@@ -1,4 +1,5 @@
 // A process that computed for long, or was stopped, must not take its own silence for that of the nodes.
+import { IS_ABORTED } from '@quorate/protocol'
 import type { Connection, Network } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { connect, type ConnectOptions } from '../../src/index.ts'
@@ -276,4 +277,23 @@ test('a stall during an election does not cause the event away', async () => {
   expect(await time.until(read)).toMatchObject({ outcome: 'not-done' })
   await time.run(5_000)
   expect(events).toEqual([])
+})
+
+test.each([
+  ['gets no longer deadline from a stall', 1_000, false, 'TIMEOUT'],
+  ['is checked again after a stall', 60_000, true, 'ABORTED'],
+])('an unsent write of the Redis port %s', async (_, timeout, isAborted, code) => {
+  const { cluster, runtime, stall } = await createStalling()
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime, timeout }))
+  await time.until(cache.set('key', 'new'))
+  await time.run(10)
+  const startedAt = time.nowMs
+  const end = ending(
+    cache.set('key', 'old', { timeout, [IS_ABORTED]: () => isAborted && time.nowMs > startedAt }),
+  )
+  await stall(2_000)
+  expect(await time.until(end)).toMatchObject({ code })
+  await time.run(100)
+  expect(await time.until(cache.get('key'))).toBe('new')
 })

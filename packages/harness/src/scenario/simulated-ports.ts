@@ -57,16 +57,20 @@ export class SimulatedPorts implements RedisPorts {
     const closed = (): void => later(() => void (closers.delete(closed) && handlers.closed()))
     closers.add(closed)
     const socket = createSocket((this.#opened += 1), closed, (chunk) => {
-      if (process.alive) later(() => void (closers.has(closed) && handlers.data(chunk)))
+      if (process.alive) later(() => (closers.has(closed) ? handlers.data(chunk) : reset()))
     })
     const atPort = (run: (listener: Server) => unknown): void =>
       later(() => process.receive('redis', 0, () => void server.then(run), socket))
+    // As with TCP, the port cannot tell a closed socket from a half-closed one until it has written to it.
+    const end = (): void => atPort(() => socket.destroyed || socket.push(null))
+    const reset = (): void => atPort(() => socket.destroy(new Error('write EPIPE')))
     atPort((listener) => listener.emit('connection', socket))
     return {
       write: (chunk) => atPort(() => socket.destroyed || socket.push(chunk)),
+      end,
       close: () => {
         closers.delete(closed)
-        atPort(() => socket.destroy())
+        end()
       },
     }
   }

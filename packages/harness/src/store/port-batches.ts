@@ -27,7 +27,7 @@ export function createBatcher(client: RawClient, deps: PacerDeps, tally: BatchTa
     {
       shardOf: (slot) => client.shardOf(slot),
       flush: () => client.flush(),
-      writeInOrder: (writes, isShared) => client.writeInOrder(writes, isShared),
+      writeInOrder: (writes, isShared, isAborted) => client.writeInOrder(writes, isShared, isAborted),
       readRaw: (keys) => {
         count('shared reads', keys.length > 1)
         return client.readRaw(keys)

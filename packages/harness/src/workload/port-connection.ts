@@ -73,6 +73,12 @@ export class PortConnection {
     return Promise.all(commands.map((_, index) => replyTo(index)))
   }
 
+  /** Closes the sending side, and still takes replies. */
+  end(): void {
+    if (this.#awaitsHandshake) this.close()
+    else this.#socket.end()
+  }
+
   close(): void {
     if (!this.#isOpen) return
     this.#isOpen = false

@@ -100,6 +100,8 @@ export interface PortHandlers {
 
 export interface PortSocket {
   write(chunk: Buffer): void
+  /** Closes the sending side. Replies still arrive. */
+  end(): void
   close(): void
 }
 

@@ -3,7 +3,14 @@
 //
 // The `SET`s of each of the databases 16 to 31 share a request, and additions to one collection a program. If a shard refuses shared
 // reads or `SET`s, they are repeated as programs. If it refuses a bundle, each call tries alone.
-import { type GroupId, type RawClient, type Refused, type Result, slotOf } from '@quorate/protocol'
+import {
+  type AbortCheck,
+  type GroupId,
+  type RawClient,
+  type Refused,
+  type Result,
+  slotOf,
+} from '@quorate/protocol'
 import type { PacerDeps, Timers } from '@quorate/runtime'
 import { BatchQueue } from './batch-queue.ts'
 import { Bundles, type ProgramCall, type ProgramEnd } from './bundles.ts'
@@ -46,9 +53,13 @@ export class Batcher {
   }
 
   /** Applies native writes, as `WriteCall` describes. */
-  write(writes: WriteCall['writes'], bytes: number): Promise<readonly Result[] | Refused> {
+  write(
+    writes: WriteCall['writes'],
+    bytes: number,
+    isAborted?: AbortCheck,
+  ): Promise<readonly Result[] | Refused> {
     return new Promise((resolve, reject) =>
-      this.#writeQueue.add({ type: 'write', writes, bytes, resolve, reject }),
+      this.#writeQueue.add({ type: 'write', writes, bytes, isAborted, resolve, reject }),
     )
   }
 

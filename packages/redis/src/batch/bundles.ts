@@ -91,7 +91,7 @@ export class Bundles {
   }
 
   async #sendBundle(calls: Calls): Promise<void> {
-    const skipped = new Set<ProgramCall>()
+    const skipped: Skipped = new Map()
     let results: BundleResults | Refused
     try {
       results = this.#decode(await this.#client.runProgram(bundleOf(calls, skipped)))
@@ -105,7 +105,8 @@ export class Bundles {
       const own = results === REFUSED ? [] : results.slice(at, (at += call.programs.length))
       const ran = own.filter((result) => result !== null)
       if (ran.length > 0) call.resolve(ran)
-      else if (skipped.has(call) || call.deadline?.hasPassed === true) call.resolve([deadlinePassed()])
+      else if (skipped.has(call) || call.deadline?.hasPassed === true)
+        call.resolve([skipped.get(call) ?? deadlinePassed()])
       else if (results !== REFUSED && own.length === 0) unreached.push(call)
       // The cause may last, as a frozen slot or a full shard does, so the next batch does not wait for this call.
       else void this.#sendAlone(call)
@@ -139,6 +140,8 @@ export class Bundles {
 }
 
 type Calls = [ProgramCall, ...ProgramCall[]]
+/** The calls that further attempts leave out, each with its error in case no earlier attempt has run it. No call ever leaves this map. */
+type Skipped = Map<ProgramCall, Error>
 
 function splitBySize(calls: readonly ProgramCall[]): Calls[] {
   const bundles: Calls[] = []
@@ -155,8 +158,11 @@ function splitBySize(calls: readonly ProgramCall[]): Calls[] {
   return bundles
 }
 
-/** At each deadline, the calls whose connections have ended join `skipped`, so that no later attempt pops an element for them. */
-function bundleOf(calls: Calls, skipped: Set<ProgramCall>): SharedProgram {
+/**
+ * Before each attempt, the aborted calls join `skipped`. At each deadline, so do the calls whose connections have ended, so that no later
+ * attempt pops an element for them.
+ */
+function bundleOf(calls: Calls, skipped: Skipped): SharedProgram {
   const encode = (): Uint8Array => {
     const bundled: BundledProgram[] = []
     for (const call of calls) {
@@ -172,13 +178,26 @@ function bundleOf(calls: Calls, skipped: Set<ProgramCall>): SharedProgram {
     return encodeBundle(bundled)
   }
   const [{ key, isReadOnly }] = calls[0].programs
-  const bundle = { key, body: encode(), isReadOnly, isShared: true } as const
-  if (!outlastsDeadline(calls[0])) return bundle
-  const laterBody = (): Uint8Array => {
-    for (const call of calls) if (!awaitsReply(call)) skipped.add(call)
-    return encode()
+  let body = encode()
+  if (isReadOnly) return { key, body, isReadOnly, isShared: true }
+  /** Returns true if a call is left. */
+  const skip = (isUnwanted: (call: ProgramCall) => boolean, errorOf: () => Error): boolean => {
+    const { size } = skipped
+    for (const call of calls) if (!skipped.has(call) && isUnwanted(call)) skipped.set(call, errorOf())
+    if (skipped.size > size) body = encode()
+    return skipped.size < calls.length
   }
-  return { ...bundle, awaitsReply: () => calls.some(awaitsReply), laterBody }
+  return {
+    key,
+    body,
+    isReadOnly,
+    isShared: true,
+    laterBody: () => body,
+    isAborted: (isOpen) => !skip(({ programs }) => programs[0].isAborted?.(isOpen) === true, aborted),
+    awaitsReply: outlastsDeadline(calls[0])
+      ? () => skip((call) => !awaitsReply(call), deadlinePassed)
+      : undefined,
+  }
 }
 
 function newDeadline(timers: Timers): Deadline {
@@ -187,4 +206,5 @@ function newDeadline(timers: Timers): Deadline {
   return deadline
 }
 
+const aborted = (): Error => new QuorateError('ABORTED', 'not-done', 'the operation was aborted')
 const deadlinePassed = (): Error => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')

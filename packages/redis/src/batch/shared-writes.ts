@@ -1,5 +1,6 @@
 // Sends the native writes of a batch. The SETs of one pinned database share a call, because they lie in one slot.
 import {
+  type AbortCheck,
   pinnedDatabaseOf,
   type RawClient,
   type RawWrite,
@@ -7,6 +8,7 @@ import {
   type Refused,
   type Result,
 } from '@quorate/protocol'
+import { sharedAbortCheck } from './shared-abort.ts'
 
 /** Writes of one slot that must be applied in their order. */
 export interface WriteCall {
@@ -14,6 +16,7 @@ export interface WriteCall {
   readonly writes: readonly [RawWrite, ...RawWrite[]]
   /** The size of the keys and values. */
   readonly bytes: number
+  readonly isAborted: AbortCheck | undefined
   /** Gets `REFUSED` if the shard has refused writes to a pinned database. They have had no effect. */
   readonly resolve: (results: readonly Result[] | Refused) => void
   readonly reject: (error: unknown) => void
@@ -44,7 +47,9 @@ export class SharedWrites {
       const database = pinnedDatabaseOf(call.writes[0].key)?.number
       if (database === undefined) {
         // The client puts the calls of one turn into one request.
-        requests.push(this.#client.writeInOrder(call.writes).then(call.resolve, call.reject))
+        requests.push(
+          this.#client.writeInOrder(call.writes, false, call.isAborted).then(call.resolve, call.reject),
+        )
         continue
       }
       let shared = open.get(database)
@@ -61,7 +66,8 @@ export class SharedWrites {
   }
 
   #sendShared({ calls, writes }: SharedCall): Promise<void> {
-    return this.#client.writeInOrder(writes, true).then(
+    const isAborted = sharedAbortCheck(calls, (call) => call.isAborted)
+    return this.#client.writeInOrder(writes, true, isAborted).then(
       (results) => {
         let at = 0
         for (const call of calls)

@@ -24,6 +24,7 @@ import { exceedsRow } from '../keyspace/values.ts'
 import { prepareCommand, programOf } from '../programs/prepare.ts'
 import { runAsProgram, runOne } from '../programs/run-program.ts'
 import type { CommandReply } from '../protocol/reply.ts'
+import { unless } from '../state/store.ts'
 
 export const mget: CommandHandler = async (names, context, request) => {
   const strings = names.map((): Buffer | null => null)
@@ -100,6 +101,6 @@ async function msetSlot(request: Request, context: Context): Promise<CommandRepl
   const key = keyOf(context, name)
   const isPinned = isPinnedDatabase(database) || isUnderLockPrefix(key, settings)
   if (request.keys.length > 1 || isPinned || exceedsRow(request)) return runAsProgram(request, context)
-  await context.cache.set(key, clientValueOf(storedValueOf(text)))
+  await context.cache.set(key, clientValueOf(storedValueOf(text)), unless(context.isAbandoned))
   return OK
 }

@@ -54,6 +54,7 @@ async function exec(context: Context, executor: CommandExecutor): Promise<PortRe
   context.client.queue = null
   try {
     if (queue.isDirty) return new ErrorReply('EXECABORT Transaction discarded because of previous errors.')
+    if (queue.refusal !== undefined) return queue.refusal
     if (context.client.hasFailedWatch) return context.client.watched.size > 0 ? NULL_ARRAY : watchFailed
     return await executeMulti(queue.commands, context, executor)
   } finally {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { mapKeyOf, UNHASHED_LENGTH } from '@quorate/protocol'
 import type { Batcher } from '../batch/batcher.ts'
+import { sharedAbortCheck } from '../batch/shared-abort.ts'
 import type { Context } from '../context.ts'
 import { programOf } from '../programs/prepare.ts'
 import { runProgram } from '../programs/run-program.ts'
@@ -65,7 +66,8 @@ function addTogether(group: Addition[]): void {
     group.flatMap(({ part }) => part.program.commands),
     first.context,
   )
-  runProgram(first.context, program).then(
+  const isAbandoned = sharedAbortCheck(group, ({ context }) => context.isAbandoned)
+  runProgram({ ...first.context, isAbandoned }, program).then(
     (outcome) => {
       const replies = outcome.type === 'ran' ? outcome.replies : []
       for (const [at, { part, owner }] of group.entries()) {

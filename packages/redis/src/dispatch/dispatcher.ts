@@ -23,6 +23,7 @@ import type { CommandCounter, CommandStats } from '../state/command-stats.ts'
 import type { ServerInfo } from '../state/server-info.ts'
 import { SLOW_MS, type SlowLog } from '../state/slow-log.ts'
 import type { ClientTracking } from '../tracking/client-tracking.ts'
+import type { Abandonment } from './abandonment.ts'
 import { withoutCrossSlot } from './cross-database.ts'
 import type { JobOwner } from './end-call.ts'
 import { executeCommand, QUEUED, runCommand } from './execute-command.ts'
@@ -55,6 +56,7 @@ export interface DispatcherOwner
   extends Pick<JobOwner, 'finish' | 'proceed' | 'earlierAnswered'>, GuardedConnection {
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking
+  readonly abandoned: Abandonment
   readonly isEnding: boolean
   readonly hasLeft: boolean
   blocked(): void
@@ -189,15 +191,30 @@ export class Dispatcher implements JobOwner {
 
   #dispatch(job: Job, context: Context): void {
     if (this.isOutdated) return this.finish(job, MODE_CHANGED)
+    const { abandoned } = this.#owner
     try {
+      const refusal = abandoned.refusalOf(job)
+      if (refusal !== null) return this.#refuse(job, refusal, context)
       // The later jobs that share this job's call have the same slot, and need no check.
       const moved = redirection(job, context)
       if (moved !== null) this.finish(job, moved)
-      else if (job.order === 'key') startCall(job, context, this)
+      else if (job.order === 'key') startCall(job, context, this, abandoned.isFromBeforeStall(job))
       else this.#run(job, job.order === 'crossSlot' ? this.#contextOf(job, context) : context)
     } catch (error) {
       this.finish(job, this.errorReply(error))
     }
+  }
+
+  /** An EXEC that is a barrier still has to end its transaction and its watches. */
+  #refuse(job: Job, refusal: ErrorReply, context: Context): void {
+    if (job.transaction === null || job.order === 'key') return this.finish(job, refusal)
+    job.transaction.refusal = refusal
+    this.#run(job, context)
+  }
+
+  /** The commands that have started keep their context, whose check now aborts their writes. */
+  stalled(): void {
+    this.#context &&= { ...this.#context, isAbandoned: this.#owner.abandoned.isAbandoned }
   }
 
   /** Executes a job through its command's `run` handler. */
@@ -297,12 +314,14 @@ export class Dispatcher implements JobOwner {
   /** `token` is the new token if the job authenticates, and `before` is the connection's previous token. */
   async #acquire(job: Job, token: string | undefined, before: string | null): Promise<void> {
     this.#acquiring += 1
+    const startedAt = performance.now()
     try {
       const connecting = this.#deps.clientPool.acquire(this.#token)
       // The connection holds only one reference to the pooled client, so drop the extra reference.
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
       const cache = (await connecting) as PooledCache
+      this.#owner.abandoned.connected(cache, performance.now() - startedAt)
       if (token !== undefined) {
         this.#owner.subscriber.changeToken(token)
         this.#owner.tracking.authenticated()
@@ -349,6 +368,7 @@ export class Dispatcher implements JobOwner {
       plainTopology: () => plainTopologyOf(cache),
       isEnding: () => this.#owner.isEnding,
       hasLeft: () => this.#owner.hasLeft,
+      isAbandoned: this.#owner.abandoned.isAbandoned,
       blocked: () => this.#owner.blocked(),
       client,
       subscriber,

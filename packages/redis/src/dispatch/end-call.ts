@@ -1,6 +1,6 @@
 // Decides what becomes of the jobs that a call has not run (docs/internals/redis-port.md, "The end of a call").
 import type { ErrorReply } from '@quorate/commands'
-import { failureOfSome } from '../protocol/failure-of.ts'
+import { failureOfSome, isAbortedWithoutEffect } from '../protocol/failure-of.ts'
 import type { PortReply } from '../protocol/reply.ts'
 import type { Job, Route } from './job.ts'
 import type { Pipeline } from './pipeline.ts'
@@ -49,6 +49,8 @@ export function endCall(jobs: readonly Job[], progress: Progress, owner: JobOwne
       requeue(jobs.slice(1), owner)
       break
     case 'failed':
+      // The dispatcher refuses the abandoned jobs when they start again. Reads, and the writes of other connections, go on.
+      if (isAbortedWithoutEffect(progress.error)) return endCall(jobs, { stop: 'refusedTogether' }, owner)
       fail(jobs, progress.error, owner)
   }
   owner.proceed()

@@ -62,6 +62,10 @@ export class Pipeline {
     return this.#first
   }
 
+  get added(): number {
+    return this.#added
+  }
+
   get answered(): number {
     return this.#answered
   }

@@ -121,7 +121,7 @@ const changesLaterCommands = ({ name, definition, args }: Request): boolean =>
   definition?.tokenIn !== undefined ||
   (name === 'client' && ['REPLY', 'TRACKING', 'CACHING'].includes(keywordOf(args[0])))
 
-const mayWrite = ({ definition, keys }: Request): boolean =>
+export const mayWrite = ({ definition, keys }: Request): boolean =>
   definition !== undefined &&
   definition.isReadOnly !== true &&
   definition.pubsub === undefined &&

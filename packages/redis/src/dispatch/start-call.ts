@@ -10,8 +10,10 @@ import { startPrograms } from './start-programs.ts'
 /** Native writes hold up no other write of their shard, so they become programs only if that replaces this many calls by one. */
 const ALTERNATIONS_MIN = 3
 
-export function startCall(first: Job, context: Context, owner: JobOwner): void {
+/** With `onlyReads`, no write joins the call of the first job. */
+export function startCall(first: Job, context: Context, owner: JobOwner, onlyReads: boolean): void {
   const jobs = candidatesOf(first)
+  if (onlyReads) upTo(jobs, ({ writes }) => writes)
   if (jobs.length >= ALTERNATIONS_MIN && alternates(jobs, context))
     startPrograms(upTo(jobs, isNativeCount), context, owner)
   else if (!startNative(jobs, context, owner)) startPrograms(upTo(jobs, isNativeWrite), context, owner)

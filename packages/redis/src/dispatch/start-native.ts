@@ -37,7 +37,7 @@ export function startNative(jobs: CallJobs, context: Context, owner: JobOwner): 
   keepFirst(jobs, writes.length, owner)
   let bytes = 0
   for (const { request } of jobs) bytes += request.bytes
-  context.batcher.write(writes, bytes).then(
+  context.batcher.write(writes, bytes, context.isAbandoned).then(
     (results) => endCall(jobs, answerWrites(jobs, results, context, owner), owner),
     (error: unknown) => endCall(jobs, { stop: 'failed', error }, owner),
   )

@@ -9,6 +9,7 @@ import { databaseOfKey, type KeyRange, pinnedDatabases } from '@quorate/protocol
 import { ALL_SLOTS } from '../cluster/topology.ts'
 import type { ClientState, Context } from '../context.ts'
 import { failureOf, partialFailure } from '../protocol/failure-of.ts'
+import { unless } from '../state/store.ts'
 import { nameOf } from './key-read.ts'
 
 const BATCH_KEYS = 1_000
@@ -23,7 +24,7 @@ export async function flushKeys(context: Context, isAll: boolean): Promise<Reply
   const failures: unknown[] = []
   let hasStarted = (context.overlay?.size ?? 0) > 0
   const clear = async (batch: readonly Buffer[]): Promise<void> => {
-    for (const end of (await context.cache.delMany(batch)).values()) {
+    for (const end of (await context.cache.delMany(batch, unless(context.isAbandoned))).values()) {
       hasStarted ||= typeof end === 'boolean' || end.outcome === 'unknown'
       if (typeof end !== 'boolean') failures.push(end)
     }

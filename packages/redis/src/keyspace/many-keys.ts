@@ -19,7 +19,7 @@ import {
   readSnapshot,
 } from './key-read.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
-import type { Store } from '../state/store.ts'
+import { type Store, unless } from '../state/store.ts'
 
 /** The number of keys to read or delete per batch. A batch can be larger if one slot has more keys. */
 const READ_BATCH_SIZE = 256
@@ -84,14 +84,14 @@ function areConsistent(reads: readonly KeyRead[]): boolean {
 }
 
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
-export async function deleteMany({ cache }: Context, args: readonly Buffer[]): Promise<unknown[]> {
+export async function deleteMany(context: Context, args: readonly Buffer[]): Promise<unknown[]> {
   const keys = distinct(args)
-  if (keys.length === 1) return deleteEach(cache, keys)
+  if (keys.length === 1) return deleteEach(context, keys)
   const results: unknown[][] = []
   await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
     // Split the keys to fit the transaction limit. Refusing instead would break programs that delete all keys of a hash tag with one DEL.
     for (const some of transactionsOf(group))
-      results.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
+      results.push(await (some.length === 1 ? deleteEach(context, some) : deleteSlot(context, some)))
   })
   return results.flat()
 }
@@ -109,9 +109,10 @@ function* transactionsOf(keys: readonly Buffer[]): Generator<readonly Buffer[]> 
 }
 
 /** A placeholder is deleted too, but does not count. */
-async function deleteEach(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
+async function deleteEach({ cache, isAbandoned }: Context, keys: readonly Buffer[]): Promise<unknown[]> {
   const placeholders = new Set<string>()
   const results = await cache.delMany(keys, {
+    ...unless(isAbandoned),
     observer: ({ key, result }) => {
       if (result?.type === 'deleted' && result.isPlaceholder) placeholders.add(nameOf(bufferOf(key)))
     },
@@ -123,7 +124,8 @@ async function deleteEach(cache: Store, keys: readonly Buffer[]): Promise<unknow
  * Deletes the keys of one slot in a transaction. A transaction does not report which keys it deleted, so this first reads which keys exist,
  * and commits only if exactly those keys still exist. Concurrent overwrites cause no conflict.
  */
-async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
+async function deleteSlot(context: Context, keys: readonly Buffer[]): Promise<unknown[]> {
+  const { cache, isAbandoned } = context
   try {
     for (let conflicts = 0; ; conflicts += 1) {
       const found = await presenceOf(cache, keys)
@@ -133,12 +135,13 @@ async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknow
         if (typeof one === 'number') return { op: 'del', key, ifVersion: one }
         return one === true ? { op: 'del', key, ifPresent: true } : { op: 'check', key, ifAbsent: true }
       })
-      if ((await cache.transact(changes)).applied) return found.map((one) => one === true)
+      if ((await cache.transact(changes, unless(isAbandoned))).applied)
+        return found.map((one) => one === true)
     }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
     // A node with a full disk refuses transactions. Fall back to plain deletes, which users need to free space.
-    return error.code === 'DISK_FULL' ? deleteEach(cache, keys) : keys.map(() => error)
+    return error.code === 'DISK_FULL' ? deleteEach(context, keys) : keys.map(() => error)
   }
 }
 

@@ -74,7 +74,7 @@ function requestOf(
     isLarge,
     // An error in place of a pop's reply would lose the element, so the client outlasts an outage for as long as the connection lives.
     awaitsReply: commands.some(mayPop) ? (): boolean => !context.isEnding() : undefined,
-    isAborted,
+    isAborted: isAborted ?? (isReadOnly ? undefined : context.isAbandoned),
     onOutage,
     reportsVersions,
     mayBlock: body.blocksIfEmpty,

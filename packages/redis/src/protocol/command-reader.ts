@@ -108,6 +108,11 @@ export class CommandReader {
     return this.#length !== null && this.#skipped === null && this.#commandBytes > this.room
   }
 
+  /** True if a part of the next command has been parsed. */
+  get isInCommand(): boolean {
+    return this.#arguments !== null
+  }
+
   /** The number of bytes received but not yet parsed. */
   get unreadBytes(): number {
     return this.#to - this.#from + (this.#backlog?.bytes ?? 0)

@@ -42,6 +42,9 @@ export const isOutage = (reply: PortReply): boolean =>
 export const isIndeterminate = (reply: PortReply): boolean =>
   reply instanceof OperationFailure && reply.outcome !== 'not-done'
 
+export const isAbortedWithoutEffect = (error: unknown): boolean =>
+  error instanceof QuorateError && error.code === 'ABORTED' && error.outcome === 'not-done'
+
 /** Rewords a failure for a command that was split into several operations, some of which may have taken effect. */
 export const partialFailure = (failure: ErrorReply): ErrorReply =>
   new OperationFailure(
@@ -68,6 +71,8 @@ export function failureOfSome(failed: readonly ErrorReply[], all: number): Error
  */
 function errorTextOf({ code, message, hint }: QuorateError): string {
   if (code === 'NOT_ALLOWED') return `NOPERM ${message}`
+  if (code === 'ABORTED')
+    return 'ERR ABORTED: this node stalled, or the client left, while the command waited'
   if (code === 'OVERLOADED' && hint !== undefined) return `ERR ${code}: ${message}; ${hint}`
   return `ERR ${code}: ${message}`
 }

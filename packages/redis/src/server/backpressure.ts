@@ -3,6 +3,8 @@
 // The socket is paused while commands wait, so a client that reads its replies cannot get far ahead. A client without an event loop writes
 // a whole pipeline before it reads, and the two sides would then wait for each other. The port therefore reads on while a client is
 // *stalled*: replies wait for it, and it has taken none of them for `STALL_MS`.
+//
+// It also reads on while the commands wait for an election, because a paused socket would not report that their client has left.
 import type { Socket } from 'node:net'
 import type { CommandReader } from '../protocol/command-reader.ts'
 import type { ClientMemory, MemoryHolder } from '../state/client-memory.ts'
@@ -13,6 +15,9 @@ export const UNPARSED_BYTES_MAX = 65_536
 export const STALL_MS = 100
 /** About the memory of a connection without any commands. */
 const CONNECTION_BYTES = 16_384
+/** How much input the port takes during an election (16 MiB), and how often a paused connection asks whether it waits for one. */
+const ELECTION_BYTES_MAX = 16_777_216
+const ELECTION_CHECK_MS = 50
 
 export interface BackpressureDeps {
   readonly clientMemory: ClientMemory
@@ -22,6 +27,7 @@ export interface BackpressureDeps {
 export interface BackpressureOwner extends MemoryHolder {
   /** False if the client must not make the node hold more input, for example before it has authenticated. */
   readonly mayReadOn: boolean
+  readonly abandoned: { hasWaitedForElection(): boolean }
   /** The bytes of the replies that the kernel has not taken, with an estimate for the commands in flight. */
   readonly heldReplyBytes: number
   /** The bytes of the parsed commands of a client that has left, and otherwise 0. */
@@ -38,6 +44,7 @@ export class Backpressure {
   #isPaused = false
   #isStalled = false
   #isWatching = false
+  #isElectionCheckDue = false
   #isReleased = false
   /** The lengths of the socket's two write queues at the last look. */
   #streamBytes = 0
@@ -65,8 +72,25 @@ export class Backpressure {
   limitInput(): void {
     if (this.#isStalled && this.#hasWritten()) this.#isStalled = false
     if (this.#isStalled && this.#owner.mayReadOn) return this.resume()
-    this.pause()
+    this.#pauseUnlessElecting()
     this.watch()
+  }
+
+  #pauseUnlessElecting(): void {
+    const { clientMemory, after } = this.#deps
+    // Half of the memory stays free, because an election must not evict a client that reads its replies.
+    const hasRoom = this.#reader.unreadBytes < ELECTION_BYTES_MAX && !clientMemory.isHalfFull
+    if (hasRoom && this.#owner.abandoned.hasWaitedForElection() && this.#owner.mayReadOn) {
+      this.resume()
+      return this.count()
+    }
+    this.pause()
+    if (this.#isElectionCheckDue) return
+    this.#isElectionCheckDue = true
+    after(ELECTION_CHECK_MS, () => {
+      this.#isElectionCheckDue = false
+      if (this.#isPaused && !this.#socket.destroyed) this.#pauseUnlessElecting()
+    })
   }
 
   /** Called when the socket's buffer may be full. Finds out whether the client is stalled. */

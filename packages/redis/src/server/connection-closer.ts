@@ -125,10 +125,7 @@ export class ConnectionCloser {
     this.hasInputEnded = true
     // A paused socket keeps its last input in a buffer of its own. `read` may also emit that input, and its commands would run twice.
     socket.removeAllListeners('data')
-    for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) {
-      source.reader.push(chunk)
-      source.needsInput = false
-    }
+    for (let chunk = socket.read(); chunk !== null; chunk = socket.read()) source.push(chunk)
     return true
   }
 

@@ -11,6 +11,7 @@ import { HTTP_RESPONSE } from '../protocol/http-request.ts'
 import { encodeInParts, encodeReply, type PortReply, TranscodedReply } from '../protocol/reply.ts'
 import { Subscriber, type SubscriberDeps } from '../pubsub/subscriber.ts'
 import { ClientTracking, type TrackingDeps } from '../tracking/client-tracking.ts'
+import { AbandonedCommands } from './abandoned-commands.ts'
 import {
   Backpressure,
   type BackpressureDeps,
@@ -25,6 +26,7 @@ import { FIRST_COMMAND_MS } from './listener.ts'
 import { ReplyWriter } from './reply-writer.ts'
 import { RequestSource } from './request-source.ts'
 import type { ListedClient } from '../state/server-info.ts'
+import type { StallDetector } from '../state/stall-detector.ts'
 
 export interface ConnectionDeps
   extends
@@ -33,6 +35,7 @@ export interface ConnectionDeps
     SubscriberDeps,
     Pick<TrackingDeps, 'nodeTracking' | 'readablePrefixes'> {
   readonly openShare: OpenFlow
+  readonly stalls: StallDetector
   readonly settings: () => CommandSettings
   /** Calls `run` after a delay of `ms`, without keeping the process alive. */
   readonly after: (ms: number, run: () => void) => void
@@ -56,6 +59,7 @@ export class Connection
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly tracking: ClientTracking
+  readonly abandoned: AbandonedCommands
   readonly #socket: Socket
   readonly #deps: ConnectionDeps
   readonly #source: RequestSource
@@ -106,13 +110,14 @@ export class Connection
     this.#dispatcher = new Dispatcher(deps, this, this.#pipeline)
     const parts = { socket, source: this.#source, pipeline: this.#pipeline, replies: this.#replies }
     this.#closer = new ConnectionCloser({ ...parts, backpressure: this.#backpressure }, this)
+    this.abandoned = new AbandonedCommands({ ...parts, stalls: deps.stalls, after: deps.after }, this)
     this.#firstCommandTimer = setTimeout(() => {
       if (!this.#dispatcher.hasAcquired) this.#closer.abort()
     }, FIRST_COMMAND_MS).unref()
     socket.setNoDelay(true).on('data', (chunk: Buffer) => {
-      this.#source.reader.push(chunk)
+      this.abandoned.noteElections()
+      this.#source.push(chunk)
       this.#activeAt = deps.now()
-      this.#source.needsInput = false
       this.proceed()
     })
   }
@@ -242,6 +247,7 @@ export class Connection
       if (this.#isSuspended) break
       source.waiting = null
       this.#pipeline.add(job)
+      this.abandoned.jobAdded()
       if (this.#large.hasRoom && source.reader.room === Infinity) this.#large.lastJob = job.number
       const counter = this.#deps.commandStats.counterOf(request)
       this.#lastCommand = counter.name
@@ -321,6 +327,7 @@ export class Connection
   }
 
   finish(job: Job, reply: PortReply): void {
+    this.abandoned.noteElections()
     this.#share.end(job)
     this.#pipeline.finish(job, reply)
   }
@@ -395,6 +402,12 @@ export class Connection
       this.#dispatcher.isOutdated = true
       void this.stop()
     }
+  }
+
+  /** Refuses the writes that the client has sent so far. It starts nothing, because the caller may be in the middle of a call. */
+  processStalled(): void {
+    this.abandoned.stalled()
+    this.#dispatcher.stalled()
   }
 
   drain(isDraining: boolean): void {

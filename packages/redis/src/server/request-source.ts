@@ -16,6 +16,8 @@ export class RequestSource {
   waiting: Request | null = null
   /** True if the reader has no complete command left. */
   needsInput = true
+  /** The size of all input so far. */
+  receivedBytes = 0
   readonly #commandBytesMax: number
   readonly #client: Pick<ClientState, 'queue'>
   readonly #pipeline: Pipeline
@@ -32,6 +34,12 @@ export class RequestSource {
     this.#client = client
     this.#pipeline = pipeline
     this.#large = large
+  }
+
+  push(chunk: Buffer): void {
+    this.reader.push(chunk)
+    this.receivedBytes += chunk.length
+    this.needsInput = false
   }
 
   /** True while the rest of a large command or transaction has yet to arrive. */

@@ -6,6 +6,7 @@ import type { ClusterContact } from '@quorate/protocol'
 import { createRealTimers, type PacerDeps } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
 import { ClientPool, type Connect } from '../state/client-pool.ts'
+import { AcceptBacklog } from './accept-backlog.ts'
 import type { ConnectionReport } from './client-report.ts'
 import { Connection, type ConnectionDeps } from './connection.ts'
 import { Failover } from './failover.ts'
@@ -88,11 +89,20 @@ const pacingOf = ({ timers, idleMs }: RedisServerOptions): PacerDeps => ({
   idleMs: idleMs ?? (() => performance.nodeTiming.idleTime),
 })
 
+const reportersOf = (
+  options: RedisServerOptions,
+): Pick<ConnectionDeps, 'tooSlow' | 'missing' | 'evicted' | 'exceeded' | 'failed'> => ({
+  tooSlow: options.tooSlow ?? (() => undefined),
+  missing: options.missing ?? (() => undefined),
+  evicted: options.evicted ?? (() => undefined),
+  exceeded: options.exceeded ?? (() => undefined),
+  failed: options.failed,
+})
+
 /** Starts the server. Rejects with the network error if listening fails. */
 export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
-  const { tls = null, allowsAnonymous = () => true, isCluster = false, failed } = options
+  const { tls = null, allowsAnonymous = () => true, isCluster = false } = options
   const { numbers = () => emptyStats, masters = [] } = options
-  const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
   const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
   const { failover, ...topologies } = followCluster(options, connections)
@@ -127,22 +137,21 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     now: options.now ?? (() => Date.now()),
     after,
     pushWriter: new PushWriter(),
-    openMessages,
+    openMessages: options.openMessages,
     openShare: options.openShare,
     readablePrefixes: options.readablePrefixes,
-    tooSlow,
-    missing,
-    evicted: options.evicted ?? (() => undefined),
-    exceeded: options.exceeded ?? (() => undefined),
-    failed,
+    ...reportersOf(options),
   }
+  const backlog = new AcceptBacklog()
   const { server, close } = createListener(tls, (socket) => {
     const connection = new Connection(socket, clientDirectory.nextId(), deps)
+    if (backlog.mayHoldOldConnections) connection.processStalled()
     counters.add(connection, socket)
     connections.add(connection)
     void connection.ended.then(() => connections.delete(connection))
   })
-  const address = await listen(server, options)
+  const address = await listen(server.on('connection', backlog.accepted), options)
+  const unwatchStalls = watchStalls(options, shared, connections, backlog)
   const sampler = setInterval(() => counters.sample(performance.now()), SAMPLE_MS).unref()
   const checker = setInterval(() => failover.check(), CHECK_MS).unref()
   return {
@@ -155,12 +164,34 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       close()
       await Promise.all([...connections].map((connection) => connection.stop()))
       await closed
+      unwatchStalls()
       await deps.clientPool.close()
     },
   }
 }
 
 const alone: ClusterContact = { reachesLeader: () => true, members: () => [], clockAheadMs: () => 0 }
+
+/** Tells the connections of each stall of the process, until the returned function is called. */
+function watchStalls(
+  { contact = alone }: RedisServerOptions,
+  { stalls }: SharedState,
+  connections: ReadonlySet<Connection>,
+  backlog: AcceptBacklog,
+): () => void {
+  const unwatch = stalls.watch(
+    () => contact.members().length > 1,
+    () => {
+      backlog.stalled()
+      for (const connection of connections) connection.processStalled()
+    },
+  )
+  const checker = setInterval(() => stalls.check(), CHECK_MS).unref()
+  return () => {
+    clearInterval(checker)
+    unwatch()
+  }
+}
 
 /** Follows which nodes this node reaches, and tells clients so. */
 function followCluster(

@@ -10,12 +10,14 @@ import { CLIENT_MEMORY_UNITS, ClientMemory } from '../state/client-memory.ts'
 import { scriptCache } from '../state/script-cache.ts'
 import { LargeMemory } from '../state/large-memory.ts'
 import { SlowLog } from '../state/slow-log.ts'
+import { StallDetector } from '../state/stall-detector.ts'
 import { NodeTracking } from '../tracking/node-tracking.ts'
 
 export interface SharedState {
   readonly largeMemory: LargeMemory
   readonly clientMemory: ClientMemory
   readonly slowLog: SlowLog
+  readonly stalls: StallDetector
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
   readonly clientDirectory: ClientDirectory
@@ -45,6 +47,7 @@ export function createSharedState(
     largeMemory,
     clientMemory: new ClientMemory(CLIENT_MEMORY_UNITS * largeMemory.commandBytesMax),
     slowLog: new SlowLog(),
+    stalls: new StallDetector(),
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
     clientDirectory: new ClientDirectory(peers, now),

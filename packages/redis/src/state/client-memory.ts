@@ -23,6 +23,10 @@ export class ClientMemory {
     this.bytesMax = bytesMax
   }
 
+  get isHalfFull(): boolean {
+    return 2 * this.#bytes >= this.bytesMax
+  }
+
   /** Records what the holder has now. Beyond the bound it evicts the largest holders, which may include this one. */
   update(holder: MemoryHolder, bytes: number): void {
     this.#bytes += bytes - (this.#held.get(holder) ?? 0)

@@ -1,12 +1,15 @@
 // The part of the Quorate client that commands use.
-import type { Cache } from '@quorate/client'
-import type { RawClient } from '@quorate/protocol'
+import type { Cache, OperationOptions } from '@quorate/client'
+import { type AbortCheck, type AbortOption, IS_ABORTED, type RawClient } from '@quorate/protocol'
 
 export interface Store
   extends
     Pick<Cache, 'get' | 'getEntry' | 'set' | 'del' | 'delMany' | 'transact'>,
     Partial<Pick<Cache, 'shardMap' | 'status'>>,
     Pick<RawClient, 'runProgram' | 'scanKeys' | 'countKeys'> {}
+
+/** Returns the options of a write that makes no further attempt once `isAborted` returns true. */
+export const unless = (isAborted: AbortCheck): OperationOptions & AbortOption => ({ [IS_ABORTED]: isAborted })
 
 /** A key with the version that it had at WATCH. */
 export interface WatchedKey {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import type { Cache } from '@quorate/client'
 import { decodeProgram } from '@quorate/commands'
-import type { Program, ProgramResult } from '@quorate/protocol'
+import { type Program, type ProgramResult, QuorateError } from '@quorate/protocol'
 import { expect, onTestFinished } from 'vitest'
 import { encodeProgramReply } from '../../../commands/src/program/program-reply.ts'
 import { MemoryHost } from '../../../commands/test/memory-host.ts'
@@ -23,6 +23,7 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
     held: Promise.resolve(),
   }
   const runProgram = async (program: Program): Promise<ProgramResult> => {
+    if (program.isAborted?.(false) === true) throw new QuorateError('ABORTED', 'not-done', 'aborted')
     if (!program.isReadOnly)
       leader.writes.push(...decodeProgram(program.body).commands.map(({ argv }) => String(argv[0])))
     await leader.held
@@ -68,7 +69,7 @@ export async function openSocketPort(options: Partial<RedisServerOptions> = {}) 
     leader.held = promise
     return resolve
   }
-  return { server, leader, connect, hold }
+  return { server, accepted, leader, connect, hold }
 }
 
 function withResolvers() {

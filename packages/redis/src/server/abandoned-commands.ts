@@ -1,0 +1,143 @@
+// Decides which commands of a connection must not run any more, because their client may have given up on them and written newer values
+// through another connection (docs/correctness.md, rule 53).
+import { ErrorReply } from '@quorate/commands'
+import { type AbortCheck, slotOf } from '@quorate/protocol'
+import type { ClientState, Request } from '../context.ts'
+import type { Abandonment, WaitingClient } from '../dispatch/abandonment.ts'
+import { validateRequest } from '../dispatch/execute-command.ts'
+import type { Job } from '../dispatch/job.ts'
+import type { Pipeline } from '../dispatch/pipeline.ts'
+import { mayWrite } from '../dispatch/refusal-guard.ts'
+import { prepareCommand } from '../programs/prepare.ts'
+import type { StallDetector } from '../state/stall-detector.ts'
+import { InputMark, type InputMarkDeps } from './input-mark.ts'
+
+const afterStall = new ErrorReply(
+  'ERR ABORTED: this node stalled for over 5 seconds while the command waited; nothing was done',
+)
+const afterLeaving = new ErrorReply(
+  'ERR ABORTED: the client closed its connection while its commands waited for a leader; nothing was done',
+)
+
+/** A token's client that takes this long to connect has waited for the cluster, as after a restart of all nodes. */
+const CONNECT_MS_MAX = 1_000
+
+export interface AbandonedCommandsDeps extends InputMarkDeps {
+  readonly pipeline: Pipeline
+  readonly stalls: StallDetector
+}
+
+export interface AbandonedCommandsOwner {
+  readonly client: Pick<ClientState, 'queue'>
+  readonly hasLeft: boolean
+}
+
+export class AbandonedCommands implements Abandonment {
+  isAbandoned: AbortCheck
+  readonly #deps: AbandonedCommandsDeps
+  readonly #owner: AbandonedCommandsOwner
+  /** The end of the input that has waited through the latest stall, or null if there was none. */
+  #stall: InputMark | null = null
+  /** The same for the latest election for which a command has waited. */
+  #election: InputMark | null = null
+  #cache: WaitingClient | null = null
+  /** The value of `electionWaits.count` up to which `#election` is current. */
+  #seenWaits = 0
+  /** Never cleared. No further command on keys starts, because it could rely on a dropped write, or overtake an open one (rule 33). */
+  #hasGivenUp = false
+
+  constructor(deps: AbandonedCommandsDeps, owner: AbandonedCommandsOwner) {
+    this.#deps = deps
+    this.#owner = owner
+    this.isAbandoned = this.#newCheck()
+  }
+
+  stalled(): void {
+    this.#stall = new InputMark(this.#deps, false)
+    this.isAbandoned = this.#newCheck()
+  }
+
+  connected(cache: WaitingClient, waitedMs: number): void {
+    if (waitedMs >= CONNECT_MS_MAX) this.#markElection()
+    if (cache === this.#cache) return
+    this.#cache = cache
+    this.#seenWaits = cache.electionWaits?.count ?? 0
+  }
+
+  jobAdded(): void {
+    this.#stall?.jobAdded()
+    this.#election?.jobAdded()
+  }
+
+  /** Call this before new input is added and before a job finishes, so that a wait counts for exactly the jobs that were there. */
+  noteElections(): void {
+    const cache = this.#cache
+    const waits = cache?.electionWaits
+    const seen = this.#seenWaits
+    if (cache === null || waits === undefined || waits.count === seen) return
+    this.#seenWaits = waits.count
+    const hasWaited = (slot: number): boolean => waits.lastCountOf(cache.shardOf(slot)) > seen
+    for (let job = this.#deps.pipeline.first; job !== null; job = job.next)
+      if (job.state === 'running' && usesSlot(job, hasWaited)) return this.#markElection()
+  }
+
+  /** An election no longer counts once the commands that it has delayed are answered. */
+  hasWaitedForElection(): boolean {
+    this.noteElections()
+    return this.#election !== null && this.#deps.pipeline.answered < this.#election.lastJob
+  }
+
+  isFromBeforeStall(job: Job): boolean {
+    return this.#stall !== null && job.number <= this.#stall.lastJob
+  }
+
+  refusalOf(job: Job): ErrorReply | null {
+    const { request, order, transaction, database } = job
+    // A transaction of several slots must fail whole, so it cannot leave the check to its calls.
+    if (order === 'barrier') this.#deps.stalls.check()
+    const hasGivenUp = this.#givesUp()
+    if (!hasGivenUp && !this.isFromBeforeStall(job)) return null
+    const isQueued = order === 'barrier' && transaction === null && this.#owner.client.queue !== null
+    if (order === 'atOnce' || isQueued || validateRequest(request) !== null) return null
+    const requests = transaction?.commands ?? [request]
+    if (hasGivenUp) return requests.some(usesKeysOrPublishes) ? afterLeaving : null
+    return requests.some((one) => writes(one, database)) ? afterStall : null
+  }
+
+  #markElection(): void {
+    if (this.#election?.isPlaced !== false) this.#election = new InputMark(this.#deps, true)
+  }
+
+  #givesUp(): boolean {
+    return (this.#hasGivenUp ||= this.#owner.hasLeft && this.hasWaitedForElection())
+  }
+
+  #newCheck(): AbortCheck {
+    const { stalls } = this.#deps
+    const { count } = stalls
+    return (hasOpenAttempt) => {
+      stalls.check()
+      if (this.#givesUp()) return true
+      if (stalls.count === count) return false
+      // Only a further attempt can fetch the reply of an open pop, so the call goes on for a client that still waits.
+      return !hasOpenAttempt || (this.#hasGivenUp = this.#owner.hasLeft)
+    }
+  }
+}
+
+/** A barrier may use any slot. */
+function usesSlot({ key, crossSlotKeys, order }: Job, isWanted: (slot: number) => boolean): boolean {
+  if (key !== null) return isWanted(typeof key === 'number' ? key : slotOf(Buffer.from(key, 'latin1')))
+  return crossSlotKeys === null ? order === 'barrier' : [...crossSlotKeys.values()].some(isWanted)
+}
+
+const usesKeysOrPublishes = ({ definition }: Request): boolean =>
+  definition?.fitsProgram === true ||
+  definition?.databaseWide !== undefined ||
+  definition?.pubsub === 'publish'
+
+function writes(request: Request, database: number): boolean {
+  if (request.definition?.fitsProgram !== true) return mayWrite(request)
+  const command = prepareCommand(request, database)
+  return command instanceof ErrorReply ? mayWrite(request) : !command.isReadOnly
+}

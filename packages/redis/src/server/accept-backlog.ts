@@ -1,0 +1,34 @@
+// Tells which new connections may have waited in the kernel during a stall (docs/internals/redis-port.md, "Abandoned commands").
+import { afterPoll } from './input-mark.ts'
+
+/** Node listens with a backlog of 511, and Linux holds one connection more. */
+const BACKLOG_CONNECTIONS = 512
+
+/** Node may accept only one connection in each turn of the event loop, so the backlog is empty only after a turn without any. */
+export class AcceptBacklog {
+  #accepted = 0
+  /** The number of stalls whose connections may still wait. */
+  #stalls = 0
+
+  get mayHoldOldConnections(): boolean {
+    return this.#stalls > 0
+  }
+
+  readonly accepted = (): void => {
+    this.#accepted += 1
+  }
+
+  stalled(): void {
+    this.#stalls += 1
+    this.#awaitEmpty(this.#accepted + BACKLOG_CONNECTIONS)
+  }
+
+  /** A whole poll follows the last old connection, because a port with TLS takes a connection only after it has read from it. */
+  #awaitEmpty(lastOld: number): void {
+    const before = this.#accepted
+    afterPoll(() => {
+      if (this.#accepted > before && before < lastOld) this.#awaitEmpty(lastOld)
+      else this.#stalls -= 1
+    })
+  }
+}

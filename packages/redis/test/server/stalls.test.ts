@@ -1,0 +1,129 @@
+// The input that waits in real sockets while the process stalls (docs/correctness.md, rule 53). A jump of the clock stands for the stall.
+import { once } from 'node:events'
+import net from 'node:net'
+import tls from 'node:tls'
+import type { ClusterContact, ClusterMember } from '@quorate/protocol'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { createAuthority } from '../../../certificates/src/index.ts'
+import type { RedisServerOptions } from '../../src/server/server.ts'
+import { commandOf, settle } from '../support/scripted-port.ts'
+import { openSocketPort, until } from '../support/socket-port.ts'
+
+const credentials = await createAuthority({ name: 'port', days: 1 })
+
+const WRITE = 'hincrby h f 1'
+const REFUSED =
+  '-ERR ABORTED: this node stalled for over 5 seconds while the command waited; nothing was done'
+
+const contactOf = (...names: string[]): ClusterContact => ({
+  reachesLeader: () => true,
+  members: () => names.map((name) => ({ name, isActive: true }) as ClusterMember),
+  clockAheadMs: () => 0,
+})
+
+async function openPort(options: Partial<RedisServerOptions> = {}) {
+  const real = performance.now.bind(performance)
+  let aheadMs = 0
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => real() + aheadMs)
+  onTestFinished(() => clock.mockRestore())
+  const port = await openSocketPort({ contact: contactOf('n1', 'n2', 'n3'), ...options })
+  const address = { host: '127.0.0.1', port: Number(port.server.address.split(':')[1]) }
+  return { ...port, address, stall: (ms = 5_001) => void (aheadMs += ms) }
+}
+
+/** Returns a function that resolves with the next lines from the port. */
+function linesOf(socket: net.Socket): (count: number) => Promise<string[]> {
+  onTestFinished(() => void socket.destroy())
+  let text = ''
+  socket.on('data', (chunk) => (text += String(chunk))).resume()
+  return async (count) => {
+    await until(() => text.split('\r\n').length).toBeGreaterThan(count)
+    const lines = text.split('\r\n')
+    text = lines.slice(count).join('\r\n')
+    return lines.slice(0, count)
+  }
+}
+
+it('unread writes fail in their order, reads between them run, and so does the next write', async () => {
+  const { connect, stall } = await openPort()
+  const [{ socket }, idle] = [await connect(), await connect()]
+  const lines = linesOf(socket)
+  socket.write(`hlen h\r\n${WRITE}\r\nhlen h\r\nmulti\r\n${WRITE}\r\nexec\r\neval_ro "return 7" 0\r\n`)
+  stall()
+  expect(await lines(7)).toEqual([':0', REFUSED, ':0', '+OK', '+QUEUED', REFUSED, ':7'])
+  await settle()
+  socket.write(`${WRITE}\r\n`)
+  expect([await lines(1), await idle.ask(WRITE)]).toEqual([[':1'], ':2\r\n'])
+})
+
+it.each([
+  ['a short stall', {}, 1_000],
+  ['a stall of the only node', { contact: contactOf('n1') }, 60_000],
+])('%s refuses nothing', async (_, options, ms) => {
+  const { connect, stall } = await openPort(options)
+  const reply = (await connect()).ask(WRITE)
+  stall(ms)
+  expect(await reply).toBe(':1\r\n')
+})
+
+it.each([2, 4, 20])(
+  'a write of which %i bytes came before the stall fails, and the next one runs',
+  async (bytes) => {
+    const { connect, stall } = await openPort()
+    const [{ socket }, other] = [await connect(), await connect()]
+    const command = commandOf(...WRITE.split(' '))
+    socket.write(command.slice(0, bytes))
+    stall()
+    await other.ask(WRITE)
+    await settle()
+    socket.write(command.slice(bytes) + command)
+    expect(await linesOf(socket)(2)).toEqual([REFUSED, ':1'])
+  },
+)
+
+it('writes behind backpressure fail, and an open write before them gets its reply', async () => {
+  const { connect, stall, hold, leader } = await openPort()
+  const { socket, atPort } = await connect()
+  const lines = linesOf(socket)
+  const release = hold()
+  socket.write(`${WRITE}\r\n`)
+  await until(() => leader.writes).toHaveLength(1)
+  socket.write(commandOf('append', 'k', 'x'.repeat(4_000)).repeat(1_000))
+  await until(() => atPort.isPaused()).toBe(true)
+  stall()
+  release()
+  expect([...new Set(await lines(1_001))]).toEqual([':1', REFUSED])
+  await until(() => (socket.write(`${WRITE}\r\n`), lines(1))).toEqual([':2'])
+})
+
+const tlsOf = (isOptional: boolean) => ({
+  tls: { credentials: () => credentials, isOptional, failed: () => {} },
+})
+
+it('writes that take many reads of a TLS socket fail', async () => {
+  const { address, stall, leader } = await openPort(tlsOf(false))
+  const socket = tls.connect({ ...address, rejectUnauthorized: false })
+  // The port has yet to read the end of the handshake.
+  await once(socket, 'secureConnect')
+  socket.write(commandOf('append', 'k', 'x'.repeat(4_000)).repeat(1_000))
+  stall()
+  expect([...new Set(await linesOf(socket)(1_000)), ...leader.writes]).toEqual([REFUSED])
+})
+
+it.each([
+  ['without TLS', {}],
+  ['with optional TLS', tlsOf(true)],
+])(
+  'the writes of connections that a port %s has not accepted fail, and a later connection writes',
+  async (_, options) => {
+    const { address, accepted, connect, stall } = await openPort(options)
+    const sockets = Array.from({ length: 20 }, () => net.connect(address))
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')))
+    for (const socket of sockets) socket.write(`${WRITE}\r\n`)
+    expect(accepted.length).toBeLessThan(10)
+    stall()
+    for (const socket of sockets) expect(await linesOf(socket)(1)).toEqual([REFUSED])
+    await settle()
+    expect(await (await connect()).ask(WRITE)).toBe(':1\r\n')
+  },
+)

@@ -19,4 +19,10 @@ export interface Runtime {
   readonly memory?: ProcessMemory
   /** Returns an id that all processes under one running kernel share; null if the system has none. */
   readonly machineBoot?: () => string | null
+  /**
+   * The number after which a process counts its requests, writes, heartbeats and read rounds. Default: 0. The simulator sets it to imitate
+   * a process that has run for years.
+   * @internal
+   */
+  readonly counterStart?: number | undefined
 }

@@ -12,7 +12,7 @@ export class Session {
    */
   grant: SessionGrant | null
   /** All operations up to this sequence number are answered or abandoned. They are never resent, so the shard may discard their answers. */
-  ackedUpTo = 0
+  ackedUpTo: number
   /** Whether the session has expired on the shard, or soon may. An expired session assigns no more sequence numbers. */
   expired = false
   /**
@@ -26,15 +26,23 @@ export class Session {
    */
   readonly #used = { monotonicMs: Number.NEGATIVE_INFINITY, wallMs: 0 }
   readonly #clock: Clock
-  #lastSequence = 0
+  #lastSequence: number
   /**
    * A ring buffer with a 1 for each finished sequence number above `ackedUpTo`. The index is the sequence number modulo the window size, so
    * entries never collide.
    */
   readonly #finished = new Uint8Array(limits.sessionWindow)
 
-  constructor(id: SessionId, time: LogTime, clock: Clock, grant: SessionGrant | null = null) {
+  constructor(
+    id: SessionId,
+    time: LogTime,
+    clock: Clock,
+    grant: SessionGrant | null = null,
+    lastSequence: number = 0,
+  ) {
     this.id = id
+    this.ackedUpTo = lastSequence
+    this.#lastSequence = lastSequence
     this.grant = grant
     this.time = time
     this.#clock = clock

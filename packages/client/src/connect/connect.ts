@@ -86,8 +86,8 @@ async function connectTo(
   const retryInvalidations = checkedRetryInvalidations(options.retryInvalidations, false)
   const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
-  const { clock, random, network } = given
-  const runtime = { clock, random, network, timers: stallTolerantTimers(given) }
+  const { clock, random, network, counterStart } = given
+  const runtime = { clock, random, network, counterStart, timers: stallTolerantTimers(given) }
   const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
   const calls = new CallDispatcher(runtime, topology, events, timeoutMs, near)
   const found = findCluster({ runtime, calls, topology, events, timeoutMs })

@@ -263,7 +263,7 @@ export class CallDispatcher implements LinksOwner, DeadlinesOwner, OpenSessionCa
       const { session } = answer.result
       const grant = request.destination.takeGrant(session)
       if (grant !== null) this.links.claim([grant])
-      call.pool.add(new Session(session, time, this.#runtime.clock, grant))
+      call.pool.add(new Session(session, time, this.#runtime.clock, grant, this.#runtime.counterStart))
       this.#serveWaiting(call.pool)
     }
     // If the answer to a stale read has no age, the node does not support stale reads and performed a linearizable read, so the age is 0.

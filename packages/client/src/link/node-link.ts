@@ -98,7 +98,7 @@ export class NodeLink implements Destination {
   #readAt = Number.NEGATIVE_INFINITY
   /** Whether the pending flush has already been deferred by one event loop turn, to read from the connection first. */
   #hasWaited = false
-  #lastRequestId = 0
+  #lastRequestId: number
   /** The feature bits that the node announced. */
   #features = 0
   readonly #supports = (feature: number): boolean => (this.#features & feature) !== 0
@@ -115,6 +115,7 @@ export class NodeLink implements Destination {
   ) {
     this.address = address
     this.#runtime = runtime
+    this.#lastRequestId = runtime.counterStart ?? 0
     this.#topology = topology
     this.#deadlines = deadlines
     this.#calls = calls

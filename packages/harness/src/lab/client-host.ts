@@ -6,7 +6,7 @@ import type { ClockSkew } from './lab.ts'
 import type { FaultHandle } from './network.ts'
 import { Valve } from './valve.ts'
 
-export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network'>
+export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network' | 'counterStart'>
 
 /** Directions are relative to the client: `in` means frames from the nodes to the client. */
 export type Direction = 'in' | 'out' | 'both'
@@ -58,7 +58,7 @@ export class ClientHost {
       dial: (address, handlers) => this.#dial(address, handlers),
       listen: (address, accept) => base.network.listen(address, accept),
     }
-    this.runtime = { clock, timers, network, random: base.random }
+    this.runtime = { clock, timers, network, random: base.random, counterStart: base.counterStart }
   }
 
   get isKilled(): boolean {

@@ -22,6 +22,8 @@ const STEP_PAUSE_MS_MEAN = 5_000
 const PARTS_PAUSE_MS_MEAN = 1_200
 /** Rollbacks are rarer than other faults, because each keeps crashes from starting. */
 const ROLLBACK_PAUSE_FACTOR = 3
+/** Requested faults are exempt from `ACTIVE_MAX`, so they need pauses in which the cluster makes progress. */
+const REQUESTED_PAUSE_FACTOR = 2
 /** The raise is tried again while the meta group has no leader. */
 const RAISE_ATTEMPTS = 10
 const RAISE_PAUSE_MS = 100
@@ -139,6 +141,10 @@ export class Nemesis {
           kind: 'raise-level',
         })),
       )
+    for (const kind of this.#plan.requestedFaults ?? [])
+      attempts.push(
+        ...this.#drawAttempts(`requested/${kind}`, [kind], REQUESTED_PAUSE_FACTOR * faultPauseMsMean),
+      )
     // An attempt's position selects its random stream, so those that only an extended run reaches come last.
     const isExtra = ({ atMs }: Attempt): number => Number(atMs >= this.#plan.durationMs)
     return attempts.toSorted((one, other) => isExtra(one) - isExtra(other))
@@ -155,8 +161,10 @@ export class Nemesis {
   }
 
   async #attempt({ atMs, kind }: Attempt, number: number): Promise<void> {
-    const faults = [...this.#active].filter((other) => !isBackgroundFault(other.kind))
-    if (!isBackgroundFault(kind) && faults.length >= ACTIVE_MAX) return
+    const { requestedFaults = [] } = this.#plan
+    const isLimited = (one: string): boolean => !isBackgroundFault(one) && !requestedFaults.includes(one)
+    const faults = [...this.#active].filter((other) => isLimited(other.kind))
+    if (isLimited(kind) && faults.length >= ACTIVE_MAX) return
     // Two faults of one family would undo each other.
     if ([...this.#active].some((other) => familyOf(other.kind) === familyOf(kind))) return
     if (familyOf(kind) === 'clock' && this.#context.world.time.nowMs < this.#clockHealedAt + CLOCK_PAUSE_MS)

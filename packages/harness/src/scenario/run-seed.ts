@@ -19,6 +19,8 @@ import type { Tally } from '../workload/workload.ts'
 import { InvariantMonitor } from './invariant-monitor.ts'
 import { ClientFleet } from './client-fleet.ts'
 import type { CrashPointCounts } from '../simulation/crash-points.ts'
+import { ageDirectories } from '../simulation/age-directories.ts'
+import { type AgedCounter, observeCrossings } from '../simulation/crossings.ts'
 import { installGuards } from '../simulation/guards.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
@@ -73,6 +75,8 @@ export interface SeedResult {
   readonly slotsMoved: number
   /** The number of leaders that died at each step of a slot move. */
   readonly crashPoints: CrashPointCounts
+  /** The counters that crossed the boundary of `plan.age` during the load under faults. */
+  readonly crossed: readonly AgedCounter[]
   /** When the load started, in ms. Times in the schedule are relative to that moment. */
   readonly loadFromMs: number
   readonly schedule: readonly ScheduledFault[]
@@ -127,6 +131,7 @@ class SeedRun {
   /** Violations for behaviour that the run was required to exercise but did not. */
   readonly #coverageViolations: Violation[] = []
   #loadFromMs = 0
+  #crossed: readonly AgedCounter[] = []
 
   constructor(world: World, options: RunOptions) {
     const { schedule, message } = options
@@ -161,6 +166,13 @@ class SeedRun {
     this.#invariants.start()
     if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
       return world.fail(`the cluster did not form: ${cluster.describe()}`)
+    if (plan.age !== undefined) {
+      await ageDirectories(cluster, plan.age)
+      world.age = plan.age
+      for (const { name } of cluster.machines) cluster.startNode(name)
+      if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
+        return world.fail(`the old cluster did not start: ${cluster.describe()}`)
+    }
     world.note('world', 'served')
 
     const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
@@ -191,11 +203,8 @@ class SeedRun {
     if (plan.programSlots !== undefined) await world.pass(WARM_UP_MS)
     this.#loadFromMs = world.time.nowMs
     world.conditions.profile = plan.climate
-    this.#nemesis.start()
-    await world.pass(plan.durationMs)
-    for (let ms = plan.durationMs; ms < EXTENDED_MS && !this.#hasDoneEnough(); ms += EXTENSION_STEP_MS)
-      await world.pass(EXTENSION_STEP_MS)
-    await this.#nemesis.stop()
+    if (plan.age === undefined) await this.#injectFaults()
+    else this.#crossed = await observeCrossings(cluster, plan.age, () => this.#injectFaults())
     await heal(cluster, plan)
     // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
     if (plan.programSlots === undefined) await world.pass(HEALED_LOAD_MS)
@@ -259,10 +268,20 @@ class SeedRun {
       durableJudged,
       slotsMoved,
       crashPoints: this.#invariants.crashPoints,
+      crossed: this.#crossed,
       loadFromMs: this.#loadFromMs,
       schedule: this.#nemesis.schedule,
       history: violations.length === 0 ? [] : all.filter(({ key }) => isGeneratedKey(key)),
     }
+  }
+
+  async #injectFaults(): Promise<void> {
+    const { durationMs } = this.#plan
+    this.#nemesis.start()
+    await this.#world.pass(durationMs)
+    for (let ms = durationMs; ms < EXTENDED_MS && !this.#hasDoneEnough(); ms += EXTENSION_STEP_MS)
+      await this.#world.pass(EXTENSION_STEP_MS)
+    await this.#nemesis.stop()
   }
 
   /**
@@ -280,7 +299,11 @@ class SeedRun {
       ...this.#checkLargeProgramFloor(),
       ...this.#checkUpgradeFloor(),
     ]
-    return this.#nemesis.total > 0 && shortfalls.length === 0
+    const { requestedFaults = [] } = this.#plan
+    const hasRequestedFaults = requestedFaults.every((kind) =>
+      this.#nemesis.schedule.some((fault) => fault.kind === kind),
+    )
+    return this.#nemesis.total > 0 && hasRequestedFaults && shortfalls.length === 0
   }
 
   #duringPartialApply(what: 'turns' | 'crashes'): number {

@@ -11,7 +11,7 @@ import { createProcessNetwork } from '../simulation/process-network.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { clientAddressOf, type SimulatedMachine } from '../simulation/simulated-machine.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
-import { SimulatedProcess } from '../simulation/simulated-process.ts'
+import type { SimulatedProcess } from '../simulation/simulated-process.ts'
 import type { World } from '../simulation/world.ts'
 
 /**
@@ -54,13 +54,14 @@ export function createSimulatedClient(
   pinnedNode?: string,
   { isNear = false, hasHost = false, isLazy, batches, token }: Partial<SimulatedClientOptions> = {},
 ): SimulatedClient {
-  const process = new SimulatedProcess(name, world.time)
+  const process = world.startProcess('client', name)
   const network = withNameResolution(
     cluster,
     createProcessNetwork(process, world.hub.networkFor(name, token), world),
   )
   const runtime = {
     clock: process.clock,
+    counterStart: process.counterStart,
     timers: process.timers,
     random: new SeededRandom(world.seed, `${name}/client`),
     network: pinnedNode === undefined ? network : pinnedTo(network, cluster.machine(pinnedNode)),

@@ -16,6 +16,7 @@ import { drawTenant, nativeKeyOf, type Tenant, type TenantOverrides } from '../w
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 import { SeededRandom } from '../seeded-random.ts'
+import type { Age } from '../simulation/age.ts'
 import { type NetworkProfile, healthyProfile } from '../simulation/network-conditions.ts'
 import { nodeNames } from '../simulation/simulated-cluster.ts'
 import { drawGeography, type Geography } from './geography.ts'
@@ -29,11 +30,15 @@ export interface RunPlan {
   readonly clients: number
   readonly settings: Partial<NodeSettings>
   readonly faults: readonly string[]
+  /** The kinds among `faults` that also strike on top of the drawn faults. Absent if nobody has asked for any. */
+  readonly requestedFaults?: readonly string[]
   readonly faultPauseMsMean: number
   /** The network from the first fault on. Healing ends its loss, duplication and reordering. */
   readonly climate: NetworkProfile
   /** Absent if the nodes stand side by side and have quick disks, as in half of the runs. */
   readonly geography?: Geography
+  /** Absent if the cluster starts new, as in half of the runs. */
+  readonly age?: Age
   readonly durationMs: number
   /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
@@ -67,6 +72,10 @@ export interface RunOverrides extends TenantOverrides {
   readonly cache?: boolean | undefined
   /** Whether the network and the disks are slow. By default, they are in half of the runs. */
   readonly isSlow?: boolean | undefined
+  /** Whether the cluster starts old. By default, it does in half of the runs. */
+  readonly isOld?: boolean | undefined
+  /** Kinds of faults to inject in addition to the randomly chosen ones. */
+  readonly faults?: readonly string[] | undefined
   /** If true, nodes occasionally restart at different addresses. */
   readonly relocations?: boolean | undefined
   /** If true, operators change the cluster's plan. The cluster then also heals itself, and has spare nodes to move replicas to. */
@@ -158,6 +167,8 @@ const SHARD_MEMORY_BYTES = [100, 30_000] as const
 /** This part of the runs with distances keeps reliable streams between its nodes, as TCP gives them. */
 const RELIABLE_PROBABILITY = 0.5
 
+const OLD_PROBABILITY = 0.5
+
 /** One run in ten has tiny limits, so that it hits boundary cases constantly. */
 const TINY_PROBABILITY = 0.1
 
@@ -178,9 +189,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
   const timed = overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
-  if (overrides.upgrade !== true) return timed
+  const aged = withAge(withFaults(timed, overrides), seed, overrides)
+  if (overrides.upgrade !== true) return aged
   const share = new SeededRandom(seed, 'upgrade').between(...RAISE_AT_SHARE)
-  return { ...timed, raiseAtMs: Math.round(share * timed.durationMs) }
+  return { ...aged, raiseAtMs: Math.round(share * aged.durationMs) }
 }
 
 /** Picks a run's workloads. Each has its own random stream, so that adding a workload only changes the seeds that pick it. */
@@ -252,6 +264,24 @@ function withGeography(plan: RunPlan, seed: number, { isSlow }: RunOverrides): R
   const random = new SeededRandom(seed, 'geography')
   const climate = random.chance(RELIABLE_PROBABILITY) ? healthyProfile : plan.climate
   return { ...plan, climate, geography: drawGeography(random, NODE_NAMES) }
+}
+
+/** Returns the plan with an age, if the seed draws one or `isOld` is set. */
+function withAge(plan: RunPlan, seed: number, { isOld, upgrade }: RunOverrides): RunPlan {
+  const random = new SeededRandom(seed, 'age')
+  const drawsOld = random.chance(OLD_PROBABILITY)
+  if (!(isOld ?? drawsOld)) return plan
+  // An older release refuses a log beyond segment 2^21, so no rollback would run.
+  const hasOldLogs = upgrade !== true
+  return { ...plan, age: { bits: random.chance(0.5) ? 31 : 32, loadMs: plan.durationMs, hasOldLogs } }
+}
+
+/** Returns the plan with the requested faults, and with a spare node if changes of members need one. */
+function withFaults(plan: RunPlan, { faults: requestedFaults }: RunOverrides): RunPlan {
+  if (requestedFaults === undefined) return plan
+  const needsSpare = requestedFaults.includes('members') && plan.nodes + plan.spares === 3
+  const faults = [...new Set([...plan.faults, ...requestedFaults])]
+  return { ...plan, faults, requestedFaults, spares: needsSpare ? 1 : plan.spares }
 }
 
 /** Returns the plan with so little memory that entries move between memory and the store, if the seed draws that. */

@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util'
 import { DATABASES } from '@quorate/commands'
 import { parseSwitch } from '../command/flags.ts'
+import { swarmFaults } from '../nemesis/faults.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {
@@ -23,7 +24,7 @@ export interface SimArguments {
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
                 [--prefix-token on|off] [--database D] [--standalone on|off] [--slow on|off] [--workload W]
-                [--jobs J] [--twice] [--out DIR]
+                [--old on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -45,6 +46,8 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --database D      the database of the Redis workloads (default: a third of their runs each have 0, 1 to 15, and 16 to 31)
   --standalone on|off  the Redis port is in standalone mode (default: a quarter of the runs of Redis workloads)
   --slow on|off     nodes stand in zones or regions, and have slow disks (default: half of the runs)
+  --old on|off      counters and clocks start just below 2^31 or 2^32, and logs below segment 2^21 (default: half of the runs)
+  --faults F        adds these faults to every run: comma-separated names (disk-full,members)
   --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
   --out DIR         directory for the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
@@ -74,6 +77,8 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       database: { type: 'string' },
       standalone: { type: 'string' },
       slow: { type: 'string' },
+      old: { type: 'string' },
+      faults: { type: 'string' },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
@@ -101,6 +106,8 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     database: parseDatabase(values.database),
     isStandalone: parseSwitch('--standalone', values.standalone),
     isSlow: parseSwitch('--slow', values.slow),
+    isOld: parseSwitch('--old', values.old),
+    faults: values.faults?.split(',').map(parseFault),
     workload: values.workload,
   }
   const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
@@ -126,6 +133,8 @@ export function replayCommand(job: SeedJob): string {
     job.database !== undefined && `--database ${job.database}`,
     job.isStandalone !== undefined && `--standalone ${job.isStandalone ? 'on' : 'off'}`,
     job.isSlow !== undefined && `--slow ${job.isSlow ? 'on' : 'off'}`,
+    job.isOld !== undefined && `--old ${job.isOld ? 'on' : 'off'}`,
+    job.faults !== undefined && `--faults ${job.faults.join(',')}`,
     job.workload !== undefined && `--workload ${job.workload}`,
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
@@ -138,6 +147,12 @@ export function parseSeeds(text: string): number[] {
   const to = Number(match?.[2])
   if (match === null || to < from) throw new Error(`--seeds ${text}: expected a range such as 1..300`)
   return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+}
+
+function parseFault(name: string): string {
+  if (!swarmFaults.includes(name))
+    throw new Error(`--faults ${name}: expected one of ${swarmFaults.join(', ')}`)
+  return name
 }
 
 function parseDatabase(text: string | undefined): number | undefined {

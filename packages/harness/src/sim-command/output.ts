@@ -1,6 +1,7 @@
 // Formats the simulator's output: a run's events with one column per node, a run's result, and the totals of many runs.
 import { isPinnedDatabase } from '@quorate/commands'
 import { describeOperation } from '../check/violation.ts'
+import { describeAge } from '../simulation/age.ts'
 import { crashPointTable } from '../simulation/crash-points.ts'
 import type { SeedResult } from '../scenario/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
@@ -33,6 +34,9 @@ export function describeResult(result: SeedResult): string[] {
     `  workloads ${JSON.stringify(result.workloads)}`,
     ...(plan.tenant === undefined ? [] : [`  tenant: ${describeTenant(plan.tenant)}`]),
     ...(plan.geography === undefined ? [] : [`  ${describeGeography(plan.geography)}`]),
+    ...(plan.age === undefined
+      ? []
+      : [`  age: ${describeAge(plan.age)}`, `  crossed: ${result.crossed.join(', ') || 'nothing'}`]),
     `  faults ${JSON.stringify(faults)}`,
     ...[...describeNear([result]), ...describeTally([result])].map((line) => `  ${line}`),
     ...violations.flatMap(({ checker, message, operations }) => [
@@ -64,6 +68,8 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
     `lease reads ${total(({ relaxed }) => relaxed.lease)}, stale reads ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
     `runs by geography: ${sumByName(results.map(({ plan }) => ({ [plan.geography?.kind ?? 'side by side']: 1 })))}`,
+    ...describeCrossings(results),
+    ...describeRequestedFaults(results),
     ...describeTenants(results.flatMap(({ plan }) => plan.tenant ?? [])),
     ...describeNear(results),
     ...describeTally(results),
@@ -72,6 +78,22 @@ export function describeTotals(results: readonly SeedResult[], realSeconds: numb
       ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
       : []),
   ]
+}
+
+/** Counts, for each age, the runs in which each counter crossed its boundary. */
+function describeCrossings(results: readonly SeedResult[]): string[] {
+  return [31, 32].flatMap((bits) => {
+    const old = results.filter(({ plan }) => plan.age?.bits === bits)
+    const counts = old.flatMap(({ crossed }) => crossed.map((counter) => ({ [counter]: 1 })))
+    return old.length === 0 ? [] : [`crossed in ${old.length} runs near 2^${bits}: ${sumByName(counts)}`]
+  })
+}
+
+function describeRequestedFaults(results: readonly SeedResult[]): string[] {
+  const counts = results.flatMap(({ plan, faults }) =>
+    (plan.requestedFaults ?? []).map((kind) => ({ [kind]: Number(kind in faults) })),
+  )
+  return counts.length === 0 ? [] : [`runs in which a requested fault had an effect: ${sumByName(counts)}`]
 }
 
 /** Counts the runs by their token, database and mode. Returns no lines if none of the runs had Redis workloads. */

@@ -13,6 +13,8 @@ export interface CommonSeedOptions extends Pick<
   | 'shards'
   | 'cache'
   | 'isSlow'
+  | 'isOld'
+  | 'faults'
   | 'relocations'
   | 'plans'
   | 'slotMoves'

@@ -19,7 +19,7 @@ import {
   LEVEL_MIN,
 } from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
-import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
+import { createMemoryStateWorld, type MemoryStateWorld, openStorage, type Storage } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
 import { SeededRandom } from '../seeded-random.ts'
 import { simulatedCpuUsage } from './simulated-cpu-usage.ts'
@@ -28,7 +28,7 @@ import type { World } from './world.ts'
 
 const CLIENT_PORT = 7400
 const PEER_PORT = 7500
-const DATA_DIRECTORY = '/data'
+export const DATA_DIRECTORY = '/data'
 const STATE_DIRECTORY = `${DATA_DIRECTORY}/state`
 const IDENTITY_FILE = `${DATA_DIRECTORY}/node.json`
 const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
@@ -256,6 +256,27 @@ export class SimulatedMachine {
     for (const [key, value] of rows) this.#states.tamper(STATE_DIRECTORY, key, value)
   }
 
+  /** Opens the directory of a node that is down, as an offline tool does. */
+  async editDirectory(edit: (storage: Storage) => Promise<void>): Promise<void> {
+    const { name } = this
+    this.#process = new SimulatedProcess(name, this.#world.time)
+    const storage = await openStorage({
+      ...this.#options.settings,
+      name,
+      directory: DATA_DIRECTORY,
+      disk: this.#disk.disk,
+      clock: this.#process.clock,
+      timers: this.#timers,
+      random: this.#random,
+      openStateStore: this.#states.open,
+      onSynced: () => {},
+      onFailure: (error) => this.#world.failWith(`the directory of ${name}`, error),
+    })
+    await edit(storage)
+    await storage.close()
+    this.#process.kill()
+  }
+
   start(): void {
     if (this.running) throw new Error(`${this.name} is already running`)
     const { name, supportedLevel } = this
@@ -265,7 +286,7 @@ export class SimulatedMachine {
       return world.note(name, `a release of level ${supportedLevel} refuses the directory`)
     }
     world.nodeOpening?.(name)
-    const process = new SimulatedProcess(name, world.time, this.#options.turnMs)
+    const process = world.startProcess('node', name, this.#options.turnMs)
     this.#process = process
     this.#runId += 1
     const { bootstrap, hostOf, shards, settings, memory } = this.#options
@@ -284,6 +305,7 @@ export class SimulatedMachine {
       settings: { initialLevel: LEVEL_MIN, ...settings, supportedLevel, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
+        counterStart: process.counterStart,
         timers: this.#options.turnMs === undefined ? process.timers : this.#countingTurns(process.timers),
         random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,

@@ -9,6 +9,7 @@ import {
 } from '@quorate/runtime'
 import type { ClockSkew } from '../lab/lab.ts'
 import type { SeededRandom } from '../seeded-random.ts'
+import { NEW_PROCESS, type ProcessAge } from './age.ts'
 
 /** Returns the correct wall clock time for a given virtual time. */
 export function wallMsAt(nowMs: number): number {
@@ -19,6 +20,7 @@ export class SimulatedProcess implements EventOwner {
   readonly name: string
   readonly clock: Clock
   readonly timers: Timers
+  readonly counterStart: number
   readonly #time: VirtualTime
   #alive = true
   #paused = false
@@ -30,10 +32,12 @@ export class SimulatedProcess implements EventOwner {
   #wallOffsetMs = 0
   // Local time is extrapolated from the last rate change, so that it never jumps backwards when the rate changes.
   #anchorMs: number
-  #localAnchorMs = 0
+  #localAnchorMs: number
 
   /** With `turnMs`, a turn of the event loop takes that long, so that frames and faults come between the turns of one piece of work. */
-  constructor(name: string, time: VirtualTime, turnMs = 0) {
+  constructor(name: string, time: VirtualTime, turnMs = 0, age: ProcessAge = NEW_PROCESS) {
+    this.counterStart = age.counterStart
+    this.#localAnchorMs = age.uptimeMs
     this.name = name
     this.#time = time
     this.#anchorMs = time.nowMs

@@ -4,6 +4,7 @@ import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
 import type { FaultHandle, Impairment, Link } from '../lab/network.ts'
 import { SeededRandom } from '../seeded-random.ts'
+import { type Age, drawClientAge, drawNodeAge } from './age.ts'
 import { nodeOfPort } from './client-home.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
@@ -30,6 +31,9 @@ export class World {
   machineAt: (host: string) => string = (host) => host
   /** The distances between the machines. Clients are close to every machine. */
   linkDelays: LinkDelays | null = null
+  /** While set, every process starts old, also after a crash. */
+  age: Age | null = null
+  readonly agedProcesses: SimulatedProcess[] = []
   /** Called just before a node opens its data directory. */
   nodeOpening: ((machine: string) => void) | null = null
   /** Called as soon as a node has recovered, when its status reflects exactly the contents of its data directory. */
@@ -58,6 +62,16 @@ export class World {
       (from, to) => this.conditions.isLossy(from, to),
       (from, to) => this.#distanceMs(from, to),
     )
+  }
+
+  startProcess(kind: 'node' | 'client', name: string, turnMs?: number): SimulatedProcess {
+    if (this.age === null) return new SimulatedProcess(name, this.time, turnMs)
+    const earlier = this.agedProcesses.filter((process) => process.name === name).length
+    const random = new SeededRandom(this.seed, `age/${name}/${earlier}`)
+    const age = kind === 'node' ? drawNodeAge(this.age, random) : drawClientAge(this.age, random)
+    const process = new SimulatedProcess(name, this.time, turnMs, age)
+    this.agedProcesses.push(process)
+    return process
   }
 
   /** Cuts the links between nodes, or makes them slow or lossy, until the handle's `end` is called. */

@@ -47,6 +47,25 @@ it('half of the seeds have slow networks and disks, in zones or regions, with or
   }
 })
 
+it('half of the seeds start old, near 2^31 or 2^32, and the age changes nothing else in the plan', () => {
+  const ages = Array.from({ length: 400 }, (_, seed) => planRun(seed).age?.bits)
+  for (const bits of [31, 32])
+    expect(ages.filter((one) => one === bits).length / ages.length).toBeCloseTo(0.25, 1)
+  for (const seed of SEEDS) {
+    const { age, ...rest } = planRun(seed, { isOld: true })
+    expect(age?.hasOldLogs).toBe(true)
+    expect(rest).toEqual(planRun(seed, { isOld: false }))
+  }
+})
+
+it('requested faults join the drawn ones, and changes of members get a fourth node', () => {
+  for (const seed of SEEDS) {
+    const { faults, nodes, spares } = planRun(seed, { faults: ['disk-full', 'members'] })
+    expect(new Set(faults)).toEqual(new Set([...planRun(seed).faults, 'disk-full', 'members']))
+    expect(nodes + spares).toBeGreaterThan(3)
+  }
+})
+
 const mixOf = (seed: number, overrides?: RunOverrides): string[] =>
   drawWorkloads(seed, planRun(seed, overrides), overrides).map(({ workload }) => workload.name)
 

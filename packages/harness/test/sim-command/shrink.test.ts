@@ -123,7 +123,7 @@ describe('a failing seed', () => {
 describe('the flags of the simulator', () => {
   it('the command that replays a seed includes all simulator flags', () => {
     const flags =
-      '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --prefix-token on --database 0 --standalone off --workload a,b --seed 7'
+      '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --prefix-token on --database 0 --standalone off --old on --faults disk-full,members --workload a,b --seed 7'
     const { common } = parseSimArguments(flags.split(' '))
     expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
   })
@@ -134,6 +134,7 @@ describe('the flags of the simulator', () => {
     ['--seeds 1..3 --schedule a', '--schedule requires'],
     ['--seeds 1..3 --print-schedule', '--print-schedule requires'],
     ['--shrink 0', 'positive integer'],
+    ['--seed 7 --faults members,full', '--faults full: expected one of'],
     ['--seeds 3..1', 'such as 1..300'],
     ['--seed 7 --database 32', 'from 0 to 31'],
     ['--seed 7 --prefix-token yes', 'on or off'],

@@ -10,12 +10,15 @@ const program = path.resolve(import.meta.dirname, '../../dist/main-sim.js')
 /**
  * Runs the jobs before the file's tests. One process runs them all, because compiling its code costs as much as a seed or two. Returns a
  * function that gives the result of a job, or of the first job with a seed, and fails if the run has a violation.
+ *
+ * A cluster starts new unless its job sets `isOld`, because tests choose their seeds for the events of one particular run.
  */
 export function simulateBeforeAll(jobs: readonly SeedJob[]): (wanted: SeedJob | number) => SeedResult {
   // A single process reports in the order of the jobs.
   const results: SeedResult[] = []
   beforeAll(async () => {
-    await runSeeds(program, jobs, 1, defaultEnvironment, (report) => {
+    const pinned = jobs.map((job) => ({ isOld: false, ...job }))
+    await runSeeds(program, pinned, 1, defaultEnvironment, (report) => {
       if ('error' in report) throw new Error(`seed ${report.seed}: ${report.error}`)
       results.push(report.result)
     })

@@ -18,6 +18,7 @@ it.for([1, 5])(
       workloads: [limits],
       seconds: 5,
       shards: 2,
+      isOld: false,
       schedule,
     })
     expect(violations).toEqual([])

@@ -35,11 +35,12 @@ export function guardedNetwork(network: Network, guard: Guard): Network {
 }
 
 export function guardedRuntime(runtime: Runtime, guard: Guard): Runtime {
-  const { clock, random, disk, effort, memory, machineBoot } = runtime
+  const { clock, random, disk, effort, memory, machineBoot, counterStart } = runtime
   return {
     clock,
     random,
     disk,
+    counterStart,
     timers: guardedTimers(runtime.timers, guard),
     network: guardedNetwork(runtime.network, guard),
     ...(effort === undefined ? {} : { effort }),

@@ -206,10 +206,10 @@ export class NodeDeps implements NodeContext {
     this.starvation = new StarvationDetector(this)
     this.nodes = new NodeViews(this)
     this.clocks = new ClockMonitor(this.clock)
-    this.rounds = new ReadRounds(this, () => this.turn.at('read', this.pairs.beginReadRoundIfDue))
+    this.rounds = new ReadRounds(this, this.#requestReadRound, runtime.counterStart)
     this.handshake = new PeerHandshake(this)
     this.eligibility = new EligibilityMonitor(this)
-    this.quiet = new Quiescence<NodeReplica>(this)
+    this.quiet = new Quiescence<NodeReplica>(this, runtime.counterStart)
     this.listener = new PeerDispatcher(this)
     this.pairs = new PeerTransport(this)
     this.broker = new Broker(this, this.options.events)
@@ -253,6 +253,8 @@ export class NodeDeps implements NodeContext {
 
   /** Returns monotonic time in ms. */
   readonly now = (): number => this.clock.monotonicMs()
+
+  readonly #requestReadRound = (): void => this.turn.at('read', this.pairs.beginReadRoundIfDue)
   readonly idleMs = (): number => idleMsOf(this.clock, this.effort)
 
   identity(): LocalIdentity {

@@ -92,6 +92,8 @@ const SENT_MAX = 256
 export interface HeartbeatSenderDeps {
   /** Monotonic time in ms. */
   readonly now: () => number
+  /** The sequence number before the first heartbeat to each peer. Default: 0. */
+  readonly counterStart?: number
   /** Steps the group's replica with its deferred confirmations. Called when they are needed now or would otherwise be lost. */
   readonly catchUp: (group: GroupId) => void
   /** Resumes ticking the group's replica, so that its own timers run again. */
@@ -381,7 +383,7 @@ export class HeartbeatSender {
   #pair(peer: DirId): ReceiverState {
     let pair = this.#pairs.get(peer)
     if (pair === undefined) {
-      pair = newReceiverState()
+      pair = newReceiverState(this.#deps.counterStart ?? 0)
       this.#pairs.set(peer, pair)
     }
     return pair
@@ -390,8 +392,8 @@ export class HeartbeatSender {
 
 const none: readonly DeferredInput[] = []
 
-const newReceiverState = (): ReceiverState => ({
-  sequence: 0,
+const newReceiverState = (sequence: number): ReceiverState => ({
+  sequence,
   setNumber: 0,
   records: new Map(),
   byGroup: new Map(),

@@ -46,7 +46,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   readonly #reading = new Set<Replica>()
   #needsHeartbeats = true
 
-  constructor(deps: QuiescenceDeps<Replica>) {
+  constructor(deps: QuiescenceDeps<Replica>, counterStart: number = 0) {
     this.#deps = deps
     const { now, map, self } = deps
     const replicaOf = this.#replicaOf
@@ -56,6 +56,7 @@ export class Quiescence<Replica extends HeartbeatReplica> {
     }
     this.heartbeats = new HeartbeatSender({
       now,
+      counterStart,
       startTicking,
       catchUp: (group) => replicaOf(group)?.catchUp(),
     })

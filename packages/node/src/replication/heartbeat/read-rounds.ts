@@ -26,7 +26,7 @@ export interface ReadRoundsDeps extends PacerDeps {
 
 /** Round numbers increase for as long as the process runs, and are never reused. */
 export class ReadRounds {
-  #next = 1
+  #next: number
   /** The number of unconfirmed reads that wait for the next round. */
   #waitingForNext = 0
   /** Invariant: the rounds ascend, and each has at least one unconfirmed read. */
@@ -36,7 +36,8 @@ export class ReadRounds {
   /** Begins a round at the end of this turn, if one is due by then. */
   readonly #requestRound: () => void
 
-  constructor(deps: ReadRoundsDeps, requestRound: () => void) {
+  constructor(deps: ReadRoundsDeps, requestRound: () => void, lastRound: number = 0) {
+    this.#next = lastRound + 1
     this.#now = deps.now
     this.#requestRound = requestRound
     this.#pacer = new Pacer(deps, requestRound)

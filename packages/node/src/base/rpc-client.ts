@@ -3,6 +3,8 @@ import type { DirId, PeerFrame } from '@quorate/protocol'
 import type { CancellableTimeouts } from './timeouts.ts'
 
 const IDS_PER_BOOT = 2 ** 32
+/** The ranges repeat after this many boots, so that ids stay safe integers. A node that fails at each start reaches 2^21 boots in months. */
+const RANGES = 2 ** 20
 
 export interface FrameSender {
   /** Sends a frame, which may be lost. */
@@ -29,7 +31,7 @@ export class RpcClient<Answer> {
   constructor(sender: FrameSender, waits: CancellableTimeouts, boot: number) {
     this.#sender = sender
     this.#waits = waits
-    this.#lastId = boot * IDS_PER_BOOT
+    this.#lastId = (boot % RANGES) * IDS_PER_BOOT
   }
 
   /** Sends the same request to all `nodes` and resolves with the first reply. Resolves with null on timeout or if the node stops. */

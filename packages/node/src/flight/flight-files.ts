@@ -25,7 +25,10 @@ export class FlightFiles {
     this.#isLowOnSpace = isLowOnSpace
   }
 
-  /** Writes a recording and resolves with its path. Names must sort by age. If disk space is short, rejects without leaving a file. */
+  /**
+   * Writes a recording and resolves with its path. Names begin with the boot number, and sort by age within a boot.
+   * If disk space is short, rejects without leaving a file.
+   */
   async write(name: string, bytes: Uint8Array): Promise<string> {
     const path = `${this.#directory}/${name}`
     if (this.#isLowOnSpace() || this.#disk.freeBytes(this.#dataDirectory) < FREE_FACTOR * bytes.length)
@@ -42,9 +45,14 @@ export class FlightFiles {
       if (!isComplete) this.#disk.unlink(path)
     }
     await this.#disk.syncDirectory(this.#directory)
-    const names = this.#disk.list(this.#directory).filter((one) => RECORDING_NAME.test(one))
+    const names = this.#disk
+      .list(this.#directory)
+      .filter((one) => RECORDING_NAME.test(one))
+      .toSorted(byBoot)
     for (const old of names.slice(0, Math.max(0, names.length - FILES_MAX)))
       this.#disk.unlink(`${this.#directory}/${old}`)
     return path
   }
 }
+
+const byBoot = (one: string, other: string): number => Number.parseInt(one, 10) - Number.parseInt(other, 10)

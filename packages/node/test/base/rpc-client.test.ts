@@ -53,3 +53,14 @@ it('all pending RPC requests end at once when the node stops', async () => {
   waits.close()
   expect(await Promise.all(replies)).toEqual([null, null])
 })
+
+it.each([2 ** 21 - 1, 2 ** 21, 2 ** 32])('request ids stay distinct safe integers in boot %i', (boot) => {
+  const ids: number[] = []
+  for (const { rpc } of [start(boot), start(boot + 1)])
+    for (const node of ['a', 'b'])
+      void rpc.request([node], TIMEOUT_MS, (id) => {
+        ids.push(id)
+        return frameOf(id)
+      })
+  expect(new Set(ids.filter(Number.isSafeInteger)).size).toBe(4)
+})

@@ -333,6 +333,7 @@ export class NodeDeps implements NodeContext {
       if (this.map.node(hello.dirId) !== null) this.level.helloReceived(hello)
     this.replicas.applyMap(map)
     this.quiet.mapChanged()
+    this.quiet.heartbeats.forgetRemoved(map.removed)
     this.pairs.broadcast({ type: 'map', map })
   }
 

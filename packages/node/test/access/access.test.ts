@@ -223,6 +223,14 @@ describe('session grants', () => {
     return first
   }
 
+  it('a connection remembers at most 10,000 sessions, also if other nodes have opened them', () => {
+    const node = new SessionOwnership()
+    for (let version = 1; version <= 10_000; version += 1) node.opened({ group: 2, version }, nobody)
+    node.claim(granted(one))
+    expect(node.mayUse(session, one)).toBe(true)
+    expect([1, 2].map((version) => node.mayUse({ group: 2, version }, one))).toEqual([false, true])
+  })
+
   it('another node accepts a session only with the grant for the token that opened it', () => {
     const grants = granted(one)
     expect(grants).toHaveLength(1)

@@ -42,12 +42,19 @@ export class StateHashes {
   #record(replica: number, index: number, hash: string): void {
     let hashes = this.#hashes.get(replica)
     if (hashes === undefined) {
+      this.#forgetFormerReplicas()
       hashes = new Map()
       this.#hashes.set(replica, hashes)
     }
     hashes.set(index, hash)
     for (const oldest of hashes.keys()) if (hashes.size > HASHES_MAX) hashes.delete(oldest)
     this.#compare(index)
+  }
+
+  /** Incarnations are never reused, so each change of members would otherwise leave hashes behind. */
+  #forgetFormerReplicas(): void {
+    for (const replica of this.#hashes.keys())
+      if (this.#host.map.nodeOf(this.#replica.group, replica) === null) this.#hashes.delete(replica)
   }
 
   #compare(index: number): void {

@@ -126,6 +126,14 @@ export class HeartbeatSender {
     for (const record of pair.records.values()) pair.unacknowledged.add(bumpVersion(record))
   }
 
+  /**
+   * Drops the state of removed nodes, which every tick would visit. They never return, so no sequence number is reused. A node that still
+   * follows a group stays until a later call, because its confirmations must time out.
+   */
+  forgetRemoved(removed: readonly DirId[]): void {
+    for (const peer of removed) if (this.#pairs.get(peer)?.records.size === 0) this.#pairs.delete(peer)
+  }
+
   /** Sets the information that heartbeats carry to each peer about the group. Pass an empty list if this node does not lead the group. */
   lead(group: GroupId, led: readonly LedGroupUpdate[]): void {
     const before = this.#records.get(group) ?? []

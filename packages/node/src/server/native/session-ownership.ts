@@ -65,6 +65,7 @@ export class SessionOwnership {
     if (seal === undefined || seal !== signatureOf(session, signingKey)) return false
     this.#presented.delete(name)
     this.#own.set(name, session)
+    forgetOldest(this.#own)
     return true
   }
 }

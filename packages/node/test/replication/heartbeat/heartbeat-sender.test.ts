@@ -64,6 +64,18 @@ describe('pair heartbeats', () => {
     expect(again.commits).toMatchObject([{ group: 1, commitIndex: 5 }])
   })
 
+  it('the heartbeats to a removed node are forgotten once it follows no group', () => {
+    const sender = new Sender()
+    sender.pairs.lead(1, [led(1)])
+    const { sequence } = sender.beat()
+    sender.pairs.forgetRemoved(['p'])
+    sender.pairs.lead(1, [])
+    sender.pairs.forgetRemoved(['other'])
+    expect(sender.pairs.sentAt('p', sequence)).toBe(sender.now)
+    sender.pairs.forgetRemoved(['p'])
+    expect(sender.pairs.sentAt('p', sequence)).toBe(null)
+  })
+
   it("latencyOf reports a peer's response time, and Infinity for a peer that does not confirm all groups", () => {
     const sender = new Sender()
     expect(sender.pairs.latencyOf('p')).toBe(Infinity)

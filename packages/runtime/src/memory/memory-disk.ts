@@ -6,6 +6,7 @@ import type { Random } from '../random.ts'
 import type { Timers } from '../timers.ts'
 import { DirectoryTree } from './memory-directory.ts'
 import { MemoryFile } from './memory-file.ts'
+import { sharedZeros } from './sparse-bytes.ts'
 
 export interface MemoryDiskOptions {
   /** With timers, a sync takes `syncLatencyMs`. Without timers, a sync completes in a later microtask. */
@@ -299,7 +300,7 @@ function memoryHandle(
       assertOpen()
       return content.size
     },
-    writeZeros: async (position, length) => handle.write([new Uint8Array(length)], position),
+    writeZeros: async (position, length) => handle.write([sharedZeros(length)], position),
     write: (buffers, position) => {
       device.boundary('write', file, assertOpen)
       const bytes = buffers.length === 1 ? (buffers[0] ?? new Uint8Array(0)) : Buffer.concat(buffers)
@@ -313,10 +314,7 @@ function memoryHandle(
     },
     read: (position, length, memory) => {
       assertOpen()
-      const bytes = content.read(position, length)
-      if (memory === undefined || memory.length < length) return bytes
-      memory.set(bytes)
-      return memory.subarray(0, bytes.length)
+      return content.read(position, length, memory)
     },
     datasync: async () => {
       const covered = content.writes

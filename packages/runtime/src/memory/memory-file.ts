@@ -1,4 +1,5 @@
 // A file on the in-memory disk: its page cache, its durable bytes, and its unsynced writes.
+import { isSharedZeros, SparseBytes } from './sparse-bytes.ts'
 
 /** In a power loss, each sector is kept or lost independently. */
 const SECTOR_BYTES = 512
@@ -10,8 +11,8 @@ interface PendingWrite {
 
 /** One inode. It exists as long as a name or an open handle refers to it. */
 export class MemoryFile {
-  #cache: Extent = new Extent()
-  #durable: Extent = new Extent()
+  #cache: SparseBytes = new SparseBytes()
+  #durable: SparseBytes = new SparseBytes()
   /** The unsynced writes, oldest first. */
   #pending: PendingWrite[] = []
   /** The number of writes that are no longer pending. */
@@ -21,13 +22,13 @@ export class MemoryFile {
     return this.#cache.size
   }
 
-  read(position: number, length: number): Uint8Array {
-    return this.#cache.read(position, length)
+  read(position: number, length: number, memory?: Uint8Array): Uint8Array {
+    return this.#cache.read(position, length, memory)
   }
 
   write(position: number, bytes: Uint8Array): void {
     this.#cache.write(position, bytes)
-    this.#pending.push({ position, bytes: new Uint8Array(bytes) })
+    this.#pending.push({ position, bytes: isSharedZeros(bytes) ? bytes : new Uint8Array(bytes) })
   }
 
   /** The number of writes so far. A sync that starts now covers all of them. */
@@ -60,9 +61,9 @@ export class MemoryFile {
 
   /** Flips bits in the cache and in the durable bytes alike. */
   flip(position: number, mask: number): void {
-    for (const extent of [this.#cache, this.#durable]) {
-      const [byte] = extent.read(position, 1)
-      if (byte !== undefined) extent.write(position, Uint8Array.of(byte ^ mask))
+    for (const content of [this.#cache, this.#durable]) {
+      const [byte] = content.read(position, 1)
+      if (byte !== undefined) content.write(position, Uint8Array.of(byte ^ mask))
     }
   }
 
@@ -88,7 +89,7 @@ export class MemoryFile {
   }
 }
 
-function applyTornWrite(durable: Extent, { position, bytes }: PendingWrite, draw: () => number): void {
+function applyTornWrite(durable: SparseBytes, { position, bytes }: PendingWrite, draw: () => number): void {
   const roll = draw()
   if (roll < 0.25) return
   if (roll < 0.45) return durable.write(position, bytes)
@@ -97,40 +98,5 @@ function applyTornWrite(durable: Extent, { position, bytes }: PendingWrite, draw
     const to = Math.min(bytes.length, from + SECTOR_BYTES - ((position + from) % SECTOR_BYTES))
     if (draw() < 0.5) durable.write(position + from, bytes.subarray(from, to))
     from = to
-  }
-}
-
-/** A growable byte array. Bytes that were never written read as zero. */
-class Extent {
-  #bytes: Uint8Array = new Uint8Array(0)
-  size = 0
-
-  read(position: number, length: number): Uint8Array {
-    return this.#bytes.slice(position, Math.min(position + length, this.size))
-  }
-
-  write(position: number, bytes: Uint8Array): void {
-    if (bytes.length === 0) return
-    const end = position + bytes.length
-    if (end > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(end, this.#bytes.length * 2))
-      grown.set(this.#bytes)
-      this.#bytes = grown
-    }
-    this.#bytes.set(bytes, position)
-    this.size = Math.max(this.size, end)
-  }
-
-  truncate(size: number): void {
-    if (size >= this.size) return
-    this.#bytes.fill(0, size)
-    this.size = size
-  }
-
-  copy(): Extent {
-    const clone = new Extent()
-    clone.#bytes = this.#bytes.slice(0, this.size)
-    clone.size = this.size
-    return clone
   }
 }

@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { MAX, openSite, PAGE, page, result } from './site.ts'
 
 /** Opens a site whose first process has missed `key`. */
@@ -82,6 +82,8 @@ test("a page is kept if it uses a still valid result that is older than an inval
 test('the client never runs in the async context of a render', async () => {
   const { a } = await openSite()
   const render = new AsyncLocalStorage<string>()
+  // An enabled storage slows down every promise of the later tests in this process.
+  onTestFinished(() => render.disable())
   const contexts = new Set<string | undefined>()
   a.link.intercept = (_, run) => {
     contexts.add(render.getStore())

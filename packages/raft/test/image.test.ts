@@ -1,4 +1,5 @@
 // Recordings rest on this: from an image, the same inputs lead to the same effects and the same state.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { type Effects, type Input, type Raft, raftFromImage } from '../src/index.ts'
@@ -34,7 +35,7 @@ describe('the image of a replica', () => {
         for (const { raft, image, steps } of watched) {
           const replay = raftFromImage(structuredClone(image))
           expect(replay.image()).toEqual(image)
-          for (const { input, effects } of steps) expect(replay.step(input)).toEqual(effects)
+          for (const { input, effects } of steps) assert.deepEqual(replay.step(input), effects)
           expect(replay.image()).toEqual(raft.image())
           replayed += steps.length
           roles.add(image.role.name)

@@ -1,4 +1,5 @@
 // A tick that no replica asked for changes nothing, so that hosts may leave it out.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { Effects, Raft } from '../src/index.ts'
@@ -49,9 +50,9 @@ class Watched extends RaftTestCluster {
     const { role, currentTerm, leader, commitIndex, lastIndex } = raft
     const effects = this.step(id, { type: 'tick' })
     this.idle += 1
-    expect(effects).toEqual(nothing)
-    expect([raft.role, raft.currentTerm, raft.leader]).toEqual([role, currentTerm, leader])
-    expect([raft.commitIndex, raft.lastIndex]).toEqual([commitIndex, lastIndex])
+    assert.deepEqual(effects, nothing)
+    assert.deepEqual([raft.role, raft.currentTerm, raft.leader], [role, currentTerm, leader])
+    assert.deepEqual([raft.commitIndex, raft.lastIndex], [commitIndex, lastIndex])
   }
 }
 

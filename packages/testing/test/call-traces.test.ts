@@ -23,6 +23,8 @@ async function open(options?: TestCacheOptions) {
   const cache = await createTestCache({ timeout: '60s', ...options })
   onTestFinished(() => cache.close())
   const current = new AsyncLocalStorage<CallTrace>()
+  // An enabled storage slows down every promise of the later tests in this process.
+  onTestFinished(() => current.disable())
   const { start } = tracingChannel<CallTrace>('quorate:call')
   start.bindStore(current)
   onTestFinished(() => void start.unbindStore(current))

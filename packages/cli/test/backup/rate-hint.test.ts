@@ -1,6 +1,7 @@
 // A command says at its start that its default rate will hold it back for over a minute.
 import { type CopiedEntry, limits } from '@quorate/protocol'
-import { expect, test } from 'vitest'
+import { Option } from 'commander'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { BackupWriter } from '../../src/backup/backup-writer.ts'
 import { checkBackup } from '../../src/backup/restore-entries.ts'
 import { restoredSelectionOf } from '../../src/backup/selection.ts'
@@ -37,6 +38,15 @@ test.each([
   expect(hintsIn(await terminal.type(command, '-', ...flags))).toEqual(hints)
 })
 
+/** Makes the default of `--rate` a hundredth of what it is, so that 3,050 entries take as long as 305,000. */
+function slowDownDefaultRate(): void {
+  const spy = vi.spyOn(Option.prototype, 'default').mockImplementation(function (this: Option, value) {
+    this.defaultValue = this.long === '--rate' ? Number(value) / 100 : value
+    return this
+  })
+  onTestFinished(() => spy.mockRestore())
+}
+
 /** Runs a command on this input, and presses Ctrl-C at its first write. */
 async function hintsOf(command: string, input: string | Uint8Array, ...flags: string[]): Promise<string[]> {
   const terminal = openStored()
@@ -67,14 +77,15 @@ function backupOf(pages: readonly (readonly CopiedEntry[])[]): Buffer {
   ])
 }
 
-test('a restore of 305,000 small entries names --rate 0, unless it has --rate', async () => {
+test('a restore of many small entries names --rate 0, unless it has --rate', async () => {
+  slowDownDefaultRate()
   const file = backupOf(
     Array.from({ length: 305 }, (_, page) =>
-      Array.from({ length: 1_000 }, (_entry, at) => entry(`{k}${100 + page}${1_000 + at}`)),
+      Array.from({ length: 10 }, (_entry, at) => entry(`{k}${100 + page}${1_000 + at}`)),
     ),
   )
   expect(await hintsOf('restore', file)).toEqual([hint('61 s')])
-  expect(await hintsOf('restore', file, '--rate', '5MB')).toEqual([])
+  expect(await hintsOf('restore', file, '--rate', '50kB')).toEqual([])
 })
 
 test('the estimate of a restore has only the selected entries that have not expired', async () => {
@@ -92,14 +103,15 @@ test('the estimate of a restore has only the selected entries that have not expi
 })
 
 test('an import names --rate 0, and counts neither repeated, expired nor excluded lines', async () => {
+  slowDownDefaultRate()
   const rows = (count: number, rowOf: (at: number) => string): string =>
     Array.from({ length: count }, (_, at) => `${rowOf(at)}\n`).join('')
   const file = [
     'key,value,expiresAt\n',
-    rows(305_000, (at) => `key${at},a,`),
-    rows(5_000, (at) => `key${at},b,`),
-    rows(5_000, (at) => `old${at},a,2020-01-01T00:00:00Z`),
-    rows(5_000, (at) => `other${at},a,`),
+    rows(3_050, (at) => `key${at},a,`),
+    rows(50, (at) => `key${at},b,`),
+    rows(50, (at) => `old${at},a,2020-01-01T00:00:00Z`),
+    rows(50, (at) => `other${at},a,`),
   ].join('')
   expect(await hintsOf('import', file, '--except', 'other')).toEqual([hint('61 s')])
 })

@@ -35,7 +35,9 @@ export class NearCacheScenario {
 
   static async start(): Promise<NearCacheScenario> {
     const world = new World(1, new Trace(), (host) => host.startsWith('n'))
-    const options = { nodes: 3, spares: 0, shards: 1, settings: {}, maxBytes: 0, removed: () => {} }
+    // Small segments make the ballast file small, which each new node writes.
+    const settings = { segmentBytes: 1_048_576 }
+    const options = { nodes: 3, spares: 0, shards: 1, settings, maxBytes: 0, removed: () => {} }
     const cluster = new SimulatedCluster(world, options)
     for (const { name } of cluster.machines) cluster.startNode(name)
     if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))

@@ -6,6 +6,7 @@ import { createSimulatedClient } from '../../src/scenario/simulated-client.ts'
 import { SimulatedCluster } from '../../src/simulation/simulated-cluster.ts'
 import { Trace } from '../../src/simulation/trace.ts'
 import { World } from '../../src/simulation/world.ts'
+import { smallSegments } from '../support/small-segments.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
 vi.setConfig({ testTimeout: 120_000 })
@@ -21,7 +22,7 @@ function incrementOf(key: string, options: Partial<Program> = {}): Program {
 /** Starts two shards. The three `keys` have different slots of shard 1, and the value 1. */
 async function start() {
   const world = new World(1, new Trace(), (host) => host.startsWith('n'))
-  const settings = { balanceLeadersMs: 0 }
+  const settings = { ...smallSegments, balanceLeadersMs: 0 }
   const options = { nodes: 3, spares: 0, shards: 2, settings, maxBytes: 0, removed: () => {} }
   const nodes = new SimulatedCluster(world, options)
   for (const name of NODES) nodes.startNode(name)

@@ -1,4 +1,5 @@
 // Runs a random history against the model, and compares every answer and every state on the way.
+import assert from 'node:assert/strict'
 import { type Answer, type Section, slotOf } from '@quorate/protocol'
 import { expect } from 'vitest'
 import type { AppliedEntry, CheckpointRow, ReadStep, RowScan } from '../../src/index.ts'
@@ -171,8 +172,8 @@ export class ShardScenarioRun {
     const payload = sections === null ? garbage : payloadOf(sections)
     const expected = plain(this.model.apply({ stamp: this.#stamp, sections }))
     const answers = this.replica.append({ type, stamp: this.#stamp, payload })
-    expect(plain(answers)).toBe(expected)
-    expect(plain(this.replica.state.removals)).toBe(plain(this.model.removals))
+    assert.equal(plain(answers), expected)
+    assert.equal(plain(this.replica.state.removals), plain(this.model.removals))
     this.#answers.push(expected)
     this.#sections.push(...(sections ?? []))
     this.#compare()
@@ -181,11 +182,11 @@ export class ShardScenarioRun {
 
   #compare(): void {
     const { state } = this.replica
-    expect(state.clock).toBe(this.model.clock)
-    expect(state.lastVersion).toBe(this.model.lastVersion)
-    expect(state.isTracked).toBe(this.model.isTracked)
-    expect(state.isWatched).toBe(this.model.isWatched)
-    expect(state.stats).toEqual({
+    assert.equal(state.clock, this.model.clock)
+    assert.equal(state.lastVersion, this.model.lastVersion)
+    assert.equal(state.isTracked, this.model.isTracked)
+    assert.equal(state.isWatched, this.model.isWatched)
+    assert.deepEqual(state.stats, {
       slots: Object.keys(this.model.slots).length,
       keys: this.model.entriesOf('served').length,
       bytes: this.#bytesOf('served', () => true),
@@ -213,12 +214,12 @@ export class ShardScenarioRun {
     if (earliestDeadline === 'unknown') return
     const deadlines = this.model.entriesOf('served').map(([, { deadline }]) => deadline)
     const least = Math.min(...deadlines.filter((deadline) => deadline !== 0))
-    expect(earliestDeadline ?? Infinity).toBe(least)
+    assert.equal(earliestDeadline ?? Infinity, least)
   }
 
   #restart(): void {
     for (const [index, answers] of this.replica.restart())
-      expect(plain(answers)).toBe(this.#answers[index - 1])
+      assert.equal(plain(answers), this.#answers[index - 1])
     this.#reads = []
     this.#lookedAhead = null
     this.#loading = null
@@ -250,7 +251,7 @@ export class ShardScenarioRun {
   }
 
   #end(step: Exclude<ReadStep, { type: 'fetch' }>, keys: readonly Uint8Array[], t: number): void {
-    expect(plain(step.type === 'answers' ? step.answers : null)).toBe(plain(this.model.read(keys, t)))
+    assert.equal(plain(step.type === 'answers' ? step.answers : null), plain(this.model.read(keys, t)))
   }
 
   /** Ends every waiting read, and reads every key once more. */

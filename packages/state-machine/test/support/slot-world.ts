@@ -3,6 +3,7 @@
  * ("Moving slots"); whatever was sent may arrive late, again, in other batches, or never. Each shard compares itself with the naive model at
  * every step; this world checks what concerns several shards at once.
  */
+import assert from 'node:assert/strict'
 import type { Answer, Section, SlotDigest, StagedEntry } from '@quorate/protocol'
 import { expect } from 'vitest'
 import { createScrub } from '../../src/index.ts'
@@ -284,8 +285,7 @@ export class SlotWorld {
   }
 
   #check(): void {
-    for (const slot of slots)
-      expect(this.#owners(slot).length, `owners of slot ${slot}`).toBeLessThanOrEqual(1)
+    for (const slot of slots) assert.ok(this.#owners(slot).length <= 1, `slot ${slot} has several owners`)
   }
 
   /** Ends all moves, as a leader of the target would that knows nothing of what was done. */

@@ -20,10 +20,11 @@ it('FrequentItems finds the heaviest names, never overcounts, and undercounts by
       const total = [...truth.values()].reduce((sum, one) => sum + one)
       expect(items.total).toBe(total)
       expect(items.top(2).map(({ name }) => name)).toEqual(['heavier', 'heavy'])
-      for (const { name, weight: counted } of items.top(Infinity)) {
-        expect(counted).toBeLessThanOrEqual(truth.get(name) ?? 0)
-        expect(counted).toBeGreaterThanOrEqual((truth.get(name) ?? 0) - total / 1000)
-      }
+      const miscounted = items.top(Infinity).filter(({ name, weight: counted }) => {
+        const exact = truth.get(name) ?? 0
+        return !(counted <= exact && counted >= exact - total / 1000)
+      })
+      expect(miscounted).toEqual([])
       expect(items.top(Infinity).length).toBeLessThanOrEqual(2000)
     }),
     { numRuns: 20 },

@@ -16,9 +16,34 @@ const script = (name: string): string => fileURLToPath(new URL(`scripts/${name}`
 const ISOLATED = 'runtime'
 // One of its tests loads a module twice, which only Vitest's own loader can do.
 const NEVER_COMPILED = 'transport'
+// These packages' tests run whole nodes. In a tier they share their processes too, so that V8 loads and optimizes a node's code only once.
+// `--project` needs a project for each package.
+const JOINED =
+  tier === undefined || process.argv.some((argument) => argument.startsWith('--project'))
+    ? []
+    : [
+        'cli',
+        'commands',
+        'express-session',
+        'harness',
+        'keyv',
+        'next',
+        'node',
+        'redis',
+        'testing',
+        'unstorage',
+      ]
 
 // Properties compute for seconds, and in the background they get only the time that other tests leave.
 const UNIT_TIMEOUT_MS = part === 'background' ? 360_000 : 60_000
+
+const UNIT_FLAGS = [
+  // Clusters in memory allocate many short-lived objects. With a large semi-space, most die before the garbage collector copies them.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+  // Tests take ever new paths, so V8 would spend a third of the time on optimized code that it soon discards. Only Node 20 has this flag.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=500000'] : []),
+]
 
 type Kind = 'unit' | 'system'
 
@@ -27,10 +52,9 @@ const optionsOf = (name: string, kind: Kind) =>
     ? {
         testTimeout: UNIT_TIMEOUT_MS,
         hookTimeout: UNIT_TIMEOUT_MS,
-        setupFiles: [script('property-seed.ts'), script('test-cleanup.ts')],
+        setupFiles: [script('property-seed.ts'), script('test-cleanup.ts'), script('test-assertions.ts')],
         isolate: name === ISOLATED,
-        // Clusters in memory allocate many short-lived objects. With a large semi-space, most die before the garbage collector copies them.
-        execArgv: ['--min-semi-space-size=64', '--max-semi-space-size=64'],
+        execArgv: UNIT_FLAGS,
       }
     : // Real processes and clocks: one file at a time, after everything that only computes.
       { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
@@ -49,7 +73,6 @@ const compiled = {
 function project(name: string, kind: Kind) {
   const isCompiled = tier !== undefined && name !== NEVER_COMPILED
   return {
-    extends: true as const,
     root: pathOf(name),
     ...(isCompiled ? compiled : sources),
     test: {
@@ -61,6 +84,19 @@ function project(name: string, kind: Kind) {
   }
 }
 
+function joinedProject() {
+  const patterns = (list: 'include' | 'exclude'): string[] =>
+    JOINED.flatMap((name) =>
+      selectTests(name, 'unit', tier, part)[list].map((pattern) => `${name}/${pattern}`),
+    )
+  const { test, ...rest } = project('packages', 'unit')
+  return {
+    ...rest,
+    root: 'packages',
+    test: { ...test, include: patterns('include'), exclude: patterns('exclude') },
+  }
+}
+
 const kinds: readonly Kind[] = ['unit', 'system']
 
 export default defineConfig({
@@ -68,7 +104,12 @@ export default defineConfig({
     maxWorkers: 2,
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: [...packages, 'scripts']
-      .flatMap((name) => kinds.map((kind) => project(name, kind)))
+      .flatMap((name) =>
+        kinds
+          .filter((kind) => kind === 'system' || !JOINED.includes(name))
+          .map((kind) => project(name, kind)),
+      )
+      .concat(joinedProject())
       .filter(({ test }) => test.include.length > 0),
   },
 })

@@ -1,7 +1,7 @@
 // Lists the status reports of a cluster's nodes and summarises them per shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { assessGroups, type GroupHealth, type PlacedReplica } from '@quorate/protocol'
+import { assessGroups } from '@quorate/protocol'
 
 /** A placeholder for a node that did not respond. */
 export interface UnreachableNode {
@@ -87,19 +87,6 @@ export function summariseShards(
     }
   })
 }
-
-/**
- * Returns the voters that need a snapshot, because the leader's log no longer has their next entry. They cannot help to commit until they
- * have installed it. A lag in entries would not tell, because the nodes answer at different times.
- */
-export const laggingVoters = ({ leader, replicas }: GroupHealth<ShardStatus>): PlacedReplica<ShardStatus>[] =>
-  replicas.filter(
-    ({ node, state, lastIndex }) =>
-      state === 'live' &&
-      leader !== null &&
-      leader.voters.includes(node) &&
-      lastIndex + 1 < leader.firstIndex,
-  )
 
 /** Uses 0 for fields that older nodes do not report. */
 function contentOf(

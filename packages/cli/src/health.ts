@@ -1,8 +1,8 @@
 // Evaluates a cluster's health as a list of checks.
 import type { ShardMap } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
-import { assessGroups, type HealthCheck } from '@quorate/protocol'
-import { laggingVoters, type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
+import { assessGroups, type GroupHealth, type HealthCheck, laggingVoters } from '@quorate/protocol'
+import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
 import { shardName } from './operator/cluster-tables.ts'
 import { pluralize } from './operator/sizes.ts'
 import { nodesOf } from './ring.ts'
@@ -17,12 +17,12 @@ export interface Health {
 export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): Health {
   const shards = summariseShards(nodes, map)
   const served = shards.every(({ leader }) => leader !== null)
-  const lagging = assessGroups<ShardStatus>(nodes).flatMap(laggingVoters)
-  const laggingIn = (shard: number): string[] =>
-    lagging.flatMap(({ group, node }) => (group === shard ? node : []))
+  const lags = new Map(assessGroups<ShardStatus>(nodes).map((health) => [health.group, describeLag(health)]))
   const checks = [
     ...nodes.map(nodeCheck),
-    ...shards.map((shard) => shardCheck(shard, nodesOf(map, shard.group).length, laggingIn(shard.group))),
+    ...shards.map((shard) =>
+      shardCheck(shard, nodesOf(map, shard.group).length, lags.get(shard.group) ?? []),
+    ),
   ]
   const forming = map.slots.some((shard) => shard === 0)
   const all = forming
@@ -40,8 +40,16 @@ function nodeCheck(node: ListedNode): HealthCheck {
   return { name, ok: true, detail: node.clientAddress }
 }
 
+function describeLag(group: GroupHealth): string[] {
+  const [behind, declining] = [laggingVoters(group, ['behind']), laggingVoters(group, ['declining'])]
+  return [
+    ...(behind.length > 0 ? [`a snapshot is due at ${behind.join(', ')}`] : []),
+    ...(declining.length > 0 ? [`no space for entries at ${declining.join(', ')}`] : []),
+  ]
+}
+
 /** `hosts` is the number of replicas according to the map, whereas `shard` only covers nodes that responded. */
-function shardCheck(shard: ShardSummary, hosts: number, lagging: readonly string[]): HealthCheck {
+function shardCheck(shard: ShardSummary, hosts: number, lags: readonly string[]): HealthCheck {
   const name = `shard ${shardName(shard.group)}`
   if (shard.replicas === 0) return { name, ok: false, detail: 'no reachable node hosts it' }
   if (shard.leader === null) return { name, ok: false, detail: 'no serving leader' }
@@ -49,7 +57,6 @@ function shardCheck(shard: ShardSummary, hosts: number, lagging: readonly string
   if (shard.failing.length > 0) return { name, ok: false, detail: `${led}; ${shard.failing.join('; ')}` }
   if (shard.replicas < hosts)
     return { name, ok: false, detail: `${led}; ${shard.replicas} of ${hosts} replicas reachable` }
-  if (lagging.length > 0)
-    return { name, ok: false, detail: `${led}; a snapshot is due at ${lagging.join(', ')}` }
+  if (lags.length > 0) return { name, ok: false, detail: [led, ...lags].join('; ') }
   return { name, ok: true, detail: `${led}, ${pluralize(shard.replicas, 'replica')}` }
 }

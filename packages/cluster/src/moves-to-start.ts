@@ -7,6 +7,7 @@ import type { PlannedMove } from './placement-plan.ts'
  * Returns the moves that may start now, in order, within these limits:
  * - At most `plan.movesAtOnce` changes are open in total.
  * - Each node receives one replica at a time.
+ * - A declining replica is replaced only while no other change is open, because the space that one frees may suffice for the others.
  * - A move that has to wait reserves its target nodes, so later moves cannot take them.
  *
  * Open changes for which `isOverdue` returns true are exempt from the limits.
@@ -36,6 +37,7 @@ export function movesToStart(
     const joining = move.nodes.filter((node) => replicas.every((replica) => replica.node !== node))
     // Skip the move without reserving its nodes, so that a group with a stuck change does not block other groups.
     if (taken.has(move.group)) continue
+    if (move.why === 'full' && open + chosen.length > 0) break
     taken.add(move.group)
     if (!joining.some((node) => busy.has(node))) chosen.push(move)
     for (const node of joining) busy.add(node)

@@ -6,8 +6,12 @@ import {
   type GroupId,
   isSuperseded,
   type MapGroup,
+  META_GROUP,
+  type ReplicaState,
+  replicaState,
   type ShardMap,
 } from '@quorate/protocol'
+import { DiskBudget } from './disk-budget.ts'
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
 import type { PlacementViews, PlannedMove } from './placement-plan.ts'
@@ -47,6 +51,8 @@ export interface DraftShard {
   readonly incarnations: ReadonlyMap<DirId, number>
   /** Members whose replica is damaged. */
   quarantined: readonly DraftNode[]
+  /** Members whose replica declines entries. */
+  declining: readonly DraftNode[]
   /** True if the planner must not change the members, because an operator's move or the rollback of a change determines them. */
   isFixed: boolean
   /** The shard's last planned move. It can still be amended, because nothing has been copied yet. */
@@ -69,6 +75,7 @@ export class PlacementDraft {
   readonly receivers: readonly DraftNode[]
   readonly byDirId: ReadonlyMap<DirId, DraftNode>
   readonly shards: readonly DraftShard[]
+  readonly budget: DiskBudget
   readonly #moves: DraftMove[] = []
   /** Incremented on every change to the placement. */
   version = 0
@@ -111,6 +118,7 @@ export class PlacementDraft {
       .toSorted((one, other) => (one.dirId < other.dirId ? -1 : 1))
     this.receivers = this.allNodes.filter(({ mayJoin }) => mayJoin)
     this.byDirId = new Map(this.allNodes.map((draftNode) => [draftNode.dirId, draftNode]))
+    this.budget = new DiskBudget(groups, views)
     this.shards = groups.map((group) => this.#shardOf(group, views))
   }
 
@@ -133,6 +141,7 @@ export class PlacementDraft {
     const move = { shard, before: shard.members, quarantined: shard.quarantined, nodes, why }
     this.#moves.push(move)
     shard.last = move
+    for (const node of nodes) if (!shard.members.includes(node)) this.budget.allocate(shard.id, node.dirId)
     this.#place(shard, nodes)
     return true
   }
@@ -142,6 +151,8 @@ export class PlacementDraft {
     const nodes = withReplacement(shard.members, from, to)
     const { last } = shard
     if (last === null || !this.needsNoExtraCopy(shard, from, to)) return this.move(shard, nodes, why)
+    if (!last.before.includes(from)) this.budget.release(shard.id, from.dirId)
+    if (!last.before.includes(to)) this.budget.allocate(shard.id, to.dirId)
     last.nodes = nodes
     this.#place(shard, nodes)
     if (sameMembers(nodes, last.before)) {
@@ -155,18 +166,24 @@ export class PlacementDraft {
    * Whether replacing `from` with `to` needs no extra copying. This holds if the last planned move can add `to` instead of `from`, or if
    * `to` keeps a replica that the move would have removed.
    */
-  needsNoExtraCopy({ last }: DraftShard, from: DraftNode, to: DraftNode): boolean {
+  needsNoExtraCopy({ id, last }: DraftShard, from: DraftNode, to: DraftNode): boolean {
     if (last === null) return false
+    // A declining replica is replaced only on a node that is known to have the space.
+    if (last.why === 'full' && this.budget.fits(id, to.dirId) !== true) return false
     return last.before.includes(to) ? !last.quarantined.includes(to) : !last.before.includes(from)
   }
 
-  /** Whether a majority of `nodes` is live. New members are assumed to be live, because only live nodes may join. */
-  hasQuorum({ members, quarantined }: DraftShard, nodes: readonly DraftNode[] = members): boolean {
-    const live = nodes.filter(
-      (draftNode) =>
-        !members.includes(draftNode) || (draftNode.isReachable && !quarantined.includes(draftNode)),
-    )
-    return live.length * 2 > nodes.length
+  /** Whether a majority of `nodes` is live. A declining replica counts, because it takes entries again when its group needs it. */
+  hasQuorum(shard: DraftShard, nodes: readonly DraftNode[] = shard.members): boolean {
+    return nodes.filter((node) => stateOf(shard, node) !== 'silent').length * 2 > nodes.length
+  }
+
+  /**
+   * Whether the node is known to lack the space for a move that only improves the spread or the balance. Such moves would otherwise fill a
+   * node again as soon as its declining replicas are gone. The meta group is too small to matter.
+   */
+  lacksSpace({ id }: DraftShard, { dirId }: DraftNode): boolean {
+    return id !== META_GROUP && this.budget.fits(id, dirId) === false
   }
 
   /**
@@ -176,10 +193,17 @@ export class PlacementDraft {
     shard: Pick<DraftShard, 'id' | 'members'>,
     staying: readonly DraftNode[],
     count: number,
+    candidates: readonly DraftNode[] = this.receivers,
   ): DraftNode[] {
     const chosen: DraftNode[] = []
     while (chosen.length < count) {
-      const draftNode = this.#pickNewMember(shard, [...staying, ...chosen], staying.length + count, chosen)
+      const draftNode = this.#pickNewMember(
+        shard,
+        [...staying, ...chosen],
+        staying.length + count,
+        chosen,
+        candidates,
+      )
       if (draftNode === null) break
       chosen.push(draftNode)
     }
@@ -191,13 +215,14 @@ export class PlacementDraft {
     present: readonly DraftNode[],
     size: number,
     chosen: readonly DraftNode[],
+    candidates: readonly DraftNode[],
   ): DraftNode | null {
     const penalties: number[] = []
     let best: DraftNode | null = null
     let minPenalty = Infinity
     let load = 0
     let rank = 0
-    for (const draftNode of this.receivers) {
+    for (const draftNode of candidates) {
       const known = penalties[draftNode.domainClass]
       if (known !== undefined && (known > minPenalty || (known === minPenalty && draftNode.load > load)))
         continue
@@ -232,8 +257,17 @@ export class PlacementDraft {
       .filter(({ incarnation }) => change === null || isUndone || change.target.includes(incarnation))
       .flatMap(({ node }) => this.byDirId.get(node) ?? [])
     const quarantined = members.filter(({ dirId }) => views.isQuarantined(id, dirId))
+    const declining = members.filter(({ dirId }) => views.isDeclining(id, dirId))
     const incarnations = new Map(replicas.map(({ node, incarnation }) => [node, incarnation]))
-    const shard: DraftShard = { id, members: [], incarnations, quarantined, isFixed: isUndone, last: null }
+    const shard: DraftShard = {
+      id,
+      members: [],
+      incarnations,
+      quarantined,
+      declining,
+      isFixed: isUndone,
+      last: null,
+    }
     this.#place(shard, members)
     return shard
   }
@@ -243,8 +277,9 @@ export class PlacementDraft {
       draftNode.shards.delete(shard)
       draftNode.load -= 1
     }
-    // Forget the quarantine of removed members, because a node that rejoins gets a new replica.
+    // Forget the state of removed members, because a node that rejoins gets a new replica.
     shard.quarantined = shard.quarantined.filter((draftNode) => nodes.includes(draftNode))
+    shard.declining = shard.declining.filter((draftNode) => nodes.includes(draftNode))
     shard.members = nodes.toSorted((one, other) => (one.dirId < other.dirId ? -1 : 1))
     for (const draftNode of nodes) {
       draftNode.shards.add(shard)
@@ -253,6 +288,14 @@ export class PlacementDraft {
     this.version += 1
   }
 }
+
+/** Returns the state of the shard's replica on the node. A new member counts as current, because it votes only once it has caught up. */
+export const stateOf = ({ members, quarantined, declining }: DraftShard, node: DraftNode): ReplicaState =>
+  replicaState({
+    isInContact: node.isReachable || !members.includes(node),
+    isLive: !quarantined.includes(node),
+    isDeclining: declining.includes(node),
+  })
 
 /**
  * Whether the node was wiped and its old directory is still a member. Adding the node would then give two of three votes to one machine,

@@ -11,6 +11,19 @@ export interface PlacementViews {
   readonly mayJoin: (node: DirId) => boolean
   /** Whether this replica is damaged and has to be rebuilt. */
   readonly isQuarantined: (group: GroupId, node: DirId) => boolean
+  /** Whether this replica takes no entries, because its disk is nearly full. It is neither lost nor damaged, and it still votes. */
+  readonly isDeclining: (group: GroupId, node: DirId) => boolean
+  /** Whether this replica has declined entries for long enough to be replaced. */
+  readonly hasDeclinedTooLong: (group: GroupId, node: DirId) => boolean
+  /** Returns the node's last report; null if there is none, as from a release up to 0.7.0. */
+  readonly spaceOf: (node: DirId) => NodeSpace | null
+}
+
+export interface NodeSpace {
+  readonly freeBytes: number
+  readonly reserveBytes: number
+  /** The bytes of entries in each of the node's replicas, at the time of `freeBytes`. */
+  readonly sizes: ReadonlyMap<GroupId, number>
 }
 
 export interface PlannedMove {

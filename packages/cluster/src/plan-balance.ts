@@ -19,7 +19,7 @@ interface Exchange {
   readonly to: DraftNode
 }
 
-function bestExchange({ receivers }: PlacementDraft, shard: DraftShard): Exchange | null {
+function bestExchange(draft: PlacementDraft, shard: DraftShard): Exchange | null {
   const { members } = shard
   let lowest = spreadPenalty(members, members.length)
   let best: Exchange | null = null
@@ -28,11 +28,12 @@ function bestExchange({ receivers }: PlacementDraft, shard: DraftShard): Exchang
     const staying = members.filter((node) => node !== from)
     if (spreadPenalty(staying, members.length) >= lowest) continue
     const penalties: number[] = []
-    for (const to of receivers) {
+    for (const to of draft.receivers) {
       if (members.includes(to)) continue
       const penalty = (penalties[to.domainClass] ??= spreadPenalty([...staying, to], members.length))
       if (penalty > lowest || (penalty === lowest && (best === null || gainOf({ from, to }) <= gainOf(best))))
         continue
+      if (draft.lacksSpace(shard, to)) continue
       lowest = penalty
       best = { from, to }
     }
@@ -43,8 +44,8 @@ function bestExchange({ receivers }: PlacementDraft, shard: DraftShard): Exchang
 const gainOf = ({ from, to }: Exchange): number => from.load - to.load
 
 /**
- * Moves replicas from the most loaded to the least loaded nodes, until their replica counts differ by at most one or labels prevent further
- * moves. A shard with a single replica is not moved until there are nodes for two more replicas.
+ * Moves replicas from the most loaded to the least loaded nodes, until their replica counts differ by at most one or labels or disk space
+ * prevent further moves. A shard with a single replica is not moved until there are nodes for two more replicas.
  */
 export function balanceNodes(draft: PlacementDraft, copies: number): void {
   const isMovable = (shard: DraftShard): boolean =>
@@ -88,7 +89,9 @@ function moveOneReplica(
       if (from.load !== load || refused.has(to.domainClass)) continue
       const shard = pickShardToMove(draft, from, to, isMovable)
       if (shard === null) {
-        if (![...from.shards].some((one) => one.members.includes(to))) refused.add(to.domainClass)
+        // Another node of the class may take a shard that `to` already hosts, or has no space for.
+        if (![...from.shards].some((one) => one.members.includes(to) || draft.lacksSpace(one, to)))
+          refused.add(to.domainClass)
         continue
       }
       const before = shard.members
@@ -130,6 +133,7 @@ function pickShardToMove(
       ? -1
       : (shard.incarnations.get(from.dirId) ?? Infinity)
     if (best !== null && rank >= lowest) continue
+    if (draft.lacksSpace(shard, to)) continue
     best = shard
     lowest = rank
   }

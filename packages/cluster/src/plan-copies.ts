@@ -1,17 +1,21 @@
 // Plans the moves that give each shard the right number of healthy replicas, by replacing, adding and removing replicas.
+import { replicaState } from '@quorate/protocol'
 import {
   withoutPredecessorsOf,
   hasWipedPredecessor,
   type PlacementDraft,
   type DraftShard,
   type DraftNode,
+  stateOf,
 } from './placement-draft.ts'
+import type { PlacementViews } from './placement-plan.ts'
 import { spreadPenalty } from './spread.ts'
 
+/** Repair gives up only the replicas that are silent for good, so a node counts as in contact until it is lost. */
 const isHealthy =
   ({ quarantined }: DraftShard) =>
   (node: DraftNode): boolean =>
-    !node.isLost && !quarantined.includes(node)
+    replicaState({ isInContact: !node.isLost, isLive: !quarantined.includes(node) }) !== 'silent'
 
 /** Nodes with a higher priority are replaced first. */
 const repairPriority = ({ isLost, isWiped }: DraftNode): number => Number(isLost) + Number(isWiped)
@@ -65,6 +69,25 @@ function repair(
   else draft.noteBlocker(`shard ${shard.id} needs another node to replace ${damaged[0]?.name}`)
 }
 
+/**
+ * Replaces the replicas that have declined entries for too long, one in each move (rule 52). Unlike a damaged replica, such a replica is
+ * never removed before its replacement exists, because its vote and its log may still be needed.
+ */
+export function replaceDeclining(draft: PlacementDraft, { hasDeclinedTooLong }: PlacementViews): void {
+  for (const shard of draft.shards)
+    for (const full of shard.declining) {
+      if (shard.isFixed || stateOf(shard, full) !== 'declining') continue
+      if (!hasDeclinedTooLong(shard.id, full.dirId)) continue
+      const staying = shard.members.filter((node) => node !== full)
+      const withSpace = draft.receivers.filter(({ dirId }) => draft.budget.fits(shard.id, dirId) === true)
+      const joining = draft.pickNewMembers(shard, staying, 1, withSpace)
+      if (joining.length === 0)
+        draft.noteBlocker(`shard ${shard.id} needs a node with space to replace ${full.name}`)
+      else if (!draft.move(shard, [...staying, ...joining], 'full'))
+        draft.noteBlocker(`shard ${shard.id} has no quorum`)
+    }
+}
+
 /** Adds replicas to under-replicated shards, starting with the shard that has the fewest. */
 export function addCopies(draft: PlacementDraft, copies: number): void {
   const joining = draft.allNodes.filter(isCandidate).length
@@ -105,8 +128,8 @@ const oddSize = (copies: number, { members }: DraftShard, joining: number): numb
   oddAtMost(Math.min(copies, members.length + joining - members.filter(isCandidate).length))
 
 /**
- * Returns the best `count` members. Members are dropped in this order: damaged, unreachable, drained, with a full or unhealthy disk, worst
- * for the spread over failure domains, most loaded. A full follower may be far behind, and the smaller group could not commit without it.
+ * Returns the best `count` members. Members are dropped in this order: damaged, unreachable, declining, drained, with a full or unhealthy
+ * disk, worst for the spread over failure domains, most loaded. The change would wait for a member that is not current (rule 9).
  */
 function keepBest(shard: DraftShard, members: readonly DraftNode[], count: number): DraftNode[] {
   const staying = [...members]
@@ -114,6 +137,7 @@ function keepBest(shard: DraftShard, members: readonly DraftNode[], count: numbe
   const ranks = (node: DraftNode): number[] => [
     Number(healthy(node)),
     Number(node.isReachable),
+    Number(stateOf(shard, node) === 'current'),
     Number(node.mayHost),
     Number(node.mayJoin),
     spreadPenalty(

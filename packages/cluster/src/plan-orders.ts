@@ -1,10 +1,17 @@
 // Plans the changes that operators have requested: manual moves and node drains.
-import { type ClusterPlan, type GroupId, limits, type RequestedMove } from '@quorate/protocol'
+import {
+  type ClusterPlan,
+  type GroupId,
+  hasCurrentMajority,
+  limits,
+  type RequestedMove,
+} from '@quorate/protocol'
 import {
   withoutPredecessorsOf,
   type PlacementDraft,
   type DraftShard,
   type DraftNode,
+  stateOf,
 } from './placement-draft.ts'
 
 export interface ManualMove {
@@ -43,7 +50,10 @@ function findBlocker(draft: PlacementDraft, shard: DraftShard, targets: readonly
     return ineligible.isDrained
       ? `${ineligible.name} is being drained`
       : `${ineligible.name} cannot accept a replica now`
-  return draft.hasQuorum(shard) && draft.hasQuorum(shard, targets) ? null : 'it has no quorum'
+  if (!draft.hasQuorum(shard) || !draft.hasQuorum(shard, targets)) return 'it has no quorum'
+  const states = targets.map((node) => stateOf(shard, node))
+  const full = targets[states.indexOf('declining')]
+  return full === undefined || hasCurrentMajority(states) ? null : `the disk of ${full.name} is full`
 }
 
 export function planManualMoves(draft: PlacementDraft, orders: readonly ManualMove[]): void {

@@ -4,16 +4,17 @@
 // A quarantined replica is replaced on another node. If there is none, the group drops the replica and adds a new one on the same node.
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { balanceNodes, spreadShards } from './plan-balance.ts'
-import { addCopies, removeCopies, repairShards } from './plan-copies.ts'
+import { addCopies, removeCopies, repairShards, replaceDeclining } from './plan-copies.ts'
 import { drainNodes, planManualMoves, acceptManualMoves } from './plan-orders.ts'
 import { PlacementDraft } from './placement-draft.ts'
 import type { PlacementPlan, PlacementViews } from './placement-plan.ts'
 
 /**
  * Returns the membership changes that make this map match the plan. They are ordered by purpose: repairs, replica counts, manual moves,
- * drains, spread by labels, load balance. Without `isAutomatic`, only manual moves and drains are planned.
+ * drains, declining replicas, spread by labels, load balance. Without `isAutomatic`, only manual moves and drains are planned.
  *
- * Every change preserves a live quorum. Planning again from the result yields no moves, unless the nodes or manual moves have changed.
+ * Every change preserves a live quorum. Planning again from the result yields no moves, unless the nodes, their free space or the manual
+ * moves have changed.
  */
 export function planPlacement(
   map: ShardMap,
@@ -25,7 +26,7 @@ export function planPlacement(
   const draft = new PlacementDraft(map, groups, plan, views)
   const outage = detectOutage(draft)
   if (outage !== null) return { moves: [], waits: outage }
-  planRequiredMoves(draft, plan, isAutomatic)
+  planRequiredMoves(draft, plan, views, isAutomatic)
   if (!isAutomatic) return { moves: draft.moves, waits: draft.waits }
   const { moves, version } = draft
   const silent = draft.allNodes.find(({ isReachable, load }) => !isReachable && load > 0)
@@ -35,8 +36,17 @@ export function planPlacement(
   return { moves, waits: draft.waits ?? `replicas will be rebalanced when ${silent.name} is reachable again` }
 }
 
-/** Plans repairs, replica counts, manual moves and drains, and repeats until nothing changes. */
-function planRequiredMoves(draft: PlacementDraft, plan: ClusterPlan, isAutomatic: boolean): void {
+/**
+ * Plans repairs, replica counts, manual moves, drains and replacements, and repeats until nothing changes. The loop terminates because each
+ * move fixes a shard's members, brings their number closer to the plan, or removes a damaged, drained or declining replica, and a new
+ * replica is none of these.
+ */
+function planRequiredMoves(
+  draft: PlacementDraft,
+  plan: ClusterPlan,
+  views: PlacementViews,
+  isAutomatic: boolean,
+): void {
   let version: number
   do {
     version = draft.version
@@ -49,12 +59,13 @@ function planRequiredMoves(draft: PlacementDraft, plan: ClusterPlan, isAutomatic
     }
     planManualMoves(draft, orders)
     drainNodes(draft)
+    if (isAutomatic) replaceDeclining(draft, views)
   } while (version !== draft.version)
 }
 
 /**
  * Alternates spreading and balancing, because balancing may enable a better spread. The loop terminates because each round improves the
- * spread, or improves the balance without worsening the spread.
+ * spread, or improves the balance without worsening the spread. A lack of space only rules moves out.
  */
 function planRebalance(draft: PlacementDraft, plan: ClusterPlan): void {
   let version: number

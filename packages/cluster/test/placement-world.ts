@@ -49,6 +49,10 @@ export function mapOf(
   return { ...empty, epoch: 1, nodes: upTo(nodes).map(nodeOf), nextIncarnation: incarnation, groups }
 }
 
+const SHARD_BYTES = 800
+const REPLICA_DISK_BYTES = 1_000
+const RESERVE_BYTES = 3_000
+
 export class PlacementWorld {
   map: ShardMap
   plan: ClusterPlan
@@ -61,6 +65,10 @@ export class PlacementWorld {
   readonly full = new Set<DirId>()
   /** Incarnations of damaged replicas. */
   readonly quarantined = new Set<number>()
+  /** Incarnations of replicas that have declined entries for long enough. */
+  readonly declining = new Set<number>()
+  /** For the nodes that report their space, how many more replicas fit beside twice the reserve. */
+  readonly room = new Map<DirId, number>()
   /** For each group with an open change the nodes that come, and those that hosted it before. */
   readonly underWay = new Map<
     GroupId,
@@ -80,6 +88,22 @@ export class PlacementWorld {
     isReachable: (node) => this.remembered.has(node) || !this.#isSilent(node),
     mayJoin: (node) => !this.#isSilent(node) && !this.full.has(node),
     isQuarantined: (group, node) => this.#isQuarantined(group, node),
+    isDeclining: (group, node) => this.#isDeclining(group, node),
+    hasDeclinedTooLong: (group, node) => this.#isDeclining(group, node),
+    spaceOf: (node) => {
+      const room = this.room.get(node)
+      if (room === undefined) return null
+      const sizes = new Map(shardsOf(this.map).map(({ group }) => [group, SHARD_BYTES]))
+      return { freeBytes: 2 * RESERVE_BYTES + room * REPLICA_DISK_BYTES, reserveBytes: RESERVE_BYTES, sizes }
+    },
+  }
+
+  /** Fills the node's disk, so that the replicas of its shards decline entries. */
+  fill(at: number): void {
+    this.full.add(dirId(at))
+    this.room.set(dirId(at), -5)
+    for (const { node, incarnation } of shardsOf(this.map).flatMap(({ replicas }) => replicas))
+      if (node === dirId(at)) this.declining.add(incarnation)
   }
 
   /** Puts the nodes on these machines, in their order. */
@@ -122,6 +146,8 @@ export class PlacementWorld {
     expect(hosts.filter(isLive).length * 2, label).toBeGreaterThan(hosts.length)
     expect(nodes.filter(isLive).length * 2, label).toBeGreaterThan(nodes.length)
     for (const node of coming) {
+      const room = this.room.get(node)
+      if (room !== undefined) this.room.set(node, room - 1)
       expect(this.views.mayJoin(node), label).toBe(true)
       expect(this.plan.drained, label).not.toContain(node)
       const [newest, ...others] = this.map.nodes.filter(
@@ -173,6 +199,14 @@ export class PlacementWorld {
 
   #isSilent(node: DirId): boolean {
     return this.silent.has(node) || this.lost.has(node)
+  }
+
+  #isDeclining(id: number, node: DirId): boolean {
+    if (this.declining.size === 0) return false
+    return (
+      this.#group(id)?.replicas.some((one) => one.node === node && this.declining.has(one.incarnation)) ===
+      true
+    )
   }
 
   #isQuarantined(id: number, node: DirId): boolean {

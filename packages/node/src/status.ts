@@ -263,6 +263,8 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly state: 'live' | 'stopped' | 'condemned' | 'removed'
   /** Why the replica is not `live`. */
   readonly reason: string | null
+  /** Present while the replica has no space for entries. */
+  readonly declining?: boolean
   /** For example `leader` or `follower`. */
   readonly role: string
   /** The current Raft term. */

@@ -168,7 +168,7 @@ export const errorCodes = [
   'REPLICA_STOPPED',
   /**
    * The leader does not respond, and no reachable replica can prove that its data is within `maxAge`. If `maxAge` is not set, no replica
-   * has caught up since it started.
+   * with disk space has caught up since it started.
    * @outcome not-done
    * @do Retry, or raise `maxAge`.
    */

@@ -154,4 +154,6 @@ export const peerFrameTypes = {
   readRoundAnswer: 0x5e,
   /** part of a log entry: see [Fragments](packages/protocol/README.md#fragments) */
   fragment: 0x5f,
+  /** MessagePack `[freeBytes, reserveBytes, [group, bytes, ...], [group, declining ms, ...]]` */
+  space: 0x60,
 } as const

@@ -1,6 +1,7 @@
 // Determines from the nodes' status documents whether groups are served and replicas are healthy. Clients, CLI commands, probes and tests
 // all use this module, so they agree on which groups are served (docs/operations/commands.md, "Looking at a cluster").
 import { type GroupId, META_GROUP } from './identity.ts'
+import { type ReplicaState, replicaState } from './replica-state.ts'
 
 /** The fields of a node's status document that determine whether a replica serves its group. */
 export interface ReplicaStatus {
@@ -10,6 +11,10 @@ export interface ReplicaStatus {
   readonly role: string
   readonly term: number
   readonly servesReads: boolean
+  readonly declining?: boolean
+  readonly voters?: readonly string[]
+  readonly firstIndex?: number
+  readonly lastIndex?: number
 }
 
 /** A node's name and replicas, as reported in its status document. */
@@ -65,6 +70,27 @@ export function assessGroups<Replica extends ReplicaStatus>(
     .toSorted((one, other) => one.group - other.group)
 }
 
+/**
+ * Returns the state of a replica whose node has answered. It is behind if it needs a snapshot, because the leader's log no longer has its
+ * next entry. A lag in entries would not tell, because the nodes answer at different times.
+ */
+export function reportedState(replica: ReplicaStatus, leader: ReplicaStatus | null): ReplicaState {
+  const { state, declining = false, lastIndex = Infinity } = replica
+  const isCaughtUp = lastIndex + 1 >= (leader?.firstIndex ?? 0)
+  return replicaState({ isLive: state === 'live', isDeclining: declining, isCaughtUp })
+}
+
+/** Returns the nodes whose voters run, but cannot help to commit for one of these reasons. Only a leader knows who the voters are. */
+export const laggingVoters = (
+  { leader, replicas }: GroupHealth,
+  states: readonly ReplicaState[] = ['behind', 'declining'],
+): string[] =>
+  replicas
+    .filter(
+      (one) => leader?.voters?.includes(one.node) === true && states.includes(reportedState(one, leader)),
+    )
+    .map(({ node }) => node)
+
 /** Returns the groups that have no serving leader. It checks the meta group, the groups in `map` and the groups that the nodes report. */
 export function unservedGroups(nodes: readonly NodeReplicas[], map: MapOfGroups): GroupId[] {
   return assessGroups(nodes, { groups: [{ group: META_GROUP }, ...map.groups] })
@@ -89,7 +115,10 @@ export function isServingLeader({ state, role, servesReads }: ReplicaStatus): bo
 }
 
 /** A replica's view of its own state and of its leader. */
-export interface ReplicaReadiness extends Pick<ReplicaStatus, 'state' | 'role' | 'servesReads'> {
+export interface ReplicaReadiness extends Pick<
+  ReplicaStatus,
+  'state' | 'role' | 'servesReads' | 'declining'
+> {
   /** Why the replica is not live. */
   readonly reason: string | null
   /** The leader's name or replica id; null if the replica has no contact with a leader. */
@@ -100,9 +129,11 @@ export interface ReplicaReadiness extends Pick<ReplicaStatus, 'state' | 'role' |
 export function replicaCheck(group: GroupId, replica: ReplicaReadiness | undefined): HealthCheck {
   const name = group === META_GROUP ? 'meta group' : `shard ${group}`
   if (replica === undefined) return healthCheck(name, false, 'not up yet')
-  const { state, reason, role, leader, servesReads } = replica
+  const { state, reason, role, leader, servesReads, declining = false } = replica
   if (state !== 'live') return healthCheck(name, false, reason === null ? state : `${state}: ${reason}`)
   if (role === 'leader')
     return healthCheck(name, servesReads, servesReads ? 'leads' : 'elected, not serving yet')
-  return healthCheck(name, leader !== null, leader === null ? 'no contact with a leader' : role)
+  const own = replicaState({ isInContact: leader !== null, isDeclining: declining })
+  if (own === 'current') return healthCheck(name, true, role)
+  return healthCheck(name, false, own === 'silent' ? 'no contact with a leader' : 'has no space for entries')
 }

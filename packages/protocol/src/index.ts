@@ -164,6 +164,8 @@ export {
   type GroupHealth,
   isServingLeader,
   assessGroups,
+  laggingVoters,
+  reportedState,
   type PlacedReplica,
   replicaCheck,
   type ReplicaReadiness,
@@ -171,7 +173,7 @@ export {
   servingLeader,
   unservedGroups,
 } from './health.ts'
-export { hasCurrentMajority, type ReplicaState, replicaState } from './replica-state.ts'
+export { hasCurrentMajority, hasSpaceFor, type ReplicaState, replicaState } from './replica-state.ts'
 
 // Versions, feature bits and levels, which let different releases interoperate.
 export {
@@ -229,6 +231,7 @@ export {
   levelFromFeatures,
   levelsOfFormat,
   peerFeatures,
+  PEER_SPACE_REPORTS,
 } from './levels.ts'
 export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 

@@ -35,6 +35,8 @@ export const levelsOfFormat = (format: (typeof formatsByLevel)[number]): readonl
 const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048 | (2 ** 19)
 /** The node decodes log positions above the safe integers. Releases up to 0.7.0 refuse a frame with such a position. */
 export const PEER_LONG_LOGS = 256
+/** The node reads `space` frames. Releases up to 0.7.0 close a link that carries one. */
+export const PEER_SPACE_REPORTS = 2
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. Releases up to 0.6.0 neither set nor read them. */
@@ -45,6 +47,7 @@ const CLUSTER_LEVEL_MAX = 127
 export const peerFeatures = (level: number = LEVEL, clusterLevel: number = 0): number =>
   RELEASED_BITS +
   PEER_LONG_LOGS +
+  PEER_SPACE_REPORTS +
   (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) +
   level * LEVEL_UNIT
 

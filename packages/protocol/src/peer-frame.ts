@@ -124,6 +124,18 @@ export type PeerFrame =
       readonly request: SlotRequest
     }
   | { readonly type: 'slotAnswer'; readonly requestId: number; readonly answer: SlotAnswer }
+  | SpaceReport
+
+/** The sender's disk space, for the members of the meta group. Requires a peer that announces `PEER_SPACE_REPORTS`. */
+export interface SpaceReport {
+  readonly type: 'space'
+  readonly freeBytes: number
+  readonly reserveBytes: number
+  /** The size of the entries in each of the sender's replicas. */
+  readonly sizes: readonly (readonly [group: GroupId, bytes: number])[]
+  /** The replicas that decline entries, and for how long they have done so. */
+  readonly declining: readonly (readonly [group: GroupId, ms: number])[]
+}
 
 /** One run of a node on a data directory: its boot number, its random run id and its `recoveredLog`. */
 export type RunRecord = readonly [boot: number, life: number, recoveredLog: number]

@@ -32,3 +32,14 @@ export function replicaState(observed: ReplicaObservation): ReplicaState {
 /** Returns true if voters in these states can commit an entry without waiting for one of them to recover. */
 export const hasCurrentMajority = (voters: readonly ReplicaState[]): boolean =>
   2 * voters.filter((state) => state === 'current').length > voters.length
+
+/** A node declines entries below half of its reserve. The distance to this multiple keeps replicas from moving back and forth. */
+const RESERVES_KEPT = 2
+/** An allowance for the rows that LevelDB keeps until it compacts them. In a large shard, they would outweigh the reserve. */
+const DISK_BYTES_PER_BYTE = 1.25
+
+/** Returns true if the disk can take replicas with this many bytes of entries, and stay far from declining. */
+export const hasSpaceFor = (
+  disk: { readonly freeBytes: number; readonly reserveBytes: number },
+  bytes: number,
+): boolean => disk.freeBytes - DISK_BYTES_PER_BYTE * bytes >= RESERVES_KEPT * disk.reserveBytes

@@ -14,7 +14,7 @@ import {
   startAgain,
   startEmpty,
 } from './repair-steps.ts'
-import { hasMajorityWithout } from './voters.ts'
+import { fullVotersNeededWithout, hasMajorityWithout } from './voters.ts'
 
 type Repair = Pick<Finding, 'means' | 'do'>
 
@@ -80,6 +80,12 @@ function repairOf(node: NodeView, view: ClusterView, info: ClusterInfo): Repair 
       means: 'a shard has no majority without it, so its replicas cannot be rebuilt',
       do: startOr(node, 'see docs/operations/tasks.md, "When most copies are lost"'),
     }
+  const full = fullVotersNeededWithout(name, info).join(', ')
+  if (full !== '')
+    return {
+      means: `its replicas cannot be rebuilt, because a shard now needs ${full}, which has no space to catch up`,
+      do: startOr(node, `free space on the disk of ${full}`),
+    }
   if (isMovingAway(node, view) && isReplaceable(name, view, info))
     return {
       means: `the repair is under way: ${pluralize(replicas, 'replica')} ${replicas === 1 ? 'is' : 'are'} left to rebuild`,
@@ -98,6 +104,7 @@ function repairOf(node: NodeView, view: ClusterView, info: ClusterInfo): Repair 
 /** Returns why the cluster will not rebuild the node's replicas by itself, or null. */
 function obstacleOf(node: NodeView, view: ClusterView, info: ClusterInfo): string | null {
   if (!hasMajorityWithout(node.name, info)) return 'a shard has no majority without it'
+  if (fullVotersNeededWithout(node.name, info).length > 0) return 'a shard needs a node whose disk is full'
   if (isOutage(view))
     return 'its replicas are not replaced while more than a third of the nodes are lost, which suggests a network failure'
   if (!isReplaceable(node.name, view, info))

@@ -1,8 +1,8 @@
 // Checks the free space, the health and the speed of each node's disk.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { assessGroups } from '@quorate/protocol'
+import { assessGroups, laggingVoters } from '@quorate/protocol'
 import { sum } from '../cache-totals.ts'
-import { laggingVoters, type ListedNode } from '../cluster-status.ts'
+import type { ListedNode } from '../cluster-status.ts'
 import { humanBytes } from '../operator/sizes.ts'
 import { type Check, type Finding, withPlan } from './finding.ts'
 import { retire, startEmpty } from './repair-steps.ts'
@@ -24,10 +24,9 @@ export const fullDisks: Check = ({ nodes }) =>
     const snapshotBytes = snapshotBytesOf(id, nodes)
     const wantedBytes = wantedFreeBytes(node, snapshotBytes)
     const isShort = disk !== undefined && disk.freeBytes < wantedBytes
-    // Older nodes report no sizes, and a quota does not show in the free bytes.
-    const amount = isShort ? humanBytes(FREE_FACTOR * wantedBytes - disk.freeBytes) : 'space'
-    const free = `free ${amount} on the disk of ${id} or enlarge it, but delete no file in its data directory`
-    if (lowOnSpace)
+    if (!lowOnSpace && !isShort) return []
+    const free = freeSpace(id, nodes)
+    if (lowOnSpace || disk === undefined)
       return [
         {
           level: 'wrong',
@@ -38,7 +37,6 @@ export const fullDisks: Check = ({ nodes }) =>
           do: free,
         },
       ]
-    if (!isShort) return []
     if (disk.freeBytes < disk.reserveBytes + snapshotBytes && snapshotBytes > 0)
       return [
         {
@@ -61,6 +59,18 @@ export const fullDisks: Check = ({ nodes }) =>
     ]
   })
 
+/** Returns the step that gives the node enough space to catch up, and to end the findings about its disk. */
+export function freeSpace(name: string, nodes: readonly ListedNode[]): string {
+  const step = (amount: string): string =>
+    `free ${amount} on the disk of ${name} or enlarge it, but delete no file in its data directory`
+  const node = nodes.find(({ id }) => id === name)
+  // Older nodes report no sizes, and a quota does not show in the free bytes.
+  if (node?.state === 'unreachable' || node?.disk === undefined) return step('space')
+  const wantedBytes = wantedFreeBytes(node, snapshotBytesOf(name, nodes))
+  const { freeBytes } = node.disk
+  return step(freeBytes < wantedBytes ? humanBytes(FREE_FACTOR * wantedBytes - freeBytes) : 'space')
+}
+
 /** Returns the free bytes below which a disk is reported: the reserve, and at least as much again. */
 function wantedFreeBytes({ disk, shards }: NodeStatus, snapshotBytes: number): number {
   const reserveBytes = disk?.reserveBytes ?? 0
@@ -68,11 +78,11 @@ function wantedFreeBytes({ disk, shards }: NodeStatus, snapshotBytes: number): n
   return reserveBytes + Math.max(reserveBytes, growthBytes, snapshotBytes)
 }
 
-/** Returns the size of all snapshots that the node needs. They arrive together, and LevelDB frees the replaced rows only later. */
+/** Returns the size of all snapshots that the node may need. They arrive together, and LevelDB frees the replaced rows only later. */
 const snapshotBytesOf = (name: string, nodes: readonly ListedNode[]): number =>
   sum(
     assessGroups<ShardStatus>(nodes)
-      .filter((group) => laggingVoters(group).some(({ node }) => node === name))
+      .filter((group) => laggingVoters(group).includes(name))
       .map(({ leader }) => leader?.bytes ?? 0),
   )
 

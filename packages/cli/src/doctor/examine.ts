@@ -19,7 +19,7 @@ import {
   singleCopies,
   blockedMoves,
 } from './plan-checks.ts'
-import { failingReplicas, laggingReplicas } from './replica-checks.ts'
+import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
 import {
   evictedQueues,
   fullDatabases,
@@ -64,8 +64,12 @@ export const checks: Readonly<Record<string, Check>> = {
   'certificates are believed': invalidCertificates,
   /** A certificate that expires within three weeks, or a CA within three months. */
   'certificates hold': expiringCertificates,
-  /** A stopped or quarantined replica, or a voter that needs a snapshot. */
-  'replicas are sound': (info) => [...failingReplicas(info), ...laggingReplicas(info)],
+  /** A stopped or quarantined replica, or a voter that needs space or a snapshot. */
+  'replicas are sound': (info) => [
+    ...failingReplicas(info),
+    ...decliningReplicas(info),
+    ...laggingReplicas(info),
+  ],
   /** A shard with too few copies. */
   'copies are complete': underReplicatedShards,
   /** Moves that are still paused. */

@@ -4,6 +4,7 @@ import { sum } from '../cache-totals.ts'
 import { nodesOf } from '../ring.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards, withPlan } from './finding.ts'
 import {
+  hasSpaceForShard,
   isAbsent,
   isFormerDirectory,
   placeCopies,
@@ -144,6 +145,13 @@ function remedy(
     )
   }
   const receivers = receiversOf(view, info)
+  const full = receivers.filter(({ name }) =>
+    shared.every(
+      ({ group }) => !nodesOf(info.map, group).includes(name) && !hasSpaceForShard(name, group, info),
+    ),
+  )
+  if (suffice(receivers) && !suffice(receivers.filter((node) => !full.includes(node))))
+    return `free space on the disk of ${full.map(({ name }) => name).join(', ')}, which must keep twice its reserve beside a copy`
   // A moving shard has its old and its new copies, so its spread cannot be judged until the move ends.
   if (suffice(receivers) || shared.some(({ isMoving }) => isMoving))
     return placeCopies(view, view.replaceAfterMs > 0 || view.underWay.length + view.next.length > 0)

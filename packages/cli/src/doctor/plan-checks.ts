@@ -10,6 +10,7 @@ import {
   startNewNodes,
   unreachableNames,
   upgrade,
+  waitsForSpace,
 } from './repair-steps.ts'
 
 /** With fewer nodes, no shard survives a failure. */
@@ -73,7 +74,8 @@ export const blockedMoves: Check = withPlan((view, info) => {
     do: 'wait: slots move on once that has ended; to leave them where they are: quorate rebalance cancel',
   } as const
   return [
-    ...(waits === null || isHostMissing ? [] : [ofReplicas]),
+    // `decliningReplicas` reports a wait for space.
+    ...(waits === null || isHostMissing || waitsForSpace(view) ? [] : [ofReplicas]),
     ...(slots?.waits == null ? [] : [ofSlots]),
   ]
 })

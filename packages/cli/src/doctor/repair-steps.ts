@@ -1,7 +1,7 @@
 // The steps that several findings advise, and the conditions under which they work (docs/operations/tasks.md).
 import type { ClusterView, NodeView } from '@quorate/client'
 import type { ShardStatus } from '@quorate/node'
-import { META_GROUP, supersededName } from '@quorate/protocol'
+import { hasSpaceFor, META_GROUP, supersededName } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import type { ClusterInfo } from './finding.ts'
 
@@ -82,6 +82,18 @@ export function isReplaceable(name: string, view: ClusterView, info: ClusterInfo
 /** Returns the running moves, and the planned moves unless they are paused. */
 export const comingMoves = ({ underWay, next, paused }: ClusterView): ClusterView['next'] =>
   paused ? underWay : [...underWay, ...next]
+
+/** Returns false if the node is known to lack the space that the planner asks for (docs/correctness.md, rule 52). */
+export function hasSpaceForShard(name: string, group: number, { nodes, shards }: ClusterInfo): boolean {
+  const node = nodes.find(({ id }) => id === name)
+  const disk = node?.state === 'unreachable' ? undefined : node?.disk
+  const bytes = shards.find((shard) => shard.group === group)?.bytes ?? 0
+  return disk === undefined || group === META_GROUP || hasSpaceFor(disk, bytes)
+}
+
+/** Whether a declining replica has no node to move to. Only the planner's words show that. */
+export const waitsForSpace = ({ waits }: ClusterView): boolean =>
+  waits?.includes('a node with space') === true
 
 /** Returns the nodes whose replica of one of the groups is in this state. */
 export const hostsWith = (

@@ -1,9 +1,21 @@
-// Checks for replicas that are stopped, quarantined or far behind (docs/operations/tasks.md, "When a shard has stopped").
+// Checks for replicas that are stopped, quarantined, declining or far behind (docs/operations/tasks.md, "When a shard has stopped").
 import type { ShardStatus } from '@quorate/node'
-import { assessGroups, META_GROUP } from '@quorate/protocol'
-import { laggingVoters } from '../cluster-status.ts'
+import { assessGroups, laggingVoters, META_GROUP, type ReplicaState } from '@quorate/protocol'
+import { humanDuration } from '../operator/sizes.ts'
+import { nodesOf } from '../ring.ts'
+import { freeSpace } from './disk-checks.ts'
 import { type Check, type ClusterInfo, type Finding, formatShards } from './finding.ts'
-import { comingMoves, FOLLOW_COPIES, hostsWith, receiversOf, restart, startEmpty } from './repair-steps.ts'
+import {
+  comingMoves,
+  FOLLOW_COPIES,
+  hasSpaceForShard,
+  hostsWith,
+  receiversOf,
+  restart,
+  startEmpty,
+  startNewNodes,
+  waitsForSpace,
+} from './repair-steps.ts'
 import { isDispensable, isMajorityWithout, listVoters } from './voters.ts'
 
 type Repair = Pick<Finding, 'means' | 'do'>
@@ -59,13 +71,58 @@ function replace(name: string, group: number, info: ClusterInfo): string {
 }
 
 /** Reports voters that need a snapshot. `fullDisks` reports a disk that has no space for it. */
-export const laggingReplicas: Check = ({ nodes }) => {
-  const lagging = assessGroups<ShardStatus>(nodes).flatMap(laggingVoters)
-  return [...new Set(lagging.map(({ node }) => node))].map((name) => ({
+export const laggingReplicas: Check = (info) =>
+  shardsByNode('behind', info).map(([name, groups]) => ({
     level: 'wrong',
     node: name,
-    what: `${name} is far behind in ${formatShards(lagging.flatMap(({ node, group }) => (node === name ? group : [])))}`,
+    what: `${name} is far behind in ${formatShards(groups)}`,
     means: 'until it has installed a snapshot, each of these shards survives one failure less',
     do: `wait: the leader sends the snapshot once the disk of ${name} has space; if this lasts, check its log and its network`,
   }))
+
+/** Reports voters that decline entries, and whether the cluster replaces them. */
+export const decliningReplicas: Check = (info) =>
+  shardsByNode('declining', info).map(([name, groups]) => ({
+    level: 'wrong',
+    node: name,
+    what: `${name} has no space for the entries of ${formatShards(groups)}`,
+    ...repairOfDeclining(name, groups, info),
+  }))
+
+function repairOfDeclining(name: string, groups: readonly number[], info: ClusterInfo): Repair {
+  const { view, nodes, map } = info
+  const risk = 'each of these shards survives one failure less'
+  const free = freeSpace(name, nodes)
+  if (typeof view === 'string') return { means: risk, do: free }
+  const moves = comingMoves(view).filter(({ going, cancelled }) => going.includes(name) && cancelled !== true)
+  const staying = groups.filter((group) => !moves.some((move) => move.group === group))
+  if (staying.length === 0)
+    return { means: 'the repair is under way: these replicas move to other nodes', do: FOLLOW_COPIES }
+  const blocked = (why: string, ...others: string[]): Repair => ({
+    means: `${risk}, and the replicas stay, because ${why}`,
+    do: [free, ...others].join('; to move the replicas instead, '),
+  })
+  if (view.replaceAfterMs === 0) return blocked('--replace-after is 0')
+  if (view.paused) return blocked('moves are paused', 'run: quorate rebalance resume')
+  const receivers = receiversOf(view, info).map((node) => node.name)
+  const hasTarget = (group: number): boolean =>
+    receivers.some((one) => !nodesOf(map, group).includes(one) && hasSpaceForShard(one, group, info))
+  const noTarget = blocked('no node without a copy would keep twice its reserve', startNewNodes(info))
+  if (!staying.every(hasTarget)) return noTarget
+  const versions = new Set(nodes.flatMap((node) => (node.state === 'unreachable' ? [] : node.version)))
+  if (versions.size > 1)
+    return { means: `${risk}; the replicas may stay until all nodes are upgraded`, do: free }
+  if (waitsForSpace(view)) return noTarget
+  return {
+    means: `${risk}; the replicas move to other nodes after ${humanDuration(view.replaceAfterMs)}`,
+    do: free,
+  }
+}
+
+function shardsByNode(state: ReplicaState, { nodes }: ClusterInfo): [string, number[]][] {
+  const shards = new Map<string, number[]>()
+  for (const health of assessGroups<ShardStatus>(nodes))
+    for (const name of laggingVoters(health, [state]))
+      shards.set(name, [...(shards.get(name) ?? []), health.group])
+  return [...shards]
 }

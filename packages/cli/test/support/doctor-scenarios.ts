@@ -168,6 +168,13 @@ export const scenarios: readonly Scenario[] = [
     inject: steps(fillDisk('n2', 0.2), outrunLog),
   },
   {
+    check: 'replicas are sound',
+    fault: 'a full follower has no node to move to',
+    shards: 1,
+    inject: fillDisk('n2', 0.2),
+    choice: /move the replicas instead/,
+  },
+  {
     check: 'nodes are heard',
     fault: 'a disk is lost while another is full',
     inject: steps(fillDisk('n2', 0.9), kill('n3')),

@@ -60,7 +60,10 @@ export interface ShardHealth {
 
 /** The result of {@link Cache.health}. */
 export interface Health {
-  /** `ok`: everything is up. `degraded`: every shard is served, but something is down. `unavailable`: a shard has no leader. */
+  /**
+   * `ok`: everything is up. `degraded`: every shard is served, but something is down, far behind or out of space. `unavailable`: a shard
+   * has no leader.
+   */
   readonly status: 'ok' | 'degraded' | 'unavailable'
   /** Every node of the shard map. */
   readonly nodes: readonly {

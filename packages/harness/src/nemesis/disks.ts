@@ -11,6 +11,8 @@ const OPERATIONS = ['write', 'sync', 'syncDirectory'] as const
 const OPERATIONS_MAX = 40
 /** The most free space left on a "full" disk, which is enough for a few more batches. */
 const FREE_BYTES_MAX = 262_144
+/** In a simulated run, a disk often stays full for longer than `replaceAfter`, so that the node's replicas are replaced. */
+const FULL_MS_MAX = { virtual: 14_000, real: 6_000 } as const
 
 export const diskSlow: Fault = fault({
   name: 'disk-slow',
@@ -61,7 +63,7 @@ export const diskFull: Fault = fault({
     if (node === null) return null
     // A real run has few faults, so it always fills the disk completely. With some space left, the fault might have no effect.
     const free = lab.kind === 'real' || random.chance(0.3) ? 0 : random.below(FREE_BYTES_MAX)
-    return { node, free, for: random.wholeBetween(2_000, 6_000) }
+    return { node, free, for: random.wholeBetween(2_000, FULL_MS_MAX[lab.kind]) }
   },
   strike: async ({ lab }, { node, free }) =>
     effectOf(`no space on ${node}`, [node], await lab.disks.fill(node, free)),

@@ -46,6 +46,7 @@ import { PeerTransport } from '../replication/links/peer-transport.ts'
 import type { LocalIdentity } from '../replication/links/peer-acceptor.ts'
 import { ReplicationMonitor } from '../control/members/replication-monitor.ts'
 import { ClusterLevel } from '../control/members/cluster-level.ts'
+import { SpaceReporter } from '../control/members/space-reporter.ts'
 import { FailureReporter } from '../control/members/failure-reporter.ts'
 import { LeaderBalancer } from '../control/members/leader-balancer.ts'
 import { RoundTrips } from '../replication/heartbeat/round-trips.ts'
@@ -143,6 +144,7 @@ export class NodeDeps implements NodeContext {
 
   // Replicas and their state on disk.
   readonly reclaimer: SpaceReclaimer
+  readonly followerSpace: FollowerSpace = new FollowerSpace(this)
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
   readonly nearClients: NearClients
@@ -169,6 +171,7 @@ export class NodeDeps implements NodeContext {
   readonly slotMover: SlotMover
 
   readonly #announcer = new AddressAnnouncer(this)
+  readonly #spaceReporter = new SpaceReporter(this)
   readonly #idleGc: IdleGc
   readonly transfers: TransferTracker = new TransferTracker(() => this.now())
   readonly #leaderChangeLogger: LeaderChangeLogger
@@ -294,6 +297,8 @@ export class NodeDeps implements NodeContext {
     this.roundTrips.tick(now)
     if (this.eligibility.checkDisk()) this.quiet.mapChanged()
     this.quiet.tick()
+    this.followerSpace.tick()
+    this.#spaceReporter.tick()
     this.meta.tick()
     this.failureReports.tick()
     this.planBroadcast.tick()
@@ -382,7 +387,7 @@ export class NodeDeps implements NodeContext {
       quiet: this.quiet,
       memory: this.memory,
       reserve: new DiskReserve(this),
-      followerSpace: new FollowerSpace(this),
+      followerSpace: this.followerSpace,
       checkpoints: this.checkpointer,
       snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,

@@ -82,7 +82,8 @@ export class PeerDispatcher implements PeerTransportListener {
         if (this.#isMetaLeader(peer)) deps.placement.downtimesReceived(frame.silences)
         return
       case 'findings':
-        if (this.#isMember(peer)) deps.placement.failureReportReceived(peer, frame)
+      case 'space':
+        if (this.#isMember(peer)) deps.placement.nodeReportReceived(peer, frame)
         return
       case 'load':
         if (this.#isMember(peer)) deps.balancer.loadReceived(peer, caller.hello.boot, frame)

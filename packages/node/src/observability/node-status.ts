@@ -135,9 +135,11 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
   const now = deps.now()
-  const shards = [...deps.replicas.all()].map((hosted) =>
-    shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(hosted.replica.group)),
-  )
+  const shards = [...deps.replicas.all()].map((hosted): ShardStatus => {
+    const { group } = hosted.replica
+    const status = shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group))
+    return deps.followerSpace.isDeclining(group) ? { ...status, declining: true } : status
+  })
   const slotMoves = deps.slotMoves.moves.map(({ id, from, to, slots, back }) => {
     return { move: id, from, to, left: slots.length, back }
   })

@@ -30,6 +30,7 @@ export interface ReadinessInfo {
   readonly replicaOf: (group: number) => HostedReplica | undefined
   /** Returns true if the group's replica has caught up with the commit index at least once since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
+  readonly isDeclining: (group: number) => boolean
   /** Returns true if a transfer of the group's leadership has just begun. */
   readonly isTransferring: (group: number) => boolean
   readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
@@ -61,6 +62,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
       const replica = deps.replicas.get(group)?.replica
       return replica !== undefined && deps.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
     },
+    isDeclining: (group) => deps.followerSpace.isDeclining(group),
     isTransferring: (group) => deps.transfers.isRecent(group),
     quarantined: deps.replicas.quarantined(),
     isFilling: deps.copies.isFilling,
@@ -119,13 +121,16 @@ function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {
 }
 
 function groupCheck(
-  { replicaOf, hasCaughtUp, isTransferring, quarantined }: ReadinessInfo,
+  { replicaOf, hasCaughtUp, isDeclining, isTransferring, quarantined }: ReadinessInfo,
   group: number,
   isArriving: boolean,
 ): ReadinessCheck {
   const replica = replicaOf(group)
   const quarantinedReplica = quarantined.find((one) => one.group === group)
-  const found = replicaCheck(group, replica === undefined ? undefined : replicaStateOf(replica))
+  const found = replicaCheck(
+    group,
+    replica === undefined ? undefined : replicaReadinessOf(replica, isDeclining(group)),
+  )
   const { name } = found
   if (isArriving) return healthCheck(name, true, 'being copied to this node')
   if (replica === undefined && quarantinedReplica !== undefined)
@@ -139,6 +144,16 @@ function groupCheck(
   return found
 }
 
-function replicaStateOf({ condition, reason, raft }: HostedReplica): ReplicaReadiness {
-  return { state: condition, reason, role: raft.role, leader: raft.leader, servesReads: raft.servesReads }
+function replicaReadinessOf(
+  { condition, reason, raft }: HostedReplica,
+  declining: boolean,
+): ReplicaReadiness {
+  return {
+    state: condition,
+    reason,
+    role: raft.role,
+    leader: raft.leader,
+    servesReads: raft.servesReads,
+    declining,
+  }
 }

@@ -114,6 +114,7 @@ describe('readiness', () => {
   }
   const facts: ReadinessInfo = {
     lowOnSpace: false,
+    isDeclining: () => false,
     mayLead: true,
     clusterId: 'c',
     dirId: 'd',

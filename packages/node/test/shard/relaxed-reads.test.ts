@@ -90,6 +90,7 @@ function shardOf(world: World): Shard {
       staleAge: () => world.age,
       hasCaughtUp: () => world.hasCaughtUp,
     },
+    followerSpace: { isDeclining: () => false },
     rounds: { next: 1, wait: () => {} },
     turn: {
       at: () => {

@@ -255,6 +255,7 @@ export interface MoveView {
  * Why a shard moves.
  *
  * - `lost`, `condemned`: a copy is lost or damaged.
+ * - `full`: a copy has no space for entries.
  * - `copies`: the shard has too few or too many copies.
  * - `drain`: a node is being emptied.
  * - `labels`: copies needlessly share a zone or host.
@@ -265,6 +266,7 @@ export interface MoveView {
 export type MoveReason =
   | 'lost'
   | 'condemned'
+  | 'full'
   | 'copies'
   | 'drain'
   | 'labels'

@@ -39,6 +39,7 @@ export function isAllowedOnChannel(frame: PeerFrame, channel: Channel): boolean 
     case 'operated':
     case 'findings':
     case 'silences':
+    case 'space':
     case 'slotMoves':
     case 'slotRequest':
       return channel === 'control'

@@ -154,6 +154,12 @@ const table: FrameTable<PeerFrame> = {
   operated: record({ requestId: natural, json: answerJson }),
   findings: record({ quarantined: list(u32), silent: list(identity) }),
   silences: record({ silences: flatList(2, tuple(identity, natural)) }),
+  space: record({
+    freeBytes: natural,
+    reserveBytes: natural,
+    sizes: flatList(2, tuple(u32, natural)),
+    declining: flatList(2, tuple(u32, natural)),
+  }),
   slotMoves: record({ epoch: natural, moves: slotMoves }),
   slotRequest: record({ requestId: natural, group: u32, request: rest(slotRequest) }),
   slotAnswer: record({ requestId: natural, answer: rest(slotAnswer) }),

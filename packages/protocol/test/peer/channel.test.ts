@@ -33,6 +33,7 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   operate: ['control'],
   operated: ['control'],
   findings: ['control'],
+  space: ['control'],
   addressHint: ['control'],
   silences: ['control'],
   slotMoves: ['control'],

@@ -236,6 +236,13 @@ const rarePeerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
     quarantined: fc.array(group),
     silent: fc.array(identity),
   }),
+  fc.record({
+    type: fc.constant('space' as const),
+    freeBytes: natural,
+    reserveBytes: natural,
+    sizes: fc.array(fc.tuple(group, natural)),
+    declining: fc.array(fc.tuple(group, natural)),
+  }),
   fc.record({ type: fc.constant('silences' as const), silences: fc.array(fc.tuple(identity, natural)) }),
   fc.record({
     type: fc.constant('slotMoves' as const),

@@ -14,7 +14,7 @@ export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'quarantinedGroups'>
   readonly meta: Pick<MetaGroup, 'replica'>
-  readonly placement: Pick<Placement, 'failureReportReceived' | 'silences'>
+  readonly placement: Pick<Placement, 'nodeReportReceived' | 'silences'>
   readonly pairs: Pick<PeerTransport, 'send'>
 }
 
@@ -51,7 +51,7 @@ export class FailureReporter {
     this.#hadFailures = hasFailures
     const frame = { type: 'findings' as const, quarantined, silent }
     for (const node of map.hostsOf(META_GROUP))
-      if (node === self) placement.failureReportReceived(self, frame)
+      if (node === self) placement.nodeReportReceived(self, frame)
       else pairs.send(node, frame)
   }
 

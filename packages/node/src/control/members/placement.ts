@@ -1,5 +1,6 @@
 // Decides which replica to move next, while this node leads the meta group (docs/internals/shards.md, "Members of a group"). In this file,
 // a move is always a replica move. Slot moves are in slot-placement.ts.
+import assert from 'node:assert/strict'
 import {
   type StartedMove,
   clusterView,
@@ -33,6 +34,7 @@ import { FailureDetector } from './failure-detector.ts'
 import { FailureReportTable } from './failure-report-table.ts'
 import type { NodeViews } from './node-views.ts'
 import { SlotPlacement } from './slot-placement.ts'
+import { SpaceReportTable } from './space-report-table.ts'
 
 export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
@@ -43,6 +45,7 @@ export class Placement {
   readonly #deps: PlacementDeps
   readonly #failureDetector: FailureDetector
   readonly #failureReports = new FailureReportTable()
+  readonly #spaceReports = new SpaceReportTable()
   readonly #slots: SlotPlacement
   #ticks = 0
   /** The tick at which each pending membership change was first seen. */
@@ -52,7 +55,7 @@ export class Placement {
   /** New nodes that get no replicas yet, each with its deadline (in ticks) for publishing its labels. */
   readonly #labelsDue = new Map<DirId, number>()
   #proposed: (StartedMove & { readonly group: GroupId }) | null = null
-  /** The moves to start now, in order. */
+  /** The moves to start now, in order. Invariant: at most one for each group, because a group has one open change at a time (rule 8). */
   #toStart: PlannedMove[] = []
   /**
    * The planned moves that follow `#toStart`. They start as earlier moves finish, because replanning after every move would be too slow in
@@ -80,6 +83,7 @@ export class Placement {
     for (const [node, tick] of this.#labelsDue)
       if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
     this.#failureReports.tick()
+    this.#spaceReports.tick()
     this.#slots.tick()
     const observers = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isActive))
     this.#failureDetector.tickAsLeader(map.nodes, (node) =>
@@ -112,6 +116,7 @@ export class Placement {
   /** Called at each tick while this node hosts the meta group and does not lead it. */
   follow(): void {
     this.#failureDetector.tickAsFollower()
+    this.#spaceReports.tick()
   }
 
   /** How long each silent node has been silent, in ms. The next leader continues from these values. */
@@ -123,7 +128,7 @@ export class Placement {
     this.#failureDetector.applyLeaderReport(silences)
   }
 
-  /** Called when this node gains or loses the leadership. Resets the planning state, but keeps the node downtimes. */
+  /** Called when this node gains or loses the leadership. Resets the planning state, but keeps the downtimes and space reports. */
   clear(): void {
     this.#failureDetector.roleChanged()
     this.#failureReports.clear()
@@ -135,8 +140,9 @@ export class Placement {
     this.#queued = []
   }
 
-  failureReportReceived(from: DirId, failureReports: Extract<PeerFrame, { type: 'findings' }>): void {
-    this.#failureReports.received(from, failureReports)
+  nodeReportReceived(from: DirId, report: Extract<PeerFrame, { type: 'findings' | 'space' }>): void {
+    if (report.type === 'space') this.#spaceReports.received(from, report)
+    else this.#failureReports.received(from, report)
   }
 
   /** Called when the report of a shard's leader was applied. */
@@ -187,6 +193,8 @@ export class Placement {
       replaceAfterMs > 0 && this.#isOpenFor(change, replaceAfterMs)
     const started = movesToStart(map, plan.plan, this.#queued, isOverdue)
     this.#queued = this.#queued.filter((move) => !started.includes(move))
+    const groups = started.map(({ group }) => group)
+    assert(new Set(groups).size === groups.length, `two moves of one group start together: ${groups.join()}`)
     const [first, ...others] = started
     this.#toStart = others
     if (first !== undefined) return this.#assign(map, first)
@@ -242,11 +250,17 @@ export class Placement {
 
   #views(): PlacementViews {
     const { nodes } = this.#deps
+    const { replaceAfterMs } = this.#deps.settings
+    const space = this.#spaceReports
     return {
       isReachable: nodes.isActive,
       mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#failureDetector.isLost(node),
       isQuarantined: (group, node) => this.#failureReports.isQuarantined(group, node),
+      isDeclining: (group, node) => space.decliningMs(group, node) !== null,
+      hasDeclinedTooLong: (group, node) =>
+        replaceAfterMs > 0 && (space.decliningMs(group, node) ?? 0) >= replaceAfterMs,
+      spaceOf: (node) => space.spaceOf(node),
     }
   }
 
@@ -273,7 +287,7 @@ export class Placement {
   }
 }
 
-/** A membership change whose target includes a lost or quarantined replica is cancelled after this long. */
+/** A membership change that waits for a lost, quarantined or declining replica is cancelled after this long. */
 const CANCEL_MS = 10_000
 
 /** The number of ticks between two runs of the replica planner (one second). */

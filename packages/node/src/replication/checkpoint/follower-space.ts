@@ -4,7 +4,7 @@
 // The follower begins only at half of its reserve. Disks that fill together reach their reserves at about the same time, and each of them
 // must then get the deletions that free it.
 import { type DirId, type GroupId, limits, type MapGroup, META_GROUP } from '@quorate/protocol'
-import type { AppendRequest } from '@quorate/raft'
+import type { AppendRequest, Raft } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
@@ -21,10 +21,22 @@ interface UncommittedEntry {
   readonly at: number
 }
 
+/** A replica's state from the time at which its node ran short of space. */
+interface Shortage {
+  isDeclining: boolean
+  /** The count only pauses while the group needs the replica, or a flapping peer would put off the replacement for ever. */
+  decliningTicks: number
+  /** The replica's last index when a snapshot did not fit, or null. Until its log grows, the replica still needs that snapshot. */
+  readonly refusedAtIndex: number | null
+}
+
 export interface FollowerSpaceDeps extends Pick<NodeContext, 'self' | 'now' | 'event'> {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'criticallyLowOnSpace'>
   readonly map: { group(id: GroupId): MapGroup | null }
   readonly peerHealth: Pick<PeerHealth, 'eligibilityOf' | 'lastContactAt'>
+  readonly replicas: {
+    all(): Iterable<{ readonly replica: { readonly group: GroupId; readonly raft: Raft } }>
+  }
 }
 
 export class FollowerSpace {
@@ -34,6 +46,8 @@ export class FollowerSpace {
   /** True from the first declined entries until the reserve is free again. */
   #hasReported = false
   readonly #uncommitted = new Map<GroupId, UncommittedEntry>()
+  /** Empty on a node with space. Each tick drops the replicas that the node no longer hosts. */
+  #shortages = new Map<GroupId, Shortage>()
 
   constructor(deps: FollowerSpaceDeps) {
     this.#deps = deps
@@ -45,10 +59,52 @@ export class FollowerSpace {
     if (this.#hasReported && !storage.lowOnSpace) this.#hasReported = false
     if (!storage.criticallyLowOnSpace || group === META_GROUP) return false
     if (append !== undefined) this.#observe(group, append)
-    if (!this.#othersHaveSpace(group) || this.#isStalled(group)) return false
+    if (this.#isNeeded(group)) return false
     if (!this.#hasReported) event({ code: 'entries_declined' })
     this.#hasReported = true
     return true
+  }
+
+  /** Called when the disk has no space for a snapshot. That keeps a replica from taking entries even with half of the reserve free. */
+  snapshotRefused(group: GroupId, lastIndex: number): void {
+    this.#shortages.set(group, { ...this.#shortageOf(group), refusedAtIndex: lastIndex })
+  }
+
+  /** Notes which replicas would decline an entry now, so that the state of an idle shard is known before its next write. */
+  tick(): void {
+    const { storage, replicas } = this.#deps
+    const isCritical = storage.criticallyLowOnSpace
+    if (!isCritical && this.#shortages.size === 0) return
+    const shortages = new Map<GroupId, Shortage>()
+    for (const { replica } of replicas.all()) {
+      const { group, raft } = replica
+      if (group === META_GROUP || raft.role === 'leader') continue
+      const shortage = this.#shortageOf(group)
+      shortage.isDeclining =
+        shortage.refusedAtIndex === raft.lastIndex || (isCritical && !this.#isNeeded(group))
+      if (shortage.isDeclining) shortage.decliningTicks += 1
+      if (shortage.isDeclining || storage.lowOnSpace) shortages.set(group, shortage)
+    }
+    this.#shortages = shortages
+  }
+
+  isDeclining(group: GroupId): boolean {
+    return this.#shortages.get(group)?.isDeclining === true
+  }
+
+  /** The groups whose replicas decline entries, and for how long each has done so. */
+  get decliningMs(): (readonly [GroupId, number])[] {
+    return [...this.#shortages]
+      .filter(([, { isDeclining }]) => isDeclining)
+      .map(([group, { decliningTicks }]) => [group, decliningTicks * limits.heartbeatMs])
+  }
+
+  #shortageOf(group: GroupId): Shortage {
+    return this.#shortages.get(group) ?? { isDeclining: false, decliningTicks: 0, refusedAtIndex: null }
+  }
+
+  #isNeeded(group: GroupId): boolean {
+    return !this.#othersHaveSpace(group) || this.#isStalled(group)
   }
 
   /** The map decides, because the configuration of a replica that takes no entries becomes outdated. */

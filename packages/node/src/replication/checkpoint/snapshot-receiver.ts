@@ -155,7 +155,10 @@ export class SnapshotReceiver {
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
     // The new rows need space alongside the old rows until they replace them. Filling the disk would affect every replica of the node.
     const { storage } = this.#deps
-    if (storage.lowOnSpace && !storage.hasHeadroomAfter(incoming.bytes)) return 'refused'
+    if (storage.lowOnSpace && !storage.hasHeadroomAfter(incoming.bytes)) {
+      this.#host.followerSpace.snapshotRefused(this.#replica.group, this.#replica.raft.lastIndex)
+      return 'refused'
+    }
     if (this.#host.followerSpace.declinesEntries(this.#replica.group)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
     if (chunk.rows.length > 0) await store.stage(this.#replica.group, incoming.generation, chunk.rows)

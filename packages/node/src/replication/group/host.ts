@@ -102,6 +102,9 @@ export interface ReplicaHost {
   readonly followerSpace: {
     /** Returns true while the disk is nearly full, and the group can commit without this node. */
     declinesEntries(group: GroupId, append?: AppendRequest): boolean
+    snapshotRefused(group: GroupId, lastIndex: number): void
+    /** Returns true if the replica had no space for entries, or for the snapshot that it needs, at the last tick. */
+    isDeclining(group: GroupId): boolean
   }
   readonly checkpoints: Checkpoints
   readonly snapshotThrottle: {

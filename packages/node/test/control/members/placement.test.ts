@@ -76,7 +76,7 @@ class Leader {
   #notify(): void {
     for (const at of nodes)
       if (at === 1 || !this.#misses(1).includes(dirId(at)))
-        this.placement.failureReportReceived(dirId(at), {
+        this.placement.nodeReportReceived(dirId(at), {
           type: 'findings',
           quarantined: [],
           silent: this.#misses(at),

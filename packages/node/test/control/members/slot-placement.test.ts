@@ -34,6 +34,9 @@ class Cluster {
     isReachable: () => true,
     mayJoin: (dirId) => this.fit.some((at) => node(at).dirId === dirId),
     isQuarantined: () => false,
+    isDeclining: () => false,
+    hasDeclinedTooLong: () => false,
+    spaceOf: () => null,
   }
 
   constructor(slots: Partial<SlotPlan>, plan: Partial<ClusterPlan> = {}) {

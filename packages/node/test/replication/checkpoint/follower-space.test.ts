@@ -145,3 +145,30 @@ it('a group keeps serving, and shrinks to its nearly full follower only when tha
   await cluster.until('it is the only voter', () => full.shard(1)?.voters.length === 1)
   expect(await cluster.served()).toBe(full)
 })
+
+it('a declining follower is not ready, and redirects stale reads while it hears a leader', async () => {
+  const { cluster, client, leader, full } = await startWithFollowerAt(DISK_BYTES)
+  await cluster.wait(client.set('k', 'old'))
+  await cluster.converged()
+  leave(full, 2 * MIB)
+  await cluster.until('it declines', () => full.shard(1)?.declining === true)
+  await cluster.wait(client.del('k'))
+  // The follower must learn that the deletion committed without it, or it would consider itself needed.
+  await cluster.run(1_500)
+  const reader = await cluster.client(full.name)
+  const read = () => cluster.wait(reader.relaxed({ consistency: 'stale', maxAge: null }, 'k'))
+  expect(codeOf(await read())).toBe('refused TOO_OLD')
+  expect(full.node?.readiness()).toContainEqual({
+    name: 'shard 1',
+    ok: false,
+    detail: 'has no space for entries',
+  })
+  // The nodes still hear each other, so the follower goes on declining, but no election succeeds.
+  const lost = vi.spyOn(Replica.prototype, 'receive').mockReturnValue()
+  onTestFinished(() => lost.mockRestore())
+  leader.crash({ powerLoss: false })
+  leader.start()
+  await cluster.run(2_000)
+  expect(full.shard(1)).toMatchObject({ declining: true, leader: null })
+  expect(valueIn(await read())).toBe('old')
+})

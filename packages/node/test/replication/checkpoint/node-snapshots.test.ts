@@ -111,8 +111,10 @@ describe('a follower behind the compacted log', () => {
     await cluster.run(3_000)
     expect(follower.node?.status().lowOnSpace).toBe(true)
     expect([follower.shard(1)?.snapshotsInstalled, follower.halted]).toEqual([0, null])
+    expect(follower.shard(1)?.declining).toBe(true)
     follower.disk.capacityBytes = enough
     await cluster.converged()
+    await cluster.until('it takes entries again', () => follower.shard(1)?.declining === undefined)
     expect(follower.shard(1)?.snapshotsInstalled).toBe(1)
   })
 

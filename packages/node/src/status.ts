@@ -100,6 +100,8 @@ export interface NodeStatus {
     readonly heardMsAgo: number | null
     /** The shortest round trip to that node in the last 10 to 20 s. Absent if there was none, or if this node was saturated. */
     readonly roundTripMs?: number
+    /** How often the link to that node has come back after a loss or 0.6 s of silence, without a restart. Absent if it has not. */
+    readonly interruptions?: RecentCount
   }[]
   /** One item for each replica on this node. */
   readonly shards: readonly ShardStatus[]
@@ -311,6 +313,8 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly stateHash: string
   /** True for a leader that can answer reads. */
   readonly servesReads: boolean
+  /** The elections that this replica has won after a leader was lost. Transfers do not count. Absent if there was none. */
+  readonly electionsWon?: RecentCount
   /** How far the log clock is ahead of the wall clock. Only a leader reports it, and only above one second. */
   readonly clockLeadMs?: number
 }
@@ -356,4 +360,12 @@ export interface LockFigures extends Readonly<LockCounts> {
   readonly held: number
   /** Waiting lock requests. */
   readonly waiters: number
+}
+
+/** How often something has happened in the last ten minutes. */
+export interface RecentCount {
+  /** At most 100. */
+  readonly count: number
+  /** The time since it last happened. */
+  readonly lastMsAgo: number
 }

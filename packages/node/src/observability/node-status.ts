@@ -137,7 +137,10 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const now = deps.now()
   const shards = [...deps.replicas.all()].map((hosted): ShardStatus => {
     const { group } = hosted.replica
-    const status = shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group))
+    const status = {
+      ...shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(group)),
+      ...deps.recentElections.statusOf(hosted.replica, now),
+    }
     return deps.followerSpace.isDeclining(group) ? { ...status, declining: true } : status
   })
   const slotMoves = deps.slotMoves.moves.map(({ id, from, to, slots, back }) => {
@@ -175,7 +178,13 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
       const heardMsAgo = lastContactAt === null ? null : Math.round(now - lastContactAt)
       const roundTripMs = deps.roundTrips.of(node.dirId)
-      return { ...node, heardMsAgo, ...(roundTripMs !== null && { roundTripMs }) }
+      const interruptions = deps.pairs.interruptionsOf(node.dirId)
+      return {
+        ...node,
+        heardMsAgo,
+        ...(roundTripMs !== null && { roundTripMs }),
+        ...(interruptions !== null && { interruptions }),
+      }
     }),
     shards: [...shards, ...deps.replicas.quarantined().map(quarantinedStatus)].toSorted(
       (left, right) => left.group - right.group,

@@ -28,6 +28,8 @@ export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
     send(peer: DirId, frame: PeerFrame): void
     /** Returns the peer's boot number if the links in both directions are up, otherwise null. */
     linkedBoot(peer: DirId): number | null
+    /** Returns false while this node's link to the peer is down or silent. */
+    reaches(peer: DirId): boolean
   }
 }
 
@@ -139,7 +141,8 @@ export class ClusterBus {
       const boot = this.#deps.pairs.linkedBoot(dirId)
       const peer = boot === null ? this.#peers.get(dirId) : this.#peerOf(dirId, boot)
       if (peer === undefined) continue
-      if (boot === null) this.#endStream(peer)
+      // A silent link stays open for seconds, and publishers must not wait that long for its confirmations.
+      if (boot === null || !this.#deps.pairs.reaches(dirId)) this.#endStream(peer)
       else if (peer.out === null) this.#beginStream(peer)
     }
   }

@@ -50,6 +50,7 @@ function world(peer: 'linked' | 'unlinked' | 'none' = 'linked'): World {
     pairs: {
       send: (_: string, frame: unknown) => sent.push(frame),
       linkedBoot: () => (peer === 'linked' ? 1 : null),
+      reaches: () => peer === 'linked',
     },
   }
   const broker = new Broker(deps as unknown as BrokerDeps, 0)

@@ -100,6 +100,8 @@ export class LinkWorld {
   met: Uint8Array | null = null
   /** While this is false, the accepting node's log syncs nothing. */
   syncs = true
+  /** Returns the address of a link's next dial. */
+  address: () => string = () => ADDRESS
   #waiting: (() => void)[] = []
   #links = 0
 
@@ -178,7 +180,7 @@ export class LinkWorld {
     const { timers } = this.near
     const link = new PeerLink({
       ...(fragmentBytes === undefined ? {} : { fragmentBytes }),
-      address: () => ADDRESS,
+      address: () => this.address(),
       network: {
         listen: (address, accept) => network.listen(address, accept),
         dial: (address, handlers) =>

@@ -42,7 +42,7 @@ export class MissingPeers {
    */
   tick(): void {
     for (const [dirId, peer] of this.#peers)
-      if (peer.link.ready) this.forget(dirId)
+      if (peer.link.isResponsive) this.forget(dirId)
       else this.#tickMissing(dirId, peer)
   }
 
@@ -85,7 +85,7 @@ export class MissingPeers {
     const { options, addresses } = this.#deps
     const own = [this.#deps.ownNode().peerAddress, addresses.peers.listens]
     const others = [...this.#peers.values()]
-    const linked = others.filter(({ link }) => link.ready).map(({ link }) => link.address)
+    const linked = others.filter(({ link }) => link.isResponsive).map(({ link }) => link.address)
     const taken = new Set([...own, ...addressBook.candidates, ...linked])
     const sameName = options.bootstrap.filter(({ name }) => name === node.name)
     const named = [...sameName, ...options.bootstrap].map(({ address }) => address)

@@ -1,6 +1,5 @@
 // The dialling side of one of a link's three connections. Performs the handshake, sends frames, and detects a silent peer.
 import {
-  type Channel,
   decodePeerFrame,
   encodePeerFrame,
   limits,
@@ -24,10 +23,14 @@ const IDLE_TICKS: number = Math.ceil(limits.idleHeartbeatMs / PROBE_MS)
 
 export type Welcome = Extract<PeerFrame, { readonly type: 'welcome' }>
 
-export interface OutboundChannelDeps {
-  readonly network: Network
-  readonly address: string
-  readonly hello: PeerHello
+/** Receives a connection's events before its hello. */
+export interface DialListener {
+  readonly opened: () => void
+  readonly broken: (reason: string) => void
+}
+
+/** Receives a connection's events from its hello on. */
+export interface ChannelListener {
   readonly welcomed: () => void
   readonly refused: (code: PeerRefusal, message: string) => void
   /** Called when the peer reports that it has received or processed more bytes. */
@@ -40,8 +43,9 @@ export interface OutboundChannelDeps {
 }
 
 export class OutboundChannel {
-  readonly channel: Channel
-  readonly #deps: OutboundChannelDeps
+  readonly #dialListener: DialListener
+  /** Null until the hello is sent. */
+  #listener: ChannelListener | null = null
   readonly #connection: Connection
   #welcome: Welcome | null = null
   /** Bytes of all frames sent after the hello, and how many of those bytes the peer has received and processed. */
@@ -52,6 +56,7 @@ export class OutboundChannel {
   #done = 0
   #advanced = false
   #silentTicks = 0
+  #isSilent = false
   /** Monotonic time in ms of the last check that found outgoing traffic. */
   #lastSentAt = -Infinity
   #sentAtTick = 0
@@ -61,12 +66,11 @@ export class OutboundChannel {
   #probe: { readonly sentAt: number; readonly sent: number } | null = null
   #ended = false
 
-  constructor(deps: OutboundChannelDeps) {
-    this.#deps = deps
-    this.channel = deps.hello.channel
-    this.#connection = deps.network.dial(deps.address, {
+  constructor(network: Network, address: string, listener: DialListener) {
+    this.#dialListener = listener
+    this.#connection = network.dial(address, {
       opened: () => {
-        if (!this.#ended) this.#connection.send(encodePeerFrame(deps.hello))
+        if (!this.#ended) listener.opened()
       },
       frame: (bytes) => {
         if (!this.#ended) this.#receive(bytes)
@@ -77,6 +81,16 @@ export class OutboundChannel {
 
   get welcome(): Welcome | null {
     return this.#welcome
+  }
+
+  /** True from the check that finds an acknowledgement overdue until the next acknowledgement. */
+  get isSilent(): boolean {
+    return this.#isSilent && !this.#advanced
+  }
+
+  /** How long an acknowledgement had been outstanding at the last check. */
+  get unansweredMs(): number {
+    return this.#silentTicks * PROBE_MS
   }
 
   /** The node names that the peer's certificate covers, as reported by the `Connection`. */
@@ -92,6 +106,12 @@ export class OutboundChannel {
   /** Bytes sent that the receiver has not processed yet. */
   get unacknowledgedBytes(): number {
     return this.#sent - this.#done
+  }
+
+  /** Begins the handshake on the open connection. When the hello arrives, the peer closes every earlier link from this node. */
+  sendHello(hello: PeerHello, listener: ChannelListener): void {
+    this.#listener = listener
+    this.#connection.send(encodePeerFrame(hello))
   }
 
   send(frame: PeerFrame): void {
@@ -115,13 +135,13 @@ export class OutboundChannel {
   }
 
   /**
-   * Checks the connection, and returns false if the peer has been silent for too long. Called every `PROBE_MS`. Silence is measured in
+   * Checks whether an acknowledgement is overdue, which sets `isSilent`. Called every `PROBE_MS`. Silence is measured in
    * calls rather than time, so that a local stall is not blamed on the peer.
    *
    * The peer acknowledges regular traffic by itself, so only a connection without traffic is probed. That happens on every call while an
    * acknowledgement is outstanding, and occasionally otherwise.
    */
-  probe(now: number, graceMs: number): boolean {
+  probe(now: number, graceMs: number): void {
     const waiting = this.#sent - this.#received
     this.#silentTicks = waiting === 0 || this.#advanced ? 0 : this.#silentTicks + 1
     this.#advanced = false
@@ -131,7 +151,8 @@ export class OutboundChannel {
       graceMs +
       (this.#idleHeartbeats.length > 0 ? limits.idleHeartbeatMs : 0) +
       Math.min(waiting, limits.frameBytes) / fixed.slowestPeerBytesPerMs
-    if (this.#silentTicks * PROBE_MS >= timeoutMs) return false
+    if (this.#silentTicks === 0) this.#isSilent = false
+    else if (this.unansweredMs >= timeoutMs) this.#isSilent = true
     const hasTraffic = this.#sent > this.#sentAtTick
     const awaitsHeartbeat = this.#idleHeartbeats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS
     const shouldProbe =
@@ -142,7 +163,6 @@ export class OutboundChannel {
     }
     if (hasTraffic || shouldProbe) this.#lastSentAt = now
     this.#sentAtTick = this.#sent
-    return true
   }
 
   close(): void {
@@ -151,21 +171,22 @@ export class OutboundChannel {
   }
 
   #receive(bytes: Uint8Array): void {
+    if (this.#listener === null) return this.#break('received a frame before the hello')
     let frame: PeerFrame
     try {
       frame = decodePeerFrame(bytes)
     } catch {
       return this.#break('the reply could not be decoded')
     }
-    if (frame.type === 'readRoundAnswer') this.#deps.readRoundAnswered?.(frame)
+    if (frame.type === 'readRoundAnswer') this.#listener.readRoundAnswered?.(frame)
     else if (frame.type === 'unwelcome') {
-      this.#deps.refused(frame.code, frame.message)
+      this.#listener.refused(frame.code, frame.message)
       this.#break(`refused: ${frame.code}`)
     } else if (frame.type === 'progress') this.#progress(frame)
     else if (frame.type !== 'welcome') this.#break(`unexpected reply of type ${frame.type}`)
     else if (this.#welcome === null) {
       this.#welcome = frame
-      this.#deps.welcomed()
+      this.#listener.welcomed()
     }
   }
 
@@ -176,12 +197,12 @@ export class OutboundChannel {
       this.#advanced = true
     }
     if (this.#probe !== null && received >= this.#probe.sent) {
-      this.#deps.probeAnswered?.(this.#probe.sentAt)
+      this.#listener?.probeAnswered?.(this.#probe.sentAt)
       this.#probe = null
     }
     this.#arrived(received)
     this.#done = Math.max(this.#done, Math.min(done, this.#sent))
-    this.#deps.progressed()
+    this.#listener?.progressed()
   }
 
   #arrived(received: number): void {
@@ -193,7 +214,8 @@ export class OutboundChannel {
   #break(reason: string): void {
     if (this.#ended) return
     this.close()
-    this.#deps.broken(reason)
+    const listener = this.#listener ?? this.#dialListener
+    listener.broken(reason)
   }
 }
 

@@ -1,7 +1,8 @@
 // The dialling side of a link. Opens three connections to one peer, and redials all three if any of them breaks.
 //
-// An idle connection is probed every 2 s. If one connection delivers nothing for an election timeout, the sender redials all three and
-// sends a full heartbeat. Silence is counted in timer ticks, so a process that was paused does not blame its peers.
+// An idle connection is probed every 2 s. If one connection delivers nothing for an election timeout, the link is silent. It still takes
+// frames, because TCP may only be repeating a lost packet. If the silence lasts, the node dials beside the link, and replaces it once the
+// new connections are open. Silence is counted in timer ticks, so a process that was paused does not blame its peers.
 //
 // At most 64 MiB of appends (the credit) may be sent but not yet synced by the receiver. Another 16 MiB wait in a queue in which groups
 // take turns.
@@ -20,18 +21,20 @@ import {
   type ReadRoundAnswer,
   isAllowedOnChannel,
 } from '@quorate/protocol'
-import type { Network, Random, Timer, Timers } from '@quorate/runtime'
 import { fixed } from '../../base/settings.ts'
 import type { Turn } from '../../base/turn.ts'
 import { AppendQueue } from './append-queue.ts'
 import { LargeAppends } from './large-appends.ts'
-import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
+import { LinkDialler, type LinkDiallerDeps, type OpenConnections } from './link-dialler.ts'
+import { type ChannelListener, type OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
 
-/** Exponential backoff between attempts to reach a peer, doubling from min to max. */
-const REDIAL_MS_MIN = 20
-const REDIAL_MS_MAX = 500
-/** Time allowed from the dial until all three connections have completed the handshake. */
-const HANDSHAKE_TIMEOUT_MS = 1_000
+/**
+ * How long a link or a handshake may go unanswered before the node dials beside it. On a fast network, Linux repeats a lost packet after
+ * 0.2, 0.6, 1.4 and 3 s. New connections are only worth the frames that they drop once the third repetition has failed.
+ */
+export const REPLACE_AFTER_MS = 1_600
+/** How long a link or a handshake may go unanswered before it is closed. The accepting side gives up then too. */
+export const CLOSE_AFTER_MS: number = fixed.callerSilentTicks * fixed.callerTickMs
 /**
  * Send buffer limit for a peer's control connection (16 MiB). Further frames are dropped, which is safe because all control frames are
  * retried.
@@ -42,14 +45,9 @@ export const APPEND_QUEUE_BYTES = 16_777_216
 /** Send buffer limit for a peer's bulk connection (8 MiB). Further frames are dropped, and are later requested again or resent. */
 const BULK_BUFFER_BYTES = 8_388_608
 
-export interface PeerLinkDeps {
-  /** Returns the address to dial this time. */
-  readonly address: () => string
-  readonly network: Network
-  readonly timers: Timers
-  readonly random: Random
+export interface PeerLinkDeps extends LinkDiallerDeps {
   readonly turn: Turn
-  /** Builds a fresh hello for each dial, because each dial has its own link number and the map epoch may have changed. */
+  /** Builds a fresh hello for each handshake, because each has its own link number and the map epoch may have changed. */
   readonly hello: () => PeerHello
   /**
    * Returns null if the responding node is the expected peer, otherwise the reason. `certificateNames` are the node names that its
@@ -59,32 +57,34 @@ export interface PeerLinkDeps {
   /** Called when all three connections have completed the handshake. */
   readonly welcomed: (welcome: Welcome) => void
   /** Called when the peer refuses this node. The link still redials later. */
-  readonly refused: (code: PeerRefusal, message: string) => void
+  readonly refused: (code: PeerRefusal, message: string, address: string) => void
   readonly readRoundAnswered?: (answer: ReadRoundAnswer) => void
   readonly probeAnswered?: (sentAt: number) => void
   readonly lost: (reason: string) => void
   /** Set to send smaller entries in fragments than those that exceed a frame. See `LargeAppendsDeps`. */
   readonly fragmentBytes?: number
-  /** Called when a dial failed. */
-  readonly dialFailed?: (reason: string) => void
+  /** Called when a link that was silent or lost reaches the same process again, so that no restart explains the interruption. */
+  readonly recovered?: () => void
 }
 
-/** The three connections of one dial. `ready` is set once all three have completed the handshake. */
-interface ChannelSet {
-  readonly connections: Readonly<Record<Channel, OutboundChannel>>
+/** The three connections that have sent the same hello. */
+interface ChannelSet extends OpenConnections {
   readonly largeAppends: LargeAppends
-  ready: boolean
-  probes: number
+  /** How long the handshake has taken so far. Afterwards, how long the peer has not answered on a silent link, or else 0. */
+  unansweredMs: number
 }
 
 export class PeerLink {
   readonly #deps: PeerLinkDeps
-  #channelSet: ChannelSet | null = null
-  #backoffMs: number = REDIAL_MS_MIN
-  /** Timer for the next dial. */
-  #timer: Timer | null = null
+  readonly #dialler: LinkDialler
+  /** The connections that carry frames. All three are welcomed. */
+  #current: ChannelSet | null = null
+  /** The connections whose handshake is in progress. They replace `#current` even if it recovers, because their hello ends it at the peer. */
+  #next: ChannelSet | null = null
   #ticks = 0
-  #address = ''
+  #graceMs = 0
+  /** The address and boot number of the newest welcome. */
+  #reached: { readonly address: string; readonly boot: number } | null = null
   #closed = false
   /** The frames and messages of this turn, by connection. `#messages` go to the control connection. */
   readonly #control: PeerFrame[] = []
@@ -96,29 +96,28 @@ export class PeerLink {
 
   constructor(deps: PeerLinkDeps) {
     this.#deps = deps
-    this.#dial()
+    this.#dialler = new LinkDialler(deps, () => this.#beginHandshake())
+    this.#dialler.dialNow()
   }
 
-  /** The address dialled last. */
+  /** The address at which the peer was last reached, or '' if it never was. */
   get address(): string {
-    return this.#address
+    return this.#reached?.address ?? ''
   }
 
   /** The connected peer's boot number, or null while the link is down. */
   get boot(): number | null {
-    return this.#channelSet?.ready === true
-      ? (this.#channelSet.connections.control.welcome?.boot ?? null)
-      : null
+    return this.#current?.connections.control.welcome?.boot ?? null
   }
 
-  /** True if all three connections have completed the handshake and are responsive. */
+  /** True if the link takes frames, which it also does while it is silent. */
   get ready(): boolean {
-    return this.#channelSet?.ready === true
+    return this.#current !== null
   }
 
-  /** True while a dial is in progress. */
-  get isDialling(): boolean {
-    return this.#channelSet?.ready === false
+  /** True if the link is ready, and was not silent at the last check. Nothing should wait for the peer otherwise. */
+  get isResponsive(): boolean {
+    return this.#current?.unansweredMs === 0
   }
 
   /** Sends a frame at the end of the turn, batching the messages of all groups. The frame is dropped if the peer is unreachable. */
@@ -135,7 +134,7 @@ export class PeerLink {
 
   /** Called when the peer has answered the heartbeat with this sequence number. */
   answered(sequence: number): void {
-    this.#channelSet?.connections.control.answered(sequence)
+    this.#current?.connections.control.answered(sequence)
   }
 
   /** Queues a frame without scheduling a flush, so that it is sent with the next urgent frame. */
@@ -149,34 +148,43 @@ export class PeerLink {
    */
   tick(now: number, graceMs: number = 0): void {
     this.#ticks += 1
-    if (this.#channelSet === null || this.#ticks % fixed.probeTicks !== 0) return
-    const silent = this.#checkTimeout(this.#channelSet, now, graceMs)
-    if (silent !== null) this.#broken(this.#channelSet, silent)
+    if (this.#ticks % fixed.probeTicks !== 0) return
+    this.#graceMs = graceMs
+    if (this.#current !== null) this.#checkSilence(this.#current, now)
+    if (this.#next !== null) this.#checkHandshake(this.#next)
+    this.#beginHandshake()
+    if (this.#needsConnections) this.#dialler.check()
+  }
+
+  /** Dials at once if the link is waiting for new connections. Called when the peer has shown that it is reachable. */
+  dialIfNeeded(): void {
+    if (this.#needsConnections) this.#dialler.dialNow()
   }
 
   /** Closes the link and redials immediately. Called when the peer has changed address or restarted. */
   redial(): void {
     if (this.#closed) return
-    const wasReady = this.ready
-    this.#end()
-    this.#backoffMs = REDIAL_MS_MIN
-    if (wasReady) this.#deps.lost('the peer has restarted')
-    this.#dial()
+    this.#dialler.stop()
+    this.#closeNext()
+    this.#lose('the peer has restarted')
+    this.dialIfNeeded()
   }
 
   close(): void {
     this.#closed = true
-    this.#end()
+    this.#dialler.stop()
+    this.#closeNext()
+    this.#closeCurrent()
   }
 
   readonly #flush = (): void => {
-    if (this.#channelSet?.ready !== true) return
-    const { control, append, bulk } = this.#channelSet.connections
+    if (this.#current === null) return
+    const { control, append, bulk } = this.#current.connections
     if (this.#control.length > 0) sendFrames(control, this.#control.splice(0), CONTROL_BUFFER_BYTES)
     if (this.#messages.length > 0)
       sendFrames(control, inFrames(this.#messages.splice(0)), CONTROL_BUFFER_BYTES)
     if (this.#appends.length > 0 || this.#waitingAppends.bytes > 0)
-      this.#flushAppends(append, this.#channelSet.largeAppends)
+      this.#flushAppends(append, this.#current.largeAppends)
     if (this.#bulk.length > 0) sendFrames(bulk, this.#bulk.splice(0), BULK_BUFFER_BYTES)
   }
 
@@ -200,11 +208,42 @@ export class PeerLink {
     for (const frame of inFrames(allowed)) append.send(frame)
   }
 
-  #dial(): void {
-    this.#address = this.#deps.address()
-    const hello = this.#deps.hello()
-    const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => channelSet)
-    const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
+  get #needsConnections(): boolean {
+    if (this.#closed) return false
+    if (this.#next !== null) return this.#next.unansweredMs >= REPLACE_AFTER_MS + this.#graceMs
+    if (this.#current === null) return true
+    return this.#current.unansweredMs >= REPLACE_AFTER_MS && silentChannel(this.#current) !== undefined
+  }
+
+  #checkSilence(current: ChannelSet, now: number): void {
+    for (const channel of channels) current.connections[channel].probe(now, this.#graceMs)
+    const silent = silentChannel(current)
+    if (silent !== undefined) {
+      // The time runs on while any connection is silent, because after a partition each one waits for a retransmission of its own.
+      current.unansweredMs = Math.max(
+        current.unansweredMs + PROBE_MS,
+        current.connections[silent].unansweredMs,
+      )
+      if (current.unansweredMs >= CLOSE_AFTER_MS + this.#graceMs) this.#lose('timed out')
+    } else if (current.unansweredMs > 0 && this.#next === null) {
+      current.unansweredMs = 0
+      this.#dialler.stop()
+      this.#deps.recovered?.()
+    }
+  }
+
+  #checkHandshake(next: ChannelSet): void {
+    next.unansweredMs += PROBE_MS
+    if (next.unansweredMs >= CLOSE_AFTER_MS + this.#graceMs) this.#handshakeFailed(next, HANDSHAKE_TIMED_OUT)
+  }
+
+  /** Sends the hellos if new connections are open and still needed. The old link stays, or the peer would take this node's leaders for lost. */
+  #beginHandshake(): void {
+    const open = this.#needsConnections ? this.#dialler.take() : null
+    if (open === null) return
+    if (this.#next !== null) this.#deps.dialFailed?.(this.#next.address, HANDSHAKE_TIMED_OUT)
+    this.#closeNext()
+    const { address, connections } = open
     const { timers, turn, fragmentBytes = FRAGMENT_BYTES } = this.#deps
     const largeAppends = new LargeAppends({
       channel: connections.append,
@@ -216,86 +255,97 @@ export class PeerLink {
         turn.at('peers', this.#flush)
       },
     })
-    const channelSet: ChannelSet = { connections, largeAppends, ready: false, probes: 0 }
-    this.#channelSet = channelSet
+    const next: ChannelSet = { address, connections, largeAppends, unansweredMs: 0 }
+    this.#next = next
+    const hello = this.#deps.hello()
+    for (const channel of channels)
+      connections[channel].sendHello({ ...hello, channel }, this.#listenerOf(next, channel))
   }
 
-  #channel(hello: PeerHello, channelSet: () => ChannelSet): OutboundChannel {
-    const { network, refused } = this.#deps
-    return new OutboundChannel({
-      network,
-      address: this.#address,
-      hello,
-      welcomed: () => this.#welcomed(channelSet()),
+  #listenerOf(channelSet: ChannelSet, channel: Channel): ChannelListener {
+    return {
+      welcomed: () => this.#welcomed(channelSet),
       refused: (code, message) => {
-        this.#backoffMs = REDIAL_MS_MAX
-        refused(code, message)
+        this.#dialler.refused()
+        this.#deps.refused(code, message, channelSet.address)
       },
       progressed: () => {
         if (this.#waitingAppends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
       },
       // Until all three connections are welcomed, the responding node may not be the peer.
       readRoundAnswered: (answer) => {
-        if (channelSet().ready) this.#deps.readRoundAnswered?.(answer)
+        if (channelSet === this.#current) this.#deps.readRoundAnswered?.(answer)
       },
       probeAnswered: (sentAt) => this.#deps.probeAnswered?.(sentAt),
-      broken: (reason) => this.#broken(channelSet(), reason, hello.channel),
-    })
+      broken: (reason) => {
+        if (channelSet === this.#next) return this.#handshakeFailed(channelSet, reason)
+        this.#lose(`${channel}: ${reason}`)
+        if (this.#needsConnections) this.#dialler.dialAfterBackoff()
+      },
+    }
   }
 
   #welcomed(channelSet: ChannelSet): void {
     const { control, append, bulk } = channelSet.connections
     const [first, second, third] = [control.welcome, append.welcome, bulk.welcome]
-    if (channelSet !== this.#channelSet || first === null || second === null || third === null) return
+    if (first === null || second === null || third === null) return
     // Another process may have taken over the address between the handshakes of two connections.
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
-      return this.#broken(channelSet, 'the connections of one link reached different nodes')
+      return this.#handshakeFailed(channelSet, 'the connections of one link reached different nodes')
     for (const { nodeNames } of [control, append, bulk]) {
       const mismatch = this.#deps.verifyPeer?.(first, nodeNames) ?? null
-      if (mismatch !== null) return this.#broken(channelSet, mismatch)
+      if (mismatch !== null) return this.#handshakeFailed(channelSet, mismatch)
     }
-    channelSet.ready = true
-    channelSet.probes = 0
-    this.#backoffMs = REDIAL_MS_MIN
+    this.#lose('replaced after a silence')
+    // The listener may have closed this link.
+    if (this.#closed) return
+    this.#dialler.stop()
+    this.#next = null
+    this.#current = channelSet
+    channelSet.unansweredMs = 0
+    if (this.#reached?.boot === first.boot) this.#deps.recovered?.()
+    this.#reached = { address: channelSet.address, boot: first.boot }
     this.#deps.welcomed(first)
   }
 
-  /** Returns the reason if the handshake or any of the three connections has timed out, otherwise null. */
-  #checkTimeout(channelSet: ChannelSet, now: number, graceMs: number): string | null {
-    channelSet.probes += 1
-    if (!channelSet.ready)
-      return channelSet.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS + graceMs ? 'handshake timed out' : null
-    for (const channel of channels)
-      if (!channelSet.connections[channel].probe(now, graceMs)) return `${channel}: timed out`
-    return null
+  #handshakeFailed({ address }: ChannelSet, reason: string): void {
+    this.#closeNext()
+    this.#deps.dialFailed?.(address, reason)
+    if (this.#needsConnections) this.#dialler.dialAfterBackoff()
   }
 
-  /** Ends the link; `channel` is the connection that broke first. */
-  #broken(channelSet: ChannelSet, reason: string, channel?: Channel): void {
-    if (channelSet !== this.#channelSet) return
-    const wasReady = channelSet.ready
-    this.#end()
-    if (wasReady) this.#deps.lost(channel === undefined ? reason : `${channel}: ${reason}`)
-    else this.#deps.dialFailed?.(reason)
-    // The listener may have closed this link.
-    if (this.#closed) return
-    const delay = this.#backoffMs * (0.5 + this.#deps.random.next() / 2)
-    this.#backoffMs = Math.min(this.#backoffMs * 2, REDIAL_MS_MAX)
-    this.#timer = this.#deps.timers.after(delay, () => this.#dial())
+  /** Closes the current connections, if any, and reports the loss. A silence is reported instead of `reason`, because it came first. */
+  #lose(reason: string): void {
+    if (this.#current === null) return
+    const silent = silentChannel(this.#current)
+    this.#closeCurrent()
+    this.#deps.lost(silent === undefined ? reason : `${silent}: timed out`)
   }
 
-  #end(): void {
-    const channelSet = this.#channelSet
-    this.#channelSet = null
-    this.#timer?.cancel()
-    for (const connection of Object.values(channelSet?.connections ?? {})) connection.close()
-    channelSet?.largeAppends.close()
+  #closeNext(): void {
+    if (this.#next !== null) closeAll(this.#next)
+    this.#next = null
+  }
+
+  #closeCurrent(): void {
+    if (this.#current !== null) closeAll(this.#current)
+    this.#current = null
     this.#control.length = 0
     this.#messages.length = 0
     this.#appends.length = 0
     this.#waitingAppends.clear()
     this.#bulk.length = 0
   }
+}
+
+const HANDSHAKE_TIMED_OUT = 'handshake timed out'
+
+const silentChannel = ({ connections }: ChannelSet): Channel | undefined =>
+  channels.find((channel) => connections[channel].isSilent)
+
+function closeAll({ connections, largeAppends }: ChannelSet): void {
+  for (const channel of channels) connections[channel].close()
+  largeAppends.close()
 }
 
 /** Control and bulk traffic is eventually retried, so it is dropped rather than buffered if the peer is not reading. */

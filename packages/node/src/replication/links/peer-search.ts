@@ -7,7 +7,7 @@
 // A node that finds no members for five seconds logs `peers_not_found` once, with each address that it tried.
 import type { PeerHello, PeerRefusal } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
-import { OutboundChannel, type Welcome } from './outbound-channel.ts'
+import { type ChannelListener, OutboundChannel, type Welcome } from './outbound-channel.ts'
 
 /** Minimum ticks between two dial attempts (0.2 s). */
 const PAUSE_TICKS = 4
@@ -56,10 +56,11 @@ export class PeerSearch {
     const address = next()
     if (address === null) return
     this.#ticks = 0
-    const channel = new OutboundChannel({
-      network,
-      address,
-      hello: hello(),
+    const broken = (reason: string): void => {
+      this.#attempt = null
+      failed(address, reason)
+    }
+    const listener: ChannelListener = {
       welcomed: () => {
         const { welcome } = channel
         this.close()
@@ -67,10 +68,11 @@ export class PeerSearch {
       },
       refused,
       progressed: () => {},
-      broken: (reason) => {
-        this.#attempt = null
-        failed(address, reason)
-      },
+      broken,
+    }
+    const channel: OutboundChannel = new OutboundChannel(network, address, {
+      opened: () => channel.sendHello(hello(), listener),
+      broken,
     })
     this.#attempt = { address, channel }
   }

@@ -15,6 +15,7 @@ import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Quiescence } from '../heartbeat/quiescence.ts'
 import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { Journal } from '../../base/journal.ts'
+import type { RecentCount } from '../../status.ts'
 import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
@@ -143,9 +144,14 @@ export class PeerTransport {
     return boot !== null && this.acceptor.helloOf(peer)?.boot === boot ? boot : null
   }
 
-  /** Returns true if this node's own link to the peer is ready, whether or not the peer has connected in return. */
+  /** Returns true if this node's own link to the peer is responsive, whether or not the peer has connected in return. */
   reaches(peer: DirId): boolean {
-    return (this.#peers.get(peer)?.link.boot ?? null) !== null
+    return this.#peers.get(peer)?.link.isResponsive === true
+  }
+
+  /** Returns null if the link to the peer had no recent interruption. */
+  interruptionsOf(peer: DirId): RecentCount | null {
+    return this.#peers.get(peer)?.interruptions.count(this.#deps.now()) ?? null
   }
 
   broadcast(frame: PeerFrame): void {
@@ -184,7 +190,7 @@ export class PeerTransport {
     const idle =
       isLocalIdle &&
       !forReads &&
-      [...this.#peers.values()].every((peer) => peer.isIdle && peer.takesHeartbeats)
+      [...this.#peers.values()].every((peer) => peer.isIdle && peer.answersHeartbeats)
     let isIdleAnnounced = idle
     for (const [dirId, peer] of this.#peers) {
       if (!peer.takesHeartbeats || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(peer))
@@ -326,7 +332,7 @@ export class PeerTransport {
     if (awaited === null) return
     for (const [dirId, peer] of this.#peers)
       if (
-        peer.takesHeartbeats &&
+        peer.answersHeartbeats &&
         this.#readQuorum.includes(peer) &&
         quiet.heartbeats.answeredRound(dirId) < awaited.round
       )

@@ -1,6 +1,7 @@
 // Another member of the cluster: its addresses, and the link to it.
 import type { MapNode, HeartbeatAnswer, PeerHello, PeerRefusal, ReadRoundAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
+import { RecentEvents } from '../../base/recent-events.ts'
 import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
 import type { PeerAcceptor } from './peer-acceptor.ts'
@@ -8,7 +9,10 @@ import { PeerLink } from './peer-link.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 import { uncertifiedName } from './certificate-names.ts'
 
-export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
+export interface PeerDeps extends Pick<
+  NodeContext,
+  'peerNetwork' | 'now' | 'timers' | 'random' | 'turn' | 'event'
+> {
   readonly settings: Pick<NodeContext['settings'], 'fragmentBytes'>
   readonly handshake: Pick<PeerHandshake, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
@@ -26,6 +30,8 @@ const REFUSALS_MAX = 16
 export class Peer {
   readonly addressBook: PeerAddresses
   readonly link: PeerLink
+  /** The ends of the link's silences and losses, except those that a restart of the peer explains. */
+  readonly interruptions: RecentEvents = new RecentEvents()
   /**
    * True if the link is ready, and the process at its end supports the cluster's level. Only then does the peer get heartbeats, because an
    * older release would skip the entries that a heartbeat commits. A welcome has no level, so the peer's own hello must show it.
@@ -67,8 +73,9 @@ export class Peer {
       },
       readRoundAnswered: (answer) => listener.readRoundAnswered(answer),
       probeAnswered: (sentAt) => listener.probeAnswered(sentAt),
-      refused: (code, message) => this.#refused(code, message),
-      dialFailed: (reason) => this.addressBook.failed(this.link.address, reason),
+      refused: (code, message, address) => this.#refused(code, message, address),
+      dialFailed: (address, reason) => this.addressBook.failed(address, reason),
+      recovered: () => this.interruptions.record(deps.now()),
       lost: (reason) => {
         this.takesHeartbeats = false
         deps.event({ code: 'peer_lost', peer: node.dirId, reason })
@@ -79,6 +86,11 @@ export class Peer {
   /** The peer's record in the shard map. */
   get node(): MapNode {
     return this.#node
+  }
+
+  /** True if the peer takes heartbeats and its link is not silent, so that its answers are worth waiting for. */
+  get answersHeartbeats(): boolean {
+    return this.takesHeartbeats && this.link.isResponsive
   }
 
   /** Called when the map changes. A working link is kept even if the map has a different address. */
@@ -92,9 +104,9 @@ export class Peer {
    * predates the peer's restart.
    */
   helloReceived({ boot, peerAddress }: PeerHello): void {
-    const isNewAddress = this.addressBook.add('peer', peerAddress)
-    const { ready, isDialling, boot: linked } = this.link
-    if (ready ? (linked ?? 0) < boot : isNewAddress || !isDialling) this.link.redial()
+    this.addressBook.add('peer', peerAddress)
+    if ((this.link.boot ?? boot) < boot) this.link.redial()
+    else this.link.dialIfNeeded()
     this.checkLevel()
   }
 
@@ -113,7 +125,7 @@ export class Peer {
   answeredAt(address: string, welcome: Welcome): void {
     const mismatch = this.#identityMismatch(welcome)
     if (mismatch !== null) return this.addressBook.failed(address, mismatch)
-    if (this.link.ready) return
+    if (this.link.isResponsive) return
     const { dirId: peer, name, peerAddress: known } = this.#node
     this.#deps.event({ code: 'peer_found', peer, name, address, known })
     this.addressBook.reached(address)
@@ -148,9 +160,8 @@ export class Peer {
   }
 
   /** Logs each distinct refusal only once, because the peer is redialled repeatedly. */
-  #refused(code: PeerRefusal, message: string): void {
+  #refused(code: PeerRefusal, message: string, address: string): void {
     const { dirId: peer } = this.#node
-    const { address } = this.link
     const refusal = `${address} ${code} ${message}`
     if (!this.#refusals.has(refusal) && this.#refusals.size < REFUSALS_MAX) {
       this.#refusals.add(refusal)

@@ -1,6 +1,8 @@
 // Whole nodes over links that are slow, broken in parts, or full of data: no leader is deposed for that.
 import { channels, type ClientReply, decodePeerFrame, limits } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
+import { IDLE_PROBE_MS, PROBE_MS } from '../../../src/replication/links/outbound-channel.ts'
+import { REPLACE_AFTER_MS } from '../../../src/replication/links/peer-link.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 import { type TestClient, valueIn, written } from '../../support/test-client.ts'
@@ -110,7 +112,11 @@ describe('one of the three connections to a follower', () => {
       })
       other.crash({ powerLoss: false })
       expect(written(await cluster.wait(client.set('a', '1'), 5_000))).toBe(true)
-      await cluster.until('it is noticed', () => leader.saw('peer_lost').length >= 2, 3_000)
+      await cluster.until(
+        'it is replaced',
+        () => leader.saw('peer_lost').length >= 2,
+        IDLE_PROBE_MS + REPLACE_AFTER_MS + 2 * PROBE_MS,
+      )
       const lost = leader.saw('peer_lost').map((event) => event['reason'])
       expect(lost).toContain(`${channel}: timed out`)
       // Without heartbeats leadership may end meanwhile, so the write goes to the leader of that moment.

@@ -1,9 +1,13 @@
-// A link is three connections: either all of them are there or none, and none is silent.
+// A link is three connections: either all of them are there or none, and none stays silent.
 import { channels, encodePeerFrame, limits, type PeerFrame } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { IDLE_PROBE_MS, PROBE_MS } from '../../../src/replication/links/outbound-channel.ts'
 import { append, heartbeat, LinkWorld, vote } from '../../support/link-world.ts'
-import { APPEND_QUEUE_BYTES } from '../../../src/replication/links/peer-link.ts'
+import {
+  APPEND_QUEUE_BYTES,
+  CLOSE_AFTER_MS,
+  REPLACE_AFTER_MS,
+} from '../../../src/replication/links/peer-link.ts'
 
 /** Time until a silent link is noticed: the idle time before a probe, an election timeout, and a tick. */
 const NOTICED_MS = limits.electionTimeoutMsMax + IDLE_PROBE_MS + PROBE_MS
@@ -39,8 +43,9 @@ describe('a link to a peer', () => {
         await world.time.run(1_000)
         world.blackHole(channel, direction, 1)
         const begun = world.time.nowMs
-        expect(await world.time.run(NOTICED_MS, () => world.lost.length > 0)).toBe(true)
+        expect(await world.time.run(NOTICED_MS, () => !link.isResponsive)).toBe(true)
         expect(world.time.nowMs - begun).toBeGreaterThan(limits.electionTimeoutMsMin)
+        await world.time.run(REPLACE_AFTER_MS - limits.electionTimeoutMsMax + PROBE_MS)
         expect(world.lost[0]?.reason).toBe(`${channel}: timed out`)
         await world.ready(link)
         link.send(heartbeat(1))
@@ -101,8 +106,8 @@ describe('a link to a peer', () => {
   it("a link is lost when the peer's process is paused, and reconnects when the peer resumes", async () => {
     const { world, link } = await linked()
     world.far.pause()
-    expect(await world.time.run(NOTICED_MS, () => world.lost.length > 0)).toBe(true)
-    await world.time.run(3_000)
+    expect(await world.time.run(NOTICED_MS, () => !link.isResponsive)).toBe(true)
+    await world.time.run(CLOSE_AFTER_MS)
     world.far.resume()
     await world.ready(link)
     link.send(heartbeat(1))

@@ -29,6 +29,7 @@ import {
   unevenLeaders,
   unservedShards,
 } from './shard-checks.ts'
+import { interruptedLinks, repeatedElections } from './stability-checks.ts'
 import { sharedFailureDomains } from './failure-domain-checks.ts'
 
 /**
@@ -46,6 +47,10 @@ export const checks: Readonly<Record<string, Check>> = {
   'nodes answer': unreachableNodes,
   /** A node that is not serving, for example because it has halted. */
   'nodes serve': nonServingNodes,
+  /** A link between running nodes that was silent or lost three times in ten minutes. Only advice after a quiet minute. */
+  'links are stable': interruptedLinks,
+  /** Likewise, three elections in one shard. Leadership transfers do not count. */
+  'elections are rare': repeatedElections,
   /** A full disk. As advice: less free space than twice the reserve, or than the reserve plus a quarter of the node's data. As wrong: no space for the snapshots that the node needs, or a log that has used 75 % of its segment numbers. */
   'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */

@@ -345,11 +345,13 @@ test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, chang
 
 /** The cases of these checks are in leader-checks.test.ts. */
 const leaderChecks = ['leaders are near', 'leaders can be preferred']
+/** The cases of these checks are in stability-checks.test.ts. */
+const stabilityChecks = ['links are stable', 'elections are rare']
 
 test.each(Object.keys(checks))(
   'the doctor check "%s" has a test case, and reports nothing for a healthy cluster',
   (check) => {
-    expect([...cases.map(([name]) => name), ...leaderChecks]).toContain(check)
+    expect([...cases.map(([name]) => name), ...leaderChecks, ...stabilityChecks]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
 )
@@ -426,14 +428,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 31 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 33 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 31 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 33 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -371,6 +371,8 @@ export const withoutScenario: Readonly<Record<string, string>> = {
     'it reports a moment of the first start; while a first node is missing, doctor cannot connect',
   'nodes serve':
     'only the log knows why a node has halted; its process then exits, which "nodes are heard" reports',
+  'links are stable': 'the repair is in the network or on the host',
+  'elections are rare': 'the repair is in the network or on the host',
   'memory suffices':
     "the repair is a limit of the node's container, and nodes in memory have no process of their own",
   'certificates are believed': NEEDS_AUTHORITY,

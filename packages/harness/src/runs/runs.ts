@@ -21,6 +21,7 @@ import { networkFaults } from './network.ts'
 import { nextCompare } from './next/compare.ts'
 import { nextJs } from './next/next.ts'
 import { openRace } from './open-race.ts'
+import { packetLoss } from './packet-loss/packet-loss.ts'
 import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { production } from './production/production.ts'
@@ -46,6 +47,7 @@ const checks = [
   firstStart,
   openRace,
   networkFaults,
+  packetLoss,
   sharedMachines,
   moreCores,
   kubernetes,

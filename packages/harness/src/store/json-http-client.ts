@@ -14,13 +14,14 @@ let callers = 0
 export function jsonHttpClient<Answer>(
   machines: readonly Machine[],
   port: string,
+  timeoutMs: number = TIMEOUT_MS,
 ): (path: string, request: object) => Promise<Answer> {
   // Spread clients evenly, so that every machine has some, including a machine that is partitioned off.
   let at = callers++
   return async (path, request) => {
     const machine = machines[at % machines.length]
     try {
-      return (await post(`http://${machine?.address(port).listen}${path}`, request)) as Answer
+      return (await post(`http://${machine?.address(port).listen}${path}`, request, timeoutMs)) as Answer
     } catch (error) {
       at += 1
       throw error
@@ -28,11 +29,11 @@ export function jsonHttpClient<Answer>(
   }
 }
 
-async function post(url: string, request: object): Promise<unknown> {
+async function post(url: string, request: object, timeoutMs: number): Promise<unknown> {
   const response = await fetch(url, {
     method: 'POST',
     body: JSON.stringify(request),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
+    signal: AbortSignal.timeout(timeoutMs),
   })
   const text = await response.text()
   if (!response.ok) throw new Error(text)

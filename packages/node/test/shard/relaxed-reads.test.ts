@@ -28,6 +28,8 @@ class World {
   voidedAt = NOW - 1_000
   age: number | null = 30
   hasCaughtUp = true
+  isDeclining = false
+  leader: number | null = 1
   /** Called when the leader catches up with missed confirmations. */
   missed: () => void = () => {}
   /** Called when the replica applies what was committed in this turn. */
@@ -74,6 +76,9 @@ function shardOf(world: World): Shard {
     catchUp: () => world.missed(),
     apply: { flush: () => world.applying() },
     raft: {
+      get leader() {
+        return world.leader
+      },
       get commitIndex() {
         return world.commitIndex
       },
@@ -90,7 +95,7 @@ function shardOf(world: World): Shard {
       staleAge: () => world.age,
       hasCaughtUp: () => world.hasCaughtUp,
     },
-    followerSpace: { isDeclining: () => false },
+    followerSpace: { isDeclining: () => world.isDeclining },
     rounds: { next: 1, wait: () => {} },
     turn: {
       at: () => {
@@ -295,6 +300,14 @@ describe('a stale read', () => {
     world.applying = () => (world.condition = 'condemned')
     expect(stale(world, null).heard).toEqual(['REPLICA_STOPPED'])
     expect(world.evaluated).toEqual([])
+  })
+
+  it('a declining replica refuses a stale read only while it hears a leader (rule 52)', () => {
+    const world = follower()
+    world.isDeclining = true
+    expect(stale(world, null).heard).toEqual(['TOO_OLD'])
+    world.leader = null
+    expect(stale(world, null).heard).toEqual([{ age: 30 }])
   })
 
   it('a stale read that the leader would have to refuse becomes a linearizable read', () => {

@@ -37,6 +37,12 @@ export {
   planTransfer,
   type PlannedTransfer,
 } from './plan-transfer.ts'
+export {
+  objectionToSuccessor,
+  rankSuccessors,
+  type SuccessorCandidate,
+  type TransferCause,
+} from './successor.ts'
 export { planCancel } from './plan-cancel.ts'
 export { isRoutingEquivalent } from './routes.ts'
 export {

@@ -16,8 +16,8 @@ export interface MembershipChangeView {
   readonly mayChange: boolean
   /** Returns the state of a member of the target. It is `current` if it answers, and holds what was committed a short while ago. */
   readonly stateOf: (member: number) => ReplicaState
-  /** Returns true if the voter could lead now: it is caught up and healthy, and its disk has space. */
-  readonly mayLead: (voter: number) => boolean
+  /** Returns true if a voter may take over from a leader that is being removed (`successor.ts`). */
+  readonly hasSuccessor: () => boolean
 }
 
 export type MembershipStep =
@@ -27,7 +27,7 @@ export type MembershipStep =
    * The leader is not among the new members. It transfers leadership to a remaining voter, so that its removal does not cause an election
    * timeout.
    */
-  | { readonly type: 'transfer'; readonly to: number }
+  | { readonly type: 'transfer' }
   /** The final configuration is committed, and has to be reported to the meta group. */
   | { readonly type: 'settle'; readonly voters: readonly number[] }
 
@@ -37,7 +37,7 @@ export type MembershipStep =
  * is completed.
  */
 export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
-  const { self, change, configuration, mayChange, stateOf, mayLead } = view
+  const { self, change, configuration, mayChange, stateOf, hasSuccessor } = view
   const { voters, outgoing, learners } = configuration
   if (!mayChange || outgoing.length > 0) return { type: 'wait', why: 'configuration' }
   if (sameMembers(voters, change.target) || change.cancelled)
@@ -49,11 +49,6 @@ export function nextMembershipStep(view: MembershipChangeView): MembershipStep {
   if (joiners.some((joiner) => stateOf(joiner) !== 'current')) return { type: 'wait', why: 'learners' }
   // Once the joint configuration is in the log, nothing commits without a majority of the target, and the change cannot be cancelled.
   if (!hasCurrentMajority(change.target.map(stateOf))) return { type: 'wait', why: 'majority' }
-  if (voters.includes(self) && !change.target.includes(self)) {
-    const successor = change.target.find(
-      (incarnation) => voters.includes(incarnation) && mayLead(incarnation),
-    )
-    if (successor !== undefined) return { type: 'transfer', to: successor }
-  }
+  if (voters.includes(self) && !change.target.includes(self) && hasSuccessor()) return { type: 'transfer' }
   return { type: 'configure', voters: change.target, learners: [] }
 }

@@ -35,7 +35,7 @@ export interface LedShard {
   readonly group: number
   /** True once this node has led the shard for long enough to move it again, which prevents leadership churn. */
   readonly isSettled: boolean
-  /** The shard's voters that are eligible to lead: caught up, responsive, and with free disk space. */
+  /** The nodes of the voters that may take over (`successor.ts`). Their loads decide among them. */
   readonly successors: readonly DirId[]
 }
 

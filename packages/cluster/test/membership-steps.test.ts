@@ -277,7 +277,7 @@ describe('membership changes', () => {
               configuration: model.configuration,
               mayChange: true,
               stateOf: () => 'current',
-              mayLead: () => leader % 2 === 0,
+              hasSuccessor: () => leader % 2 === 0,
             })
             const settled = model.settled ?? (step.type === 'settle' ? step.voters : null)
             // Once the log has decided, every later leader reports the same.
@@ -300,7 +300,13 @@ describe('membership changes', () => {
 
   it('learners are promoted only when all have caught up and no other configuration is pending (rules 8, 9)', () => {
     const change = { id: 9, target: [2, 3, 4], cancelled: false, term: 1 }
-    const base = { self: 2, change, mayChange: true, stateOf: () => 'current' as const, mayLead: () => true }
+    const base = {
+      self: 2,
+      change,
+      mayChange: true,
+      stateOf: () => 'current' as const,
+      hasSuccessor: () => true,
+    }
     const configuration = { voters: [1, 2, 3], outgoing: [], learners: [4], learnersNext: [] }
     expect(nextMembershipStep({ ...base, configuration, stateOf: () => 'behind' })).toEqual({
       type: 'wait',
@@ -319,8 +325,8 @@ describe('membership changes', () => {
       learners: [],
     })
     // A leader that is not among the new members hands over first, if one that stays can lead.
-    expect(nextMembershipStep({ ...base, self: 1, configuration })).toEqual({ type: 'transfer', to: 2 })
-    expect(nextMembershipStep({ ...base, self: 1, configuration, mayLead: () => false }).type).toBe(
+    expect(nextMembershipStep({ ...base, self: 1, configuration })).toEqual({ type: 'transfer' })
+    expect(nextMembershipStep({ ...base, self: 1, configuration, hasSuccessor: () => false }).type).toBe(
       'configure',
     )
   })
@@ -335,7 +341,7 @@ describe('membership changes', () => {
           configuration: { voters: [1, 2, 3, 4], outgoing: [], learners: [], learnersNext: [] },
           mayChange: true,
           stateOf: (member) => (member === 3 ? state : 'current'),
-          mayLead: () => true,
+          hasSuccessor: () => true,
         })
       expect(stepTo([3])).toEqual({ type: 'wait', why: 'majority' })
       expect(stepTo([1, 3])).toEqual({ type: 'wait', why: 'majority' })

@@ -16,7 +16,6 @@ import {
 import { asError, type Listener, type Network, type Runtime } from '@quorate/runtime'
 import type { SlotOwner } from '@quorate/state-machine'
 import { openStorage } from '@quorate/storage'
-import { CertificateMonitor } from './lifecycle/certificate-monitor.ts'
 import { readBootstrapRecord } from './lifecycle/bootstrap-file.ts'
 import { LabelPublisher } from './lifecycle/label-publisher.ts'
 import { AccessControl } from './access/access.ts'
@@ -39,7 +38,7 @@ import { BrokerClient } from './pubsub/broker-client.ts'
 import { recordReplicas } from './observability/record-replicas.ts'
 import { nodeStatus } from './observability/node-status.ts'
 import { type ResolvedNodeOptions, resolveNodeOptions } from './lifecycle/resolve-options.ts'
-import { transferAllLeadership, transferLeadership } from './control/eligibility/leadership-transfer.ts'
+import { transferAllLeadership } from './control/eligibility/leadership-transfer.ts'
 import { completeSettings } from './base/settings.ts'
 import { collectNodeMetrics } from './observability/metrics.ts'
 import { readinessInfoOf, readinessOf } from './observability/readiness.ts'
@@ -71,7 +70,6 @@ class Node implements QuorateNode {
   #deps: NodeDeps | null = null
   #clients: ClientAcceptor | null = null
   #hot: HotKeySampler | null = null
-  #certificates: CertificateMonitor | null = null
   readonly #addresses: NodeAddresses
   readonly #access: AccessControl
   readonly #tokenUses: TokenUses
@@ -155,16 +153,8 @@ class Node implements QuorateNode {
     if (deps === null || !this.#isActive()) return
     this.#isLeaving = true
     deps.eligibility.markStopping()
-    await this.#transferToWarmNodes(deps)
+    await transferAllLeadership(deps)
     await waitForReplacements(deps, timeoutMs, () => this.#isActive(), this.#event)
-  }
-
-  #transferToWarmNodes({ replicas, map, balancer }: NodeDeps): Promise<void> {
-    return transferAllLeadership(replicas.all(), this.#runtime, ({ group }, voter) => {
-      const node = map.nodeOf(group, voter)
-      if (node === null || !balancer.isWarm(node)) return 0
-      return balancer.isPreferred(node) ? 2 : 1
-    })
   }
 
   #isActive(): boolean {
@@ -181,7 +171,7 @@ class Node implements QuorateNode {
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
       this.#deps.eligibility.markStopping()
-      await this.#transferToWarmNodes(this.#deps)
+      await transferAllLeadership(this.#deps)
     }
     if (this.#phase !== 'running') return this.#closing
     this.#clients?.maps.flush()
@@ -199,7 +189,7 @@ class Node implements QuorateNode {
       clientAddress: this.clientAddress,
       peerAddress: this.peerAddress,
       clients: this.#clients,
-      certificates: this.#certificates?.report() ?? [],
+      certificates: deps.certificates.report(),
     })
   }
 
@@ -274,7 +264,7 @@ class Node implements QuorateNode {
 
   measures(): NodeMeasures | null {
     if (this.#deps === null) return null
-    const certificates = this.#certificates?.report() ?? []
+    const certificates = this.#deps.certificates.report()
     return { ...collectNodeMetrics(this.#deps, this.#clients), certificates }
   }
 
@@ -290,7 +280,7 @@ class Node implements QuorateNode {
   transferLeadership(group: number): boolean {
     const replica = this.#running().replicas.get(group)?.replica
     if (this.#phase !== 'running' || replica?.isLeader !== true) return false
-    return transferLeadership(replica, () => true)
+    return this.#running().successors.transfer(replica, 'forced')
   }
 
   changeMembership(group: number, nodes: readonly string[]): Promise<number> {
@@ -388,10 +378,6 @@ class Node implements QuorateNode {
     this.#assertRunning()
     this.#ticker.start()
     deps.scrubber.start()
-    const { certificates } = this.#options
-    const watch = new CertificateMonitor(certificates, this.clientAddress, runtime.timers, this.#event)
-    this.#certificates = watch
-    this.#closers.push(async () => watch.close())
     const labels = new LabelPublisher(deps, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
   }

@@ -227,7 +227,7 @@ export interface QuorateNode {
   /** Returns the checks of `/readyz`. The node is ready if all are `ok`. You can call it at any time, even before `start`. */
   readiness(): readonly ReadinessCheck[]
   /**
-   * Starts transferring a group's leadership to its most up-to-date voter. Returns false if this node does not lead the group, or if there
+   * Starts transferring a group's leadership to the best other voter. Returns false if this node does not lead the group, or if there
    * is no other voter. Even if it returns true, the transfer may fail.
    */
   transferLeadership(group: number): boolean

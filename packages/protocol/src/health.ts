@@ -137,3 +137,23 @@ export function replicaCheck(group: GroupId, replica: ReplicaReadiness | undefin
   if (own === 'current') return healthCheck(name, true, role)
   return healthCheck(name, false, own === 'silent' ? 'no contact with a leader' : 'has no space for entries')
 }
+
+/** The fields of a node's status document that show whether a certificate has expired. */
+interface CertificateDays {
+  readonly between: string
+  readonly daysLeft: number
+  readonly authorityDaysLeft?: number
+}
+
+/** Returns true if the certificate or its authority has expired. Days are rounded down, so 0 is the last valid day. */
+export const isCertificateExpired = ({
+  daysLeft,
+  authorityDaysLeft = Infinity,
+}: Omit<CertificateDays, 'between'>): boolean => Math.min(daysLeft, authorityDaysLeft) < 0
+
+/** Returns the check `certificate`, which is shown only while it fails. */
+export function certificateChecks(certificates: readonly CertificateDays[]): HealthCheck[] {
+  const refusing = certificates.filter(isCertificateExpired).map(({ between }) => between)
+  if (refusing.length === 0) return []
+  return [healthCheck('certificate', false, `expired: ${refusing.join(' and ')} cannot open new connections`)]
+}

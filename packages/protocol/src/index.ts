@@ -160,7 +160,9 @@ export {
 export {
   areServed,
   type HealthCheck,
+  certificateChecks,
   healthCheck,
+  isCertificateExpired,
   type GroupHealth,
   isServingLeader,
   assessGroups,
@@ -230,6 +232,7 @@ export {
   SPLICE_RANGES_LEVEL,
   levelFromFeatures,
   levelsOfFormat,
+  PEER_CERTIFICATE_EXPIRY,
   peerFeatures,
   PEER_SPACE_REPORTS,
 } from './levels.ts'

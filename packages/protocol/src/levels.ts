@@ -37,6 +37,8 @@ const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048 | (2 ** 1
 export const PEER_LONG_LOGS = 256
 /** The node reads `space` frames. Releases up to 0.7.0 close a link that carries one. */
 export const PEER_SPACE_REPORTS = 2
+/** The node reads `hasExpiredCertificate` in the answer to a heartbeat. Releases up to 0.7.0 would close the link. */
+export const PEER_CERTIFICATE_EXPIRY = 1
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. Releases up to 0.6.0 neither set nor read them. */
@@ -48,6 +50,7 @@ export const peerFeatures = (level: number = LEVEL, clusterLevel: number = 0): n
   RELEASED_BITS +
   PEER_LONG_LOGS +
   PEER_SPACE_REPORTS +
+  PEER_CERTIFICATE_EXPIRY +
   (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) +
   level * LEVEL_UNIT
 

@@ -247,7 +247,7 @@ export interface LedGroup {
 }
 
 /**
- * A node's own report of whether it can lead. Leadership is transferred only to a `fit` node.
+ * A node's own report of whether it can lead.
  *
  * - `unfit`: the node's disk hangs or is damaged.
  * - `full`: the node is low on disk space, but has no other known problem.
@@ -263,6 +263,11 @@ export interface HeartbeatAnswer {
   readonly sequence: number
   readonly wallMs: number
   readonly eligibility: LeaderEligibility
+  /**
+   * Sent only to a node with `PEER_CERTIFICATE_EXPIRY`. It is no value of `eligibility`, because the sender's replicas are sound:
+   * they count for every quorum, and must not be replaced.
+   */
+  readonly hasExpiredCertificate?: true
   /** The groups in the heartbeat's `ledSet` whose leadership this answer does not confirm. */
   readonly exceptions: readonly GroupId[]
 }

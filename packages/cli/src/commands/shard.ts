@@ -34,7 +34,7 @@ export const addShard: AddCommand = (program, context, finish) => {
   addShardSlots(shard, context, finish)
   addClientOptions(shard.command('transfer-leader').argument('<shard>', 'shard number, or meta', parseShard))
     .description('transfer the leadership of a shard; its requests pause briefly')
-    .option('--to <node>', 'the new leader (default: the replica with the longest log)')
+    .option('--to <node>', 'the new leader (default: the replica best suited to lead)')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .option('-y, --yes', 'accepted for scripts; this command never prompts')
     .addHelpText(

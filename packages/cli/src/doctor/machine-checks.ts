@@ -1,5 +1,5 @@
 // Checks each node's report on its machine: certificates, clock and memory.
-import { limits } from '@quorate/protocol'
+import { isCertificateExpired, limits } from '@quorate/protocol'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from '@quorate/transport'
 import { humanDuration } from '../operator/sizes.ts'
 import type { Check, Finding } from './finding.ts'
@@ -39,7 +39,7 @@ export const invalidCertificates: Check = ({ nodes }) =>
   nodes.flatMap((node) =>
     certificatesOf(node)
       // Skip expired certificates, because `expiringCertificates` already reports them.
-      .filter(({ daysLeft, authorityDaysLeft = Infinity }) => Math.min(daysLeft, authorityDaysLeft) >= 0)
+      .filter((certificate) => !isCertificateExpired(certificate))
       .flatMap(({ between, objections }) => objections.map((objection) => ({ between, objection })))
       .map(({ between, objection }) => ({
         level: 'wrong' as const,

@@ -1,6 +1,12 @@
 // Derives a node's liveness and readiness from its status.
 import type { NodeStatus } from '@quorate/node'
-import { type HealthCheck, healthCheck, replicaCheck, type ShardMap } from '@quorate/protocol'
+import {
+  certificateChecks,
+  type HealthCheck,
+  healthCheck,
+  replicaCheck,
+  type ShardMap,
+} from '@quorate/protocol'
 
 export interface NodeHealth {
   /** Passes if the process is running and the node has not halted. */
@@ -18,6 +24,7 @@ export function evaluateHealth(status: NodeStatus, map: Pick<ShardMap, 'groups'>
     ready: [
       healthCheck('running', state === 'serving', state),
       healthCheck('storage', !lowOnSpace, lowOnSpace ? 'low on space: writes are refused' : 'has space'),
+      ...certificateChecks(status.certificates ?? []),
       ...placed.map(({ group }) =>
         replicaCheck(
           group,

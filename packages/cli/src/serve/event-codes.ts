@@ -73,7 +73,7 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   certificate_unfit: {
     level: 'warn',
     means:
-      "clients or nodes (`between`) will reject this node's certificate (see `reason`); logged at startup and daily",
+      "clients or nodes (`between`) will reject this node's certificate (see `reason`); logged at startup, at expiry and daily",
   },
   certificate_taken: { level: 'info', means: 'new certificate files are in use' },
   certificate_refused: {

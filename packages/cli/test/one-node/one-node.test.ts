@@ -129,6 +129,9 @@ test('a node is ready if it runs, has disk space, and each of its replicas leads
     )
   expect(failing({})).toEqual([])
   expect(failing({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
+  expect(failing({ certificates: [{ between: 'nodes', daysLeft: -1, objections: [] }] })).toEqual([
+    'certificate: expired: nodes cannot open new connections',
+  ])
   expect(failing({ state: 'recovering' })).toEqual(['running: recovering'])
   expect(failing({ shards: [] })).toEqual([
     'meta group: not up yet',

@@ -72,7 +72,7 @@ export interface Admin {
   /** Drops the moves that you ordered, and undoes the running ones where still possible. Automatic moves continue; `pause` stops those. */
   cancel(options?: AdminOptions<Duration>): Promise<ClusterView>
   /**
-   * Transfers a shard's leadership to `node`, which must have a copy. The default is the node with the longest log. The transfer finishes
+   * Transfers a shard's leadership to `node`, which must have a copy. The default is the node best suited to lead. The transfer finishes
    * shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
    */
   transferLeader(shard: number, node?: string, options?: AdminOptions<Duration>): Promise<void>

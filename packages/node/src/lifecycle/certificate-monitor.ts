@@ -1,8 +1,8 @@
-// Warns about certificates that others will reject or that expire soon. After expiry, open connections keep working but no new connection
-// can be opened.
-import type { Timer, Timers } from '@quorate/runtime'
+// Reloads this node's certificates, notices their expiry, and warns about those that others will reject or that expire soon. After expiry,
+// open connections keep working but no new connection can be opened (docs/operations/security.md, "Certificates").
+import { isCertificateExpired, type MapNode } from '@quorate/protocol'
 import { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS, type Credentials } from '@quorate/transport'
-import type { NodeEvent } from '../event.ts'
+import type { NodeContext } from '../base/context.ts'
 import type { CertificateReport } from '../status.ts'
 
 export interface NodeCertificate {
@@ -14,27 +14,38 @@ export interface NodeCertificate {
   >
 }
 
-const CHECK_INTERVAL_MS = 86_400_000
+export interface CertificateMonitorDeps extends Pick<NodeContext, 'event'> {
+  readonly options: { readonly certificates: readonly NodeCertificate[] }
+  ownNode(): Pick<MapNode, 'clientAddress'>
+}
+
+const CHECK_INTERVAL_MS = 1_000
+/** A new connection reloads the files too, but the links between nodes may last for months. */
+const RELOAD_INTERVAL_MS = 30_000
+const WARN_INTERVAL_MS = 86_400_000
 
 export class CertificateMonitor {
-  readonly #certificates: readonly NodeCertificate[]
-  readonly #timers: Timers
-  readonly #event: (event: NodeEvent) => void
-  readonly #host: string
-  #timer: Timer | null = null
+  readonly #deps: CertificateMonitorDeps
+  #expiredSince: number | null = null
+  #nextCheckAt = -Infinity
+  #nextReloadAt = -Infinity
+  #nextWarningAt = -Infinity
 
-  /** `clientAddress` is the address advertised to clients. */
-  constructor(
-    certificates: readonly NodeCertificate[],
-    clientAddress: string,
-    timers: Timers,
-    event: (event: NodeEvent) => void,
-  ) {
-    this.#certificates = certificates
-    this.#host = clientAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
-    this.#timers = timers
-    this.#event = event
-    if (certificates.length > 0) this.#check()
+  constructor(deps: CertificateMonitorDeps) {
+    this.#deps = deps
+  }
+
+  /** The monotonic time in ms at which this node noticed that a certificate has expired, or null while none has. */
+  get expiredSince(): number | null {
+    return this.#expiredSince
+  }
+
+  tick(now: number): void {
+    if (this.#certificates.length === 0 || now < this.#nextCheckAt) return
+    this.#nextCheckAt = now + CHECK_INTERVAL_MS
+    if (now >= this.#nextReloadAt || this.#hasExpired()) this.#reload(now)
+    this.#expiredSince = this.#hasExpired() ? (this.#expiredSince ?? now) : null
+    if (now >= this.#nextWarningAt || this.#expiredSince === now) this.#warn(now)
   }
 
   /** Returns the current status of each certificate. */
@@ -50,27 +61,38 @@ export class CertificateMonitor {
     })
   }
 
-  close(): void {
-    this.#timer?.cancel()
+  get #certificates(): readonly NodeCertificate[] {
+    return this.#deps.options.certificates
   }
 
-  #check(): void {
-    // Reading `context` reloads the files, which may have been replaced since the last connection.
+  #hasExpired(): boolean {
+    return this.#certificates.some(({ credentials }) => isCertificateExpired(credentials))
+  }
+
+  #reload(now: number): void {
+    this.#nextReloadAt = now + RELOAD_INTERVAL_MS
+    // Reading `context` reloads the files.
     for (const { credentials } of this.#certificates) void credentials.context
+  }
+
+  #warn(now: number): void {
+    const { event } = this.#deps
+    this.#nextWarningAt = now + WARN_INTERVAL_MS
     for (const { between, daysLeft, authorityDaysLeft = Infinity, objections } of this.report()) {
-      for (const reason of objections) this.#event({ code: 'certificate_unfit', between, reason })
-      if (daysLeft <= CERTIFICATE_WARN_DAYS) this.#event({ code: 'certificate_expires', between, daysLeft })
+      for (const reason of objections) event({ code: 'certificate_unfit', between, reason })
+      if (daysLeft <= CERTIFICATE_WARN_DAYS) event({ code: 'certificate_expires', between, daysLeft })
       if (authorityDaysLeft <= AUTHORITY_WARN_DAYS)
-        this.#event({ code: 'authority_expires', between, daysLeft: authorityDaysLeft })
+        event({ code: 'authority_expires', between, daysLeft: authorityDaysLeft })
     }
-    this.#timer = this.#timers.after(CHECK_INTERVAL_MS, () => this.#check())
   }
 
   #problemsOf({ between, credentials }: NodeCertificate): readonly string[] {
-    if (between === 'nodes' || credentials.matchesHost(this.#host)) return credentials.objections
+    const { clientAddress } = this.#deps.ownNode()
+    const host = clientAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
+    if (between === 'nodes' || credentials.matchesHost(host)) return credentials.objections
     return [
       ...credentials.objections,
-      `the advertised host ${this.#host} is not among the certificate's subject alternative names`,
+      `the advertised host ${host} is not among the certificate's subject alternative names`,
     ]
   }
 }

@@ -51,6 +51,8 @@ import { FailureReporter } from '../control/members/failure-reporter.ts'
 import { LeaderBalancer } from '../control/members/leader-balancer.ts'
 import { RoundTrips } from '../replication/heartbeat/round-trips.ts'
 import { LevelRaiser } from '../control/members/level-raiser.ts'
+import { LoadReports } from '../control/members/load-reports.ts'
+import { Successors } from '../control/members/successors.ts'
 import { MapHolder } from '../control/members/map-holder.ts'
 import { MembershipDriver } from '../control/members/membership-driver.ts'
 import { MetaGroup } from '../control/members/meta-group.ts'
@@ -70,6 +72,7 @@ import type { Turn } from '../base/turn.ts'
 import { LargeProgramExecutor } from '../shard/programs/large/large-executor.ts'
 import { ProgramExecutor } from '../shard/programs/program-executor.ts'
 import { Watches } from '../shard/watch/watches.ts'
+import { CertificateMonitor } from './certificate-monitor.ts'
 import { IdleGc } from './idle-gc.ts'
 import { AddressAnnouncer } from './address-announcer.ts'
 import type { ResolvedNodeOptions } from './resolve-options.ts'
@@ -135,6 +138,7 @@ export class NodeDeps implements NodeContext {
   readonly idleness: IdleDetector = new IdleDetector()
   readonly rounds: ReadRounds
   readonly handshake: PeerHandshake
+  readonly certificates: CertificateMonitor = new CertificateMonitor(this)
   readonly eligibility: EligibilityMonitor
   readonly quiet: Quiescence<NodeReplica>
   readonly listener: PeerDispatcher
@@ -167,6 +171,8 @@ export class NodeDeps implements NodeContext {
   readonly router: OperationRouter
   readonly levelRaiser: LevelRaiser = new LevelRaiser(this)
   readonly driver: MembershipDriver
+  readonly loads: LoadReports = new LoadReports(this)
+  readonly successors: Successors = new Successors(this)
   readonly balancer: LeaderBalancer
   readonly copies: ReplicationMonitor
   readonly slotMover: SlotMover
@@ -297,6 +303,7 @@ export class NodeDeps implements NodeContext {
     this.clocks.ticked()
     this.starvation.tick(now)
     this.roundTrips.tick(now)
+    this.certificates.tick(now)
     if (this.eligibility.checkDisk()) this.quiet.mapChanged()
     this.quiet.tick()
     this.followerSpace.tick()
@@ -327,6 +334,7 @@ export class NodeDeps implements NodeContext {
     hosted?.replica.apply.flush()
     if (replica.condition !== 'live') return 'skip'
     if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
+    if (replica.isLeader) this.successors.sampleCommitIndex(replica)
     return this.eligibility.checkReplica(replica, hosted?.sender)
   }
 
@@ -338,6 +346,7 @@ export class NodeDeps implements NodeContext {
     // A new member may have connected before it was in the map.
     for (const { hello } of this.pairs.acceptor.callers())
       if (this.map.node(hello.dirId) !== null) this.level.helloReceived(hello)
+    this.loads.setMembers(map.nodes)
     this.replicas.applyMap(map)
     this.quiet.mapChanged()
     this.quiet.heartbeats.forgetRemoved(map.removed)

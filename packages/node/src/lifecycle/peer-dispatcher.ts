@@ -8,7 +8,7 @@ import type { Replicas } from '../control/hosting/replicas.ts'
 import type { PeerTransport, PeerTransportListener } from '../replication/links/peer-transport.ts'
 import type { InboundPeer } from '../replication/links/peer-acceptor.ts'
 import type { ClusterLevel } from '../control/members/cluster-level.ts'
-import type { LeaderBalancer } from '../control/members/leader-balancer.ts'
+import type { LoadReports } from '../control/members/load-reports.ts'
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { MetaGroup } from '../control/members/meta-group.ts'
 import type { OperationRouter } from '../control/members/operation-router.ts'
@@ -32,7 +32,7 @@ export interface PeerDispatcherDeps extends Pick<NodeContext, 'event' | 'halt'> 
   readonly meta: MetaGroup
   readonly placement: Placement
   readonly planBroadcast: PlanBroadcast
-  readonly balancer: LeaderBalancer
+  readonly loads: LoadReports
   readonly router: OperationRouter
   readonly slotMover: SlotMover
   readonly broker: Broker
@@ -86,7 +86,7 @@ export class PeerDispatcher implements PeerTransportListener {
         if (this.#isMember(peer)) deps.placement.nodeReportReceived(peer, frame)
         return
       case 'load':
-        if (this.#isMember(peer)) deps.balancer.loadReceived(peer, caller.hello.boot, frame)
+        if (this.#isMember(peer)) deps.loads.received(peer, caller.hello.boot, frame)
         return
       case 'addressHint':
         if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)

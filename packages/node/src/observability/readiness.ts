@@ -3,6 +3,7 @@
 // A replica that is still being copied passes its check, and so does a replica for the first 1.2 s of a transfer of leadership.
 import type { MissingCopy } from '@quorate/cluster'
 import {
+  certificateChecks,
   type DirId,
   healthCheck,
   LEVEL_MIN,
@@ -15,12 +16,13 @@ import {
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
 import type { Replica } from '../replication/group/replica.ts'
 import { UPGRADE_CLUSTER } from '../base/upgrade-hints.ts'
-import type { ReadinessCheck } from '../status.ts'
+import type { CertificateReport, ReadinessCheck } from '../status.ts'
 import { copiesCheck } from './copies-check.ts'
 
 export interface ReadinessInfo {
   readonly lowOnSpace: boolean
   readonly mayLead: boolean
+  readonly certificates: readonly CertificateReport[]
   readonly clusterId: string | null
   readonly dirId: string
   readonly map: ShardMap | null
@@ -52,6 +54,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
   return {
     lowOnSpace: deps.memory.admission === 'diskFull',
     mayLead: deps.eligibility.mayLead,
+    certificates: deps.certificates.report(),
     clusterId,
     dirId,
     map,
@@ -86,6 +89,7 @@ export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
   const checksCopies = isAlone ? info.isFilling && hasReplica : info.isFilling || !hostsShards
   return [
     storageCheck(info),
+    ...certificateChecks(info.certificates),
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(formed && info.tooOld !== null ? [levelCheck(info.tooOld)] : []),

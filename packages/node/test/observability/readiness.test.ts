@@ -116,6 +116,7 @@ describe('readiness', () => {
     lowOnSpace: false,
     isDeclining: () => false,
     mayLead: true,
+    certificates: [],
     clusterId: 'c',
     dirId: 'd',
     map: null,

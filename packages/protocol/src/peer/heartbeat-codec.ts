@@ -17,6 +17,8 @@ const heartbeatFlags = { hasLedSet: 1, allowsDelayedAck: 2, confirms: 4, idle: 8
 const HEARTBEAT_FLAGS = 15
 /** A value is encoded on the wire as its index in this list. */
 const eligibilities: readonly LeaderEligibility[] = ['fit', 'unfit', 'full', 'stopping']
+/** A flag in the byte of the eligibility. */
+const EXPIRED_CERTIFICATE = 128
 
 export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
   const { ledSet, commits } = frame
@@ -85,7 +87,8 @@ export function encodeHeartbeatAnswer(frame: HeartbeatAnswer): Uint8Array {
   writer.natural(frame.setNumber, 'setNumber')
   writer.natural(frame.sequence, 'sequence')
   writer.milliseconds(frame.wallMs, 'wallMs')
-  writer.u8(eligibilities.indexOf(frame.eligibility), 'eligibility')
+  const expiry = frame.hasExpiredCertificate === true ? EXPIRED_CERTIFICATE : 0
+  writer.u8(eligibilities.indexOf(frame.eligibility) | expiry, 'eligibility')
   writer.u32(frame.exceptions.length, 'exceptions')
   for (const group of frame.exceptions) writer.u32(group, 'group')
   return checkedFrame(writer.finish())
@@ -97,11 +100,22 @@ export function decodeHeartbeatAnswer(bytes: Uint8Array): HeartbeatAnswer {
   const setNumber = reader.natural()
   const sequence = reader.natural()
   const wallMs = reader.milliseconds()
-  const eligibility = eligibilities[reader.u8()] ?? reader.fail('unknown leader eligibility value')
+  const health = reader.u8()
+  const eligibility =
+    eligibilities[health & ~EXPIRED_CERTIFICATE] ?? reader.fail('unknown leader eligibility value')
   const exceptions: number[] = []
   for (let left = reader.u32(); left > 0; left -= 1) exceptions.push(reader.u32())
   reader.end()
-  return { type: 'heartbeatAnswer', boot, setNumber, sequence, wallMs, eligibility, exceptions }
+  const answer = {
+    type: 'heartbeatAnswer',
+    boot,
+    setNumber,
+    sequence,
+    wallMs,
+    eligibility,
+    exceptions,
+  } as const
+  return (health & EXPIRED_CERTIFICATE) === 0 ? answer : { ...answer, hasExpiredCertificate: true }
 }
 
 function writeLedSet(writer: ByteWriter, ledSet: readonly LedGroup[]): void {

@@ -1,9 +1,9 @@
-// Decides whether this node is eligible to lead, based on its disk and its groups' commit progress, and transfers leadership away if it is
-// not.
+// Decides whether this node is eligible to lead, based on its disk, its certificates and its groups' commit progress, and transfers
+// leadership away if it is not.
 import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
-import { transferToEligible } from './leadership-transfer.ts'
+import type { TransferDeps } from './leadership-transfer.ts'
 import type { NodeContext } from '../../base/context.ts'
 import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
 import { fixed } from '../../base/settings.ts'
@@ -15,12 +15,28 @@ import type { SnapshotSender } from '../../replication/checkpoint/snapshot-sende
 
 /** How often a leader with a full or stalled disk tries to transfer leadership. */
 const TRANSFER_RETRY_MS = 1_000
+/** A leader with an expired certificate retries less often, because it still serves open connections, and each attempt pauses their writes. */
+const EXPIRY_RETRY_MS = 5_000
+/**
+ * Certificates may expire together, and each node notices at its own next check, by its own clock. The leader waits for their reports, or
+ * it would send its connected clients to a node that they cannot connect to.
+ */
+const EXPIRY_GRACE_MS = 3_000
 
-export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event' | 'starvation'> {
+/** The attempts of one leader to hand over. */
+interface TransferAttempts {
+  readonly term: number
+  readonly asked: Set<number>
+  /** Monotonic time in ms. */
+  lastAt: number
+}
+
+export interface EligibilityMonitorDeps
+  extends TransferDeps, Pick<NodeContext, 'now' | 'event' | 'starvation'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
   readonly map: Pick<ReplicaLocations, 'nodeOf'>
   readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'anyDiskIsFull'>
-  readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
+  readonly certificates: { readonly expiredSince: number | null }
 }
 
 export class EligibilityMonitor {
@@ -30,6 +46,7 @@ export class EligibilityMonitor {
   readonly #latency: DiskLatency
   #disk: DiskVerdict = 'well'
   #nextTransferAt = 0
+  readonly #attempts = new WeakMap<NodeReplica, TransferAttempts>()
   #isStopping = false
 
   constructor(deps: EligibilityMonitorDeps) {
@@ -45,6 +62,11 @@ export class EligibilityMonitor {
 
   get mayLead(): boolean {
     return this.#disk === 'well'
+  }
+
+  /** Such a node still campaigns, because it may be the only voter that can win. It then hands over. */
+  get hasExpiredCertificate(): boolean {
+    return this.#deps.certificates.expiredSince !== null
   }
 
   /** Called when shutdown begins. The node keeps working until it stops, but peers must no longer rely on it. */
@@ -117,14 +139,31 @@ export class EligibilityMonitor {
     this.#resignations.begin(replica)
   }
 
-  /** Transfers leadership to other nodes while this node cannot write or apply entries, retrying until it succeeds. Called on each tick. */
+  /** Transfers leadership while this node cannot write, apply or accept connections, retrying until it succeeds. Called on each tick. */
   shedLeadership(): void {
     this.#resignations.tick()
-    const { now, storage, replicas } = this.#deps
-    if (!storage.lowOnSpace && this.#disk !== 'handOver') return
-    if (now() < this.#nextTransferAt) return
+    const { now, replicas } = this.#deps
+    const cause = this.#causeToShed()
+    if (cause === null || now() < this.#nextTransferAt) return
     this.#nextTransferAt = now() + TRANSFER_RETRY_MS
-    for (const { replica } of replicas.all()) if (replica.isLeader) transferToEligible(this.#deps, replica)
+    for (const { replica } of replicas.all()) if (replica.isLeader) this.#transfer(replica, cause)
+  }
+
+  #causeToShed(): 'failure' | 'expiry' | null {
+    const { now, storage, certificates } = this.#deps
+    if (storage.lowOnSpace || this.#disk === 'handOver') return 'failure'
+    const { expiredSince } = certificates
+    return expiredSince !== null && now() - expiredSince >= EXPIRY_GRACE_MS ? 'expiry' : null
+  }
+
+  #transfer(leader: NodeReplica, cause: 'failure' | 'expiry'): void {
+    const { now, successors } = this.#deps
+    const term = leader.raft.currentTerm
+    const known = this.#attempts.get(leader)
+    const attempts = known?.term === term ? known : { term, asked: new Set<number>(), lastAt: -Infinity }
+    this.#attempts.set(leader, attempts)
+    if (cause === 'expiry' && now() - attempts.lastAt < EXPIRY_RETRY_MS) return
+    if (successors.transfer(leader, cause, attempts.asked)) attempts.lastAt = now()
   }
 
   /**
@@ -145,7 +184,7 @@ export class EligibilityMonitor {
       case 'stepDown':
         return this.#stepDown(replica, 'progress')
       case 'transfer':
-        transferToEligible(this.#deps, replica)
+        this.#transfer(replica, 'failure')
         this.#deps.event({ code: 'leader_stuck', group: replica.group })
         return 'tick'
     }

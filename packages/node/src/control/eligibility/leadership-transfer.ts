@@ -1,8 +1,12 @@
-// Transfers leadership to the most up-to-date replicas before a graceful shutdown, so that clients wait for one round trip instead of an
-// election.
+// Transfers all leaderships before a graceful shutdown, so that clients wait for one round trip instead of an election.
+import type { TransferCause } from '@quorate/cluster'
 import type { Runtime } from '@quorate/runtime'
-import type { NodeReplica, ReplicaLocations } from '../../replication/group/host.ts'
-import type { PeerHealth } from '../../replication/heartbeat/peer-health.ts'
+import type { NodeReplica } from '../../replication/group/host.ts'
+
+export interface TransferDeps {
+  readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
+  readonly successors: { transfer(leader: NodeReplica, cause: TransferCause, asked?: Set<number>): boolean }
+}
 
 /** The maximum wait for the transfers. Groups that have not been transferred by then hold a normal election. */
 const TRANSFER_TIMEOUT_MS = 400
@@ -12,24 +16,23 @@ const POLL_MS = 10
 
 /**
  * Transfers all groups that this node leads. Waits up to `TRANSFER_TIMEOUT_MS` for the new leaders, because their elections may need this
- * node's vote. Voters with a higher `rankOf` are tried first.
+ * node's vote.
  */
 export async function transferAllLeadership(
-  hosted: Iterable<{ readonly replica: NodeReplica }>,
-  { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
-  rankOf: (replica: NodeReplica, voter: number) => number,
+  deps: TransferDeps & Pick<Runtime, 'clock' | 'timers'>,
 ): Promise<void> {
+  const { replicas, successors, clock, timers } = deps
   const deadline = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
   const leaving = new Map<NodeReplica, Set<number>>()
-  for (const { replica } of hosted) if (replica.isLeader) leaving.set(replica, new Set())
+  for (const { replica } of replicas.all()) if (replica.isLeader) leaving.set(replica, new Set())
   let nextAttemptAt = clock.monotonicMs()
   while (clock.monotonicMs() < deadline) {
     const isDue = clock.monotonicMs() >= nextAttemptAt
     if (isDue) nextAttemptAt = clock.monotonicMs() + NEXT_TARGET_MS
-    for (const [replica, tried] of leaving)
+    for (const [replica, asked] of leaving)
       if (
         replica.isLeader
-          ? isDue && !tryNextTarget(replica, tried, (voter) => rankOf(replica, voter))
+          ? isDue && !successors.transfer(replica, 'forced', asked)
           : replica.raft.leader !== null
       )
         leaving.delete(replica)
@@ -38,51 +41,4 @@ export async function transferAllLeadership(
       timers.after(POLL_MS, resolve)
     })
   }
-}
-
-/**
- * Starts a transfer to the best voter not tried yet, or to the best overall once all have been tried. Returns false if there is no other
- * voter.
- */
-function tryNextTarget(replica: NodeReplica, tried: Set<number>, rankOf: (voter: number) => number): boolean {
-  const untried = replica.raft.configuration.voters.filter(
-    (voter) => voter !== replica.incarnation && !tried.has(voter),
-  )
-  const rankMax = Math.max(...untried.map(rankOf))
-  const next =
-    successorOf(replica, (voter) => !tried.has(voter) && rankOf(voter) === rankMax) ??
-    successorOf(replica, () => true)
-  if (next === null) return false
-  tried.add(next)
-  replica.transferTo(next)
-  return true
-}
-
-/** Transfers leadership to the most up-to-date voter that `mayLead` accepts. Returns false if there is none. */
-export function transferLeadership(replica: NodeReplica, mayLead: (voter: number) => boolean): boolean {
-  const successor = successorOf(replica, mayLead)
-  if (successor === null) return false
-  replica.transferTo(successor)
-  return true
-}
-
-export interface TransferDeps {
-  readonly map: Pick<ReplicaLocations, 'nodeOf'>
-  readonly peerHealth: Pick<PeerHealth, 'isEligible'>
-}
-
-/** Like `transferLeadership`, but considers only voters whose nodes are reachable and have a healthy disk. */
-export function transferToEligible({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
-  return transferLeadership(replica, (voter) => {
-    const node = map.nodeOf(replica.group, voter)
-    return node !== null && peerHealth.isEligible(node)
-  })
-}
-
-function successorOf({ raft, incarnation }: NodeReplica, mayLead: (voter: number) => boolean): number | null {
-  const others = raft.configuration.voters.filter((voter) => voter !== incarnation && mayLead(voter))
-  const [best = null] = others.toSorted(
-    (left, right) => (raft.matchIndexOf(right) ?? 0) - (raft.matchIndexOf(left) ?? 0),
-  )
-  return best
 }

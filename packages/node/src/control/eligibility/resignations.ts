@@ -5,18 +5,20 @@
  * If it stepped down immediately, it might have the longest log and so refuse to vote for any candidate. With one more voter down, no
  * candidate could win.
  */
+import assert from 'node:assert/strict'
 import { limits } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
-import { type TransferDeps, transferToEligible } from './leadership-transfer.ts'
+import type { TransferDeps } from './leadership-transfer.ts'
 import type { NodeReplica } from '../../replication/group/host.ts'
 
 /** The time limit for bringing a successor up to date: five election timeouts. No other leader can be elected meanwhile. */
 const RESIGN_TIMEOUT_MS = 5 * limits.electionTimeoutMsMax
 
-type ResignationDeps = TransferDeps & Pick<NodeContext, 'now'>
+type ResignationDeps = Pick<TransferDeps, 'successors'> & Pick<NodeContext, 'now'>
 
 export class Resignations {
   readonly #deps: ResignationDeps
+  /** Invariant: none of these replicas is live. A live replica would get a second tick, and serve while it resigns. */
   readonly #endsAt = new Map<NodeReplica, number>()
 
   constructor(deps: ResignationDeps) {
@@ -24,6 +26,7 @@ export class Resignations {
   }
 
   begin(replica: NodeReplica): void {
+    assert(replica.condition !== 'live', `the live replica of group ${replica.group} resigns`)
     this.#endsAt.set(replica, this.#deps.now() + RESIGN_TIMEOUT_MS)
     this.#transferOrStepDown(replica, hasUnreplicatedEntries(replica))
   }
@@ -42,7 +45,7 @@ export class Resignations {
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&
       mayTransfer &&
-      transferToEligible(this.#deps, replica)
+      this.#deps.successors.transfer(replica, 'failure')
     if (isTransferring) return
     this.#endsAt.delete(replica)
     replica.step({ type: 'stepDown' })

@@ -1,10 +1,16 @@
 // Moves shard leaders to the nodes that the plan prefers, and to those where they cost least. Each node decides for the shards that it
 // leads, based on the load reports that the nodes exchange.
 //
-// A node that is at least 10 % busy, and has run for 30 s, gives no leader to a process that is younger than 30 s, unless it is drained. A
-// stopping node also tries the older processes first. Elections ignore the age.
-import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
-import { type DirId, limits, META_GROUP, type NodeUtilization } from '@quorate/protocol'
+// A node that is at least 10 % busy, and has run for 30 s, gives no leader to a process that is younger than 30 s, unless it is drained.
+import assert from 'node:assert/strict'
+import {
+  type LedShard,
+  type NodeLoad,
+  planTransfer,
+  type PlannedTransfer,
+  type TransferCause,
+} from '@quorate/cluster'
+import { type DirId, limits, META_GROUP } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -13,7 +19,8 @@ import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
 import type { NodeSettings } from '../../base/settings.ts'
 import type { MapHolder } from './map-holder.ts'
-import type { NodeViews } from './node-views.ts'
+import { COLD_MS, type LoadReports } from './load-reports.ts'
+import type { SuccessorOptions, Successors } from './successors.ts'
 import { CpuLoadMeter } from './cpu-load.ts'
 import { type LeaderPreferenceDeps, preferredNodes, ReturnBackoff } from './leader-preference.ts'
 import type { PlanHolder } from './plan-holder.ts'
@@ -22,26 +29,16 @@ export interface BalancerDeps
   extends Pick<NodeContext, 'self' | 'now' | 'effort' | 'starvation'>, LeaderPreferenceDeps {
   readonly random: Pick<Random, 'next'>
   readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
-  readonly map: Pick<MapHolder, 'map' | 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
+  readonly map: Pick<MapHolder, 'map' | 'node' | 'changeOf' | 'incarnationAt'>
   readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
-  readonly nodes: Pick<NodeViews, 'isEligible'>
+  readonly loads: Pick<LoadReports, 'valid'>
+  readonly successors: Pick<Successors, 'ranked'>
+  readonly eligibility: { readonly hasExpiredCertificate: boolean }
   readonly replicas: Pick<Replicas, 'get' | 'all'>
   readonly idleness: Pick<IdleDetector, 'activityCount'>
   readonly pairs: Pick<PeerTransport, 'broadcastLater'>
 }
 
-/** Nodes send a load report at every check. A report expires if it is not renewed within this many checks. */
-const LOAD_EXPIRY_CHECKS = 2
-/**
- * A node receives leaderships only after reporting its load for this many consecutive checks (10 s by default). This excludes freshly
- * started nodes that are still catching up, and flapping nodes, to which a transfer would only add downtime.
- */
-const WARMUP_CHECKS = 20
-/**
- * Under load, V8 needs about this long to compile a new process's hot code, and the node is several times slower meanwhile
- * (docs/internals/shards.md, "Placement of leaders").
- */
-const COLD_MS = 30_000
 /** Below this utilization, a node serves too little to notice a cold leader, and the new process would not warm up by waiting. */
 const LOADED_PERCENT = 10
 /** A transfer that has not completed after this long has failed, because the Raft core aborts it after one election timeout. */
@@ -57,11 +54,6 @@ const COOLDOWN_CHECKS = 20
 const SETTLED_MS = 300_000
 /** The pause after a busy node has shed leaderships, because the effect on its load takes time to show. */
 const SHED_COOLDOWN_MS = 20_000
-/**
- * A preferred voter has caught up if it holds the entries that were committed this long ago. Under load, a voter that is farther away than
- * the majority never holds the newest commit. The transfer pauses writes while it fetches the rest, which takes about as long.
- */
-const CATCH_UP_MS = 200
 
 interface ReplicaScan {
   readonly led: readonly Replica[]
@@ -70,15 +62,6 @@ interface ReplicaScan {
   /** True if any local replica has a backlog of entries to apply. */
   readonly someAreBehind: boolean
   readonly activityCount: number
-}
-
-interface LoadReport {
-  readonly leads: number
-  readonly time: NodeUtilization | null
-  /** Monotonic time in ms. */
-  readonly receivedAt: number
-  /** The start of the node's current uninterrupted series of reports. */
-  readonly since: number
 }
 
 /**
@@ -93,22 +76,16 @@ export class LeaderBalancer {
   readonly #deps: BalancerDeps
   /** The mean interval between checks, in ms. 0 disables balancing. */
   readonly #everyMs: number
-  /** How long a load report is valid. The next report of an idle node may also wait for that node's next heartbeat. */
-  readonly #expiryMs: number
-  readonly #loads = new Map<DirId, LoadReport>()
-  /** When each node's current process first reported. Unlike a series of reports, this outlasts a gap. */
-  readonly #starts = new Map<DirId, { readonly boot: number; readonly seenAt: number }>()
   readonly #time: CpuLoadMeter
   readonly #createdAt: number
   readonly #backoff: ReturnBackoff
-  /** With a preference, the commit index of each led group `CATCH_UP_MS` before the next check. Null until then. */
-  #earlierCommits: ReadonlyMap<number, number> | null = null
   #nextCheckAt = 0
   #last: ReplicaScan | null = null
   /** True if this node gained or lost a leadership since the last tick. The next tick then sends a load report. */
   #changed = false
   /** No transfer starts before this time. */
   #pausedUntil = 0
+  /** Invariant: at most one batch is in flight, and it has at least one group. An empty batch would set its node's batch size to 0. */
   #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
   /**
    * How many leaderships each node may receive at once. The limit starts small and doubles after each success, because a failed transfer
@@ -119,7 +96,6 @@ export class LeaderBalancer {
   constructor(deps: BalancerDeps) {
     this.#deps = deps
     this.#everyMs = deps.settings.balanceLeadersMs
-    this.#expiryMs = LOAD_EXPIRY_CHECKS * this.#everyMs + limits.idleHeartbeatMs
     this.#createdAt = deps.now()
     this.#time = new CpuLoadMeter(deps.effort, this.#createdAt)
     this.#backoff = new ReturnBackoff(COOLDOWN_CHECKS * this.#everyMs)
@@ -130,37 +106,12 @@ export class LeaderBalancer {
     this.#changed = true
   }
 
-  loadReceived(from: DirId, boot: number, { leads, time }: Pick<LoadReport, 'leads' | 'time'>): void {
-    const receivedAt = this.#deps.now()
-    if (this.#starts.get(from)?.boot !== boot) this.#starts.set(from, { boot, seenAt: receivedAt })
-    const before = this.#loads.get(from)
-    const isContinuous = before !== undefined && receivedAt - before.receivedAt <= this.#expiryMs
-    this.#loads.set(from, { leads, time, receivedAt, since: isContinuous ? before.since : receivedAt })
-  }
-
-  /** Returns true if the node could lead now, and its process has run for long enough to be fast. */
-  isWarm(node: DirId): boolean {
-    return !this.#isCold(node) && this.#loads.has(node) && this.#deps.nodes.isEligible(node)
-  }
-
-  isPreferred(node: DirId): boolean {
-    return preferredNodes(this.#deps)?.(node) ?? false
-  }
-
-  #isCold(node: DirId): boolean {
-    return this.#deps.now() - (this.#starts.get(node)?.seenAt ?? Infinity) < COLD_MS
-  }
-
   tick(): void {
-    const { self, plan, pairs } = this.#deps
+    const { self, plan, pairs, eligibility } = this.#deps
     const now = this.#deps.now()
     if (this.#everyMs === 0) return
     const due = now >= this.#nextCheckAt
     const { leaders: rule, preferLeaders } = plan.record.plan
-    if (preferLeaders !== null && now >= this.#nextCheckAt - CATCH_UP_MS)
-      this.#earlierCommits ??= new Map(
-        this.#scanReplicas(now).led.map(({ group, raft }) => [group, raft.commitIndex]),
-      )
     if (!due && !this.#changed) return
     this.#changed = false
     const { led, since, someAreBehind } = this.#scanReplicas(now)
@@ -168,31 +119,33 @@ export class LeaderBalancer {
     // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
     // Withhold the load report while this node is drained or has an apply backlog, so that peers transfer no leaderships to it. A replica
-    // with a backlog would not take over.
-    if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
+    // with a backlog would not take over. After a certificate has expired, only the missing report holds back a node of 0.7.0.
+    if (!someAreBehind && !isDrained && !eligibility.hasExpiredCertificate)
+      pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)
-    const earlierCommits = this.#earlierCommits
-    this.#earlierCommits = null
     this.#backoff.setPreference(preferLeaders)
     if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
     // A transfer is an election, which starved nodes may take seconds to finish, and their load reports say little.
     if (this.#deps.starvation.graceMs > 0 && !isDrained) return
     const isLoadedAndWarm = (time?.busyPercent ?? 0) >= LOADED_PERCENT && now - this.#createdAt >= COLD_MS
+    const cause = isLoadedAndWarm && !isDrained ? 'balanceUnderLoad' : 'balance'
     const isPreferred = preferredNodes(this.#deps)
+    const others = this.#otherLoads()
+    for (const node of this.#batchSizes.keys()) if (!others.has(node)) this.#batchSizes.delete(node)
     const transfer = planTransfer({
       self,
       own: { leads: led.length, time, host: this.#machineOf(self) },
-      others: this.#known(now, isLoadedAndWarm && !isDrained),
+      others,
       rule,
       isDrained,
       isPreferred,
       maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
-      shards: () => this.#shards(led, since, now),
+      shards: () => this.#shards(led, since, now, cause),
       returning: () =>
         led
           .filter(({ group }) => this.#backoff.isDue(group, since.get(group) ?? now, now))
-          .map((replica) => this.#shard(replica, true, earlierCommits?.get(replica.group))),
+          .map((replica) => this.#shard(replica, cause, true, { waitsForCommits: true })),
     })
     if (transfer === null) return
     if (isPreferred?.(transfer.to) === true && !isPreferred(self))
@@ -221,14 +174,11 @@ export class LeaderBalancer {
     return this.#last
   }
 
-  /** Returns the nodes that may receive leaderships. */
-  #known(now: number, mustBeWarm: boolean): Map<DirId, NodeLoad> {
-    const known = new Map<DirId, NodeLoad>()
-    for (const [node, { leads, time, receivedAt, since }] of this.#loads)
-      if (receivedAt < now - this.#expiryMs) this.#forget(node)
-      else if (since <= now - WARMUP_CHECKS * this.#everyMs && !(mustBeWarm && this.#isCold(node)))
-        known.set(node, { leads, time, host: this.#machineOf(node) })
-    return known
+  #otherLoads(): Map<DirId, NodeLoad> {
+    const reports = this.#deps.loads.valid()
+    return new Map(
+      reports.map(([node, { leads, time }]) => [node, { leads, time, host: this.#machineOf(node) }]),
+    )
   }
 
   /** Returns the machine on which a node runs: its label `host`, or else the host in its address. */
@@ -238,46 +188,29 @@ export class LeaderBalancer {
     return plan.record.plan.labels[node]?.['host'] ?? address.slice(0, address.lastIndexOf(':'))
   }
 
-  #forget(node: DirId): void {
-    this.#loads.delete(node)
-    this.#batchSizes.delete(node)
-  }
-
-  *#shards(led: readonly Replica[], since: ReplicaScan['since'], now: number): Iterable<LedShard> {
+  *#shards(
+    led: readonly Replica[],
+    since: ReplicaScan['since'],
+    now: number,
+    cause: TransferCause,
+  ): Iterable<LedShard> {
     const { self, plan } = this.#deps
     const stayMs = plan.isDrained(self) ? 0 : COOLDOWN_CHECKS * this.#everyMs
     const isNew = now - this.#createdAt < SETTLED_MS
     for (const replica of led) {
       const ledMs = now - (since.get(replica.group) ?? now)
-      if (ledMs >= stayMs) yield this.#shard(replica, isNew || ledMs >= SETTLED_MS)
+      if (ledMs >= stayMs) yield this.#shard(replica, cause, isNew || ledMs >= SETTLED_MS)
     }
   }
 
-  /**
-   * A successor must hold the log up to `neededIndex`. By default it may lack as many committed entries as are in flight, because under
-   * steady writes only the fastest followers ever hold all of them.
-   */
-  #shard(
-    { group, incarnation, raft }: Replica,
-    isSettled: boolean,
-    neededIndex = raft.commitIndex - (raft.lastIndex - raft.commitIndex),
-  ): LedShard {
-    const { voters, outgoing } = raft.configuration
-    const { map, plan, nodes } = this.#deps
+  #shard(replica: Replica, cause: TransferCause, isSettled: boolean, options?: SuccessorOptions): LedShard {
+    const { group, raft } = replica
+    const { map, successors } = this.#deps
     // During a membership change, the change itself determines the leader, so offer no successors.
-    if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
+    if (raft.configuration.outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
       return { group, isSettled, successors: [] }
-    const successors = voters.flatMap((voter) => {
-      const node = map.nodeOf(group, voter)
-      const isSuccessor =
-        voter !== incarnation &&
-        node !== null &&
-        (raft.matchIndexOf(voter) ?? 0) >= neededIndex &&
-        nodes.isEligible(node) &&
-        !plan.isDrained(node)
-      return isSuccessor ? [node] : []
-    })
-    return { group, isSettled, successors }
+    const ranked = successors.ranked(replica, cause, options)
+    return { group, isSettled, successors: ranked.map(({ node }) => node) }
   }
 
   /**
@@ -296,6 +229,8 @@ export class LeaderBalancer {
   }
 
   #begin({ groups, to, shedsLoad }: PlannedTransfer, now: number): void {
+    assert(this.#inFlight === null, `transfers to ${to} begin during those to ${this.#inFlight?.to}`)
+    assert(groups.length > 0, `the batch of transfers to ${to} is empty`)
     this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
     if (shedsLoad) this.#pausedUntil = now + SHED_COOLDOWN_MS
     for (const group of groups) {

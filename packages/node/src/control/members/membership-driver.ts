@@ -9,13 +9,15 @@ import type { Replicas } from '../hosting/replicas.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
+import type { Successors } from './successors.ts'
 
 /** A report to the meta group is resent at this interval until the map reflects it. */
 const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
-  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible'>
+  readonly nodes: Pick<NodeViews, 'isActive'>
+  readonly successors: Pick<Successors, 'ranked' | 'transfer'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'report'>
 }
@@ -29,6 +31,7 @@ interface ChangeProgress {
   actedAt: number
   /** Invariant: at most `TRANSFER_ATTEMPTS_MAX`, because each attempt blocks writes. */
   transferAttempts: number
+  readonly asked: Set<number>
 }
 
 /**
@@ -63,7 +66,15 @@ export class MembershipDriver {
     const term = replica.raft.currentTerm
     let progress = this.#progress.get(group)
     if (progress === undefined || progress.change !== change.id || progress.term !== term) {
-      progress = { change: change.id, term, catchUp: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
+      progress = {
+        change: change.id,
+        term,
+        catchUp: new Map(),
+        step: '',
+        actedAt: 0,
+        transferAttempts: 0,
+        asked: new Set(),
+      }
       this.#progress.set(group, progress)
     }
     if (change.term !== term) {
@@ -79,7 +90,7 @@ export class MembershipDriver {
     change: MapChange,
     progress: ChangeProgress,
   ): Parameters<typeof nextMembershipStep>[0] {
-    const { raft, group, incarnation } = replica
+    const { raft, incarnation } = replica
     const states = new Map(change.target.map((member) => [member, this.#observe(replica, member, progress)]))
     return {
       self: incarnation,
@@ -87,16 +98,9 @@ export class MembershipDriver {
       configuration: raft.configuration,
       mayChange: raft.configurationIndex <= raft.commitIndex,
       stateOf: (member) => states.get(member) ?? 'silent',
-      mayLead: (voter) => {
-        const node = this.#deps.map.nodeOf(group, voter)
-        const holds = (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex
-        return (
-          holds &&
-          node !== null &&
-          progress.transferAttempts < TRANSFER_ATTEMPTS_MAX &&
-          this.#deps.nodes.isEligible(node)
-        )
-      },
+      hasSuccessor: () =>
+        progress.transferAttempts < TRANSFER_ATTEMPTS_MAX &&
+        this.#deps.successors.ranked(replica, 'removal').length > 0,
     }
   }
 
@@ -128,7 +132,8 @@ export class MembershipDriver {
         if (!this.#isDue(progress, 'handing over', TRANSFER_RETRY_MS)) return
         progress.transferAttempts += 1
         assert(progress.transferAttempts <= TRANSFER_ATTEMPTS_MAX, `transfer ${progress.transferAttempts}`)
-        return replica.transferTo(step.to)
+        this.#deps.successors.transfer(replica, 'removal', progress.asked)
+        return
       case 'settle': {
         const { change, term } = progress
         if (this.#isDue(progress, 'settling', REPORT_MS))

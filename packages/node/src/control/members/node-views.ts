@@ -18,7 +18,7 @@ export class NodeViews {
   readonly isActive = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isActive(node)
 
-  /** Returns true if the node responds and its disk is healthy, so that it could lead or host another replica now. */
+  /** Returns true if the node responds and its disk is healthy, so that it could host another replica now. */
   readonly isEligible = (node: DirId): boolean =>
     node === this.#deps.self || this.#deps.peerHealth.isEligible(node)
 

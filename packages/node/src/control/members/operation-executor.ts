@@ -17,7 +17,6 @@ import {
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
-import { transferLeadership } from '../eligibility/leadership-transfer.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
@@ -25,10 +24,12 @@ import { type MembershipRefusal, MembershipRefusedError } from './membership-req
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
+import type { Successors } from './successors.ts'
 
 export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'random'> {
   readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly nodes: NodeViews
+  readonly successors: Pick<Successors, 'transfer' | 'objectionTo'>
   readonly levelRaiser: Pick<LevelRaiser, 'blocker'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
@@ -246,26 +247,22 @@ export class OperationExecutor {
   }
 
   #transfer({ group, to }: Extract<Operation, { do: 'transfer' }>): OperationAnswer {
-    const { map, nodes, replicas } = this.#deps
+    const { map, successors, replicas } = this.#deps
     const replica = replicas.get(group)?.replica
     if (replica?.isLeader !== true)
       return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
     const { voters } = replica.raft.configuration
     const hosts = new Map(voters.map((voter) => [voter, map.node(map.nodeOf(group, voter) ?? '')]))
-    const isEligible = (voter: number): boolean => nodes.isEligible(hosts.get(voter)?.dirId ?? '')
     if (to === undefined) {
-      if (transferLeadership(replica, isEligible)) return { ok: true, view: null }
+      if (successors.transfer(replica, 'operator')) return { ok: true, view: null }
       return refusal('UNSAFE', `no other replica of shard ${group} is eligible to lead right now`)
     }
     const [successor] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
     if (successor === undefined)
       return refusal('UNKNOWN_NODE', `${to} has no voting replica of shard ${group}`)
     if (successor === replica.incarnation) return { ok: true, view: null }
-    if (!isEligible(successor))
-      return refusal(
-        'UNSAFE',
-        `${to} is not eligible to lead right now: it is unreachable, stopping or has a disk problem`,
-      )
+    const objection = successors.objectionTo(replica, successor, 'operator')
+    if (objection !== null) return refusal('UNSAFE', `${to} is not eligible to lead right now: ${objection}`)
     replica.transferTo(successor)
     return { ok: true, view: null }
   }

@@ -10,6 +10,7 @@ interface PeerReport {
   /** The member's newest clock sample that was fresh on arrival, or null if there is none yet. */
   clock: ClockSample | null
   eligibility: LeaderEligibility
+  hasExpiredCertificate: boolean
   /** True if the member is idle, so that its next heartbeat may take up to `idleHeartbeatMs`. */
   isIdle: boolean
   /** The member's wall clock in its newest heartbeat or answer, or Infinity if there was none. */
@@ -49,6 +50,7 @@ export class PeerHealth {
           lastContactAt: -Infinity,
           clock: null,
           eligibility: 'fit',
+          hasExpiredCertificate: false,
           isIdle: false,
           wallMs: Infinity,
           stallMs: 0,
@@ -96,9 +98,11 @@ export class PeerHealth {
     if (member !== undefined) member.isIdle = isIdle
   }
 
-  recordEligibility(peer: DirId, eligibility: LeaderEligibility): void {
+  recordEligibility(peer: DirId, eligibility: LeaderEligibility, hasExpiredCertificate = false): void {
     const member = this.#members.get(peer)
-    if (member !== undefined) member.eligibility = eligibility
+    if (member === undefined) return
+    member.eligibility = eligibility
+    member.hasExpiredCertificate = hasExpiredCertificate
   }
 
   /** Returns the monotonic time in ms of the last contact with the peer, or null if there was none. */
@@ -167,13 +171,23 @@ export class PeerHealth {
    * stuck.
    */
   isEligible(peer: DirId): boolean {
+    return this.freshEligibilityOf(peer) === 'fit'
+  }
+
+  /** Like `eligibilityOf`, but returns null as soon as the peer has been silent for the minimum election timeout. */
+  freshEligibilityOf(peer: DirId): LeaderEligibility | null {
     const member = this.#members.get(peer)
-    if (member?.eligibility !== 'fit') return false
+    if (member === undefined) return null
     const intervalMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
-    return (
-      this.#clock.monotonicMs() - member.lastContactAt <
-      limits.electionTimeoutMsMin - limits.heartbeatMs + intervalMs
-    )
+    const silentMs = this.#clock.monotonicMs() - member.lastContactAt
+    return silentMs < limits.electionTimeoutMsMin - limits.heartbeatMs + intervalMs
+      ? member.eligibility
+      : null
+  }
+
+  /** Returns false for a node of 0.7.0 or older, which does not say. */
+  hasExpiredCertificate(peer: DirId): boolean {
+    return this.#members.get(peer)?.hasExpiredCertificate ?? false
   }
 
   /** Returns the disk state that the peer last reported, or null if there was no recent contact. */

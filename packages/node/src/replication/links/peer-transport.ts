@@ -1,13 +1,14 @@
 // Manages this node's outbound links, inbound connections and heartbeats for all of its peers.
-import type {
-  DirId,
-  MapNode,
-  LeaderEligibility,
-  HeartbeatAnswer,
-  PairHeartbeat,
-  PeerFrame,
-  PeerRefusal,
-  ReadRoundAnswer,
+import {
+  type DirId,
+  type MapNode,
+  type LeaderEligibility,
+  type HeartbeatAnswer,
+  type PairHeartbeat,
+  type PeerFrame,
+  type PeerRefusal,
+  type ReadRoundAnswer,
+  PEER_CERTIFICATE_EXPIRY,
 } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { Tickable } from '../heartbeat/replica-ticks.ts'
@@ -55,8 +56,8 @@ export interface PeerTransportDeps
     | 'voterConfigs'
   >
   readonly peerHealth: PeerHealth
-  /** The state of this node's disk, as reported to peers. */
-  readonly eligibility: { readonly reported: LeaderEligibility }
+  /** The state of this node's disk and certificates, as reported to peers. */
+  readonly eligibility: { readonly reported: LeaderEligibility; readonly hasExpiredCertificate: boolean }
   readonly listener: PeerTransportListener
 }
 
@@ -277,9 +278,12 @@ export class PeerTransport {
     const known = this.#peers.get(dirId)
     if (known === undefined) return
     known.hasSentHeartbeat = true
-    known.deferredAnswer = canPiggyback(heartbeat, answer) ? answer : null
+    const tellsExpiry =
+      eligibility.hasExpiredCertificate && (caller.hello.features & PEER_CERTIFICATE_EXPIRY) !== 0
+    known.deferredAnswer = !tellsExpiry && canPiggyback(heartbeat, answer) ? answer : null
     known.isIdle = heartbeat.allowsDelayedAck
-    if (known.deferredAnswer === null) known.link.send(answer)
+    if (known.deferredAnswer === null)
+      known.link.send(tellsExpiry ? { ...answer, hasExpiredCertificate: true } : answer)
     else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.sendHeartbeats()
   }
 
@@ -301,7 +305,7 @@ export class PeerTransport {
   #answer(peer: DirId, answer: HeartbeatAnswer): void {
     const { quiet, peerHealth, boot } = this.#deps
     peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
-    peerHealth.recordEligibility(peer, answer.eligibility)
+    peerHealth.recordEligibility(peer, answer.eligibility, answer.hasExpiredCertificate)
     // An answer to a heartbeat from before this node restarted confirms nothing.
     if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)

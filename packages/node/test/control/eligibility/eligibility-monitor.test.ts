@@ -20,11 +20,12 @@ function firstEvent(
     event: (event: NodeEvent) => events.push(event),
     starvation: { graceMs },
     storage: { log: { durations: { counts: [], sumMs: 0 }, stats: { busySince } } },
-    map: { nodeOf: () => null },
+    successors: { transfer: () => false },
   } as unknown as EligibilityMonitorDeps)
   const raft = {
     role: 'leader',
     self: 1,
+    currentTerm: 1,
     commitIndex: 1,
     lastIndex: 2,
     configuration: { voters: [1, 2, 3], outgoing: [] },

@@ -1,8 +1,11 @@
 // What an orderly stop waits for.
+import { noPlan } from '@quorate/cluster'
 import type { Runtime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { transferAllLeadership } from '../../../src/control/eligibility/leadership-transfer.ts'
+import { Successors } from '../../../src/control/members/successors.ts'
 import type { Replica } from '../../../src/replication/group/replica.ts'
+import { healthyPeers } from '../../support/balancer.ts'
 
 interface Course {
   /** When each voter was asked to take over, in ms after the beginning. */
@@ -17,6 +20,8 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
   const requested: [number, number][] = []
   const raft = {
     configuration: { voters: [1, 2, 3] },
+    commitIndex: 9,
+    lastIndex: 9,
     matchIndexOf: () => 9,
     get leader() {
       return leadsFrom !== null && now >= leadsFrom ? 2 : null
@@ -40,7 +45,15 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
       then()
     },
   } as unknown as Runtime['timers']
-  await transferAllLeadership([{ replica }], { clock, timers }, () => 0)
+  const successors = new Successors({
+    now: () => now,
+    map: { map: null, nodeOf: (_, voter) => `n${voter}`, changeOf: () => null },
+    plan: { record: noPlan, isDrained: () => false },
+    levelRaiser: { membersBelow: () => [] },
+    peerHealth: healthyPeers,
+    loads: { isSteady: () => true, isCold: () => false },
+  })
+  await transferAllLeadership({ replicas: { all: () => [{ replica }] }, successors, clock, timers })
   return { requested, endedAt: now }
 }
 
@@ -58,6 +71,6 @@ it('a leadership transfer tries the next voter if the first voter does not take 
 
 it('a leadership transfer gives up if no voter takes over', async () => {
   const { requested, endedAt } = await course(() => null)
-  expect(new Set(requested.map(([voter]) => voter))).toEqual(new Set([2, 3]))
+  expect(requested.map(([voter]) => voter)).toEqual([2, 3, 2, 3])
   expect(endedAt).toBeLessThan(500)
 })

@@ -2,7 +2,7 @@
 import { noPlan } from '@quorate/cluster'
 import { expect, it } from 'vitest'
 import type { HostedReplica } from '../../../src/control/hosting/host-replica.ts'
-import { LeaderBalancer } from '../../../src/control/members/leader-balancer.ts'
+import { TestBalancer } from '../../support/balancer.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 interface Situation {
@@ -30,7 +30,7 @@ function secondsUntilTransfer(situation: Situation): number | null {
     (group) =>
       ({ replica: { group, incarnation: 1, isLeader: true, raft, transferTo } }) as unknown as HostedReplica,
   )
-  const balancer = new LeaderBalancer({
+  const balancer = new TestBalancer({
     self: 'n1',
     settings: { balanceLeadersMs: 500 },
     now: () => nowMs,
@@ -49,15 +49,14 @@ function secondsUntilTransfer(situation: Situation): number | null {
       record: { ...noPlan, plan: { ...noPlan.plan, leaders: 'even' } },
       isDrained: (node) => isDrained && node === 'n1',
     },
-    nodes: { isEligible: () => true },
     replicas: { get: (group) => hosted[group - 1], all: () => hosted },
     idleness: { activityCount: 0 },
     pairs: { broadcastLater: () => {} },
   })
   const load = { leads: 0, time: null }
-  balancer.loadReceived('n2', 1, load)
+  balancer.loads.received('n2', 1, load)
   for (; nowMs < uptimeMs + 60_000; nowMs += 500) {
-    if (nowMs >= uptimeMs) balancer.loadReceived('n2', 2, load)
+    if (nowMs >= uptimeMs) balancer.loads.received('n2', 2, load)
     balancer.tick()
     if (transfersAt.length > 0) return Math.floor((nowMs - uptimeMs) / 1_000)
   }

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { noPlan } from '@quorate/cluster'
 import type { PeerFrame } from '@quorate/protocol'
-import { LeaderBalancer } from '../../../src/control/members/leader-balancer.ts'
+import { TestBalancer } from '../../support/balancer.ts'
 import { IdleDetector } from '../../../src/replication/heartbeat/idle-detector.ts'
 import type { HostedReplica } from '../../../src/control/hosting/host-replica.ts'
 import { TestCluster } from '../../support/cluster.ts'
@@ -16,7 +16,7 @@ it('a node that is behind with applying does not announce its leader count, so i
   let now = 0
   let passes = 0
   const idleness = new IdleDetector()
-  const balancer = new LeaderBalancer({
+  const balancer = new TestBalancer({
     self: 'n1',
     settings: { balanceLeadersMs: 100 },
     now: () => now,
@@ -26,7 +26,6 @@ it('a node that is behind with applying does not announce its leader count, so i
     levelRaiser: { membersBelow: () => [] },
     map: { map: null, node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
     plan: { record: noPlan, isDrained: () => false },
-    nodes: { isEligible: () => true },
     replicas: {
       get: () => undefined,
       all: () => {
@@ -67,7 +66,7 @@ it.each([
     }
     const replica = { group: 1, incarnation: 1, isLeader: true, raft, transferTo: vi.fn<() => void>() }
     let now = 0
-    const balancer = new LeaderBalancer({
+    const balancer = new TestBalancer({
       self: 'n1',
       settings: { balanceLeadersMs: 100 },
       now: () => now,
@@ -75,13 +74,12 @@ it.each([
       starvation: { graceMs: 0 },
       map: { node: () => null, nodeOf: () => 'n2', changeOf: () => null, incarnationAt: () => 2 },
       plan: { record: noPlan, isDrained: (node) => node === 'n1' },
-      nodes: { isEligible: () => true },
       replicas: { get: () => ({ replica }), all: () => [{ replica }] },
       idleness: new IdleDetector(),
       pairs: {},
     })
     for (; now < 5_000; now += 100) {
-      balancer.loadReceived('n2', 1, { leads: 0, time: null })
+      balancer.loads.received('n2', 1, { leads: 0, time: null })
       balancer.tick()
     }
     expect(replica.transferTo.mock.calls.length > 0).toBe(isSuccessor)

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import type { Replica } from '../../../src/replication/group/replica.ts'
 import { IdleDetector } from '../../../src/replication/heartbeat/idle-detector.ts'
 import type { HostedReplica } from '../../../src/control/hosting/host-replica.ts'
-import { type BalancerDeps, LeaderBalancer } from '../../../src/control/members/leader-balancer.ts'
+import { type TestBalancerDeps, TestBalancer } from '../../support/balancer.ts'
 
 const POLL_MS = 500
 const TICK_MS = 50
@@ -34,7 +34,7 @@ class World {
   peak = 0
   readonly #options: WorldOptions
   readonly #busyMs: number[]
-  readonly #balancers: LeaderBalancer[]
+  readonly #balancers: TestBalancer[]
   readonly #idleness = new IdleDetector()
   #leaving = 0
 
@@ -44,7 +44,7 @@ class World {
     this.leaders = Array.from({ length: shards }, (_, shard) => first(shard))
     this.moves = this.leaders.map(() => 0)
     this.#busyMs = Array.from({ length: nodes }, () => 0)
-    this.#balancers = this.#busyMs.map((_, node) => new LeaderBalancer(this.#depsOf(node)))
+    this.#balancers = this.#busyMs.map((_, node) => new TestBalancer(this.#depsOf(node)))
   }
 
   counts(): number[] {
@@ -68,7 +68,7 @@ class World {
     }
   }
 
-  #depsOf(node: number): BalancerDeps {
+  #depsOf(node: number): TestBalancerDeps {
     const { rule, shards } = this.#options
     const hosted = Array.from(
       { length: shards },
@@ -90,14 +90,13 @@ class World {
       },
       plan: { record: { ...noPlan, plan: { ...noPlan.plan, leaders: rule } }, isDrained: () => false },
       starvation: { graceMs: 0 },
-      nodes: { isEligible: () => true },
       replicas: { get: (group) => hosted[group - 1], all: () => hosted },
       idleness: this.#idleness,
       pairs: {
         broadcastLater: (frame) => {
           if (frame.type !== 'load') return
           for (const [other, balancer] of this.#balancers.entries())
-            if (other !== node) balancer.loadReceived(name(node), 1, frame)
+            if (other !== node) balancer.loads.received(name(node), 1, frame)
         },
       },
     }

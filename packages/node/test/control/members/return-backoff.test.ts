@@ -3,7 +3,7 @@ import { emptyShardMap, type Labels, LEVEL } from '@quorate/protocol'
 import { noPlan } from '@quorate/cluster'
 import { expect, it } from 'vitest'
 import type { HostedReplica } from '../../../src/control/hosting/host-replica.ts'
-import { LeaderBalancer } from '../../../src/control/members/leader-balancer.ts'
+import { TestBalancer } from '../../support/balancer.ts'
 
 /** The node n1 with one shard, and its preferred peer n2, which reports its load without a gap. */
 class Pair {
@@ -29,7 +29,7 @@ class Pair {
       this.#lead(this.refuses)
     },
   }
-  readonly #balancer: LeaderBalancer
+  readonly #balancer: TestBalancer
 
   constructor() {
     const hosted = { replica: this.#replica } as unknown as HostedReplica
@@ -38,7 +38,7 @@ class Pair {
       ...noPlan,
       plan: { ...noPlan.plan, level: LEVEL, labels, preferLeaders: this.preferLeaders },
     })
-    this.#balancer = new LeaderBalancer({
+    this.#balancer = new TestBalancer({
       self: 'n1',
       settings: { balanceLeadersMs: 500 },
       now: () => this.#nowMs,
@@ -59,7 +59,6 @@ class Pair {
         },
         isDrained: () => false,
       },
-      nodes: { isEligible: () => true },
       replicas: { get: () => hosted, all: () => [hosted] },
       idleness: this.#idleness,
       pairs: { broadcastLater: () => {} },
@@ -82,7 +81,7 @@ class Pair {
 
   #tick(): void {
     this.#nowMs += 500
-    this.#balancer.loadReceived('n2', 1, { leads: 0, time: null })
+    this.#balancer.loads.received('n2', 1, { leads: 0, time: null })
     this.#balancer.tick()
   }
 }

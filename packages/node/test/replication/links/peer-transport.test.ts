@@ -27,7 +27,7 @@ import { A, B, helloOf } from '../../support/link-world.ts'
 class Side {
   rests = true
   readonly level = { needed: LEVEL_MIN, known: LEVEL_MIN }
-  readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
+  readonly disk = { reported: 'fit' as LeaderEligibility, hasExpiredCertificate: false }
   readonly process: VirtualProcess
   readonly heartbeats: HeartbeatSender
   readonly pairs: PeerTransport

@@ -29,7 +29,8 @@ test('a start, leadership transfers, restarts and a rollout count as neither ele
   const { cluster } = operator
   for (const name of ['n1', 'n1', 'n2', 'n3']) {
     await operator.succeed(`quorate shard transfer-leader 1 --to ${name}`)
-    const statuses = cluster.machines.map((machine) => machine.status() ?? expect.unreachable())
+    const statuses = cluster.machines.flatMap((machine) => machine.status() ?? [])
+    expect(statuses).toHaveLength(3)
     expect(statuses.flatMap(({ nodes }) => nodes).filter((node) => node.interruptions)).toEqual([])
     expect(statuses.flatMap(({ shards }) => shards).filter((shard) => shard.electionsWon)).toEqual([])
     await cluster.wait(cluster.machine(name).stop())

@@ -16,7 +16,6 @@ interface NativeBatch {
 /** The subset of the ClassicLevel 3 API that this module uses. */
 export interface BatchDatabase {
   readonly status: string
-  batch(): unknown
   detachResource(resource: unknown): void
 }
 
@@ -55,7 +54,8 @@ export class LevelBatches {
   }
 
   #create(): NativeBatch {
-    const native = this.#database.batch() as NativeBatch
+    // Unlike `batch`, this also works while the database is being reopened. A native batch needs the database only for its write.
+    const native = (this.#database as BatchDatabase & { _chainedBatch(): NativeBatch })._chainedBatch()
     // Otherwise the database would refer to the batch until it closes.
     this.#database.detachResource(native)
     return native

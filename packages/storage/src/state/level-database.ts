@@ -6,6 +6,8 @@ import { classifyDiskError, StorageRefusedError } from '../failure.ts'
 
 export interface OpenedDatabase<Database> {
   readonly database: Database
+  /** Closes the database and opens it again. Its iterators and snapshots end, but unwritten batches of `LevelBatches` stay valid. */
+  readonly reopen: () => Promise<void>
   readonly close: () => Promise<void>
 }
 
@@ -49,6 +51,10 @@ export async function openDatabase<Database>(
   }
   return {
     database: database as unknown as Database,
+    reopen: async () => {
+      await database.close()
+      await database.open({ createIfMissing: false })
+    },
     close: async () => {
       await database.close()
       chownAllToParent(directory)

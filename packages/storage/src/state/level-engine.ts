@@ -5,12 +5,19 @@
 // engine for tests passes the same conformance suite.
 import { createRealDisk } from '@quorate/runtime'
 import { mkdir } from 'node:fs/promises'
-import { clearTimeout, setTimeout } from 'node:timers'
 import { diskLimitsFor } from '../disk-limits.ts'
 import { type BatchDatabase, LevelBatches } from './level-batches.ts'
 import { classifyDatabaseError, openDatabase, type OpenedDatabase } from './level-database.ts'
-import { endOfTurn, errorCode, checkDatabaseFiles, syncDirectory, verifyTables } from './level-files.ts'
+import {
+  endOfTurn,
+  errorCode,
+  checkDatabaseFiles,
+  readManifest,
+  syncDirectory,
+  verifyTables,
+} from './level-files.ts'
 import { HeldFiles } from './level-held-files.ts'
+import { HISTORY_CHECK_BATCHES, historyBytes, shouldReopen } from './level-history.ts'
 import {
   hasOneVersion,
   LAST_KEY,
@@ -18,11 +25,12 @@ import {
   type CompactableDatabase,
   mergeVersions,
 } from './level-versions.ts'
-import { frozenIterator, type LevelSnapshot } from './level-views.ts'
+import { frozenIterator, type LevelIterator, type LevelSnapshot } from './level-views.ts'
 import { ROW_OVERHEAD_BYTES, WriteBuffer } from './level-write-buffer.ts'
 import { LookupBatcher } from './lookup-batcher.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
+import { settleWithin, SharedLock } from './shared-lock.ts'
 import { splitRange } from './split-range.ts'
 import { WRITE_BUFFER_BYTES_MIN } from './state-store.ts'
 
@@ -65,9 +73,11 @@ const VIEW_READ_BYTES = 64 * 1024
  * state store").
  */
 const READS_IN_FLIGHT_MAX = 4
+/** Shorter than every row key, so deleting it changes nothing. */
+const UNUSED_KEY = Uint8Array.of(0)
 
 /** The subset of the ClassicLevel 3 API that this engine uses, with `Uint8Array` keys and values. */
-interface LevelDatabase extends CompactableDatabase, Omit<BatchDatabase, 'batch'> {
+interface LevelDatabase extends CompactableDatabase, BatchDatabase {
   getMany(
     keys: readonly Uint8Array[],
     options: { snapshot: LevelSnapshot },
@@ -103,11 +113,17 @@ export async function openLevelEngine(
       // power loss.
       await syncDirectory(directory)
       if (isMerged || (await mergeVersions(directory, opened.database))) await markOneVersion(directory)
+      return new LevelEngine(
+        directory,
+        opened,
+        tableBytes,
+        fixedBufferBytes === null,
+        await historyBytes(directory),
+      )
     } catch (error) {
       await opened.close()
       throw error
     }
-    return new LevelEngine(directory, opened, tableBytes, fixedBufferBytes === null)
   } catch (error) {
     throw classifyDatabaseError(`the state store in ${directory} cannot be opened`, error)
   }
@@ -138,13 +154,19 @@ class LevelEngine implements RowEngine {
   readonly #heldFiles: HeldFiles
   /** Resolves once all reads from snapshots older than the last write have finished. */
   #outdated: Promise<void> = Promise.resolve()
+  /** Reopening holds this exclusively. Every other use of the database shares it, except writes and look-ups (see `#reopenIfDue`). */
+  readonly #lock: SharedLock = new SharedLock()
+  #openedHistoryBytes: number
+  #batchesWritten = 0
 
   constructor(
     directory: string,
     opened: OpenedDatabase<LevelDatabase>,
     tableBytes: number,
     isResizable: boolean,
+    openedHistoryBytes: number,
   ) {
+    this.#openedHistoryBytes = openedHistoryBytes
     this.#directory = directory
     this.#tableBytes = tableBytes
     this.#opened = opened
@@ -204,28 +226,70 @@ class LevelEngine implements RowEngine {
         // The batch may be in a new log file whose directory entry is not durable yet.
         await syncDirectory(this.#directory)
         await this.#writeBuffer?.written(bytes)
+        this.#batchesWritten += 1
+        if (this.#batchesWritten % HISTORY_CHECK_BATCHES === 0) await this.#reopenIfDue()
       },
       discard: async () => batch.discard(),
     }
   }
 
-  openView(from: Uint8Array, to: Uint8Array): RowView {
-    const iterator = frozenIterator(this.#database, {
-      gte: from,
-      lt: to,
-      highWaterMarkBytes: VIEW_READ_BYTES,
-      fillCache: false,
+  /** Bounds MANIFEST and LOG. This is part of a write, so no other write runs meanwhile, and a failure is fatal for the store. */
+  async #reopenIfDue(): Promise<void> {
+    if (!(await shouldReopen(this.#directory, this.#openedHistoryBytes))) return
+    // A long view postpones the reopening. Find that out before any reader has to wait.
+    if (!(await this.#lock.holdersLeaveWithin(SHORT_VIEW_MS))) return
+    // Opening replays LevelDB's log while reads wait, and silently skips damaged records. So no row may be only in that log.
+    await (this.#writeBuffer?.drain() ?? this.#flush())
+    // Only the next write reports a failed flush, and reopening would clear that error (rule 11).
+    const probe = this.#batches.begin()
+    probe.del(UNUSED_KEY)
+    await probe.write()
+    // With a damaged manifest, the database would not open, or would lose tables. As long as it stays open, all rows can be read.
+    if ((await readManifest(this.#directory))?.isIntact !== true) return
+    const isMerged = await hasOneVersion(this.#directory)
+    await this.#lock.tryExclusive(SHORT_VIEW_MS, async () => {
+      await this.#reads.runAlone(() => {
+        this.#written()
+        return this.#opened.reopen()
+      })
+      await syncDirectory(this.#directory)
+      if (isMerged) await markOneVersion(this.#directory)
+      this.#openedHistoryBytes = await historyBytes(this.#directory)
     })
+  }
+
+  /** During a reopening, the view gets its iterator later. It still shows the rows of this moment, because no write can come between. */
+  openView(from: Uint8Array, to: Uint8Array): RowView {
+    const options = { gte: from, lt: to, highWaterMarkBytes: VIEW_READ_BYTES, fillCache: false }
     let resolveClosed: () => void
     const closed = new Promise<void>((resolve) => {
       resolveClosed = resolve
     })
     this.#views.add(closed)
+    let iterator: LevelIterator | null = null
+    let soughtKey: Uint8Array | null = null
+    const created = new Promise<LevelIterator>((resolve, reject) => {
+      const hold = async (): Promise<void> => {
+        iterator = frozenIterator(this.#database, options)
+        if (soughtKey !== null) iterator.seek(soughtKey)
+        resolve(iterator)
+        await closed
+      }
+      this.#lock.shared(hold).catch(reject)
+    })
+    // If the database did not open again, `next` reports that.
+    const settled = created.catch(() => null)
     return {
-      next: (rowsMax) => this.#reads.run(() => mapCorruptionError(iterator.nextv(rowsMax))),
-      seek: (key) => iterator.seek(key),
+      next: async (rowsMax) => {
+        const ready = iterator ?? (await created)
+        return this.#reads.run(() => mapCorruptionError(ready.nextv(rowsMax)))
+      },
+      seek: (key) => {
+        if (iterator === null) soughtKey = key
+        else iterator.seek(key)
+      },
       close: async () => {
-        await iterator.close()
+        await (iterator ?? (await settled))?.close()
         this.#views.delete(closed)
         resolveClosed()
       },
@@ -233,10 +297,14 @@ class LevelEngine implements RowEngine {
   }
 
   fileBytes(from: Uint8Array, to: Uint8Array): Promise<number> {
-    return this.#database.approximateSize(from, to)
+    return this.#lock.shared(() => this.#database.approximateSize(from, to))
   }
 
-  async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<boolean> {
+  mergeFiles(from: Uint8Array, to: Uint8Array): Promise<boolean> {
+    return this.#lock.shared(() => this.#mergeFiles(from, to))
+  }
+
+  async #mergeFiles(from: Uint8Array, to: Uint8Array): Promise<boolean> {
     const measure = (start: Uint8Array, end: Uint8Array) => this.#database.approximateSize(start, end)
     for (const part of await splitRange({ from, to }, TABLES_PER_COMPACTION * this.#tableBytes, measure)) {
       // An open view would keep the old tables alongside the new tables, on a disk that may already be full.
@@ -251,17 +319,11 @@ class LevelEngine implements RowEngine {
 
   /** Waits for the views that are open now. Returns false if one of them is still open after `SHORT_VIEW_MS`. */
   #viewsHaveClosed(): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), SHORT_VIEW_MS)
-      void Promise.all(this.#views).then(() => {
-        clearTimeout(timer)
-        return resolve(true)
-      })
-    })
+    return settleWithin(this.#views, SHORT_VIEW_MS)
   }
 
   verifyFiles(): Promise<string | null> {
-    return this.#reads.run(() => verifyTables(this.#directory))
+    return this.#lock.shared(() => this.#reads.run(() => verifyTables(this.#directory)))
   }
 
   endOfTurn(): Promise<void> {

@@ -3,8 +3,9 @@ import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers'
 import { StorageRefusedError } from '../failure.ts'
-import { type LiveTable, liveTables } from './level-manifest.ts'
+import { type Manifest, parseManifest } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
+import { readInto } from './read-into.ts'
 
 /** The name of a table or a log of LevelDB, but not of the `._NAME` that macOS may leave beside it. */
 const DATA_FILE_NAME = /^\d+\.(?:ldb|sst|log)$/
@@ -24,11 +25,10 @@ export async function currentManifest(directory: string): Promise<string | null>
   return current?.trimEnd() ?? null
 }
 
-/** Returns the tables listed in the manifest, or null if there is no database yet. */
-export async function readTables(directory: string): Promise<readonly LiveTable[] | null> {
+/** Returns the current manifest, or null if there is no database yet. */
+export async function readManifest(directory: string): Promise<Manifest | null> {
   const name = await currentManifest(directory)
-  const manifest = name !== null && (await nullIfMissing(readFile(join(directory, name))))
-  return manifest ? liveTables(manifest) : null
+  return name === null ? null : nullIfMissing(parseManifest(join(directory, name)))
 }
 
 /**
@@ -37,7 +37,7 @@ export async function readTables(directory: string): Promise<readonly LiveTable[
  */
 export async function verifyTables(directory: string): Promise<string | null> {
   const memory = new ReusableFileBuffer()
-  for (const { number } of (await readTables(directory)) ?? []) {
+  for (const { number } of (await readManifest(directory))?.tables ?? []) {
     const name = String(number).padStart(6, '0')
     const file =
       (await nullIfMissing(memory.read(join(directory, `${name}.ldb`)))) ??
@@ -98,13 +98,7 @@ class ReusableFileBuffer {
     try {
       const { size } = await file.stat()
       if (size > this.#memory.length) this.#memory = Buffer.allocUnsafeSlow(size)
-      let filled = 0
-      while (filled < size) {
-        const { bytesRead } = await file.read(this.#memory, filled, size - filled, filled)
-        if (bytesRead === 0) break
-        filled += bytesRead
-      }
-      return this.#memory.subarray(0, filled)
+      return await readInto(file, this.#memory.subarray(0, size), 0)
     } finally {
       await file.close()
     }

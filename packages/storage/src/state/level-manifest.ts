@@ -1,10 +1,14 @@
 // Parses LevelDB's MANIFEST to find the tables that belong to the database. A crash while writing a table can leave a partial file that the
 // manifest does not list, and such a file is not damage.
 // Layout: LevelDB 1.20, doc/log_format.md and db/version_edit.cc.
+import { open } from 'node:fs/promises'
 import { maskedCrc32c } from './crc32c.ts'
+import { readInto } from './read-into.ts'
 import { VarintReader } from './varint-reader.ts'
 
 const BLOCK_BYTES = 32 * 1024
+/** The number of bytes parsed per event loop turn, which takes about 2 ms. */
+const SLICE_BYTES = 2 * BLOCK_BYTES
 const HEADER_BYTES = 7
 const FRAGMENT = { full: 1, first: 2, last: 4 } as const
 const TAG = { comparator: 1, compactPointer: 5, deletedFile: 6, newFile: 7 } as const
@@ -23,16 +27,63 @@ export interface LiveTable {
   readonly largest: Buffer
 }
 
-/**
- * Returns the live tables, sorted by number. Parsing stops at the first unreadable record, because LevelDB itself rejects a corrupt
- * manifest.
- */
-export function liveTables(manifest: Buffer): LiveTable[] {
-  const live = new Map<string, LiveTable>()
-  for (const record of records(manifest)) {
-    if (!applyEdit(record, live)) break
+export interface Manifest {
+  /** Sorted by number. */
+  readonly tables: readonly LiveTable[]
+  /** False if a torn or corrupt record has ended the parsing. LevelDB itself rejects a corrupt manifest when it opens. */
+  readonly isIntact: boolean
+}
+
+/** Reads a manifest in slices, so that neither the pause nor the memory depends on the length of the file. */
+export async function parseManifest(path: string): Promise<Manifest> {
+  const parser = new ManifestParser()
+  const file = await open(path)
+  try {
+    const { size } = await file.stat()
+    for (let at = 0; at < size && parser.isIntact; at += SLICE_BYTES) {
+      // Each slice has its own buffer, because the parser keeps the fragments of an unfinished record.
+      const slice = Buffer.allocUnsafeSlow(Math.min(SLICE_BYTES, size - at))
+      parser.push(await readInto(file, slice, at))
+    }
+  } finally {
+    await file.close()
   }
-  return [...live.values()].toSorted((one, other) => one.number - other.number)
+  return parser.finish()
+}
+
+class ManifestParser {
+  isIntact = true
+  readonly #live = new Map<string, LiveTable>()
+  /** The fragments of a record whose last fragment has not been read yet. */
+  #fragments: Buffer[] = []
+
+  /** Parses the next bytes of the file. They must begin at a block, because no fragment crosses the end of a block. */
+  push(bytes: Buffer): void {
+    for (let at = 0; at < bytes.length && this.isIntact; at += BLOCK_BYTES)
+      this.isIntact = this.#parseBlock(bytes.subarray(at, at + BLOCK_BYTES))
+  }
+
+  finish(): Manifest {
+    const tables = [...this.#live.values()].toSorted((one, other) => one.number - other.number)
+    return { tables, isIntact: this.isIntact && this.#fragments.length === 0 }
+  }
+
+  #parseBlock(block: Buffer): boolean {
+    let at = 0
+    while (at + HEADER_BYTES <= block.length) {
+      const end = at + HEADER_BYTES + block.readUInt16LE(at + 4)
+      if (end > block.length || block.readUInt32LE(at) !== maskedCrc32c(block.subarray(at + 6, end)))
+        return false
+      const type = block.readUInt8(at + 6)
+      if (type === FRAGMENT.full || type === FRAGMENT.first) this.#fragments = []
+      this.#fragments.push(block.subarray(at + HEADER_BYTES, end))
+      const endsRecord = type === FRAGMENT.full || type === FRAGMENT.last
+      if (endsRecord && !applyEdit(Buffer.concat(this.#fragments.splice(0)), this.#live)) return false
+      at = end
+    }
+    // Only a full block ends with padding.
+    return at === block.length || block.length === BLOCK_BYTES
+  }
 }
 
 function applyEdit(record: Buffer, live: Map<string, LiveTable>): boolean {
@@ -59,24 +110,4 @@ function applyEdit(record: Buffer, live: Map<string, LiveTable>): boolean {
 function readRowKey(reader: VarintReader): Buffer {
   const key = reader.take(reader.number())
   return key.subarray(0, Math.max(0, key.length - KEY_TRAILER_BYTES))
-}
-
-/** Yields the manifest's records, stopping at the first torn or corrupt record. */
-function* records(file: Buffer): Generator<Buffer> {
-  let fragments: Buffer[] = []
-  let at = 0
-  while (at + HEADER_BYTES <= file.length) {
-    const left = BLOCK_BYTES - (at % BLOCK_BYTES)
-    if (left < HEADER_BYTES) {
-      at += left
-      continue
-    }
-    const end = at + HEADER_BYTES + file.readUInt16LE(at + 4)
-    if (end > file.length || file.readUInt32LE(at) !== maskedCrc32c(file.subarray(at + 6, end))) return
-    const type = file.readUInt8(at + 6)
-    if (type === FRAGMENT.full || type === FRAGMENT.first) fragments = []
-    fragments.push(file.subarray(at + HEADER_BYTES, end))
-    if (type === FRAGMENT.full || type === FRAGMENT.last) yield Buffer.concat(fragments)
-    at = end
-  }
 }

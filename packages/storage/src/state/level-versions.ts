@@ -2,7 +2,7 @@
 // (docs/internals/storage.md, "One version of each row").
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { currentManifest, nullIfMissing, readTables, syncDirectory } from './level-files.ts'
+import { currentManifest, nullIfMissing, readManifest, syncDirectory } from './level-files.ts'
 import type { LiveTable } from './level-manifest.ts'
 import { frozenIterator, type IterableDatabase } from './level-views.ts'
 
@@ -43,7 +43,7 @@ export async function markOneVersion(directory: string): Promise<void> {
  * startup tries again.
  */
 export async function mergeVersions(directory: string, database: CompactableDatabase): Promise<boolean> {
-  const tables = (await readTables(directory)) ?? []
+  const tables = (await readManifest(directory))?.tables ?? []
   const tableBytes = tables.reduce((sum, { bytes }) => sum + bytes, 0)
   const { bavail, bsize } = await statfs(directory)
   if (bavail * bsize < Math.min(tableBytes, COMPACTION_HEADROOM_BYTES)) return false

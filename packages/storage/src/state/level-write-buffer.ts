@@ -36,6 +36,16 @@ export class WriteBuffer {
     this.#bytes += bytes
     this.#batches += 1
     if (this.#bytes < this.#capacityBytes && this.#batches < BATCHES_MAX) return
+    await this.#startFlush()
+  }
+
+  /** Flushes the buffer however little it holds, and resolves when no flush is running. */
+  async drain(): Promise<void> {
+    await this.#startFlush()
+    return this.#flushing
+  }
+
+  async #startFlush(): Promise<void> {
     await this.#flushing
     this.#bytes = 0
     this.#batches = 0

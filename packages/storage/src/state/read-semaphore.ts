@@ -1,10 +1,12 @@
 // Limits the number of concurrent reads. Excess reads wait in FIFO order.
 
 export class ReadSemaphore {
+  readonly #inFlightMax: number
   #free: number
   readonly #waiting: (() => void)[] = []
 
   constructor(inFlightMax: number) {
+    this.#inFlightMax = inFlightMax
     this.#free = inFlightMax
   }
 
@@ -18,5 +20,12 @@ export class ReadSemaphore {
       if (next === undefined) this.#free += 1
       else next()
     }
+  }
+
+  /** Runs `work` while no read is in flight. Calls must not overlap, because each would wait for the permits that the other holds. */
+  runAlone(work: () => Promise<void>): Promise<void> {
+    const acquire = (permits: number): Promise<void> =>
+      permits === 0 ? work() : this.run(() => acquire(permits - 1))
+    return acquire(this.#inFlightMax)
   }
 }

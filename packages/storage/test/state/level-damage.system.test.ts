@@ -26,7 +26,7 @@ import {
   StoreFailedError,
 } from '../../src/index.ts'
 import { contents, head, row } from '../../src/state/conformance/world.ts'
-import { liveTables } from '../../src/state/level-manifest.ts'
+import { readManifest } from '../../src/state/level-files.ts'
 
 const CHECKPOINTS = 8
 const SAMPLES_PER_FILE = 80
@@ -168,14 +168,16 @@ describe('LevelDB with damaged files', () => {
         .filter((name) => name.endsWith('.ldb'))
         .map((name) => Number.parseInt(name, 10))
         .toSorted((a, b) => a - b)
-    const live = (): number[] =>
-      liveTables(
-        readFileSync(join(directory, readFileSync(join(directory, 'CURRENT'), 'utf8').trimEnd())),
-      ).map(({ number }) => number)
+    const live = async (): Promise<number[]> =>
+      ((await readManifest(directory))?.tables ?? []).map(({ number }) => number)
     // Opening removes obsolete tables. It may also begin a compaction, and an interrupted one leaves tables until the next time.
-    for (let opens = 0; opens === 0 || (opens < OPENS_MAX && live().length !== kept().length); opens += 1)
+    for (
+      let opens = 0;
+      opens === 0 || (opens < OPENS_MAX && (await live()).length !== kept().length);
+      opens += 1
+    )
       await (await openLevelStateStore(directory, 'd')).close()
-    expect(live()).toEqual(kept())
+    expect(await live()).toEqual(kept())
     expect(kept().length).toBeGreaterThan(1)
     expect(Math.max(...kept())).toBeGreaterThan(20)
   })

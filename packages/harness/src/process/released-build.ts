@@ -18,7 +18,7 @@ export const packedReleases = [
   '81f21308',
 ] as const
 export type PackedRelease = (typeof packedReleases)[number]
-export const lastRelease: PackedRelease = 'c4ab187b'
+export const lastRelease: PackedRelease = '81f21308'
 
 export interface ReleasedBuild {
   readonly name: string

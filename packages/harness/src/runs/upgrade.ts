@@ -72,7 +72,7 @@ export const upgrade: NamedRun = scriptedRun({
       extraPorts: ['redis'],
       flags: (machine: Machine) => ({
         redis: machine.address('redis').listen,
-        // As in containers, the Redis ports of these nodes dial peer ports, which the last release does not open to them.
+        // As in containers, the Redis ports of these nodes dial peer ports, which releases up to 0.6.0 do not open to them.
         ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
       }),
       clients: Math.ceil(clients / builds.length),

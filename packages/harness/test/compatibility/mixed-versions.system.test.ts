@@ -1,7 +1,7 @@
 // One cluster goes from release 0.4.0 to this build. A direct rollout stops at its first node, and the way through 0.5.0 works.
-// Nodes of this build then serve beside those of 0.5.0 and of 0.6.0.
+// Nodes of this build then serve beside those of 0.5.0 and of 0.6.0, and at last the upgrade is finalized.
 import { type Cache, connect } from '@quorate/client'
-import { LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
+import { directoryFormatOf, LEVEL, LEVEL_MIN, LONG_KEYS_LEVEL } from '@quorate/protocol'
 import { Redis } from 'ioredis'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { type PackedRelease, unpackRelease } from '../../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../../src/os/work-directory.ts'
 import { QuorateCluster } from '../../src/store/quorate-cluster.ts'
-import { dataDirectoryOf, launcher } from '../../src/store/quorate-serve.ts'
+import { dataDirectoryOf, launcher, runQuorate } from '../../src/store/quorate-serve.ts'
 
 type Step = (name: string, clients: { cache: Cache; redis: Redis }) => Promise<void>
 /** The exports of a release's `features.mjs`. */
@@ -49,6 +49,13 @@ async function waitUntilEqual(of = cluster): Promise<void> {
     const states = new Set(replicas.map(({ group, stateHash }) => `${group} ${stateHash}`))
     return statuses.length === 3 && states.size === replicas.length / 3
   })
+}
+
+async function restartInTurn(builds: Readonly<Record<string, string>>): Promise<void> {
+  for (const [name, build] of Object.entries(builds)) {
+    await restart(name, build)
+    await waitUntilEqual()
+  }
 }
 
 async function gatherLeaders(leader: string): Promise<void> {
@@ -93,7 +100,12 @@ beforeAll(async () => {
     directory,
     launcher: tooOld,
     extraPorts: ['redis', 'http'],
-    flags: (machine) => ({ redis: machine.address('redis').listen, http: machine.address('http').listen }),
+    flags: (machine) => ({
+      redis: machine.address('redis').listen,
+      http: machine.address('http').listen,
+      // As in a container, the Redis port of n3 dials peer ports, which releases up to 0.6.0 do not open to it.
+      ...(machine.name === 'n3' && { advertise: machine.address('client').listen }),
+    }),
   })
   await cluster.start(TIMEOUT_MS)
   cache = await connect(cluster.endpoints, { timeout: 30_000 })
@@ -137,10 +149,7 @@ test('a rollout from release 0.4.0 stops at its first node, which says what to d
 }, 180_000)
 
 test('after the way through 0.5.0, the first node of this build has a leader of 0.5.0 raise the level', async () => {
-  for (const name of ['n1', 'n2', 'n3']) {
-    await restart(name, v050)
-    await waitUntilEqual()
-  }
+  await restartInTurn({ n1: v050, n2: v050, n3: v050 })
   await gatherLeaders('n1')
   expect(await clusterLevels()).toEqual([11, 11, 11])
   await restart('n3', launcher)
@@ -180,10 +189,7 @@ test('the node that had the level raised can go back to 0.5.0', async () => {
 }, 180_000)
 
 test('0.6.0 and this build share long keys, bitmaps and large counters, and a node can go back to 0.6.0', async () => {
-  for (const [name, build] of Object.entries({ n1: v060, n2: v060, n3: launcher })) {
-    await restart(name, build)
-    await waitUntilEqual()
-  }
+  await restartInTurn({ n1: v060, n2: v060, n3: launcher })
   const features = path.join(import.meta.dirname, '../released/c4ab187b/data/features.mjs')
   const { writeAll, checks } = (await import(features)) as Features
   // Each build writes through a leader of the other build.
@@ -197,11 +203,33 @@ test('0.6.0 and this build share long keys, bitmaps and large counters, and a no
   }
   await waitUntilEqual()
   expect(await clusterLevels()).toEqual(Array(3).fill(LONG_KEYS_LEVEL))
+  // The way back stays open when no older node is left.
+  await restartInTurn({ n1: launcher, n2: launcher })
   await restart('n3', v060)
   await waitUntilEqual()
   await gatherLeaders('n3')
   const redis = redisOf('n3')
   for (const writer of ['n1', 'n3']) for (const check of checks) await check(writer, { cache, redis })
+}, 180_000)
+
+test('finalizing raises the level and the format, and 0.6.0 then refuses to start', async () => {
+  await restartInTurn({ n3: launcher })
+  const finalize = ['finalize-upgrade', '--yes', '-o', 'json', '--timeout', `${TIMEOUT_MS}ms`]
+  expect(JSON.parse(await runQuorate(finalize, cluster.endpoints))).toMatchObject({
+    from: LONG_KEYS_LEVEL,
+    to: LEVEL,
+  })
+  await expect.poll(clusterLevels, { timeout: TIMEOUT_MS }).toEqual(Array(3).fill(LEVEL))
+  await expect.poll(() => formatOf('n3'), { timeout: TIMEOUT_MS }).toBe(directoryFormatOf(LEVEL))
+
+  const node = cluster.machine('n3')
+  await restart('n3', v060)
+  await expect.poll(() => node.running, { timeout: TIMEOUT_MS }).toBe(false)
+  expect(node.logTail()).toContain('NEWER_FORMAT')
+  cluster.install(node, { launcher })
+  node.start()
+  await waitUntilEqual()
+  expect(await redisOf('n3').lrange('jobs', 0, -1)).toEqual(['before', 'meanwhile'])
 }, 180_000)
 
 test('beside nodes of release 0.1.0, which announce no level, a node keeps its format and can go back', async () => {

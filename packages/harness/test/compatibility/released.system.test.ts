@@ -4,7 +4,7 @@
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -36,6 +36,12 @@ const environment = {
 }
 
 const releases = readdirSync(released, { withFileTypes: true }).filter((entry) => entry.isDirectory())
+// `quorate` is the bundle that users install. The workspace's module of that name loads hundreds of files for each program.
+for (const { name } of releases) {
+  mkdirSync(path.join(project, name, 'node_modules'))
+  symlinkSync(checkout, path.join(project, name, 'node_modules/quorate'))
+}
+
 describe.each(releases.map(({ name }) => name))('%s', (release) => {
   const folder = path.join(project, release)
   const programs = readdirSync(folder).filter((name) => name.endsWith('.mjs') && !supportFiles.has(name))

@@ -33,7 +33,7 @@ const YEAR = 365 * 86_400 * SECOND
 
 const released = path.join(import.meta.dirname, '../released')
 const releases = readdirSync(released, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && readdirSync(path.join(released, entry.name)).includes('data'))
+  .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
 
 test('the stored data and files of the releases name no path of the machine that made them', () => {
@@ -157,12 +157,11 @@ describe.each(releases)('data directories of release %s', (release) => {
     }
   })
 
-  test.each(['early', 'late'] as const)(
-    'a repeated request gets its original answer, and is not applied again (%s)',
-    async (when) => {
+  test('a repeated request gets its original answer from the log or a checkpoint, and is not applied again', async () => {
+    const cluster = await opened('alone', 20 * SECOND)
+    const cache = await cluster.open()
+    for (const when of ['early', 'late'] as const) {
       const frames = made['alone']?.frames[when] ?? []
-      const cluster = await opened('alone', 20 * SECOND)
-      const cache = await cluster.open()
       const answersThen = callsAnswered(framesOf(frames, 'received'))
       const kinds = answersThen.map((answer) =>
         answer.type === 'applied' ? answer.result.type : answer.code,
@@ -170,11 +169,11 @@ describe.each(releases)('data directories of release %s', (release) => {
       expect(kinds).toEqual(['counted', 'written', 'lost', 'touched', 'deleted'])
       const before = await cache.getEntry(`called:${when}`)
       const received = await repeat(cluster.network, framesOf(frames, 'sent'))
-      expect(callsAnswered(received)).toEqual(answersThen)
+      expect(callsAnswered(received), when).toEqual(answersThen)
       expect(await cache.getEntry(`called:${when}`)).toEqual(before)
       expect(before?.value).toBe(5)
-    },
-  )
+    }
+  })
 
   test('data opened five years later loses only its expired entries, and applies no old request', async () => {
     const contents = (await import(path.join(data, 'contents.mjs'))) as Contents

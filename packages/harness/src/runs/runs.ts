@@ -37,6 +37,7 @@ import { redisSuite } from './redis-suite.ts'
 import { rows } from './rows.ts'
 import { shardChanges } from './shards.ts'
 import { slowClock } from './slow-clock.ts'
+import { soak } from './soak/soak.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Trials whose steps are defined by a script. */
@@ -73,6 +74,7 @@ const checks = [
   simulatedDrain,
   nearControls,
   slowClock,
+  soak,
   files,
   fuzzRun,
 ]

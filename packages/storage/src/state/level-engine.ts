@@ -30,7 +30,7 @@ import { ROW_OVERHEAD_BYTES, WriteBuffer } from './level-write-buffer.ts'
 import { LookupBatcher } from './lookup-batcher.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
-import { settleWithin, SharedLock } from './shared-lock.ts'
+import { settleWithin, SharedLock } from './level-shared-lock.ts'
 import { splitRange } from './split-range.ts'
 import { WRITE_BUFFER_BYTES_MIN } from './state-store.ts'
 

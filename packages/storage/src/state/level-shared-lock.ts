@@ -1,4 +1,4 @@
-// A lock with many shared holders, or one exclusive holder that gives up if it would wait too long.
+// The lock under which LevelDB is reopened. It has many shared holders, or one exclusive holder that gives up after a timeout.
 import assert from 'node:assert/strict'
 import { clearTimeout, setTimeout } from 'node:timers'
 

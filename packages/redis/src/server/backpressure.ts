@@ -89,7 +89,8 @@ export class Backpressure {
     this.#isElectionCheckDue = true
     after(ELECTION_CHECK_MS, () => {
       this.#isElectionCheckDue = false
-      if (this.#isPaused && !this.#socket.destroyed) this.#pauseUnlessElecting()
+      // A closing connection has resumed its socket to discard input, and must not be paused again.
+      if (this.#isPaused && !this.#socket.destroyed && this.#owner.mayReadOn) this.#pauseUnlessElecting()
     })
   }
 

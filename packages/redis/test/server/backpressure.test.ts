@@ -51,6 +51,22 @@ it('the socket stays paused while commands wait for anything but their own clien
   expect([socket.isPaused(), socket.readableLength > 0]).toEqual([true, true])
 })
 
+it('a connection that closes while its socket is paused keeps discarding input', async () => {
+  const answers: (() => void)[] = []
+  const { connect, expireTimers } = scriptedPort({
+    runProgram: () => new Promise((resolve) => void answers.push(() => resolve(replied(1)))),
+  })
+  const { socket, send } = connect()
+  Object.assign(socket, { setTimeout: () => socket })
+  await send('hlen h\r\nquit\r\n', ...echoes(2))
+  expect(socket.isPaused()).toBe(true)
+  answers[0]?.()
+  expect(await send()).toBe(':1\r\n+OK\r\n')
+  await expireTimers()
+  await send(ECHO)
+  expect(socket.readableLength).toBe(0)
+})
+
 it('the socket stays paused while its client takes replies, however slowly, and is paused again when a stalled client reads', async () => {
   const { connect, expireTimers } = openScripted()
   const { socket, send } = connect({ reads: false })

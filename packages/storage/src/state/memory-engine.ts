@@ -1,6 +1,7 @@
 // An in-memory `RowEngine` that simulates LevelDB. Operations complete after a random delay, and therefore in random order.
 import type { Random, Timers } from '@quorate/runtime'
 import type { MemoryDirectory, RowOperation } from './memory-directory.ts'
+import { keyBytes, keyText, type TextRow } from './ordered-rows.ts'
 import { ReadSemaphore } from './read-semaphore.ts'
 import type { RawRow, RowBatch, RowEngine, RowView } from './row-engine.ts'
 
@@ -62,7 +63,7 @@ export class MemoryEngine implements RowEngine {
   resizeWriteBuffer(): void {}
 
   openView(from: Uint8Array, to: Uint8Array): RowView {
-    const rows = this.#directory.rows.range(from, to)
+    const rows = this.#directory.rows.textRange(from, to)
     let at = 0
     return {
       next: (rowsMax) =>
@@ -74,7 +75,7 @@ export class MemoryEngine implements RowEngine {
           }),
         ),
       seek: (key) => {
-        at = firstAtOrAbove(rows, key)
+        at = firstAtOrAbove(rows, keyText(key))
       },
       close: async () => {},
     }
@@ -137,25 +138,25 @@ export class MemoryEngine implements RowEngine {
   }
 }
 
-function firstAtOrAbove(rows: readonly RawRow[], key: Uint8Array): number {
+function firstAtOrAbove(rows: readonly TextRow[], key: string): number {
   let low = 0
   let high = rows.length
   while (low < high) {
     const middle = (low + high) >>> 1
     const row = rows[middle]
-    if (row !== undefined && Buffer.compare(row[0], key) < 0) low = middle + 1
+    if (row !== undefined && row[0] < key) low = middle + 1
     else high = middle
   }
   return low
 }
 
-function takePage(rows: readonly RawRow[], from: number, rowsMax: number): RawRow[] {
+function takePage(rows: readonly TextRow[], from: number, rowsMax: number): RawRow[] {
   const page: RawRow[] = []
   let bytes = 0
   for (let at = from; at < rows.length && page.length < rowsMax && bytes <= VIEW_READ_BYTES; at += 1) {
     const row = rows[at]
     if (row === undefined) break
-    page.push([row[0], row[1].slice()])
+    page.push([keyBytes(row[0]), row[1].slice()])
     bytes += row[0].length + row[1].length
   }
   return page

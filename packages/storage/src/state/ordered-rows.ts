@@ -4,6 +4,8 @@ import { createHash } from 'node:crypto'
 /** Bytes as a string of one character per byte, so that strings sort as the bytes do. */
 type KeyText = string
 
+export type TextRow = readonly [key: KeyText, value: Uint8Array]
+
 /** V8 hashes a string of 16,384 characters or more only by its length, so a map has the digest of such a key. */
 export const rowIdOf = (text: KeyText): string =>
   text.length < 16_384 ? text : `\u0100${createHash('sha256').update(text, 'latin1').digest('base64')}`
@@ -40,10 +42,15 @@ export class OrderedRows {
 
   /** Returns the rows from `from` (inclusive) to `to` (exclusive), in key order. Later writes do not affect the result. */
   range(from: Uint8Array, to: Uint8Array): [key: Uint8Array, value: Uint8Array][] {
+    return this.textRange(from, to).map(([text, value]) => [keyBytes(text), value])
+  }
+
+  /** Like `range`, but leaves the keys as text, because a view often reads only a few rows of its range. */
+  textRange(from: Uint8Array, to: Uint8Array): TextRow[] {
     this.#sort()
     const begin = lowerBound(this.#sorted, keyText(from))
     const end = lowerBound(this.#sorted, keyText(to))
-    return this.#sorted.slice(begin, end).map((text) => [Buffer.from(text, 'latin1'), this.#value(text)])
+    return this.#sorted.slice(begin, end).map((text) => [text, this.#value(text)])
   }
 
   #value(text: KeyText): Uint8Array {
@@ -62,7 +69,9 @@ export class OrderedRows {
   }
 }
 
-function keyText(key: Uint8Array): KeyText {
+export const keyBytes = (text: KeyText): Uint8Array => Buffer.from(text, 'latin1')
+
+export function keyText(key: Uint8Array): KeyText {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
 }
 

@@ -40,13 +40,13 @@ describe('the state of a shard', () => {
     fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
-        for (const step of steps) run.step(step)
-        for (const { canonical, hash } of run.states) {
+        run.watchStates((canonical, hash) => {
           expect(hashes.get(canonical) ?? hash).toBe(hash)
           expect(canonicals.get(hash) ?? canonical).toBe(canonical)
           hashes.set(canonical, hash)
           canonicals.set(hash, canonical)
-        }
+        })
+        for (const step of steps) run.step(step)
       }),
       { numRuns: 75 },
     )

@@ -16,7 +16,7 @@ import {
 } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { nameOf } from '../support/model.ts'
+import { nameOf } from '../support/key-names.ts'
 import { GROUP } from '../support/replica.ts'
 import { ShardScenarioRun } from '../support/run-scenario.ts'
 import { allKeys, allSteps, type Step, withMoves } from '../support/scenario.ts'

@@ -1,4 +1,5 @@
 // Tables of records, compared with a map of entries: keys, values and bytes are the same after any puts, freezes, releases and evictions.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../../scripts/property-runs.ts'
@@ -38,7 +39,7 @@ const contents = (table: EntryTable): Map<string, MaybeEntry> => {
   const found = new Map<string, MaybeEntry>()
   for (let ref = table.next(0); ref !== 0; ref = table.next(ref)) {
     const name = Buffer.from(table.key(ref)).toString('hex')
-    expect(found.has(name)).toBe(false)
+    assert.equal(found.has(name), false)
     found.set(name, table.known(ref))
   }
   return found
@@ -48,9 +49,9 @@ const contents = (table: EntryTable): Map<string, MaybeEntry> => {
 function expectKnown(found: MaybeEntry | undefined, expected: MaybeEntry | undefined): void {
   const { value, ...head } = found ?? { value: null }
   const { value: expectedValue, ...expectedHead } = expected ?? { value: null }
-  expect(found === null).toBe(expected === null)
+  assert.equal(found === null, expected === null)
   expect(head).toEqual(expectedHead)
-  expect(Buffer.compare(value ?? new Uint8Array(0), expectedValue ?? new Uint8Array(0))).toBe(0)
+  assert.equal(Buffer.compare(value ?? new Uint8Array(0), expectedValue ?? new Uint8Array(0)), 0)
 }
 
 function expectContents(table: EntryTable, expected: ReadonlyMap<string, MaybeEntry>): void {
@@ -164,7 +165,7 @@ describe('the entry table', () => {
           }
           memory.iterate()
           for (const key of keys) memory.read(key)
-          for (const { given, copy } of memory.reads) expect(Buffer.compare(given, copy)).toBe(0)
+          for (const { given, copy } of memory.reads) assert.equal(Buffer.compare(given, copy), 0)
         },
       ),
       { numRuns: runsOf(400) },
@@ -204,11 +205,11 @@ describe('the entry table', () => {
     for (let at = 0; at < 2 * count; at++) {
       const key = keyOf(at)
       const ref = table.find(key, 0, key.length, keyHash(seed, key, 0, key.length))
-      expect(ref === 0 ? 0 : table.records.version(ref)).toBe(at < count ? at + 1 : 0)
+      assert.equal(ref === 0 ? 0 : table.records.version(ref), at < count ? at + 1 : 0)
     }
     let seen = 0
     for (let ref = table.next(0); ref !== 0; ref = table.next(ref))
-      expect(table.records.version(ref)).toBe(++seen)
+      assert.equal(table.records.version(ref), ++seen)
     expect(seen).toBe(count)
   })
 
@@ -220,7 +221,7 @@ describe('the entry table', () => {
       put(table, keyOf(at), -5, makeEntry(keyOf(at), Uint8Array.of(0), at + 1, 0))
     for (let at = 0; at < count; at += 100) {
       const ref = table.find(keyOf(at), 0, keyOf(at).length, -5)
-      expect(table.records.version(ref)).toBe(at + 1)
+      assert.equal(table.records.version(ref), at + 1)
     }
   })
 

@@ -1,4 +1,5 @@
 // Many slots of one shard that move, as the shard keeps them.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SlotOwnership } from '../../src/slots/slot-ownership.ts'
@@ -44,7 +45,7 @@ describe('the slots of a shard', () => {
     ownership.bootstrap(bitmap, 1)
     const others = Array.from({ length: 5 }, (_, at) => ownership.ownerOf(at + 1))
     for (let move = 2; move < 70_000; move += 2) {
-      for (const step of ['freeze', 'purge'] as const) expect(ownership.step(step, move, [0])).toEqual([0])
+      for (const step of ['freeze', 'purge'] as const) assert.deepEqual(ownership.step(step, move, [0]), [0])
       for (const step of ['expect', 'accept'] as const) ownership.step(step, move + 1, [0])
     }
     expect(ownership.ownerOf(0)).toEqual({ state: 'owned', move: 0, epoch: 69_999, lastMove: 69_999 })

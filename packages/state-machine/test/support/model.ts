@@ -15,6 +15,7 @@ import { encodeLockValue, encodeValue, slotOf } from '@quorate/protocol'
 import { makeEntry } from '../../src/entries/entry.ts'
 import type { AppliedEntry } from '../../src/index.ts'
 import { modelLimit } from './limit-model.ts'
+import { keyOf, nameOf, slotOfName } from './key-names.ts'
 import { plain } from './plain.ts'
 
 interface ModelEntry {
@@ -60,9 +61,6 @@ const isMet = (condition: Condition, before: ModelEntry | undefined): boolean =>
     ifVersion: condition.type === 'ifVersion' && before?.version === condition.version,
   })[condition.type]
 
-export const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')
-const keyOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'hex'))
-
 export class ShardModel {
   clock = 0
   lastVersion = 0
@@ -99,7 +97,7 @@ export class ShardModel {
   /** Returns the entries of a slot, or of all slots that are served, or of all others. */
   entriesOf(which: number | 'served' | 'strange'): [string, ModelEntry][] {
     return Object.entries(this.entries).filter(([name]) => {
-      const slot = slotOf(keyOf(name))
+      const slot = slotOfName(name)
       const isServed = this.ownerOf(slot).state === 'owned'
       return which === 'served' ? isServed : which === 'strange' ? !isServed : slot === which
     })

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { type Answer, type Section, slotOf } from '@quorate/protocol'
 import { expect } from 'vitest'
 import type { AppliedEntry, CheckpointRow, ReadStep, RowScan } from '../../src/index.ts'
-import { ShardModel, nameOf } from './model.ts'
+import { nameOf } from './key-names.ts'
+import { ShardModel } from './model.ts'
 import { plain } from './plain.ts'
 import { type DelayedRead, foundFor, GROUP, payloadOf, StateTestReplica } from './replica.ts'
 import { allKeys, type Step } from './scenario.ts'
@@ -14,7 +15,7 @@ const garbage = Uint8Array.of(0xf7, 1, 2, 3)
 export class ShardScenarioRun {
   readonly model: ShardModel
   readonly replica: StateTestReplica
-  readonly states: { readonly canonical: string; readonly hash: string }[] = []
+  #onState: ((canonical: string, hash: string) => void) | null = null
   readonly #answers: string[] = []
   readonly #sections: Section[] = []
   #reads: DelayedRead[] = []
@@ -40,6 +41,12 @@ export class ShardScenarioRun {
   /** Appends a log entry, and returns the answers of its sections, which are the model's. */
   append(elapsed: number, ...sections: readonly Section[]): readonly (readonly Answer[])[] {
     return this.#entry('commands', elapsed, sections)
+  }
+
+  /** Reports the current state and each later one. The model's text is expensive, so it is made only for a listener. */
+  watchStates(listener: (canonical: string, hash: string) => void): void {
+    this.#onState = listener
+    this.#compare()
   }
 
   step(step: Step): void {
@@ -195,7 +202,8 @@ export class ShardScenarioRun {
       sessions: Object.keys(this.model.sessions).length,
     })
     this.#compareEarliest()
-    this.states.push({ canonical: this.model.canonical(), hash: state.stateHash() })
+    const hash = state.stateHash()
+    this.#onState?.(this.model.canonical(), hash)
   }
 
   #bytesOf(which: 'served' | 'strange', counts: (pinned: boolean) => boolean): number {

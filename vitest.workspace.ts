@@ -84,16 +84,15 @@ function project(name: string, kind: Kind) {
   }
 }
 
+const joinedPatterns = (list: 'include' | 'exclude'): string[] =>
+  JOINED.flatMap((name) => selectTests(name, 'unit', tier, part)[list].map((pattern) => `${name}/${pattern}`))
+
 function joinedProject() {
-  const patterns = (list: 'include' | 'exclude'): string[] =>
-    JOINED.flatMap((name) =>
-      selectTests(name, 'unit', tier, part)[list].map((pattern) => `${name}/${pattern}`),
-    )
   const { test, ...rest } = project('packages', 'unit')
   return {
     ...rest,
     root: 'packages',
-    test: { ...test, include: patterns('include'), exclude: patterns('exclude') },
+    test: { ...test, include: joinedPatterns('include'), exclude: joinedPatterns('exclude') },
   }
 }
 

@@ -61,6 +61,10 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
   process.env.REGISTRY_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS
   delete process.env.NODE_EXTRA_CA_CERTS
 }
+if (isWhole && !isLong) {
+  const preload = `--require ${JSON.stringify(path.join(root, 'scripts/optimize-later.cjs'))}`
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim()
+}
 
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []

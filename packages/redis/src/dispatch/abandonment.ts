@@ -8,8 +8,8 @@ export type WaitingClient = Pick<RawClient, 'shardOf'> & Partial<Pick<RawClient,
 export interface Abandonment {
   /** The check for the writes that start now. Each stall replaces it, and the earlier checks then abort their writes. */
   readonly isAbandoned: AbortCheck
-  /** Called when a job has got the client of its token. */
-  connected(cache: WaitingClient, waitedMs: number): void
+  /** Called when a job has got the client of its token, or with null when that has failed. */
+  connectEnded(cache: WaitingClient | null, waitedMs: number): void
   isFromBeforeStall(job: Job): boolean
   /** Returns the reply of a job that must not start. The job must have no open attempt. */
   refusalOf(job: Job): ErrorReply | null

@@ -321,7 +321,7 @@ export class Dispatcher implements JobOwner {
       if (this.#hasAcquired) this.#deps.clientPool.release(this.#token)
       this.#hasAcquired = true
       const cache = (await connecting) as PooledCache
-      this.#owner.abandoned.connected(cache, performance.now() - startedAt)
+      this.#owner.abandoned.connectEnded(cache, performance.now() - startedAt)
       if (token !== undefined) {
         this.#owner.subscriber.changeToken(token)
         this.#owner.tracking.authenticated()
@@ -330,6 +330,7 @@ export class Dispatcher implements JobOwner {
       this.#isCurrent = this.#hasAcquired
       this.#dispatch(job, this.#context)
     } catch (error) {
+      this.#owner.abandoned.connectEnded(null, performance.now() - startedAt)
       const refusal = this.#refusal(error, before)
       this.#hasTimedOut ||= isOutage(refusal)
       if (!this.#runsWithoutCluster(job)) this.finish(job, refusal)

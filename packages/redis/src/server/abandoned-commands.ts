@@ -19,8 +19,8 @@ const afterLeaving = new ErrorReply(
   'ERR ABORTED: the client closed its connection while its commands waited for a leader; nothing was done',
 )
 
-/** A token's client that takes this long to connect has waited for the cluster, as after a restart of all nodes. */
-const CONNECT_MS_MAX = 1_000
+/** A token's client that takes this long to connect has waited for the cluster, for example for the plan after a restart. */
+const CONNECT_MS_MAX = 500
 
 export interface AbandonedCommandsDeps extends InputMarkDeps {
   readonly pipeline: Pipeline
@@ -57,9 +57,9 @@ export class AbandonedCommands implements Abandonment {
     this.isAbandoned = this.#newCheck()
   }
 
-  connected(cache: WaitingClient, waitedMs: number): void {
+  connectEnded(cache: WaitingClient | null, waitedMs: number): void {
     if (waitedMs >= CONNECT_MS_MAX) this.#markElection()
-    if (cache === this.#cache) return
+    if (cache === null || cache === this.#cache) return
     this.#cache = cache
     this.#seenWaits = cache.electionWaits?.count ?? 0
   }

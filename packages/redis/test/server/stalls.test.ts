@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import tls from 'node:tls'
-import type { ClusterContact, ClusterMember } from '@quorate/protocol'
+import { type ClusterContact, type ClusterMember, defaultRedisSettings } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { createAuthority } from '../../../certificates/src/index.ts'
 import type { RedisServerOptions } from '../../src/server/server.ts'
@@ -37,7 +37,7 @@ function linesOf(socket: net.Socket): (count: number) => Promise<string[]> {
   let text = ''
   socket.on('data', (chunk) => (text += String(chunk))).resume()
   return async (count) => {
-    await until(() => text.split('\r\n').length).toBeGreaterThan(count)
+    while (text.split('\r\n').length <= count) await once(socket, 'data')
     const lines = text.split('\r\n')
     text = lines.slice(count).join('\r\n')
     return lines.slice(0, count)
@@ -94,6 +94,18 @@ it('writes behind backpressure fail, and an open write before them gets its repl
   release()
   expect([...new Set(await lines(1_001))]).toEqual([':1', REFUSED])
   await until(() => (socket.write(`${WRITE}\r\n`), lines(1))).toEqual([':2'])
+})
+
+it('the write of a client that has left fails once it has waited half a second for the plan', async () => {
+  const confirms: (() => void)[] = []
+  const { address, accepted, stall } = await openPort({
+    watchSettings: (listener) => void confirms.push(() => listener(defaultRedisSettings, true)),
+  })
+  const lines = linesOf(net.connect(address).end(`${WRITE}\r\n`))
+  await until(() => accepted[0]?.readableEnded).toBe(true)
+  stall(500)
+  confirms[0]?.()
+  expect(await lines(1)).toEqual([expect.stringMatching(/waited for a leader; nothing was done$/)])
 })
 
 const tlsOf = (isOptional: boolean) => ({

@@ -41,6 +41,7 @@ export const workloadWeights: Readonly<Record<string, WeightedWorkload>> = {
   'evicting-database': { weight: 10, flagSets: programs },
   'long-strings': { weight: 4, flagSets: [...programs, ...upgrades] },
   tracking: { weight: 10, flagSets: dense },
+  resends: { weight: 4, flagSets: brief },
   locks: { weight: 4, flagSets: whole },
   watch: { weight: 2, flagSets: whole },
   large: { weight: 1, flagSets: brief },

@@ -3,7 +3,9 @@ import type { Server, Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { type Cache, connect } from '@quorate/client'
 import type { QuorateNode } from '@quorate/node'
+import type { RawClient } from '@quorate/protocol'
 import { createSharedState, openRedisServer, redisCodec } from '@quorate/redis'
+import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { PortHandlers, PortSocket, RedisPorts } from '../workload/workload.ts'
 import { portHostOf } from '../simulation/client-home.ts'
@@ -14,6 +16,7 @@ import { clientAddressOf, type SimulatedMachine } from '../simulation/simulated-
 import type { SimulatedProcess } from '../simulation/simulated-process.ts'
 import { installVirtualGlobals } from '../simulation/virtual-globals.ts'
 import type { World } from '../simulation/world.ts'
+import { withWriteObserver } from '../simulation/write-observer.ts'
 
 const REDIS_PORT = 6379
 /** The delay in each direction. It is constant, so that chunks keep their order. No fault touches these connections. */
@@ -35,6 +38,9 @@ export class SimulatedPorts implements RedisPorts {
   readonly #ports = new Map<string, Port>()
   readonly #latencyMs: () => number
   #restoreGlobals: (() => void) | null = null
+  /** The latest client of each process's port, once its commands no longer wait for the plan. */
+  readonly #clients = new WeakMap<SimulatedProcess, RawClient>()
+  #observe: ((bytes: Buffer) => void) | null = null
   #opened = 0
 
   /** `latencyMs` may change only while no chunk is on its way. */
@@ -73,6 +79,28 @@ export class SimulatedPorts implements RedisPorts {
         end()
       },
     }
+  }
+
+  observeWrites(observe: (bytes: Buffer) => void): void {
+    this.#observe = observe
+  }
+
+  shardOf(name: string, slot: number): number | null {
+    return this.#clients.get(this.#cluster.machine(name).process)?.shardOf(slot) ?? null
+  }
+
+  sample(): ClusterSample {
+    const running = this.#cluster.machines.filter((machine) => machine.running)
+    const leaders = running.flatMap((machine) =>
+      (machine.status()?.shards ?? [])
+        .filter(({ role }) => role === 'leader')
+        .map(({ group, term }) => [group, { node: machine.name, term }] as const),
+    )
+    const nodes = running.map(
+      ({ name, process }) =>
+        [name, { ownMs: process.clock.monotonicMs(), isPaused: process.paused }] as const,
+    )
+    return { atMs: this.#world.time.nowMs, nodes: new Map(nodes), leaders: new Map(leaders) }
   }
 
   /** Must be called before the guards are removed. */
@@ -122,8 +150,8 @@ export class SimulatedPorts implements RedisPorts {
     const world = this.#world
     const ownAddress = clientAddressOf(host)
     const random = new SeededRandom(world.seed, `${name}/port/${this.#opened}`)
-    const connectWith = (token: string | null): Promise<Cache> => {
-      const network = createProcessNetwork(
+    const connectWith = async (token: string | null): Promise<Cache> => {
+      const plain = createProcessNetwork(
         process,
         world.hub.networkFor(portHostOf(name), token ?? undefined),
         {
@@ -132,8 +160,13 @@ export class SimulatedPorts implements RedisPorts {
           frameArrived: null,
         },
       )
+      const network = this.#observe === null ? plain : withWriteObserver(plain, this.#observe)
       const runtime = { clock: process.clock, timers: process.timers, random, network }
-      return connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
+      const cache = await connect([ownAddress], { codec: redisCodec, nearCacheBytes: 0, runtime })
+      node.watchRedisSettings((_, isConfirmed) => {
+        if (isConfirmed) this.#clients.set(process, cache as Cache & RawClient)
+      })
+      return cache
     }
     const servers: Server[] = []
     await openRedisServer({

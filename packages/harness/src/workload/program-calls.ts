@@ -173,7 +173,7 @@ function outcomeOfError(error: unknown): Outcome {
 
 /** Repeats one of the final calls until it resolves with something other than undefined. */
 export async function untilAnswered<Result>(
-  { clock }: Worker,
+  { clock }: Pick<Worker, 'clock'>,
   call: () => Promise<Result | undefined>,
 ): Promise<Result> {
   for (let attempt = 0; attempt < FINAL_ATTEMPTS; attempt += 1) {

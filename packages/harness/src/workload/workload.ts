@@ -2,6 +2,7 @@
 // processes and in the simulator, so it must take time and randomness from its context (packages/harness/README.md, "A workload for both
 // worlds").
 import type { PlanChange } from '@quorate/protocol'
+import type { ClusterSample } from '../check/resends.ts'
 import type { Pause } from '../check/tracking.ts'
 import type { Violation, Finding } from '../check/violation.ts'
 import type { SeededRandom } from '../seeded-random.ts'
@@ -90,6 +91,11 @@ export interface RedisPorts {
   /** Returns the nodes that accept a connection now. */
   nodes(): string[]
   connect(node: string, handlers: PortHandlers): PortSocket
+  /** Calls `observe` with the bytes of each write that a port sends to a shard. Call it before the first connection. */
+  observeWrites(observe: (bytes: Buffer) => void): void
+  /** Returns the shard to which the node's port sends this slot, or null until the port has reached the cluster. */
+  shardOf(node: string, slot: number): number | null
+  sample(): ClusterSample
 }
 
 export interface PortHandlers {

@@ -15,6 +15,7 @@ import { overload } from './overload.ts'
 import { evictingDatabase } from './evicting-database.ts'
 import { queues } from './queues.ts'
 import { readers } from './readers.ts'
+import { resends } from './resends.ts'
 import { scan } from './scan.ts'
 import { scripts } from './scripts.ts'
 import { set } from './set.ts'
@@ -90,4 +91,5 @@ export const workloads: readonly Workload[] = [
   combined,
   longKeys,
   tracking,
+  resends,
 ]

@@ -132,6 +132,16 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       ].join('\n'),
       counts: [...trackingCounts, 'tracked own writes', 'tracking flushes', 'tracking flushes ignored'],
     },
+    {
+      seed: 1,
+      workload: 'resends',
+      seconds: 8,
+      shards: 2,
+      isSlow: false,
+      // Few random pauses are long enough. Without a majority, the election after the crash takes long whoever has led.
+      schedule: ['0.4 crash nodes=n1,n2 back=0,0 for=700', '2.6 pause node=n3 for=5200'].join('\n'),
+      counts: ['resends after a long stall', 'resends after an election'],
+    },
     { seed: 3_001, ...trackingWithToken, database: 7, isStandalone: false },
     { seed: 3_002, ...trackingWithToken, database: 0, isStandalone: true },
   ],

@@ -173,6 +173,7 @@ const names = workloads
         'limits',
         'large-calls',
         'tracking',
+        'resends',
       ].includes(name),
   )
 

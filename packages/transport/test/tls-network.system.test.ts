@@ -302,6 +302,24 @@ describe('certificates from an outside authority', () => {
     )
   })
 
+  it('the certificate for clients follows an authority that was renewed with the same key', () => {
+    const trusted = path.join(directory, 'renewed-ca.pem')
+    writeFileSync(trusted, ca)
+    let now = 0
+    const clock = { monotonicMs: () => now, wallMs: () => Date.now() }
+    const credentials = new Credentials(node, { presentedTo: 'clients', trusted }, clock)
+    const { context } = credentials
+    expect(credentials.authorityDaysLeft).toBe(1)
+    // Nobody verifies the signature of a trusted CA, so a later year in its second date is enough.
+    const der = new X509Certificate(ca).raw
+      .toString('latin1')
+      .replace(/(\d{12}Z..)\d\d/s, (_, kept) => `${kept}49`)
+    writeFileSync(trusted, new X509Certificate(Buffer.from(der, 'latin1')).toString())
+    now += RELOAD_MS
+    expect(credentials.context).toBe(context)
+    expect(credentials.authorityDaysLeft).toBeGreaterThan(365)
+  })
+
   it('a certificate is reported as unusable once its authority has expired', async () => {
     const short = await createAuthority({ name: 'short', days: 3 })
     const long = await certified({ days: 30 }, short)

@@ -127,7 +127,8 @@ function load(
   const [certPem, keyPem] = [readPem(cert, 'certificate'), readPem(key, 'private key')]
   const { own, others } = leafFirst(certPem, keyPem)
   const given = { cert: own.text, key: keyPem.text, ...trust }
-  if (before !== undefined && sameContext(given, before.context)) return before
+  if (before !== undefined && sameContext(given, before.context))
+    return caPem === null && trusted !== undefined ? withRenewedAuthority(before, trusted) : before
   const context = checked(given)
   if (presentedTo === undefined)
     return { context, chain: { leaf: own.certificate, intermediates: [], authority: null, isKnown: false } }
@@ -139,6 +140,16 @@ function load(
         ? publicAuthorities()
         : authoritiesIn(readPem(trusted, 'certificate'))
   return { context, chain: chainOf(own.certificate, others, known, isKnown) }
+}
+
+/** `trusted` is no part of the context, but its CA may be renewed with the same key. The old expiry would then make a working node unready. */
+function withRenewedAuthority(before: Loaded, trusted: PemSource): Loaded {
+  const { context, chain } = before
+  if (chain === null || chain.authority === null) return before
+  const found = chainOf(chain.leaf, chain.intermediates, authoritiesIn(readPem(trusted, 'certificate')), true)
+  if (found.authority === null || found.authority.fingerprint256 === chain.authority.fingerprint256)
+    return before
+  return { context, chain: found }
 }
 
 interface LeafCertificate {

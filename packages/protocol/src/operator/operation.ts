@@ -243,7 +243,7 @@ export interface MoveView {
   readonly coming: readonly string[]
   /** The nodes that lose their replica. */
   readonly going: readonly string[]
-  /** `lost`, `condemned`, `copies`, `drain`, `labels`, `balance`, `ordered` or `unknown`. */
+  /** `lost`, `condemned`, `full`, `copies`, `drain`, `labels`, `balance`, `ordered` or `unknown`. */
   readonly why: MoveReason
   /** Id of a running move. */
   readonly change?: number

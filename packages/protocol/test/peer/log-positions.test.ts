@@ -1,8 +1,8 @@
 // Log positions are the only numbers on the wire that need not be safe integers.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../src/index.ts'
-import { peerFrame } from './support/peer-arbitraries.ts'
+import { decodePeerFrame, encodePeerFrame, type PeerFrame } from '../../src/index.ts'
+import { peerFrame } from '../support/peer-arbitraries.ts'
 
 const frames = (['hello', 'heartbeat'] as const).flatMap((type) =>
   fc.sample(

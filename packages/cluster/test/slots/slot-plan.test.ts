@@ -2,7 +2,7 @@
 import { limits, type MapNode, serializePlan, type ShardChange, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runsOf } from '../../../scripts/property-runs.ts'
+import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
   changePlan,
   emptiedShards,
@@ -14,9 +14,9 @@ import {
   slotMoveToUndo,
   slotsView,
   withoutDoneSlots,
-} from '../src/index.ts'
-import { plannedOwners } from '../src/slots/change-slot-plan.ts'
-import { bestShards } from '../src/slots/rendezvous.ts'
+} from '../../src/index.ts'
+import { plannedOwners } from '../../src/slots/change-slot-plan.ts'
+import { bestShards } from '../../src/slots/rendezvous.ts'
 
 const node: MapNode = { dirId: 'a'.repeat(32), name: 'n1', peerAddress: 'h:1', clientAddress: 'c:1' }
 

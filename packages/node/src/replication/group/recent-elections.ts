@@ -1,7 +1,7 @@
 // Counts the elections that this node's replicas have won because a leader was lost. Transfers do not count.
-import { RecentEvents } from '../base/recent-events.ts'
-import type { Replica } from '../replication/group/replica.ts'
-import type { ShardStatus } from '../status.ts'
+import { RecentEvents } from '../../base/recent-events.ts'
+import type { Replica } from './replica.ts'
+import type { ShardStatus } from '../../status.ts'
 
 export class RecentElections {
   /** Holds a replica from its first leader on, because the first election after a start replaces nobody. */

@@ -2,14 +2,14 @@
 import { BadFrameError, limits, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { runsOf } from '../../../scripts/property-runs.ts'
+import { runsOf } from '../../../../scripts/property-runs.ts'
 import {
   decodeMetaCommand,
   decodeMetaReport,
   encodeMetaCommand,
   type MetaCommand,
   MetaState,
-} from '../src/index.ts'
+} from '../../src/index.ts'
 
 const dirId = (at: number): string => String(at).repeat(32).slice(0, 32)
 const node = (at: number): MapNode => ({

@@ -31,11 +31,15 @@ export class ClientDirectory {
   readonly #ports = new Set<ReadonlySet<DirectoryEntry>>()
   /** All queries share one slice, because a thousand clients may send CLIENT LIST at once. */
   readonly #slice = new TimeSlice()
-  #accepted = 0
+  /** The newest id, without the node's number. It wraps around after four months of 1,000 connections a second. */
+  #counter: number
+  /** The counters of the connections that were open at the last wraparound. They are skipped, so that no two clients share an id. */
+  #taken: ReadonlySet<number> = new Set()
   /** True if a connection may have an id without the node's number. */
   #hasEarlyIds = false
 
-  constructor(peers: Peers, now: () => number = Date.now) {
+  constructor(peers: Peers, now: () => number = Date.now, counterStart: number = 0) {
+    this.#counter = counterStart
     this.#peers = peers
     this.#now = now
     peers.serve('clients', async (body) => {
@@ -55,10 +59,19 @@ export class ClientDirectory {
   }
 
   nextId(): number {
-    this.#accepted += 1
+    do {
+      this.#counter = (this.#counter + 1) % IDS_PER_NODE
+      if (this.#counter === 0) this.#taken = this.#openCounters()
+    } while (this.#taken.has(this.#counter))
     const { nodeNumber } = this.#peers
     this.#hasEarlyIds ||= nodeNumber === 0
-    return nodeNumber * IDS_PER_NODE + (this.#accepted % IDS_PER_NODE)
+    return nodeNumber * IDS_PER_NODE + this.#counter
+  }
+
+  #openCounters(): Set<number> {
+    const counters = new Set<number>()
+    for (const port of this.#ports) for (const { client } of port) counters.add(client.id % IDS_PER_NODE)
+    return counters
   }
 
   /** A port accepts connections before its node has started and knows its number. Call this before anyone can see their ids. */

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { newClient } from '../../src/context.ts'
 import { ClientDirectory, type DirectoryEntry } from '../../src/peers/client-directory.ts'
-import { Peers } from '../../src/peers/peers.ts'
+import { IDS_PER_NODE, Peers } from '../../src/peers/peers.ts'
 import type { ListedClient } from '../../src/state/server-info.ts'
 import { PortMesh } from '../support/port-mesh.ts'
 
@@ -49,4 +49,12 @@ it('a node lets the event loop turn while it describes its clients', async () =>
   while (count.visits === 0) await nextTurn()
   expect(count.visits).toBeLessThan(1_000)
   expect(await lines).toHaveLength(1_000)
+})
+
+it('client ids that wrap around skip those of open connections', () => {
+  const directory = new ClientDirectory(new Peers(new PortMesh().link(1)), Date.now, IDS_PER_NODE - 2)
+  for (const counter of [1, 2, 4])
+    directory.addPort(new Set([{ client: { id: IDS_PER_NODE + counter } } as DirectoryEntry]))
+  const counters = Array.from({ length: 4 }, () => directory.nextId() - IDS_PER_NODE)
+  expect(counters).toEqual([IDS_PER_NODE - 1, 0, 3, 5])
 })

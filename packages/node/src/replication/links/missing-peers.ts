@@ -6,7 +6,7 @@ import type { PeerHandshake } from './handshake.ts'
 import type { Peer } from './peer.ts'
 import { PeerSearch } from './peer-search.ts'
 
-/** Other addresses are tried once a peer has been unreachable for this many ticks (0.5 s). */
+/** Other addresses are tried once the link has been down for this many ticks (0.5 s). */
 const MISSING_TICKS = 10
 /** A missing peer is logged for the operator after this many ticks (5 s). */
 const NOT_FOUND_TICKS = 100
@@ -23,6 +23,8 @@ export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'eve
 interface Missing {
   readonly search: PeerSearch
   ticks: number
+  /** The ticks since the link was closed, or 0 while it is only silent. */
+  downTicks: number
   isLogged: boolean
 }
 
@@ -60,11 +62,14 @@ export class MissingPeers {
     const missing = this.#missing.get(dirId) ?? {
       search: this.#search(dirId, peer),
       ticks: 0,
+      downTicks: 0,
       isLogged: false,
     }
     this.#missing.set(dirId, missing)
     missing.ticks += 1
-    if (missing.ticks > MISSING_TICKS) missing.search.tick()
+    // Another address may be a second name of the peer. There, the search's hello would end a silent link, and cause elections.
+    missing.downTicks = peer.link.ready ? 0 : missing.downTicks + 1
+    if (missing.downTicks > MISSING_TICKS) missing.search.tick()
     if (missing.ticks >= NOT_FOUND_TICKS && !missing.isLogged) this.#logMissing()
   }
 

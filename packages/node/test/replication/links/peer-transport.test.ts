@@ -1,5 +1,6 @@
 // What the two nodes of a pair say to each other, tick by tick.
 import {
+  decodePeerFrame,
   type DirId,
   LEVEL,
   LEVEL_MIN,
@@ -26,6 +27,7 @@ import { A, B, helloOf } from '../../support/link-world.ts'
 /** One node's side of the pair: no groups, only heartbeats. */
 class Side {
   rests = true
+  readonly join: string[] = []
   readonly level = { needed: LEVEL_MIN, known: LEVEL_MIN }
   readonly disk = { reported: 'fit' as LeaderEligibility, hasExpiredCertificate: false }
   readonly process: VirtualProcess
@@ -72,7 +74,7 @@ class Side {
       peerHealth: this.heard,
       identity: () => ({ dirId, boot: 1, clusterId: null, mapEpoch: 0 }),
       map: { node: nodeOf, isRemoved: () => false },
-      options: { bootstrap: [], join: [] },
+      options: { bootstrap: [], join: this.join },
       addresses: { peers: { listens: nodeOf(dirId).peerAddress } },
       ownNode: () => nodeOf(dirId),
       storage: { recoveredPosition: 0, readFile: () => null, writeFile: () => Promise.resolve() },
@@ -278,4 +280,20 @@ describe('a pair of nodes', () => {
     expect(rounds.next).toBeGreaterThan(second)
     expect(first).toBeLessThan(second)
   })
+})
+
+it('a peer with a second address in --join does not take the node for gone while their link is silent', async () => {
+  const world = new PairWorld(LEVEL)
+  const { acceptor } = world.b.pairs
+  world.a.rests = false
+  await world.begin()
+  await world.hub.networkFor(B).listen(`${B}:3`, acceptor.accept)
+  world.a.join.push(`${B}:3`)
+  const first = acceptor.helloOf(A)?.link
+  world.hub.blackHole(({ opening }) => {
+    const hello = opening === null ? null : decodePeerFrame(opening)
+    return hello?.type === 'hello' && hello.dirId === A && hello.link === first
+  })
+  await world.time.run(3_000, () => acceptor.helloOf(A)?.link !== first)
+  expect(acceptor.helloOf(A)?.link).toBe((first ?? 0) + 1)
 })

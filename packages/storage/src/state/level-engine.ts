@@ -233,9 +233,12 @@ class LevelEngine implements RowEngine {
     }
   }
 
-  /** Bounds MANIFEST and LOG. This is part of a write, so no other write runs meanwhile, and a failure is fatal for the store. */
+  /**
+   * Bounds MANIFEST and LOG. This is part of a write, so no other write runs meanwhile, and a failure is fatal for the store. A file that
+   * cannot be measured or read only postpones the reopening, because the open database does not need it.
+   */
   async #reopenIfDue(): Promise<void> {
-    if (!(await shouldReopen(this.#directory, this.#openedHistoryBytes))) return
+    if (!(await shouldReopen(this.#directory, this.#openedHistoryBytes).catch(() => false))) return
     // A long view postpones the reopening. Find that out before any reader has to wait.
     if (!(await this.#lock.holdersLeaveWithin(SHORT_VIEW_MS))) return
     // Opening replays LevelDB's log while reads wait, and silently skips damaged records. So no row may be only in that log.
@@ -245,8 +248,9 @@ class LevelEngine implements RowEngine {
     probe.del(UNUSED_KEY)
     await probe.write()
     // With a damaged manifest, the database would not open, or would lose tables. As long as it stays open, all rows can be read.
-    if ((await readManifest(this.#directory))?.isIntact !== true) return
-    const isMerged = await hasOneVersion(this.#directory)
+    if ((await readManifest(this.#directory).catch(() => null))?.isIntact !== true) return
+    const isMerged = await hasOneVersion(this.#directory).catch(() => null)
+    if (isMerged === null) return
     await this.#lock.tryExclusive(SHORT_VIEW_MS, async () => {
       await this.#reads.runAlone(() => {
         this.#written()
@@ -254,7 +258,7 @@ class LevelEngine implements RowEngine {
       })
       await syncDirectory(this.#directory)
       if (isMerged) await markOneVersion(this.#directory)
-      this.#openedHistoryBytes = await historyBytes(this.#directory)
+      this.#openedHistoryBytes = await historyBytes(this.#directory).catch(() => this.#openedHistoryBytes)
     })
   }
 

@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   truncateSync,
   writeFileSync,
 } from 'node:fs'
@@ -132,6 +133,18 @@ it('a database with a damaged manifest stays open', async () => {
   await put('new')
   expect([await manifestPath(), await get()]).toEqual([before, 'new'])
 })
+
+it.each(['LOG', 'one-version'])(
+  'an unreadable %s postpones the reopening, and fails no write',
+  async (name) => {
+    await makeDue()
+    const before = await manifestPath()
+    rmSync(join(directory, name))
+    symlinkSync(name, join(directory, name))
+    await put('new')
+    expect([await manifestPath(), await get()]).toEqual([before, 'new'])
+  },
+)
 
 it('a failed flush fails the write, and is not repeated by a reopening (rule 11)', async () => {
   await makeDue()

@@ -33,12 +33,14 @@ export const levelsOfFormat = (format: (typeof formatsByLevel)[number]): readonl
 
 /** The bits of `features` that earlier releases look for in a peer. Without them, they would refuse this node or send it no `readRound`. */
 const RELEASED_BITS = 4 | 8 | 16 | 32 | 64 | 128 | 512 | 1_024 | 2_048 | (2 ** 19)
+/** Set from release 0.8.0 on. The features of one release share a bit, because only the values 1 and 2 are still free. */
+const SINCE_0_8_BIT = 256
 /** The node decodes log positions above the safe integers. Releases up to 0.7.0 refuse a frame with such a position. */
-export const PEER_LONG_LOGS = 256
+export const PEER_LONG_LOGS: number = SINCE_0_8_BIT
 /** The node reads `space` frames. Releases up to 0.7.0 close a link that carries one. */
-export const PEER_SPACE_REPORTS = 2
+export const PEER_SPACE_REPORTS: number = SINCE_0_8_BIT
 /** The node reads `hasExpiredCertificate` in the answer to a heartbeat. Releases up to 0.7.0 would close the link. */
-export const PEER_CERTIFICATE_EXPIRY = 1
+export const PEER_CERTIFICATE_EXPIRY: number = SINCE_0_8_BIT
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. Releases up to 0.6.0 neither set nor read them. */
@@ -48,9 +50,7 @@ const CLUSTER_LEVEL_MAX = 127
 /** Returns the `features` value that a node advertises to its peers if it supports `level`, and its cluster has `clusterLevel`. */
 export const peerFeatures = (level: number = LEVEL, clusterLevel: number = 0): number =>
   RELEASED_BITS +
-  PEER_LONG_LOGS +
-  PEER_SPACE_REPORTS +
-  PEER_CERTIFICATE_EXPIRY +
+  SINCE_0_8_BIT +
   (Math.min(clusterLevel, CLUSTER_LEVEL_MAX) << CLUSTER_LEVEL_SHIFT) +
   level * LEVEL_UNIT
 

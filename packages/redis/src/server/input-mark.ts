@@ -8,7 +8,7 @@ import type { RequestSource } from './request-source.ts'
 
 /** Less input than this has not filled a receive window, so one poll reads all that the client has sent. */
 const WINDOW_BYTES_MIN = 32_768
-/** Behind a full window, the rest needs round trips. The port waits until it has found the socket unpaused this often, half a second in all. */
+/** Behind a full window, the rest needs round trips. The port waits until it has found the socket drained this often, half a second in all. */
 const LOOKS = 10
 const LOOK_MS = 50
 /** More than the kernels at both ends hold by default (40 MiB). It ends the wait for a client that always keeps its socket full. */
@@ -39,7 +39,7 @@ export class InputMark {
     this.#receivedBefore = source.receivedBytes
     if (socket.isPaused()) this.#look(LOOKS)
     else if (hasPolled) this.#place()
-    else afterPoll(() => this.#look(socket.isPaused() || this.#newBytes >= WINDOW_BYTES_MIN ? LOOKS : 0))
+    else this.#poll((isFull) => this.#look(isFull ? LOOKS : 0))
   }
 
   get isPlaced(): boolean {
@@ -62,7 +62,13 @@ export class InputMark {
     // A destroyed socket gets no later input, but may still hand over some that it has buffered.
     if (socket.destroyed) return
     if (left === 0 || this.#newBytes > BUFFERED_BYTES_MAX) this.#place()
-    else after(LOOK_MS, () => afterPoll(() => this.#look(socket.isPaused() ? left : left - 1)))
+    else after(LOOK_MS, () => this.#poll((isFull) => this.#look(isFull ? left : left - 1)))
+  }
+
+  /** A socket can be full without being paused, because a poll reads only a part of it, and the port refuses commands as fast. */
+  #poll(ended: (isFull: boolean) => void): void {
+    const before = this.#newBytes
+    afterPoll(() => ended(this.#deps.socket.isPaused() || this.#newBytes - before >= WINDOW_BYTES_MIN))
   }
 
   #place(): void {

@@ -104,7 +104,10 @@ class ResendLoad implements Load {
   }
 
   lacks(): ReturnType<typeof requireCoverage> {
-    return requireCoverage(this.#acknowledged >= CLIENTS, 'resends', 'hardly any write was acknowledged')
+    return [
+      ...requireCoverage(this.#acknowledged >= CLIENTS, 'resends', 'hardly any write was acknowledged'),
+      ...requireCoverage(this.#judged.length > 0, 'resends', 'no resend was acknowledged'),
+    ]
   }
 
   tally(): Tally {

@@ -143,7 +143,7 @@ export const errorCodes = [
    */
   'TIMEOUT',
   /**
-   * Your `signal` ended the operation.
+   * Your `signal` ended the operation, or the Redis port dropped an abandoned command.
    * @outcome either
    * @do After `unknown`, read the key.
    */

@@ -38,7 +38,7 @@ export class SteadyLoad {
     let rounds = 0
     let failures = 0
     let firstFailure: string | null = null
-    for (; this.#isRunning; rounds += 1) {
+    while (this.#isRunning) {
       const startMs = performance.now()
       try {
         await this.#activity.run(rounds)
@@ -46,6 +46,7 @@ export class SteadyLoad {
         failures += 1
         firstFailure ??= messageOf(error)
       }
+      rounds += 1
       const elapsedMs = performance.now() - startMs
       this.#latenciesMs.push(elapsedMs)
       await sleep(Math.max(0, this.#activity.intervalMs - elapsedMs))

@@ -55,7 +55,6 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/redis-port/copy-servers.test.ts',
   'harness/test/redis-port/copy.test.ts',
   'harness/test/scenario/near-cache-scenario.test.ts',
-  'harness/test/workload/limits.test.ts',
   'harness/test/workload/workloads.test.ts',
   'keyv/test/keyv.test.ts',
   'keyv/test/many-keys.test.ts',
@@ -168,12 +167,16 @@ export const quickSystemTests: readonly string[] = [
   'harness/test/sim-command/one-seed.system.test.ts',
   // The Redis port.
   'harness/test/redis-port/redis-guarantees.system.test.ts',
+  // These need a process of their own: one makes real timers throw, and the other traces every later call of a client.
+  'harness/test/simulation/age.system.test.ts',
+  'harness/test/end-to-end/opentelemetry.system.test.ts',
 ]
 
 /** System tests that run on virtual time, so that no load can change their result. */
 export const virtualSystemTests: readonly string[] = [
   'harness/test/sim-command/simulation.system.test.ts',
   'harness/test/sim-command/workloads.system.test.ts',
+  'harness/test/workload/limits.system.test.ts',
 ]
 
 /** Unit tests of our tools, and those that repeat a shorter test at a large size or under many faults. */

@@ -44,13 +44,10 @@ interface Direction {
   readonly kinds: number
 }
 
-/** A client sends these flags only to a node with `FEATURE_CLIENT_TRACKING`, because the last release refuses them. */
-function hasNewFlag(frame: object | null): boolean {
-  const { filter, requests = [] } = (frame ?? {}) as {
-    filter?: { keysOnly?: true }
-    requests?: readonly { section?: { reportsVersions?: true } }[]
-  }
-  return filter?.keysOnly === true || requests.some(({ section }) => section?.reportsVersions === true)
+/** A node sends these frames only to a peer whose hello has their feature bit, because the last release refuses them. */
+function needsFeature(frame: object | null): boolean {
+  const { type, hasExpiredCertificate } = (frame ?? {}) as { type?: string; hasExpiredCertificate?: true }
+  return type === 'space' || hasExpiredCertificate === true
 }
 
 /** A node reports such a position only to a peer with `PEER_LONG_LOGS`, and does not work beside other peers once its hello has one. */
@@ -66,7 +63,7 @@ function hasLongLog(frame: object | null): boolean {
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
-    frames: clientFrame.filter((frame) => !hasNewFlag(frame)),
+    frames: clientFrame,
     encode: (codecs, frame) => codecs.encodeClientFrame(frame),
     decode: 'decodeClientFrame',
     kinds: 11,
@@ -81,7 +78,7 @@ const directions: readonly Direction[] = [
   {
     name: 'peer frames',
     // Some slot requests would otherwise be too rare to appear under every seed.
-    frames: fc.oneof(peerFrame, slotFrame),
+    frames: fc.oneof(peerFrame, slotFrame).filter((frame) => !needsFeature(frame)),
     encode: (codecs, frame) => codecs.encodePeerFrame(frame),
     decode: 'decodePeerFrame',
     kinds: 36,
@@ -167,7 +164,7 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
-    if (before === null && hasNewFlag(now)) return true
+    if (before === null && needsFeature(now)) return true
     if (before === null && hasLongLog(now)) return true
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))

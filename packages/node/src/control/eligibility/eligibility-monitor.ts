@@ -1,5 +1,6 @@
 // Decides whether this node is eligible to lead, based on its disk, its certificates and its groups' commit progress, and transfers
 // leadership away if it is not.
+import assert from 'node:assert/strict'
 import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
@@ -25,6 +26,7 @@ const EXPIRY_GRACE_MS = 3_000
 
 /** The attempts of one leader to hand over. */
 interface TransferAttempts {
+  /** Invariant: at most the replica's current term, so a leader never inherits the attempts of another term. */
   readonly term: number
   readonly asked: Set<number>
   /** Monotonic time in ms. */
@@ -160,6 +162,7 @@ export class EligibilityMonitor {
     const { now, successors } = this.#deps
     const term = leader.raft.currentTerm
     const known = this.#attempts.get(leader)
+    assert((known?.term ?? 0) <= term, `attempts of term ${known?.term} in term ${term}`)
     const attempts = known?.term === term ? known : { term, asked: new Set<number>(), lastAt: -Infinity }
     this.#attempts.set(leader, attempts)
     if (cause === 'expiry' && now() - attempts.lastAt < EXPIRY_RETRY_MS) return

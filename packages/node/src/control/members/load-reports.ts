@@ -1,4 +1,5 @@
 // Keeps the load reports of the other nodes, which also show how long each node has been running well.
+import assert from 'node:assert/strict'
 import { type DirId, limits, type NodeUtilization } from '@quorate/protocol'
 import type { NodeContext } from '../../base/context.ts'
 import type { NodeSettings } from '../../base/settings.ts'
@@ -25,7 +26,7 @@ export interface LoadReport {
   readonly time: NodeUtilization | null
 }
 
-/** Times are monotonic, in ms. */
+/** Times are monotonic, in ms. Invariant: neither `startedAt` nor `since` is after `receivedAt`. */
 interface ReceivedReport extends LoadReport {
   readonly boot: number
   /** When the node's current process first reported. Unlike a series of reports, this outlasts a gap. */
@@ -49,6 +50,7 @@ export class LoadReports {
     const before = this.#last.get(from)
     const startedAt = before?.boot === boot ? before.startedAt : receivedAt
     const since = before !== undefined && this.#isValid(before) ? before.since : receivedAt
+    assert(Math.max(startedAt, since) <= receivedAt, 'the monotonic clock has gone back')
     this.#last.set(from, { leads, time, boot, startedAt, since, receivedAt })
   }
 

@@ -1,4 +1,5 @@
 // The last space report of each node. Every member of the meta group keeps them, so that a new leader plans with them from its first tick.
+import assert from 'node:assert/strict'
 import type { NodeSpace } from '@quorate/cluster'
 import { type DirId, type GroupId, limits, type SpaceReport } from '@quorate/protocol'
 
@@ -14,6 +15,7 @@ interface ReceivedReport extends NodeSpace {
 
 export class SpaceReportTable {
   #ticks = 0
+  /** Invariant: no report outlasts its validity by more than one interval, so no move is planned from an old one. */
   readonly #reports = new Map<DirId, ReceivedReport>()
 
   tick(): void {
@@ -35,11 +37,18 @@ export class SpaceReportTable {
   }
 
   spaceOf(node: DirId): NodeSpace | null {
-    return this.#reports.get(node) ?? null
+    return this.#reportOf(node) ?? null
   }
 
   /** Returns for how long the replica has declined entries, or null if it takes them. */
   decliningMs(group: GroupId, node: DirId): number | null {
-    return this.#reports.get(node)?.declining.get(group) ?? null
+    return this.#reportOf(node)?.declining.get(group) ?? null
+  }
+
+  #reportOf(node: DirId): ReceivedReport | undefined {
+    const report = this.#reports.get(node)
+    const ageTicks = report === undefined ? 0 : this.#ticks - report.at
+    assert(ageTicks <= VALIDITY_TICKS + SPACE_REPORT_TICKS, 'an expired space report was kept')
+    return report
   }
 }

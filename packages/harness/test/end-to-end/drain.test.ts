@@ -30,8 +30,8 @@ describe('draining a node that is killed right afterwards', () => {
       // An operation that has to fetch a map backs off meanwhile.
       expect(first.slowestMs).toBeLessThan(BACKOFF_MS_MIN)
       expect(load.slowestMs).toBeLessThan(slowestMs)
-      // The one new connection is to the node that has come.
-      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBe(1)
+      // Only the new node can need a new connection. While it leads nothing, the seed decides whether the client tries it.
+      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBeLessThanOrEqual(1)
     },
     120_000,
   )

@@ -13,7 +13,7 @@ describe('draining a node that is killed right afterwards', () => {
   ])(
     'if %s during a drain, no operation fails or waits for a map',
     async (_, nodes, slowestMs) => {
-      const drain = new DrainScenario(SHARDS, 1)
+      const drain = new DrainScenario(SHARDS, 2)
       await drain.start()
       const { time } = drain.world
       const [busy, idle] = [await drain.connect('c1'), await drain.connect('c2')]
@@ -31,7 +31,7 @@ describe('draining a node that is killed right afterwards', () => {
       expect(first.slowestMs).toBeLessThan(BACKOFF_MS_MIN)
       expect(load.slowestMs).toBeLessThan(slowestMs)
       // Only the new node can need a new connection. While it leads nothing, the seed decides whether the client tries it.
-      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBeLessThanOrEqual(1)
+      expect(drain.mapsOf('c2').welcomes - before.welcomes).toBe(1)
     },
     120_000,
   )

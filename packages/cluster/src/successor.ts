@@ -9,7 +9,7 @@ import type { LeaderEligibility, ReplicaState } from '@quorate/protocol'
  * - `balance`: the leader works, but the plan or the load favours another node.
  * - `expiry`: a certificate of the leader's node has expired, so only open connections reach it.
  * - `removal`: a change of members removes the leader.
- * - `operator`: an operator asks, and can be told why not.
+ * - `operator`: an operator requests the transfer, and a refusal names its reason.
  * - `failure`: the leader cannot write, commit or apply.
  * - `forced`: the node stops, or its program calls `transferLeadership`.
  */

@@ -1,7 +1,7 @@
 // Opens connections to one peer until three are open at the same address.
 //
 // TCP repeats a lost SYN only after a second or more. A slow dial may therefore still succeed, but after a partition a new dial is faster.
-// So dials overlap. A connection belongs to no link before its hello, so the first three that open will do.
+// Dials therefore overlap. A connection belongs to no link before its hello, so the first three that open will do.
 import { type Channel, channels } from '@quorate/protocol'
 import type { Network, Random, Timer, Timers } from '@quorate/runtime'
 import { OutboundChannel, PROBE_MS } from './outbound-channel.ts'

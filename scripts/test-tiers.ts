@@ -207,6 +207,7 @@ export const longUnitTests: readonly string[] = [
  */
 export const longSystemTests: readonly string[] = [
   'bench/test/bench.system.test.ts',
+  'bench/test/runs/machines/emulation.system.test.ts',
   'cli/test/commands/connect-hints.system.test.ts',
   'cli/test/commands/replay.system.test.ts',
   'cli/test/commands/unreachable.system.test.ts',

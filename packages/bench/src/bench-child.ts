@@ -1,7 +1,7 @@
 // The parent's handle on a child process of a benchmark, which runs main-child.ts.
 import { RpcChildProcess } from '@quorate/harness'
 
-export type ChildRole = 'counted' | 'greedy' | 'load' | 'near' | 'watchers'
+export type ChildRole = 'counted' | 'greedy' | 'load' | 'near' | 'steady' | 'watchers'
 
 export class BenchChild<Command extends { readonly do: string }, Answer> extends RpcChildProcess<
   Command,
@@ -9,8 +9,8 @@ export class BenchChild<Command extends { readonly do: string }, Answer> extends
 > {
   readonly #role: ChildRole
 
-  constructor(role: ChildRole) {
-    super(new URL('main-child.js', import.meta.url))
+  constructor(role: ChildRole, environment?: Readonly<Record<string, string>>) {
+    super(new URL('main-child.js', import.meta.url), environment)
     this.#role = role
   }
 

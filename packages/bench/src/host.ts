@@ -31,10 +31,10 @@ export function diskBackedDirectory(wanted: string | undefined): string {
   return candidate
 }
 
-/** Samples the utilization of all CPUs for a third of a second, as a fraction from 0 to 1. Returns null without /proc. */
-export async function backgroundCpuLoad(): Promise<number | null> {
+/** Samples the utilization of all CPUs for `sampleMs`, as a fraction from 0 to 1. Returns null without /proc. */
+export async function backgroundCpuLoad(sampleMs: number = SAMPLE_MS): Promise<number | null> {
   const before = readTimes()
-  await sleep(SAMPLE_MS)
+  await sleep(sampleMs)
   const after = readTimes()
   if (before === null || after === null) return null
   return (after.busy - before.busy) / Math.max(1, after.all - before.all)
@@ -43,6 +43,11 @@ export async function backgroundCpuLoad(): Promise<number | null> {
 /** Returns the total CPU time of a process in ms, or NaN if the process is not running or there is no /proc. */
 export function cpuMsOrNaN(pid: number | null): number {
   return pid !== null && existsSync(`/proc/${pid}`) ? cpuMsOf([pid]) : Number.NaN
+}
+
+/** Returns the CPU time of a process's main thread. Needs Linux. */
+export function mainThreadCpuMs(pid: number): number {
+  return Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, 'utf8'), 10) / 1e6
 }
 
 /** Waits until the processes are idle. Resolves with false if they are still busy after the timeout. */

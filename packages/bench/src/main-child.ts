@@ -23,6 +23,10 @@ const roles: Readonly<Record<ChildRole, () => Promise<Execute>>> = {
     return (command) => generator.execute(command)
   },
   near: async () => (await import('./runs/near/hosted-clients.ts')).execute,
+  steady: async () => {
+    const clients = new (await import('./runs/machines/steady-clients.ts')).SteadyClients()
+    return (command) => clients.execute(command)
+  },
   watchers: async () => {
     const pool = new (await import('./runs/watch/watcher-pool.ts')).WatcherPool()
     return (command) => pool.execute(command)

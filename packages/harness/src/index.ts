@@ -6,7 +6,7 @@ export { amount, count, delayFlags, optional, text, toggle } from './command/fla
 export type { NamedRun } from './command/named-run.ts'
 export { checkout, installInto, packPackage } from './install/package.ts'
 export type { Machine } from './lab/machine.ts'
-export { delayCountsOf, hasDelays, meanDelays, type SteadyDelays } from './lab/steady-delays.ts'
+export { delayCountsOf, hasDelays, meanDelays, mustRun, type SteadyDelays } from './lab/steady-delays.ts'
 export { waitFor } from './lab/wait-for.ts'
 export { browserPackages } from './process/browser.ts'
 export { cpuMsOf } from './process/cpu-time.ts'

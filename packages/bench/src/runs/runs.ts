@@ -11,6 +11,7 @@ import { keyCost } from './full/key-cost.ts'
 import { hitRate } from './hit-rate/hit-rate.ts'
 import { largeCalls } from './large/large-calls.ts'
 import { lockBenchmark } from './locks.ts'
+import { moreMachines } from './machines/more-machines.ts'
 import { near } from './near/near.ts'
 import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
@@ -28,6 +29,7 @@ export const namedRuns: readonly NamedRun[] = [
   churn,
   largeCalls,
   lockBenchmark,
+  moreMachines,
   near,
   inProcessClients,
   pageCost,

@@ -120,7 +120,8 @@ function compiled(program: Program, directory: string): string {
   return file
 }
 
-function mustRun(need: string, program: string, words: readonly string[]): void {
+/** @throws an `UnsupportedEnvironmentError` that starts with `need`, if the program fails. */
+export function mustRun(need: string, program: string, words: readonly string[]): void {
   const { status, error, stderr } = spawnSync(program, words, { encoding: 'utf8' })
   if (status !== 0) throw new UnsupportedEnvironmentError(`${need}: ${error?.message ?? stderr.trim()}`)
 }

@@ -8,8 +8,8 @@ export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
   readonly #exit: Promise<unknown>
 
   /** `main` is a module that answers each message with one message, and exits when its parent disconnects. */
-  constructor(main: URL) {
-    this.#child = fork(main)
+  constructor(main: URL, environment: Readonly<Record<string, string>> = {}) {
+    this.#child = fork(main, { env: { ...process.env, ...environment } })
     this.#exit = once(this.#child, 'exit')
     killAtExit(this.#child)
   }

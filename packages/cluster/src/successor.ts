@@ -25,6 +25,8 @@ export interface SuccessorCandidate {
   /** True if the leader has already asked the voter, and still leads. */
   readonly wasAsked: boolean
   readonly hasExpiredCertificate: boolean
+  /** True if a certificate of the leader's own node has expired. */
+  readonly hasExpiredLeader: boolean
   /** True if a change of members is about to remove the voter. */
   readonly isLeaving: boolean
   readonly isDrained: boolean
@@ -57,8 +59,14 @@ const filters: readonly Filter[] = [
   { upTo: 'failure', matches: (voter) => voter.eligibility === 'stopping', reason: 'it is stopping' },
   { upTo: 'failure', matches: (voter) => voter.eligibility === 'full', reason: 'it is low on disk space' },
   { upTo: 'removal', matches: (voter) => voter.state !== 'current', reason: 'it is behind' },
+  // An operator may move leadership between two expired nodes, because no client loses its access.
   {
     upTo: 'operator',
+    matches: (voter) => voter.hasExpiredCertificate && !voter.hasExpiredLeader,
+    reason: 'its certificate has expired',
+  },
+  {
+    upTo: 'removal',
     matches: (voter) => voter.hasExpiredCertificate,
     reason: 'its certificate has expired',
   },

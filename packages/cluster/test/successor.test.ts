@@ -14,6 +14,7 @@ const ideal: SuccessorCandidate = {
   wasAsked: false,
   state: 'current',
   hasExpiredCertificate: false,
+  hasExpiredLeader: false,
   isLeaving: false,
   isDrained: false,
   reportsSteadily: true,
@@ -79,8 +80,10 @@ it('leadership never returns to a node while no node changes its state', () => {
       const follow = (leader: SuccessorCandidate, earlier: readonly SuccessorCandidate[]): void => {
         expect(earlier.includes(leader)).toBe(false)
         const others = voters.filter((one) => one !== leader)
+        const hasExpiredLeader = leader.hasExpiredCertificate
+        const seen = others.map((original) => ({ ...original, hasExpiredLeader, original }))
         for (const cause of causesOf(leader))
-          for (const next of rankSuccessors(others, cause)) follow(next, [...earlier, leader])
+          for (const next of rankSuccessors(seen, cause)) follow(next.original, [...earlier, leader])
       }
       for (const first of voters) follow(first, [])
     }),

@@ -19,6 +19,7 @@ export interface SuccessorsDeps extends LeaderPreferenceDeps, Pick<NodeContext, 
   readonly map: Pick<MapHolder, 'map' | 'nodeOf' | 'changeOf'>
   readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
   readonly peerHealth: Pick<PeerHealth, 'freshEligibilityOf' | 'hasExpiredCertificate'>
+  readonly eligibility: { readonly hasExpiredCertificate: boolean }
   readonly loads: Pick<LoadReports, 'isSteady' | 'isCold'>
 }
 
@@ -123,6 +124,7 @@ export class Successors {
         eligibility,
         wasAsked: asked?.has(voter) ?? false,
         hasExpiredCertificate: peerHealth.hasExpiredCertificate(node),
+        hasExpiredLeader: this.#deps.eligibility.hasExpiredCertificate,
         isLeaving: change !== null && !change.cancelled && !change.target.includes(voter),
         isDrained: plan.isDrained(node),
         reportsSteadily: loads.isSteady(node),

@@ -84,6 +84,17 @@ it('if all certificates expire together, the leader serves its connections until
   await cluster.until('the renewed node leads', () => cluster.leader() === third, 3_000)
 })
 
+it('an operator can transfer leadership although all certificates have expired', async () => {
+  const { cluster, second, client, certificateOf } = await certified()
+  for (const machine of cluster.machines) certificateOf(machine).daysLeft = -1
+  await cluster.run(2_000)
+  expect(await cluster.wait(client.operate({ do: 'transfer', group: 1, to: second.name }))).toMatchObject({
+    ok: true,
+  })
+  await cluster.until('the chosen node leads', () => cluster.leader() === second)
+  expect(await cluster.wait(client.operate({ do: 'transfer', group: 1 }))).toMatchObject({ ok: true })
+})
+
 it('an expired leader asks the next voter if the first refuses, and serves between the attempts', async () => {
   const { cluster, leader, second, third, client, depsOf, certificateOf } = await certified()
   await cluster.wait(client.operate({ do: 'change', change: { labels: { [second.name]: { zone: 'a' } } } }))

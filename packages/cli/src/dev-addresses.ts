@@ -1,12 +1,22 @@
 // The addresses of the `quorate dev` nodes, which other commands use if they are given no endpoints.
 
 export interface DevOptions {
+  /** The count at the last start. Fewer nodes run if `--nodes` was repeated after a removal. */
   readonly nodes: number
+  /** Present once nodes were added or removed. Until then, the nodes are numbered from 1 to `nodes`. */
+  readonly members?: DevMembers
   readonly shards: number
   /** The first node's client port. The other nodes use the following ports. */
   readonly port: number
   /** The cluster's size limit in bytes, or 0 for no limit. */
   readonly maxBytes: number
+}
+
+export interface DevMembers {
+  /** The numbers of the nodes that `dev` runs. A number determines a node's name and ports. */
+  readonly numbers: readonly number[]
+  /** The highest number ever used. Invariant: it never falls, so no new node gets the name or directory of a removed node. */
+  readonly lastNumber: number
 }
 
 /** There is no default for `shards`, because it depends on `maxBytes`. */

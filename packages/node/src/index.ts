@@ -22,3 +22,4 @@ export {
   type RecoveryOptions,
   UnsafeRecovery,
 } from './control/recovery/unsafe-recovery.ts'
+export { peekDirectory } from './control/members/peek-directory.ts'

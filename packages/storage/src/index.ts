@@ -1,6 +1,6 @@
 export { openStorage } from './open-storage.ts'
 export { failureCode, isDiskFullError, StorageRefusedError } from './failure.ts'
-export { type InspectedStorage, inspectStorage } from './inspect-storage.ts'
+export { type InspectedStorage, inspectStorage, peekFile } from './inspect-storage.ts'
 export {
   DamageError,
   type LogPosition,

@@ -40,6 +40,21 @@ export async function inspectStorage(options: InspectOptions): Promise<Inspected
   }
 }
 
+/** Reads the directory's id and one small file, also while the node runs. Returns null if no node has used the directory. */
+export function peekFile(
+  disk: StorageOptions['disk'],
+  directory: string,
+  file: string,
+): { readonly dirId: string; readonly bytes: Uint8Array | null } | null {
+  const identity = readNodeFile(disk, path.join(directory, 'node.json'))
+  if (identity === null) return null
+  const { dirId } = identity
+  return {
+    dirId,
+    bytes: verifyFileChecksum(readSmallFile(disk, smallFilePath(directory, file)), file, dirId),
+  }
+}
+
 async function readReplicas(
   { disk, directory, openStateStore }: InspectOptions,
   { dirId, logPosition }: NodeFile,

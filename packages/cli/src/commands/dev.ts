@@ -1,8 +1,10 @@
 // `quorate dev`: a whole cluster on this machine, for development.
 //
-// A run that continues a cluster refuses flags that contradict it. `--fresh` deletes only a directory that `dev` made. If a node dies,
-// `dev` prints the command that restarts it, and the user has to stop that process. Ctrl-C or SIGTERM stops the nodes cleanly; another
-// Ctrl-C, a second or more later, kills them. They also stop when `dev` is killed or its terminal closes.
+// A run that continues a cluster follows its members (dev/members.ts), and refuses flags that contradict it.
+//
+// `--fresh` deletes only a directory that `dev` made. If a node dies, `dev` prints the command that restarts it, and the user has to stop
+// that process. Ctrl-C or SIGTERM stops the nodes cleanly; another Ctrl-C, a second or more later, kills them. They also stop when `dev`
+// is killed or its terminal closes.
 import path from 'node:path'
 import type { Command } from 'commander'
 import { formatBytes } from '../arguments.ts'
@@ -44,6 +46,7 @@ export const addDev: AddCommand = (program, context, finish) => {
       'after',
       examples(
         ['quorate dev', 'start three nodes with eight shards; data is kept in .quorate between runs'],
+        ['quorate dev --nodes 4', 'add a fourth node to that cluster'],
         ['quorate dev --tls', 'enable TLS and tokens, and print the environment variables that clients need'],
         ['quorate dev --standalone', 'serve Redis programs that expect a single server, such as job queues'],
         ['quorate dev --nodes 1 --port 9000 --data /tmp/try --fresh', 'start an empty single-node cluster'],
@@ -70,16 +73,16 @@ export const addDev: AddCommand = (program, context, finish) => {
           const { verifyLuaModule } = await import('@quorate/lua')
           verifyLuaModule()
           const stored = readCluster(directory)
-          const chosen = chooseOptions(explicit, fresh ? null : stored)
+          const { chosen, peers, notices } = await prepareStart(directory, explicit, fresh ? null : stored)
           const redisPorts = redisPortsOf(chosen)
           const isFree = redisPorts.length > 0 && (await busyPorts(redisPorts)).length === 0
-          const plan = planNodes(chosen, directory, { ...flags, redis: isFree })
+          const plan = planNodes(chosen, directory, { ...flags, redis: isFree, peers })
           // Check the old cluster's ports too, because its nodes may still be running in the directory that is about to be deleted.
-          const ports = new Set([...portsOf(chosen), ...(stored === null ? [] : portsOf(stored))])
+          const ports = new Set([...portsOf(chosen), ...(fresh && stored !== null ? portsOf(stored) : [])])
           await refuseBusyPorts(chosen, ports, stored === null ? [] : planNodes(stored, directory))
           if (fresh && stored !== null) deleteCluster(directory)
           writeCluster(directory, chosen)
-          if (fresh || stored === null) context.err(`${describeCluster(chosen)}\n`)
+          for (const notice of notices) context.err(`${notice}\n`)
           if (!isFree && redisPorts.length > 0)
             context.err(
               `Redis ports are disabled: port ${redisPorts[0]} or one of the following ports is in use\n`,
@@ -94,6 +97,21 @@ export const addDev: AddCommand = (program, context, finish) => {
         }),
       )
     })
+}
+
+/** Chooses the options of this start. Only a stored cluster needs the code that reads the nodes' directories, so it is imported lazily. */
+async function prepareStart(
+  directory: string,
+  explicit: Partial<DevOptions>,
+  stored: DevOptions | null,
+): Promise<{ readonly chosen: DevOptions; readonly peers: string[]; readonly notices: string[] }> {
+  const options = chooseOptions(explicit, stored)
+  if (stored === null) return { chosen: options, peers: [], notices: [describeCluster(options)] }
+  const { chooseMembers, describeMembers, readMembers } = await import('../dev/members.ts')
+  const found = readMembers(directory)
+  const chosen = await chooseMembers(stored, explicit.nodes, found)
+  const peers = found.map.nodes.map(({ peerAddress }) => peerAddress)
+  return { chosen, peers, notices: describeMembers(stored, chosen, found) }
 }
 
 /** Imports the certificate code lazily, because only `--tls` needs it. */

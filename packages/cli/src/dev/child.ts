@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { binPath } from '../bin-path.ts'
+import { exitCodes } from '../exit-code.ts'
 import type { PlannedNode } from './plan.ts'
 
 export interface NodeProcess {
@@ -72,3 +73,11 @@ function withoutSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 export function lastLogLine({ logFile }: PlannedNode): string {
   return readFileSync(logFile, 'utf8').trimEnd().split('\n').at(-1) ?? ''
 }
+
+/** Returns true if the node has halted because it was removed from the cluster. Other failures share its exit code. */
+export const hasHaltedAsRemoved = ({ node, ended }: NodeProcess): boolean =>
+  ended === `exit code ${exitCodes.needsCare}` &&
+  readFileSync(node.logFile, 'utf8')
+    .match(/^error: .*/gm)
+    ?.at(-1)
+    ?.includes('(REMOVED)') === true

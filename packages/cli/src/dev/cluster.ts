@@ -46,8 +46,10 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
   const ending = new AbortController()
   let code: ExitCode | null = null
   let ready = false
-  const nodes = new DevNodes(plan, (process) => {
+  const nodes: DevNodes = new DevNodes(plan, (process) => {
     if (code !== null) return
+    if (!nodes.members.includes(process.node))
+      return context.err(`${process.node.id} was removed from the cluster, and has stopped\n`)
     context.err(formatExitNotice(process))
     // A cluster cannot finish forming without all of its nodes, so exit instead of hanging.
     if (!ready) stop(exitCodes.failed)
@@ -70,17 +72,20 @@ export async function runCluster(context: CliContext, deps: DevClusterDeps): Pro
     },
   })
 
-  const addresses = plan.map(({ clientAddress }) => clientAddress)
   let page: HttpPort | null = null
   const serve = async (): Promise<void> => {
-    if (!(await waitUntilServed(context, addresses, ending.signal, secured?.access ?? {}))) return
+    if (!(await waitUntilServed(context, nodes, ending.signal, secured?.access ?? {}))) return
     ready = true
+    const addresses = nodes.members.map(({ clientAddress }) => clientAddress)
+    // Without endpoints, clients and commands look for the first three nodes only.
+    if (!nodes.members.some(({ id }) => /^n[123]$/.test(id)))
+      context.err(`export QUORATE_ENDPOINTS=${addresses.join(',')}\n`)
     if (secured !== null) context.err(`${await secured.open(context, addresses)}\n`)
     if (Object.values(deps.redis).some((flag) => flag !== undefined)) {
       const access = secured === null ? {} : { ...secured.access, token: secured.token() }
       await applyRedisFlags(context, addresses, access, deps.redis)
     }
-    const [first] = plan.flatMap(({ redisAddress }) => redisAddress ?? [])
+    const [first] = nodes.members.flatMap(({ redisAddress }) => redisAddress ?? [])
     if (first !== undefined) context.err(`Redis clients: redis${secured === null ? '' : 's'}://${first}\n`)
     page = await openPage(context, deps, nodes)
     context.out(`ready quorate${secured === null ? '' : 's'}://${addresses.join(',')}\n`)

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { defaultShards, validateMaxBytes, limits } from '@quorate/protocol'
 import { formatBytes } from '../arguments.ts'
 import { UsageError } from '../exit-code.ts'
-import { type DevOptions, devDefaults } from '../dev-addresses.ts'
+import { type DevMembers, type DevOptions, devDefaults } from '../dev-addresses.ts'
 
 const markerName = 'quorate-dev.json'
 /** Entries that `dev` itself creates; anything else belongs to the user. */
@@ -35,11 +35,12 @@ export function readCluster(directory: string): DevOptions | null {
 
 /**
  * Combines explicit flags, stored options and defaults, in that order of precedence. Rejects flags that conflict with the stored options.
+ * `chooseMembers` checks `--nodes`.
  */
 export function chooseOptions(explicit: Partial<DevOptions>, stored: DevOptions | null): DevOptions {
   if (stored === null) return chooseNew(explicit)
   const chosen = { ...stored, ...explicit }
-  for (const name of ['nodes', 'shards', 'port', 'maxBytes'] as const)
+  for (const name of ['shards', 'port', 'maxBytes'] as const)
     if (chosen[name] !== stored[name])
       throw new UsageError(
         `${flagOf(name, chosen)} conflicts with the existing cluster, which was created with ${flagOf(name, stored)}`,
@@ -58,7 +59,7 @@ function chooseNew(explicit: Partial<DevOptions>): DevOptions {
   return { ...devDefaults, ...explicit, maxBytes, shards }
 }
 
-function flagOf(name: keyof DevOptions, options: DevOptions): string {
+function flagOf(name: 'shards' | 'port' | 'maxBytes', options: DevOptions): string {
   return name === 'maxBytes' ? `--max-bytes ${formatBytes(options.maxBytes)}` : `--${name} ${options[name]}`
 }
 
@@ -68,11 +69,14 @@ export function deleteCluster(directory: string): void {
     rmSync(path.join(directory, entry), { recursive: true })
 }
 
-export function writeCluster(directory: string, { nodes, shards, port, maxBytes }: DevOptions): void {
+export function writeCluster(
+  directory: string,
+  { nodes, shards, port, maxBytes, members }: DevOptions,
+): void {
   mkdirSync(directory, { recursive: true })
   writeFileSync(
     path.join(directory, markerName),
-    `${JSON.stringify({ format: 1, nodes, shards, port, maxBytes }, null, 2)}\n`,
+    `${JSON.stringify({ format: 1, nodes, shards, port, maxBytes, members }, null, 2)}\n`,
   )
 }
 
@@ -86,13 +90,24 @@ function parseMarker(text: string, directory: string): DevOptions {
     throw refuse('is not JSON')
   }
   if (typeof parsed !== 'object' || parsed === null) throw refuse('is not an object')
-  const { format, nodes, shards, port, maxBytes = 0 } = parsed as Record<string, unknown>
+  const { format, nodes, shards, port, maxBytes = 0, members } = parsed as Record<string, unknown>
   if (format !== 1) throw refuse('has a newer format than this version supports')
   if (!isPositive(nodes) || !isPositive(shards) || !isPositive(port))
     throw refuse('lacks nodes, shards or port')
   if (maxBytes !== 0 && !isPositive(maxBytes))
     throw refuse('is invalid: maxBytes must be a non-negative integer')
-  return { nodes, shards, port, maxBytes }
+  if (members === undefined) return { nodes, shards, port, maxBytes }
+  if (!isMembers(members)) throw refuse('is invalid: members must have numbers up to lastNumber')
+  return { nodes, shards, port, maxBytes, members }
+}
+
+function isMembers(value: unknown): value is DevMembers {
+  const { numbers, lastNumber } = (value ?? {}) as Record<string, unknown>
+  return (
+    isPositive(lastNumber) &&
+    Array.isArray(numbers) &&
+    numbers.every((number) => isPositive(number) && number <= lastNumber)
+  )
 }
 
 function isPositive(value: unknown): value is number {

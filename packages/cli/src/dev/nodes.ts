@@ -1,7 +1,7 @@
 // Manages the node processes of `quorate dev`. The status page can kill and restart a node. `dev` exits when all nodes have exited, unless
 // a node killed from the page can still be restarted.
 import type { LoggedEvent, ProcessOverview } from '@quorate/page'
-import { type NodeProcess, startNode } from './child.ts'
+import { hasHaltedAsRemoved, type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
 
@@ -13,7 +13,7 @@ export class DevNodes {
   readonly kills: LoggedEvent[] = []
   /** Resolves when all nodes have exited and none is waiting to be restarted from the status page. */
   readonly allEnded: Promise<void>
-  readonly #plan: readonly PlannedNode[]
+  #plan: readonly PlannedNode[]
   readonly #onUnexpectedExit: (process: NodeProcess) => void
   readonly #processes = new Map<string, NodeProcess>()
   /** Nodes that were killed from the status page and have not been restarted. */
@@ -27,6 +27,11 @@ export class DevNodes {
     this.#onUnexpectedExit = onUnexpectedExit
     this.allEnded = new Promise((resolve) => (this.#end = resolve))
     for (const node of plan) this.#run(node)
+  }
+
+  /** The planned nodes, without the nodes that have since been removed from the cluster. */
+  get members(): readonly PlannedNode[] {
+    return this.#plan
   }
 
   get running(): readonly NodeProcess[] {
@@ -81,6 +86,7 @@ export class DevNodes {
     const process = startNode(node)
     this.#processes.set(node.id, process)
     void process.end.then(() => {
+      if (hasHaltedAsRemoved(process)) this.#plan = this.#plan.filter((other) => other !== node)
       if (!this.#killed.has(node.id)) this.#onUnexpectedExit(process)
       this.#resolveIfAllExited()
     })

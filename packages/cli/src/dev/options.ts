@@ -22,7 +22,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'nodes',
     flags: '--nodes <count>',
-    description: `number of nodes (default: ${devDefaults.nodes})`,
+    description: `number of nodes; a higher count than at the last start adds nodes (default: ${devDefaults.nodes})`,
     variable: 'QUORATE_NODES',
     parse: integerBetween(1, nodesMax),
     newClusterDefault: String(devDefaults.nodes),

@@ -12,11 +12,17 @@ import {
   redisPortOffset,
   redisClusterPortOffset,
   host,
-  clientAddresses,
 } from '../dev-addresses.ts'
 
 export const nodesMax = 100
 export const portMax = 65_535
+
+export type PortLayout = Pick<DevOptions, 'nodes' | 'members' | 'port'>
+
+export const numbersOf = ({ nodes, members }: PortLayout): readonly number[] =>
+  members?.numbers ?? Array.from({ length: nodes }, (_, index) => index + 1)
+
+export const lastNumberOf = ({ nodes, members }: PortLayout): number => members?.lastNumber ?? nodes
 
 export interface PlannedNode {
   readonly id: string
@@ -42,26 +48,32 @@ export interface RunOptions {
   readonly tls?: boolean
   /** Enables the Redis ports. */
   readonly redis?: boolean
+  /** The peer addresses of the members, if the cluster has formed. */
+  readonly peers?: readonly string[]
 }
 
 export function planNodes(
-  { nodes, shards, port, maxBytes }: DevOptions,
+  options: DevOptions,
   data: string,
-  { logLevel = 'info', allowOrigin, allowHost, tls = false, redis = false }: RunOptions = {},
+  { logLevel = 'info', allowOrigin, allowHost, tls = false, redis = false, peers = [] }: RunOptions = {},
 ): PlannedNode[] {
-  if (port + httpPortOffset + nodes - 1 > portMax)
+  const { nodes, members, shards, port, maxBytes } = options
+  if (port + httpPortOffset + lastNumberOf(options) - 1 > portMax)
     throw new UsageError(
       `--port ${port} is too high for ${pluralize(nodes, 'node')}`,
       `operator ports are ${httpPortOffset} above client ports, and the highest port is ${portMax}`,
     )
-  const names = clientAddresses({ nodes, port }).map((clientAddress, index) => ({
+  const indexes = numbersOf(options).map((number) => number - 1)
+  const names = indexes.map((index) => ({
     id: `n${index + 1}`,
-    clientAddress,
+    clientAddress: `${host}:${port + index}`,
     peerAddress: `${host}:${port + peerPortOffset + index}`,
     httpAddress: `${host}:${port + httpPortOffset + index}`,
     redisAddress: redis ? `${host}:${port + redisPortOffset + index}` : null,
     redisClusterAddress:
-      redis && hasRedisClusterPorts(nodes) ? `${host}:${port + redisClusterPortOffset + index}` : null,
+      redis && hasRedisClusterPorts(lastNumberOf(options))
+        ? `${host}:${port + redisClusterPortOffset + index}`
+        : null,
   }))
   const bootstrap = names.map(({ id, peerAddress }) => `${id}=${peerAddress}`).join(',')
   const redisClusters = names.flatMap(({ id, redisClusterAddress: address }) =>
@@ -71,7 +83,9 @@ export function planNodes(
     const { id, clientAddress, peerAddress, httpAddress, redisAddress, redisClusterAddress } = name
     const directory = path.resolve(data, id)
     const addresses = ['--listen', clientAddress, '--peer-listen', peerAddress, '--http', httpAddress]
-    const args = ['serve', '--id', id, '--data', directory, ...addresses, '--bootstrap', bootstrap]
+    const seeds = members === undefined ? [] : peers.filter((address) => address !== peerAddress)
+    const discovery = seeds.length > 0 ? ['--join', seeds.join(',')] : ['--bootstrap', bootstrap]
+    const args = ['serve', '--id', id, '--data', directory, ...addresses, ...discovery]
     args.push('--shards', String(shards), '--max-bytes', String(maxBytes))
     args.push('--log-format', 'json', '--log-level', logLevel)
     if (allowOrigin !== undefined) args.push('--allow-origin', allowOrigin.join(','))
@@ -96,7 +110,9 @@ export function planNodes(
 }
 
 /** Returns a description such as `7400-7402 for clients, 7500-7502 for peers, 7600-7602 for operators`. */
-export function describePorts({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string {
+export function describePorts(layout: PortLayout): string {
+  const { port } = layout
+  const nodes = lastNumberOf(layout)
   const kinds = { clients: port, peers: port + peerPortOffset, operators: port + httpPortOffset }
   return Object.entries(kinds)
     .map(([kind, first]) => `${first}${nodes === 1 ? '' : `-${first + nodes - 1}`} for ${kind}`)
@@ -107,26 +123,28 @@ const hasRedisClusterPorts = (nodes: number): boolean =>
   redisPortOffset + nodes <= redisClusterPortOffset && redisClusterPortOffset + nodes <= peerPortOffset
 
 /** Returns the Redis ports, or an empty list if they would overlap the client ports or exceed the highest port number. */
-export function redisPortsOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): number[] {
+export function redisPortsOf(layout: PortLayout): number[] {
+  const { port } = layout
+  const nodes = lastNumberOf(layout)
   if (nodes > redisPortOffset || port + peerPortOffset > portMax) return []
   const offsets = hasRedisClusterPorts(nodes) ? [redisPortOffset, redisClusterPortOffset] : [redisPortOffset]
-  return offsets.flatMap((offset) => Array.from({ length: nodes }, (_, index) => port + offset + index))
+  return offsets.flatMap((offset) => numbersOf(layout).map((number) => port + offset + number - 1))
 }
 
 /**
  * Returns the status page's address. It uses the last port of the operator range, so that it does not collide with a neighbouring cluster.
  * Returns null if a node needs that port or the number is out of range.
  */
-export function pageAddressOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): string | null {
+export function pageAddressOf(layout: PortLayout): string | null {
+  const { port } = layout
+  const nodes = lastNumberOf(layout)
   const pagePort = port + httpPortOffset + nodesMax - 1
   return nodes === nodesMax || pagePort > portMax ? null : `${host}:${pagePort}`
 }
 
 /** Returns every port that the nodes need. */
-export function portsOf({ nodes, port }: Pick<DevOptions, 'nodes' | 'port'>): number[] {
-  return Array.from({ length: nodes }, (_, index) => index).flatMap((index) => [
-    port + index,
-    port + peerPortOffset + index,
-    port + httpPortOffset + index,
-  ])
+export function portsOf(layout: PortLayout): number[] {
+  return numbersOf(layout).flatMap((number) =>
+    [0, peerPortOffset, httpPortOffset].map((offset) => layout.port + offset + number - 1),
+  )
 }

@@ -6,8 +6,9 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Access } from '../access.ts'
 import type { CallOptions, CliContext } from '../context.ts'
 import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
-import { pluralize } from '../operator/sizes.ts'
 import { showProgress } from '../progress.ts'
+import type { DevNodes } from './nodes.ts'
+import type { PlannedNode } from './plan.ts'
 
 const pollMs = 100
 const attemptTimeoutMs = 1000
@@ -17,7 +18,7 @@ const logIntervalMs = 10_000
 /** Resolves with true once the cluster is ready, or with false if `signal` is aborted. */
 export async function waitUntilServed(
   context: CliContext,
-  addresses: readonly string[],
+  own: Pick<DevNodes, 'members'>,
   signal: AbortSignal,
   access: Access,
 ): Promise<boolean> {
@@ -27,7 +28,7 @@ export async function waitUntilServed(
   let nextLogAt = performance.now() + logIntervalMs
   try {
     while (!signal.aborted) {
-      missing = await readinessBlocker(context, addresses, call)
+      missing = await readinessBlocker(context, own.members, call)
       if (missing === null) return true
       // A terminal needs no log line, because it already shows the progress line.
       if (performance.now() >= nextLogAt && !context.screen.errIsTerminal) {
@@ -42,22 +43,24 @@ export async function waitUntilServed(
   }
 }
 
-/** Returns why the cluster is not ready, or null if all nodes have joined and every group is available. */
+/** Returns why the cluster is not ready, or null if the nodes of `dev` have joined and every group is available. */
 async function readinessBlocker(
   context: CliContext,
-  addresses: readonly string[],
+  own: readonly PlannedNode[],
   call: CallOptions & Access,
 ): Promise<string | null> {
   try {
+    const addresses = own.map(({ clientAddress }) => clientAddress)
     const { nodes, map } = await fetchState(context, addresses, call)
-    if (nodes.length < addresses.length)
-      return `the cluster has ${nodes.length} of ${pluralize(addresses.length, 'node')}`
+    const joining = own.find(({ id }) => nodes.every((node) => node.id !== id))
     const absent = nodes.filter(({ state }) => state !== 'serving')
-    if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
+    const states = absent.map(({ id, state }) => `${id} is ${state}`)
+    if (joining !== undefined) return [`${joining.id} has not joined yet`, ...states].join(', ')
+    if (absent.some(({ id }) => own.some((node) => node.id === id))) return states.join(', ')
     // The bootstrap node creates the shards only after all nodes have joined.
     if (map.groups.every(({ group }) => group === META_GROUP)) return 'the shards are being created'
     const unserved = unservedGroups(nodes, map)
-    return unserved.length === 0 ? null : `no leader for shard ${unserved.join(', ')}`
+    return unserved.length === 0 ? null : [`no leader for shard ${unserved.join(', ')}`, ...states].join('; ')
   } catch (error) {
     if (error instanceof QuorateError && error.code === 'CANNOT_CONNECT') return 'no node is reachable yet'
     return messageOf(error)

@@ -71,7 +71,7 @@ test('dev takes omitted options from its directory, and refuses options that con
   const stored = { nodes: 5, shards: 2, port: 7800, maxBytes: 0 }
   expect(chooseOptions({}, null)).toEqual(cluster)
   expect(chooseOptions({ nodes: 5 }, stored)).toEqual(stored)
-  expect(() => chooseOptions({ nodes: 3 }, stored)).toThrow('--nodes 3 conflicts')
+  expect(() => chooseOptions({ shards: 3 }, stored)).toThrow('--shards 3 conflicts')
   expect(() => chooseOptions({ port: 7400 }, stored)).toThrow(UsageError)
   expect(() => chooseOptions({ maxBytes: 1e9 }, stored)).toThrow(
     '--max-bytes 1000000000 conflicts with the existing cluster, which was created with --max-bytes 0',

@@ -12,7 +12,7 @@ const started: Running[] = []
 
 beforeEach(async () => {
   directory = mkdtempSync(path.join(tmpdir(), 'quorate-dev-'))
-  port = await freeDevPort(3)
+  port = await freeDevPort(4)
   endpoints = [0, 1, 2].map((index) => `127.0.0.1:${port + index}`).join(',')
 })
 afterEach(async () => {
@@ -175,6 +175,32 @@ test('dev resumes the cluster in its directory, --fresh starts a new cluster, an
     () => 'nodes outlive a killed dev',
   )
   expect(readdirSync(directory)).toContain('n1')
+})
+
+test('a dev cluster gains a node, loses its first node, and starts again with its data', async () => {
+  const first = dev('--shards', '1')
+  await ready(first)
+  expect((await at('set', 'k', 'v')).code).toBe(0)
+  first.child.kill('SIGTERM')
+  await first.exit
+
+  endpoints += `,127.0.0.1:${port + 3}`
+  const grown = dev('--nodes', '4')
+  await ready(grown)
+  expect(await at('node', 'drain', 'n1', '--yes', '--wait')).toMatchObject({ code: 0 })
+  expect(await at('node', 'remove', 'n1', '--yes')).toMatchObject({ code: 0, out: 'n1 was removed\n' })
+  await until(
+    () => (grown.err().includes('n1 was removed from the cluster') ? true : undefined),
+    () => `dev has not noticed the removal: ${grown.err()}`,
+  )
+  grown.child.kill('SIGTERM')
+  expect(await grown.exit).toBe(0)
+
+  endpoints = endpoints.split(',').slice(1).join(',')
+  const shrunk = dev()
+  await ready(shrunk)
+  expect(shrunk.err()).toContain('n1 was removed, and stays removed')
+  expect((await at('get', 'k')).out).toBe('v\n')
 })
 
 test('a node that cannot start prints one error line and exits 1', async () => {

@@ -34,6 +34,13 @@ const foreignCommandNames: Readonly<Record<string, readonly string[]>> = {
   'shard transfer-leader': ['transfer', 'failover', 'leader', 'transfer-leader'],
 }
 
+/** The words with which users try to add a node. No such command exists, because a node adds itself. */
+const addsNode =
+  /^(?:(?:node|cluster|members?) (?:add|join|create|new|start|meet)|join|meet|add[- ]node|grow|scale)(?: |$)/
+const ADD_NODE_HINT =
+  'start the new node with the peer address of a member: quorate serve --id NAME --data DIR --listen HOST:PORT --peer-listen HOST:PORT ' +
+  '--join MEMBER:7500; for a local cluster, restart with more nodes: quorate dev --nodes 4, or npm start -- --nodes 4'
+
 /** Adds hints for unknown commands. Call it after all commands are added. */
 export function addUsageHints(program: Command): void {
   for (const command of program.commands)
@@ -83,6 +90,7 @@ function hintFor(
   const group = ['quorate', ...path]
   const lower = name.toLowerCase()
   if (commands.includes(lower)) return `did you mean ${shellCommand([...group, lower, ...rest])}?`
+  if (addsNode.test([...path, lower, ...rest].join(' '))) return ADD_NODE_HINT
   const late = rest.find((word) => commands.includes(word))
   if (late !== undefined) {
     const others = [name, ...rest].filter((word) => word !== late)

@@ -1,11 +1,14 @@
 // Decides which open membership change has to be cancelled.
 //
 // A change that is open for longer than `--replace-after` stops blocking other changes, even if it is not cancelled (moves-to-start.ts).
-import { type DirId, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
+import { type ClusterPlan, type DirId, type GroupId, replicaState, type ShardMap } from '@quorate/protocol'
+import { joiningNodes } from './joining-nodes.ts'
 import type { PlacementViews } from './placement-plan.ts'
 
 /**
- * Returns the next open change that cannot finish because it waits for a lost, quarantined or declining replica, or null.
+ * Returns the next open change that cannot finish because it waits for a lost, quarantined or declining replica, or that
+ * copies data to a drained node. Returns null if there is none. A cancelled change does not begin again, because the planner adds no
+ * replica to a lost, full or drained node, and a damaged replica is replaced by a new one.
  *
  * Losing an existing member does not cancel a change while the others form a quorum, because copying may take hours and would restart
  * endlessly.
@@ -14,6 +17,7 @@ import type { PlacementViews } from './placement-plan.ts'
  */
 export function planCancel(
   { groups }: ShardMap,
+  { drained }: Pick<ClusterPlan, 'drained'>,
   { isLost, isQuarantined, hasDeclinedTooLong }: PlacementViews,
   isJoining: (node: DirId, change: number) => boolean,
   isPastGracePeriod: (change: number) => boolean,
@@ -29,7 +33,12 @@ export function planCancel(
           isDeclining: hasDeclinedTooLong(group, node),
         }) !== 'current',
     )
-    if (failed.length === 0 || !isPastGracePeriod(change.id)) continue
+    // `isJoining` may be true of every member, and a drained member that stays is no reason to throw a copy away.
+    const fillsDrained = joiningNodes({ replicas }, change).some(
+      (node) => drained.includes(node) && isJoining(node, change.id),
+    )
+    if ((failed.length === 0 && !fillsDrained) || !isPastGracePeriod(change.id)) continue
+    if (fillsDrained) return { group, change: change.id }
     if (failed.length * 2 >= target.length || failed.some(({ node }) => isJoining(node, change.id)))
       return { group, change: change.id }
   }

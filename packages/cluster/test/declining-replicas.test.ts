@@ -106,6 +106,7 @@ it('a change that needs a declining replica is cancelled', () => {
   expect(
     planCancel(
       world.map,
+      world.plan,
       world.views,
       () => false,
       () => true,

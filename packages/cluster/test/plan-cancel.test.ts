@@ -11,7 +11,8 @@ it('a membership change towards a lost node is cancelled once it is overdue, and
   const chosen = move.nodes.find((node) => [4, 5].map(dirId).includes(node)) ?? ''
   world.open(move)
   const isComing = (node: string): boolean => node === chosen
-  const cancelled = (hadTime = true): unknown => planCancel(world.map, world.views, isComing, () => hadTime)
+  const cancelled = (hadTime = true): unknown =>
+    planCancel(world.map, world.plan, world.views, isComing, () => hadTime)
   expect(cancelled()).toBe(null)
   world.lost.add(chosen)
   expect(cancelled(false)).toBe(null)
@@ -37,7 +38,7 @@ it('a membership change that can finish without the lost nodes is not cancelled,
   expect(move.nodes.filter(world.views.isLost)).toHaveLength(1)
   world.open(move)
   const isComing = (node: string): boolean => node === dirId(6)
-  const cancelled = (): unknown => planCancel(world.map, world.views, isComing, () => true)
+  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, isComing, () => true)
   expect(cancelled()).toBe(null)
   for (const at of [1, 2]) world.lost.add(dirId(at))
   expect(cancelled()).toMatchObject({ group: 1 })
@@ -50,7 +51,7 @@ it('a membership change whose new copy arrives damaged is cancelled, and the cop
   if (move === undefined) throw new Error('nothing is planned')
   world.open(move)
   const isComing = (node: string): boolean => node === dirId(4)
-  const cancelled = (): unknown => planCancel(world.map, world.views, isComing, () => true)
+  const cancelled = (): unknown => planCancel(world.map, world.plan, world.views, isComing, () => true)
   expect(cancelled()).toBe(null)
   const copy = world.map.groups[1]?.replicas.find(({ node }) => node === dirId(4))
   world.quarantined.add(copy?.incarnation ?? 0)
@@ -58,3 +59,30 @@ it('a membership change whose new copy arrives damaged is cancelled, and the cop
   world.finish(1, true)
   expect(world.settle().moves.at(-1)?.nodes).toContain(dirId(4))
 })
+
+it.each(['silent', 'reachable'])(
+  'a drain of a %s node ends the copy to that node, and no other copy',
+  (state) => {
+    const world = new PlacementWorld(
+      mapOf(4, [
+        [1, 2, 3],
+        [1, 2, 3],
+      ]),
+    )
+    world.open({ group: 1, nodes: [1, 2, 4].map(dirId), why: 'balance' })
+    if (state === 'silent') world.silent.add(dirId(4))
+    const cancelledByDrainOf = (at: number): unknown => {
+      world.plan = { ...world.plan, drained: [dirId(at)] }
+      return planCancel(
+        world.map,
+        world.plan,
+        world.views,
+        () => true,
+        () => true,
+      )
+    }
+    expect([2, 3, 4].map(cancelledByDrainOf)).toMatchObject([null, null, { group: 1 }])
+    world.finish(1, true)
+    expect(world.next()).toEqual({ moves: [], waits: null })
+  },
+)

@@ -1,7 +1,8 @@
 // `quorate node drain|undrain|remove|label`
-import { normalizeLabelCase } from '@quorate/protocol'
+import type { ClusterView, NodeView } from '@quorate/client'
+import { normalizeLabelCase, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
-import type { AddCommand, CliContext } from '../context.ts'
+import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
@@ -9,7 +10,7 @@ import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from '..
 import { byName, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseLabels } from '../operator/names.ts'
 import { pluralize, humanBytes } from '../operator/sizes.ts'
-import { printOne } from '../output.ts'
+import { printList, printOne } from '../output.ts'
 
 export const addNode: AddCommand = (program, context, finish) => {
   const node = program
@@ -17,7 +18,13 @@ export const addNode: AddCommand = (program, context, finish) => {
     .description('drain, label or remove a node')
     .addHelpText(
       'after',
-      examples(['quorate node drain n4', 'move all replicas off n4, for example before maintenance']),
+      examples(
+        ['quorate node drain n4', 'move all replicas off n4, for example before maintenance'],
+        [
+          'quorate serve --id n4 --data data --listen n4:7400 --peer-listen n4:7500 --join n1:7500',
+          'add a node: start it with the peer address of a member',
+        ],
+      ),
     )
   addChangeOptions(node.command('drain <nodes...>'))
     .description('move all replicas off these nodes and keep the nodes empty')
@@ -68,15 +75,15 @@ export const addNode: AddCommand = (program, context, finish) => {
         }),
       )
     })
-  addYes(addClientOptions(node.command('remove <node>')))
-    .description('remove an empty node permanently')
+  addYes(addClientOptions(node.command('remove <nodes...>')))
+    .description('remove empty nodes permanently')
     .option('--lost', 'remove an unreachable node even if it still hosts replicas, abandoning them')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addHelpText(
       'after',
       examples(['quorate node remove n4', 'remove n4 once it has been drained or replaced']),
     )
-    .action(async (input: string, options: RemoveOptions) => {
+    .action(async (input: readonly string[], options: RemoveOptions) => {
       finish(await remove(context, options, input))
     })
 }
@@ -92,7 +99,13 @@ function explainDrain(before: OperatorOverview, after: OperatorOverview, name: s
   const moves = [...after.view.underWay, ...after.view.next].filter(({ going }) => going.includes(name))
   const targets = [...new Set(moves.flatMap(({ coming }) => coming))].toSorted(byName)
   const hosted = `${name} hosts ${pluralize(replicas, 'replica')}, ${humanBytes(before.sizes.onNode(name))}`
-  const { waits } = after.view
+  const { waits, underWay, awaitedNodes } = after.view
+  if (underWay.filter(({ coming }) => coming.includes(name)).length === replicas)
+    return [
+      `${name} has no complete replica yet; the moves to it will be rolled back. Then ${name} can be stopped.`,
+    ]
+  if (awaitedNodes !== undefined && moves.length < replicas)
+    return [`${hosted}; the moves wait for ${awaitedNodes.join(', ')} to become ready.`]
   if (moves.length === 0) return [`${hosted}. None can move${waits === null ? '' : `: ${waits}`}.`]
   const where = targets.length === 0 ? '' : ` to ${targets.join(', ')}`
   if (moves.length < replicas)
@@ -107,32 +120,65 @@ interface RemoveOptions extends ClientOptions, ConfirmOptions {
   readonly lost?: true
 }
 
-function remove(context: CliContext, options: RemoveOptions, input: string): Promise<ExitCode> {
+function remove(context: CliContext, options: RemoveOptions, input: readonly string[]): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
-    const { view } = await fetchOverview(cache, call)
-    const node = resolveNode(view, input)
-    const { name, replicas } = node
+    const before = await fetchOverview(cache, call)
+    const names = namesOf(before, input)
+    const nodes = names.map((name) => resolveNode(before.view, name))
     const lost = options.lost === true
-    if (replicas > 0 && !lost)
+    const hosts = nodes.filter(({ replicas }) => replicas > 0)
+    if (hosts.length > 0 && !lost)
       throw new UsageError(
-        `${name} still hosts ${pluralize(replicas, 'replica')}`,
-        `quorate node drain ${name} --wait`,
+        hosts.map(({ name, replicas }) => `${name} still hosts ${pluralize(replicas, 'replica')}`).join(', '),
+        `quorate node drain ${hosts.map(({ name }) => name).join(' ')} --wait`,
       )
-    const hosted =
-      replicas > 0 ? `will be abandoned with ${pluralize(replicas, 'replica')}` : 'hosts no shards'
-    const consequence = `${name} ${hosted} and will be removed permanently. It can rejoin only with an empty data directory.`
+    const consequences = nodes.map(explainRemoval).join('')
     if (options.dryRun) {
-      /** @json node remove --dry-run */
-      await printOne(context, options, { record: { ...node }, table: `${consequence}\n`, name })
+      const [node] = nodes
+      if (node !== undefined && nodes.length === 1) {
+        /** @json node remove --dry-run */
+        await printOne(context, options, { record: { ...node }, table: consequences, name: node.name })
+      } else {
+        /** @json node remove --dry-run of several nodes */
+        await printList(context, options, { records: nodes, names, table: () => consequences })
+      }
       return exitCodes.changes
     }
-    requireAdmin(view)
-    if (options.output === 'table') context.err(`${consequence}\n`)
+    requireAdmin(before.view)
+    if (options.output === 'table') context.err(consequences)
     const refused = await confirmOrExitCode(context, options)
     if (refused !== null) return refused
-    const after = await cache.admin.removeNode(name, { ...call, lost })
+    let after = before.view
+    for (const node of nodes) {
+      after = await removeOne(cache, node, { ...call, lost })
+      // Report each node at once, because the next removal may fail.
+      if (options.output === 'table') context.out(`${node.name} was removed\n`)
+    }
     /** @json rebalance, node, shard */
-    await printOne(context, options, { record: { ...after }, table: `${name} was removed\n`, name })
+    await printOne(context, options, { record: { ...after }, table: '', name: names.join(' ') })
     return exitCodes.done
   })
+}
+
+function explainRemoval({ name, replicas }: NodeView): string {
+  const hosted = replicas > 0 ? `will be abandoned with ${pluralize(replicas, 'replica')}` : 'hosts no shards'
+  return `${name} ${hosted} and will be removed permanently. It can rejoin only with an empty data directory.\n`
+}
+
+/**
+ * Repeats a lost request once, because it may have gone through the node that was removed just before. The repeat names the directory, so
+ * it cannot remove a new node of the same name.
+ */
+async function removeOne(
+  { admin }: Cache,
+  { name, dirId }: NodeView,
+  call: CallOptions & { readonly lost: boolean },
+): Promise<ClusterView> {
+  try {
+    return await admin.removeNode(name, call)
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.outcome !== 'unknown') throw error
+    // A failure of the repeat does not show that the first request had no effect.
+    return admin.removeNode(dirId, call).catch(() => Promise.reject(error))
+  }
 }

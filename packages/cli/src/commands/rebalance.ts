@@ -18,11 +18,11 @@ import {
   printPlan,
   type ClusterChangeRequest,
 } from '../operator/change.ts'
+import { explainCancel } from '../operator/cancel.ts'
 import { waitForMoves } from '../operator/follow.ts'
 import { leftToMove, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseMove } from '../operator/names.ts'
 import { parsePreference } from '../operator/preferred-leaders.ts'
-import { pluralize } from '../operator/sizes.ts'
 import { explainSlots } from '../operator/slots.ts'
 import { suggestedMoves } from '../operator/suggest.ts'
 import { statusTable } from '../operator/status-table.ts'
@@ -62,7 +62,7 @@ export const addRebalance: AddCommand = (program, context, finish) => {
     [
       'cancel',
       'cancel manually requested moves, rolling back running ones if possible',
-      (before) => ({ change: { moves: [] }, explain: () => explainCancel(before) }),
+      (before) => ({ change: { moves: [] }, explain: (after) => explainCancel(before.view, after.view) }),
     ],
   ]
   for (const [name, description, buildRequest] of simple)
@@ -71,20 +71,6 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       .action(async (options: ChangeOptions) => {
         finish(await changeCluster(context, options, buildRequest))
       })
-}
-
-function explainCancel({ view: { underWay, slots } }: OperatorOverview): string[] {
-  const ordered = underWay.filter(({ why }) => ['ordered', 'unknown'].includes(why)).length
-  const undone = `, and ${pluralize(ordered, 'move')} in progress will be rolled back if possible`
-  const slotsLeft = slots?.left ?? 0
-  return [
-    `manually requested moves will be cancelled${ordered === 0 ? '' : undone}`,
-    ...(slotsLeft === 0
-      ? []
-      : [
-          `${pluralize(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'will stay in its current shard' : 'will stay in their current shards'}`,
-        ]),
-  ]
 }
 
 function addMoveOption(command: Command): Command {

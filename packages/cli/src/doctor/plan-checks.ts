@@ -85,6 +85,7 @@ function unblock(view: ClusterView, info: ClusterInfo): string {
   if (view.waits?.includes('as requested') === true) return 'withdraw the request: quorate rebalance cancel'
   const empty = receiversOf(view, info).find(({ replicas }) => replicas === 0)
   if (empty !== undefined) return `wait: ${empty.name} has just joined, and can take replicas within seconds`
+  if (view.awaitedNodes !== undefined) return 'wait: a busy node is usually ready again within seconds'
   const drained = view.nodes.filter((node) => node.drained && node.state === 'up').map(({ name }) => name)
   return drained.length === 0
     ? startNewNodes(info)

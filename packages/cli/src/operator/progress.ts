@@ -20,72 +20,106 @@ export interface MoveProgress {
 }
 
 interface PendingMove {
-  /** Identifies the move by its shard and target nodes. */
-  readonly key: string
+  readonly group: number
   readonly bytes: number
   readonly hasStarted: boolean
 }
 
 /**
- * Derives progress by comparing each cluster view with the previous one. The plan can change over time, so a move that is replaced before
- * it starts is dropped, and a move that reappears is no longer considered done.
+ * Derives progress by comparing each cluster view with the previous one. The totals follow the plan, which can change over time.
+ * Invariant: the counts of finished moves, bytes and slots never fall.
  */
 export class ProgressMeter {
   readonly #sizes: Sizes
   readonly #startMs: number
-  /** The unfinished moves, keyed by shard. */
-  #open: ReadonlyMap<number, PendingMove> = new Map()
-  /** The size in bytes of each completed move, keyed by `PendingMove.key`. */
-  readonly #done = new Map<string, number>()
-  /** The total number of slots to move, including those already moved. */
-  #slots = 0
+  /** The unfinished moves, by `keyOf`. */
+  #open: ReadonlyMap<string, PendingMove> = new Map()
+  #previous: ClusterView | null = null
+  #movesDone = 0
+  #bytesDone = 0
+  #slotsDone = 0
 
   constructor(sizes: Sizes, startMs: number) {
     this.#sizes = sizes
     this.#startMs = startMs
   }
 
-  measure({ underWay, next, waits, slots }: ClusterView, nowMs: number): MoveProgress {
-    const open = new Map([
-      ...next.map((move) => [move.group, this.#openMove(move, false)] as const),
-      ...underWay.map((move) => [move.group, this.#openMove(move, true)] as const),
-    ])
-    for (const [group, { key, bytes, hasStarted }] of this.#open)
-      if (hasStarted || !open.has(group)) this.#done.set(key, bytes)
-    for (const { key } of open.values()) this.#done.delete(key)
-    this.#open = open
-    const bytesDone = sumOf(this.#done.values())
-    const bytes = bytesDone + sumOf([...open.values()].map((move) => move.bytes))
-    const moves = this.#done.size + open.size
+  measure(view: ClusterView, nowMs: number): MoveProgress {
+    const { underWay, waits, slots } = view
+    this.#countMoves(view)
+    this.#countSlots(view)
+    this.#previous = view
+    const [movesDone, bytesDone, slotsDone] = [this.#movesDone, this.#bytesDone, this.#slotsDone]
+    const bytes = bytesDone + sumOf([...this.#open.values()].map((move) => move.bytes))
+    const moves = movesDone + this.#open.size
+    const allSlots = slotsDone + (slots?.left ?? 0)
     // If no bytes have been copied, as with empty shards, measure progress by the number of moves instead.
-    const fraction = bytesDone > 0 ? bytesDone / bytes : this.#done.size / Math.max(1, moves)
+    const fraction = bytesDone > 0 ? bytesDone / bytes : movesDone / Math.max(1, moves)
     const elapsedMs = nowMs - this.#startMs
     return {
       moves,
-      movesDone: this.#done.size,
+      movesDone,
       bytes,
       bytesDone,
       secondsLeft: fraction === 0 ? null : Math.round((elapsedMs * (1 - fraction)) / fraction / 1000),
       underWay: underWay.map(({ group }) => group),
-      waits: waits ?? slots?.waits ?? null,
-      ...this.#slotProgress(slots),
+      waits: explainStall(view) ?? waits ?? slots?.waits ?? null,
+      ...(allSlots === 0 ? {} : { slots: allSlots, slotsDone }),
     }
   }
 
-  /** Tracks the slot total locally, because the cluster resets its `done` count once no slots are left to move. */
-  #slotProgress(slots: ClusterView['slots']): Pick<MoveProgress, 'slots' | 'slotsDone'> {
-    const left = slots?.left ?? 0
-    this.#slots = Math.max(this.#slots, left + (slots?.done ?? 0))
-    return this.#slots === 0 ? {} : { slots: this.#slots, slotsDone: this.#slots - left }
+  /** A planned move that has left the view has run between two views, unless it was replaced, is blocked, or awaits a node. */
+  #countMoves(view: ClusterView): void {
+    const open = this.#pendingMoves(view)
+    const movingGroups = new Set([...view.underWay, ...view.next].map(({ group }) => group))
+    const undone = new Set(view.underWay.filter(({ cancelled }) => cancelled === true).map(keyOf))
+    const isNewlyBlocked = view.waits !== null && view.waits !== this.#previous?.waits
+    for (const [key, move] of this.#open) {
+      if (open.has(key) || undone.has(key) || (!move.hasStarted && movingGroups.has(move.group))) continue
+      if (!move.hasStarted && view.awaitedNodes !== undefined) open.set(key, move)
+      else if (move.hasStarted || !isNewlyBlocked) {
+        this.#movesDone += 1
+        this.#bytesDone += move.bytes
+      }
+    }
+    this.#open = open
   }
 
-  #openMove(move: MoveView, hasStarted: boolean): PendingMove {
-    const key = `${move.group} ${move.nodes.toSorted(byName).join()}`
-    const known = this.#open.get(move.group)
-    // After a leader change, the cluster no longer reports which nodes are being added, so reuse the size computed earlier.
-    const isKnown = move.coming.length === 0 && known?.key === key
-    return { key, bytes: isKnown ? known.bytes : bytesToCopy([move], this.#sizes), hasStarted }
+  /** Counts locally, because the cluster resets its `done` count once no slots are left to move. */
+  #countSlots({ slots }: ClusterView): void {
+    if (this.#previous === null) this.#slotsDone = slots?.done ?? 0
+    else this.#slotsDone += Math.max(0, (this.#previous.slots?.left ?? 0) - (slots?.left ?? 0))
   }
+
+  /** Lists every step of a shard that moves several times, so that the total does not grow with each step. */
+  #pendingMoves({ underWay, next }: ClusterView): Map<string, PendingMove> {
+    const pending = new Map<string, PendingMove>()
+    const hosts = new Map<number, readonly string[]>()
+    for (const move of [...underWay, ...next]) {
+      const { group, nodes, cancelled } = move
+      if (cancelled === true) continue
+      const key = keyOf(move)
+      const coming = move.coming.filter((node) => hosts.get(group)?.includes(node) !== true)
+      hosts.set(group, nodes)
+      // After a leader change, the cluster no longer reports which nodes are being added, so reuse the size computed earlier.
+      const bytes = this.#open.get(key)?.bytes ?? bytesToCopy([{ ...move, coming }], this.#sizes)
+      pending.set(key, { group, bytes, hasStarted: underWay.includes(move) })
+    }
+    return pending
+  }
+}
+
+/** Identifies a move by its shard and target nodes. */
+const keyOf = ({ group, nodes }: MoveView): string => `${group} ${nodes.toSorted(byName).join()}`
+
+/** Names an unreachable node to which a running move copies, and the command that ends the move. Returns null if there is no such node. */
+export function explainStall({ nodes, underWay }: ClusterView): string | null {
+  const absent = nodes.find(
+    ({ name, state, drained }) =>
+      state === 'silent' && !drained && underWay.some(({ coming }) => coming.includes(name)),
+  )
+  if (absent === undefined) return null
+  return `a copy waits for ${absent.name}, which is unreachable; if it is gone for good: quorate node drain ${absent.name}`
 }
 
 const sumOf = (numbers: Iterable<number>): number => {

@@ -14,7 +14,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { type Refusal, errorOf, parseAdminAnswer } from './answer.ts'
 
 export interface AdminContext {
-  readonly runtime: Pick<ClientRuntime, 'random' | 'timers'>
+  readonly runtime: Pick<ClientRuntime, 'clock' | 'random' | 'timers'>
   readonly links: Links
   readonly topology: Topology
   readonly scopes: DeadlineScopes

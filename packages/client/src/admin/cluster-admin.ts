@@ -10,6 +10,7 @@ import {
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type Duration, durationMs } from '../api/duration.ts'
+import { checkedTimeout } from '../api/options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { type AdminContext, AdminRpcClient } from './admin-rpc-client.ts'
@@ -58,7 +59,19 @@ export class ClusterAdmin implements Admin {
     options: AdminOptions<Duration> & { readonly lost?: boolean } = {},
   ): Promise<ClusterView> {
     const lost = options.lost === true ? { lost: true } : {}
-    return this.#requestView({ do: 'remove', node: checkedNode(node), ...lost }, options)
+    const operation = { do: 'remove', node: checkedNode(node), ...lost } as const
+    const { clock } = this.#context.runtime
+    const deadline = clock.monotonicMs() + checkedTimeout(options.timeout, this.#context.timeoutMs)
+    try {
+      return await this.#requestView(operation, options)
+    } catch (error) {
+      const timeout = Math.floor(deadline - clock.monotonicMs())
+      if (!(error instanceof QuorateError) || error.outcome !== 'unknown' || timeout <= 0) throw error
+      // A node that forwards its own removal halts before it can answer. The other nodes know the outcome.
+      const view = await this.view({ ...options, timeout }).catch(() => null)
+      if (view === null || isMember(view, node)) throw error
+      return view
+    }
   }
 
   async label(
@@ -150,10 +163,13 @@ export class ClusterAdmin implements Admin {
   }
 }
 
+const isMember = ({ nodes }: ClusterView, node: string): boolean =>
+  nodes.some(({ name, dirId, state }) => (name === node || dirId === node) && state !== 'leaving')
+
 /** Returns true if no replica or slot moves are running or pending. Pending moves are ignored while moves are paused. */
-function isSettled({ underWay, next, paused, slots }: ClusterView): boolean {
+function isSettled({ underWay, next, paused, slots, awaitedNodes = [] }: ClusterView): boolean {
   const moving = underWay.length + (slots?.underWay.length ?? 0)
-  return moving === 0 && (paused || next.length + (slots?.left ?? 0) === 0)
+  return moving === 0 && (paused || next.length + awaitedNodes.length + (slots?.left ?? 0) === 0)
 }
 
 function describeRemaining({ underWay, next, waits }: ClusterView): string {

@@ -248,6 +248,33 @@ test('invalid admin arguments are refused before anything is sent', async () => 
   await until(cache.close())
 })
 
+test('admin.settled goes on while moves await a node', async () => {
+  const views = [{ ok: true, view: { ...emptyView, awaitedNodes: ['n4'] } } as const]
+  const { admin, cache, until } = await createAdmin(() => views.shift() ?? answered)
+  expect(await until(admin.settled())).toEqual(emptyView)
+  await until(cache.close())
+})
+
+test('admin.removeNode resolves without an answer only if the node has left', async () => {
+  const stays = {
+    name: 'n2',
+    dirId: 'd2',
+    state: 'up',
+    drained: true,
+    labels: {},
+    replicas: 0,
+    hostsMeta: false,
+  } as const
+  const view = { ...emptyView, nodes: [stays] }
+  const { admin, cache, until } = await createAdmin((operation) =>
+    operation.do === 'remove' ? refusal('UNKNOWN') : { ok: true, view },
+  )
+  expect(await until(admin.removeNode('n1'))).toEqual(view)
+  for (const node of ['n2', 'd2'])
+    expect(await until(ending(admin.removeNode(node)))).toMatchObject({ outcome: 'unknown' })
+  await until(cache.close())
+})
+
 test('admin.settled waits until no move is left, reports progress, and survives an election', async () => {
   const views: ReturnType<Scripted['cluster']['operate']>[] = [
     { ok: true, view: { ...emptyView, next: [move] } },

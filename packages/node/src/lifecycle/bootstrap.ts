@@ -43,6 +43,10 @@ interface Seed {
   readonly name: string | null
   readonly link: PeerLink
   welcome: Welcome | null
+  /** Why the last dial failed, or null if none has failed since the last welcome. */
+  failure: string | null
+  /** The message of the last refusal since the last welcome, or null. */
+  refusal: string | null
 }
 
 /** The number of replicas per group, if the cluster has enough nodes. */
@@ -116,7 +120,7 @@ export class Bootstrap {
       ? 'the data directory is empty and no cluster is configured: set bootstrap or join'
       : nodes.length === 0
         ? 'all nodes are reachable, but this node has not been added to the cluster yet'
-        : null
+        : explainSilence(silent, join.length > 0 ? '--join' : '--bootstrap')
     this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
     if (isConfigured) this.#scheduleWaitLog()
   }
@@ -127,6 +131,8 @@ export class Bootstrap {
       address,
       name,
       welcome: null,
+      failure: null,
+      refusal: null,
       link: new PeerLink({
         address: () => address,
         network: peerNetwork,
@@ -136,9 +142,15 @@ export class Bootstrap {
         hello: () => handshake.hello(null),
         welcomed: (welcome) => {
           seed.welcome = welcome
+          seed.failure = null
+          seed.refusal = null
           this.#formOrJoin()
         },
+        dialFailed: (_, reason) => {
+          seed.failure = reason
+        },
         refused: (code, message) => {
+          seed.refusal = message
           event({ code: 'bootstrap_refused', address, reason: code, message })
           // Even a blank directory can be refused permanently: it may be a copy made before the original joined the cluster.
           haltIfPermanent(halt, code, message)
@@ -198,4 +210,14 @@ export class Bootstrap {
       this.#formOrJoin()
     })
   }
+}
+
+/** Says why each seed has not welcomed this node. Only a peer port sends a refusal, so any other address may be the wrong port. */
+function explainSilence(seeds: readonly Seed[], flag: string): string {
+  const causes = seeds
+    .map(({ address, failure, refusal }) => `${address}: ${refusal ?? failure ?? 'no answer'}`)
+    .join('; ')
+  return seeds.every(({ refusal }) => refusal !== null)
+    ? causes
+    : `${causes}; ${flag} takes the peer addresses (--peer-listen) of running nodes, not their client addresses (--listen)`
 }

@@ -12,7 +12,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { PeerHandshake } from '../../src/replication/links/handshake.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { isIn } from '../support/members.ts'
-import { type Machine, peerAddress } from '../support/machine.ts'
+import { clientAddress, type Machine, peerAddress } from '../support/machine.ts'
 import { valueIn, written } from '../support/test-client.ts'
 
 /** Enough steps for the founding note, the first replica, the identity, the map and the first entries of the meta group. */
@@ -68,6 +68,17 @@ describe('bootstrap', () => {
     await cluster.served()
     await cluster.run(12_000)
     expect(machine.saw('bootstrap_waits')).toHaveLength(2)
+  })
+
+  it('a node that joins at a client port logs which port it needs', async () => {
+    const cluster = new TestCluster()
+    cluster.machine('n1').start()
+    const newcomer = cluster.machine('n2')
+    newcomer.start({ bootstrap: [], join: [clientAddress('n1')] })
+    await cluster.run(6_000)
+    expect(newcomer.saw('bootstrap_waits')).toMatchObject([
+      { reason: expect.stringContaining('--join takes the peer addresses (--peer-listen)') },
+    ])
   })
 
   it('bootstrap ends in exactly one serving cluster if the founder crashes at any step', async () => {

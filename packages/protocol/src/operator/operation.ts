@@ -162,6 +162,8 @@ export interface ClusterView {
   readonly possible: readonly MoveView[]
   /** Why no planned move can start, or null. */
   readonly waits: string | null
+  /** Present while further moves wait for these nodes, which have joined or last been ready within ten seconds. */
+  readonly awaitedNodes?: readonly string[]
   /** Why the caller may not change the cluster. Such a caller gets no `tokens`. */
   readonly onlyLooks?: string
   /** The tokens, without their secrets. */

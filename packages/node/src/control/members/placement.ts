@@ -19,6 +19,7 @@ import {
   pendingMoves,
 } from '@quorate/cluster'
 import {
+  type ClusterPlan,
   type ClusterView,
   type DirId,
   type GroupId,
@@ -54,6 +55,8 @@ export class Placement {
   readonly #started = new Map<number, StartedMove>()
   /** New nodes that get no replicas yet, each with its deadline (in ticks) for publishing its labels. */
   readonly #labelsDue = new Map<DirId, number>()
+  /** The nodes of the map that cannot take a replica, each with the tick at which that began. */
+  #ineligibleSince: ReadonlyMap<DirId, number> = new Map()
   #proposed: (StartedMove & { readonly group: GroupId }) | null = null
   /** The moves to start now, in order. Invariant: at most one for each group, because a group has one open change at a time (rule 8). */
   #toStart: PlannedMove[] = []
@@ -82,6 +85,10 @@ export class Placement {
     this.#isDue ||= this.#ticks % PLAN_TICKS === 0
     for (const [node, tick] of this.#labelsDue)
       if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
+    const ineligible = map.nodes.filter(({ dirId }) => !this.#deps.nodes.isEligible(dirId))
+    this.#ineligibleSince = new Map(
+      ineligible.map(({ dirId }) => [dirId, this.#ineligibleSince.get(dirId) ?? this.#ticks]),
+    )
     this.#failureReports.tick()
     this.#spaceReports.tick()
     this.#slots.tick()
@@ -133,6 +140,7 @@ export class Placement {
     this.#failureDetector.roleChanged()
     this.#failureReports.clear()
     this.#slots.clear()
+    this.#ineligibleSince = new Map()
     this.#seenAt.clear()
     this.#started.clear()
     this.#proposed = null
@@ -163,6 +171,7 @@ export class Placement {
     const views = this.#views()
     const stopped = planCancel(
       map,
+      plan.plan,
       views,
       // For a change that another leader started, it is unknown which nodes are joining, so assume that any may be.
       (node, change) => this.#started.get(change)?.coming.includes(node) ?? true,
@@ -225,6 +234,8 @@ export class Placement {
     const { replaceAfterMs } = settings
     const views = this.#views()
     const placement = planPlacement(map, record.plan, views, replaceAfterMs > 0)
+    const awaitedNodes = this.#awaitedNodes(map, record.plan, placement.moves)
+    const isBrief = awaitedNodes.length > 0
     const view = clusterView(map, record, {
       decidedBy: self,
       replaceAfterMs,
@@ -234,12 +245,41 @@ export class Placement {
         const fitness = nodes.eligibilityOf(node)
         return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
       },
-      placement,
+      placement:
+        isBrief && placement.waits !== null
+          ? { ...placement, waits: `waiting for ${awaitedNodes.join(', ')} to become ready` }
+          : placement,
       possible: replaceAfterMs > 0 ? [] : planPlacement(map, record.plan, views, true).moves,
       startedMoveOf: (change) => this.#started.get(change) ?? null,
     })
     const waits = this.#slots.waitReason({ map, slots, plan: record }, views)
-    return { ...view, slots: slotsView(map, slots, record.plan.slots, waits) }
+    return {
+      ...view,
+      ...(isBrief && { awaitedNodes }),
+      slots: slotsView(map, slots, record.plan.slots, waits),
+    }
+  }
+
+  /**
+   * Returns the names of the nodes that will probably be ready soon, if the planner would then find more than `moves`. On a busy machine,
+   * one late heartbeat makes a node ineligible, and an operator must not be told to add a node because of that.
+   */
+  #awaitedNodes(map: ShardMap, plan: ClusterPlan, moves: readonly PlannedMove[]): string[] {
+    const views = this.#views()
+    const isLate = (node: DirId): boolean =>
+      !views.mayJoin(node) &&
+      !views.isLost(node) &&
+      this.#deps.nodes.eligibilityOf(node) !== 'full' &&
+      this.#ticks - (this.#ineligibleSince.get(node) ?? this.#ticks) < LATE_TICKS
+    const late = map.nodes.filter(({ dirId }) => isLate(dirId))
+    if (late.length === 0) return []
+    const onceReady: PlacementViews = {
+      ...views,
+      isReachable: (node) => views.isReachable(node) || isLate(node),
+      mayJoin: (node) => views.mayJoin(node) || isLate(node),
+    }
+    const later = planPlacement(map, plan, onceReady, this.#deps.settings.replaceAfterMs > 0)
+    return later.moves.length > moves.length ? late.map(({ name }) => name) : []
   }
 
   #assign({ groups }: ShardMap, { group, nodes, why }: PlannedMove): MetaCommand {
@@ -287,8 +327,11 @@ export class Placement {
   }
 }
 
-/** A membership change that waits for a lost, quarantined or declining replica is cancelled after this long. */
+/** A membership change that waits for a lost, quarantined or declining replica, or copies to a drained node, is cancelled after this long. */
 const CANCEL_MS = 10_000
+
+/** A node that has been ineligible for ten seconds is no longer expected back soon. That outlasts a stall or a quick restart. */
+const LATE_TICKS = 10_000 / limits.heartbeatMs
 
 /** The number of ticks between two runs of the replica planner (one second). */
 const PLAN_TICKS = 1_000 / limits.heartbeatMs

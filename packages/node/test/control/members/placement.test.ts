@@ -2,6 +2,7 @@
 import { type MetaCommand, type MetaState, noSlotRecord, planRecord } from '@quorate/cluster'
 import {
   type ClusterPlan,
+  type ClusterView,
   type DirId,
   emptyPlan,
   limits,
@@ -27,12 +28,12 @@ class Leader {
   readonly missing = new Map<number, readonly number[]>()
   #ticks = 0
 
-  constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
+  constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}, replaceAfterMs = REPLACE_AFTER_MS) {
     this.world = new PlacementWorld(map, plan)
     const isActive = (node: DirId): boolean => !this.#misses(1).includes(node)
     this.placement = new Placement({
       self: dirId(1),
-      settings: { replaceAfterMs: REPLACE_AFTER_MS, retireMs: 120_000 },
+      settings: { replaceAfterMs, retireMs: 120_000 },
       nodes: {
         isActive,
         isEligible: isActive,
@@ -60,8 +61,12 @@ class Leader {
     return commands
   }
 
+  get view(): ClusterView {
+    return this.placement.view(this.#state)
+  }
+
   stateOf(at: number): string | undefined {
-    return this.placement.view(this.#state).nodes.find((node) => node.dirId === dirId(at))?.state
+    return this.view.nodes.find((node) => node.dirId === dirId(at))?.state
   }
 
   get #state(): MetaState {
@@ -100,6 +105,23 @@ it('placement moves a copy off a machine with two of three copies', () => {
   const leader = new Leader(mapOf(NODES + 1, [[1, 2, 3]], [1, 2, 4, 5, 6]))
   leader.world.standOn([1, 2, 2, 4, 5, 6])
   expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
+})
+
+it('a drain awaits a node that is late or new, and needs another node only after ten seconds', () => {
+  const leader = new Leader(mapOf(4, [[1, 2, 3]], [1, 2, 4]), { drained: [dirId(3)] }, 300_000)
+  const awaiting = { next: [], awaitedNodes: ['n4'], waits: 'waiting for n4 to become ready' }
+  leader.missing.set(1, [4])
+  leader.pass(9_000)
+  expect(leader.view).toMatchObject(awaiting)
+  leader.pass(2_000)
+  expect(leader.view.awaitedNodes).toBeUndefined()
+  expect(leader.view.waits).toBe('n3 cannot be drained: shard 1 needs another node')
+  leader.missing.clear()
+  leader.placement.awaitLabels(dirId(4))
+  leader.pass(1_000)
+  expect(leader.view).toMatchObject(awaiting)
+  leader.world.plan = emptyPlan
+  expect(leader.view.awaitedNodes).toBeUndefined()
 })
 
 describe('new nodes that may still report their labels', () => {

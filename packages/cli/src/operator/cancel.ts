@@ -1,0 +1,25 @@
+// Explains what `rebalance cancel` ends, and what it leaves behind.
+import type { ClusterView } from '@quorate/client'
+import { explainStall } from './progress.ts'
+import { pluralize } from './sizes.ts'
+
+export function explainCancel(before: ClusterView, after: ClusterView): string[] {
+  const automatic = before.underWay.filter(({ why }) => why !== 'ordered' && why !== 'unknown')
+  const ordered = before.underWay.length - automatic.length
+  const undone = `, and ${pluralize(ordered, 'move')} in progress will be rolled back if possible`
+  const sentences = [`manually requested moves will be cancelled${ordered === 0 ? '' : undone}`]
+  if (automatic.length > 0) {
+    const advice =
+      explainStall({ ...before, underWay: automatic }) ?? 'to start no further moves: quorate rebalance pause'
+    sentences.push(`${pluralize(automatic.length, 'automatic move')} will not be cancelled; ${advice}`)
+  }
+  const slotsLeft = before.slots?.left ?? 0
+  if (slotsLeft > 0)
+    sentences.push(
+      `${pluralize(slotsLeft, 'slot')} will stay in ${slotsLeft === 1 ? 'its current shard' : 'their current shards'}`,
+    )
+  for (const { shard, state, slotsPlanned } of after.slots?.shards ?? [])
+    if (state === 'open' && slotsPlanned === 0)
+      sentences.push(`shard ${shard} will be left without slots; to remove it: quorate shard remove ${shard}`)
+  return sentences
+}

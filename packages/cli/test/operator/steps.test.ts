@@ -1,0 +1,94 @@
+// Each step of growing or shrinking a cluster reports its true state, and names the next step.
+import type { ClusterView } from '@quorate/client'
+import { QuorateError } from '@quorate/protocol'
+import { expect, test, vi } from 'vitest'
+import type { MoveProgress } from '../../src/operator/progress.ts'
+import { moveView, nodeView } from '../support/fake-admin.ts'
+import { openTerminal } from '../support/fake-cache.ts'
+
+function clusterWith(fields: Partial<ClusterView>) {
+  const terminal = openTerminal()
+  const { admin } = terminal.cache
+  admin.current = { ...admin.current, ...fields }
+  return { admin, type: (line: string) => terminal.type(...line.split(' ')) }
+}
+
+test.each(['node add n4', 'node join', 'add node', 'cluster meet'])(
+  '"%s" says how to add a node',
+  async (line) => {
+    expect((await clusterWith({}).type(line)).err).toMatch(/hint: .*--join .*dev --nodes 4/)
+  },
+)
+
+test('node remove takes several nodes, checks all of them first, and repeats a lost request', async () => {
+  const { admin, type } = clusterWith({
+    nodes: [nodeView('n1', { replicas: 0 }), nodeView('n2', { replicas: 0 }), nodeView('n3')],
+  })
+  expect((await type('node remove n1 n3 --yes')).code).toBe(2)
+  expect(JSON.parse((await type('node remove n1,n2 --dry-run -o json')).out)).toMatchObject([
+    { name: 'n1' },
+    { name: 'n2' },
+  ])
+  vi.spyOn(admin, 'removeNode').mockRejectedValueOnce(new QuorateError('TIMEOUT', 'unknown', 'no answer'))
+  expect(await type('node remove n1 n2 --yes')).toMatchObject({
+    code: 0,
+    out: 'n1 was removed\nn2 was removed\n',
+  })
+  expect(admin.requests).toEqual([{ remove: 'dir-n1' }, { remove: 'n2' }])
+})
+
+test('rebalance cancel names the drain that ends an automatic move to a dead node', async () => {
+  const { type } = clusterWith({
+    nodes: [nodeView('n4', { state: 'silent' })],
+    underWay: [moveView(1, { coming: ['n4'], why: 'balance' })],
+  })
+  expect((await type('rebalance cancel --yes')).err).toMatch(
+    /1 automatic move will not be cancelled.*quorate node drain n4/,
+  )
+})
+
+test('rebalance cancel says how to remove the shards that it leaves empty', async () => {
+  const { admin, type } = clusterWith({})
+  const shards = [16_384, 0].map(
+    (slots, at) => ({ shard: at + 1, state: 'open', weight: 1, slots, slotsPlanned: slots }) as const,
+  )
+  admin.follows = () => ({
+    slots: {
+      shards,
+      underWay: [],
+      left: 0,
+      done: 0,
+      least: 0,
+      spread: [0, 2],
+      maxPauseMs: 1_000,
+      waits: null,
+    },
+  })
+  expect((await type('rebalance cancel --yes')).err.match(/quorate shard remove.*/g)).toEqual([
+    'quorate shard remove 2',
+  ])
+})
+
+const planned = { next: [moveView(1), moveView(2)] }
+const secondStep = moveView(1, { nodes: ['n1', 'n2', 'n5'] })
+
+test.each<[string, Partial<ClusterView>[], string]>([
+  ['await a node', [planned, { awaitedNodes: ['n1'] }, planned], '0/2 2/2'],
+  ['are blocked', [planned, { waits: 'no quorum' }, planned], '0/2 0/0 0/2 2/2'],
+  [
+    'are rolled back',
+    [{ underWay: [moveView(1)] }, { underWay: [moveView(1, { cancelled: true })] }],
+    '0/1 0/0 0/0',
+  ],
+  [
+    'take two steps',
+    [{ underWay: [moveView(1)], next: [secondStep] }, { underWay: [secondStep] }],
+    '0/2 1/2 2/2',
+  ],
+])('progress does not run backwards if moves %s', async (_, views, expected) => {
+  const { admin, type } = clusterWith({})
+  admin.way = views.map((fields) => ({ ...admin.current, ...fields }))
+  const lines = (await type('rebalance status --watch -o jsonl')).out.trimEnd().split('\n')
+  const steps = lines.map((line) => JSON.parse(line) as MoveProgress)
+  expect(steps.map(({ movesDone, moves }) => `${movesDone}/${moves}`).join(' ')).toBe(expected)
+})

@@ -75,6 +75,10 @@ export const addNode: AddCommand = (program, context, finish) => {
         }),
       )
     })
+  addRemove(node, context, finish)
+}
+
+const addRemove: AddCommand = (node, context, finish) => {
   addYes(addClientOptions(node.command('remove <nodes...>')))
     .description('remove empty nodes permanently')
     .option('--lost', 'remove an unreachable node even if it still hosts replicas, abandoning them')

@@ -25,6 +25,7 @@ export class Turn {
   /** Stays true while the phases run. Otherwise, work for a later phase would schedule an empty turn. */
   #scheduled = false
   #stopped = false
+  #number = 0
 
   readonly #failed: (error: Error) => void
 
@@ -32,6 +33,11 @@ export class Turn {
   constructor(timers: Timers, failed: (error: Error) => void) {
     this.#timers = timers
     this.#failed = failed
+  }
+
+  /** The number of turns whose phases have ended. */
+  get number(): number {
+    return this.#number
   }
 
   /** Runs `work` once at the end of this turn, even if it is scheduled several times. */
@@ -66,6 +72,7 @@ export class Turn {
       this.#work[position] = null
       for (const work of batch) work()
     }
+    this.#number += 1
     this.#scheduled = this.#work.some(isPresent)
     if (this.#scheduled) this.#timers.endOfTurn(this.#run)
   }

@@ -32,6 +32,7 @@ import { StarvationDetector } from '../control/eligibility/starvation-detector.t
 import { ExceededLimits } from '../base/exceeded-limits.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../replication/group/host.ts'
+import { GroupCommit } from '../replication/group/group-commit.ts'
 import { MemoryBudget } from '../replication/group/memory-budget.ts'
 import type { MemorySizes } from '../replication/group/memory-sizes.ts'
 import { ClockMonitor } from '../replication/heartbeat/clock-monitor.ts'
@@ -391,6 +392,7 @@ export class NodeDeps implements NodeContext {
       store: this.storage.store,
       settings: this.settings,
       journal: this.journal,
+      groupCommit: new GroupCommit(this),
       map: this.map,
       peers: this.pairs,
       broker: this.broker,

@@ -118,9 +118,9 @@ export class Shard implements ReplicaBehaviour {
     this.#notifier = new KeyspaceNotifier(host, this.#barriers)
     this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
-    this.#sweeper = new ExpirySweeper(host, replica, this.#propose)
+    this.#sweeper = new ExpirySweeper(host, replica, replica.proposeQueued)
     const parts = { host, replica, barriers: this.#barriers }
-    const deps = { ...parts, propose: this.#propose, garbage: () => this.#programs }
+    const deps = { ...parts, propose: replica.proposeQueued, garbage: () => this.#programs }
     this.#eviction = new ShardEviction(deps, () => this.#admission.pendingBytes)
     this.#admission = new WriteAdmission({ ...deps, lockCount: () => this.locks.count }, this.#eviction)
     const [admission, eviction] = [this.#admission, this.#eviction]
@@ -197,14 +197,15 @@ export class Shard implements ReplicaBehaviour {
       const admitted = admitUnderBackpressure(bytes)
       if (admitted?.type === 'acknowledgement')
         replica.proposals.enqueue({ bytes: admitted.bytes, requester: noopRequester })
-      if (admitted !== null) this.#host.turn.at('propose', this.#propose)
+      if (admitted !== null) this.#host.turn.at('propose', replica.proposeQueued)
       if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
     const behindBarrier = barrier.write(bytes, header, requester, client)
     const admitted = deletesOnly ? behindBarrier : this.#admission.admit(header, behindBarrier, bytes)
     if (typeof admitted === 'string') return behindBarrier.refused(admitted)
     replica.proposals.enqueue({ bytes, requester: admitted })
-    this.#host.turn.at('propose', this.#propose)
+    this.#host.groupCommit.writeQueued()
+    this.#host.turn.at('propose', replica.proposeQueued)
   }
 
   runProgram(request: ProgramRequest, attempt: ProgramAttempt, requester: Requester): void {
@@ -388,7 +389,7 @@ export class Shard implements ReplicaBehaviour {
     }
     const bytes = encodeSection({ kind: 'found', group: replica.group, epoch: foundedAt, slots })
     replica.proposals.enqueue({ bytes, requester: { answers: again, refused: again, open: again } })
-    this.#host.turn.at('propose', this.#propose)
+    this.#host.turn.at('propose', replica.proposeQueued)
   }
 
   /** Returns the epoch of the initial slots that this shard has yet to claim, or null if there are none. */
@@ -407,8 +408,6 @@ export class Shard implements ReplicaBehaviour {
       this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
     return this.#isBootstrapped
   }
-
-  readonly #propose = (): void => this.replica.proposeQueued()
 
   readonly #beginReads = (): void => {
     const round = this.#host.rounds.next
@@ -475,7 +474,7 @@ export class Shard implements ReplicaBehaviour {
         open: () => failed('NOT_LEADER'),
       },
     })
-    this.#host.turn.at('propose', this.#propose)
+    this.#host.turn.at('propose', this.replica.proposeQueued)
   }
 
   /**

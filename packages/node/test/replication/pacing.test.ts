@@ -114,3 +114,43 @@ it('newer read rounds do not postpone asking the other follower when the first i
     await cluster.run(100)
   }
 })
+
+it('writes of consecutive turns share an entry only while another shard has one in flight', async () => {
+  const cluster = new TestCluster({ shards: 2 })
+  await cluster.formed()
+  await cluster.until('one node leads both shards', () => cluster.leader(1) === cluster.leader(2), 120_000)
+  const leader = await cluster.served()
+  const client = await cluster.client(leader.name)
+  for (const group of [1, 2]) await cluster.wait(client.open(group))
+  cluster.hub.setFault((from, to) => [[from, to].every((one) => cluster.options.names.includes(one)) ? 5 : 0])
+  const entriesOfThreeWrites = async (): Promise<number> => {
+    const before = leader.shard(1).lastIndex
+    const replies = new Promise<unknown[]>((resolve) => {
+      const sent: unknown[] = []
+      const send = (): void =>
+        sent.push(client.open(1)) < 3 ? cluster.time.timers.endOfTurn(send) : resolve(Promise.all(sent))
+      send()
+    })
+    await cluster.run(1)
+    expect(leader.shard(1).lastIndex, 'no entry waits for a timer or a commit').toBeGreaterThan(before)
+    await cluster.wait(replies)
+    return leader.shard(1).lastIndex - before
+  }
+  void client.open(2)
+  await cluster.run(1)
+  expect(await entriesOfThreeWrites()).toBe(1)
+  expect(await entriesOfThreeWrites()).toBeGreaterThan(1)
+})
+
+it('a leadership transfer first proposes the sections that pacing holds back', async () => {
+  const { cluster, leader, client, lastIndex } = await start(1)
+  const before = lastIndex()
+  for (const value of ['in flight', 'queued']) {
+    void client.set('k', value)
+    await cluster.run(1)
+  }
+  expect(lastIndex()).toBe(before + 1)
+  await cluster.wait(leader.stop())
+  const successor = await cluster.client((await cluster.served()).name)
+  expect(valueIn(await cluster.wait(successor.get('k')))).toBe('queued')
+})

@@ -55,6 +55,7 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
     memory: { admission },
     eligibility: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
+    groupCommit: { writeQueued: () => {} },
     now: () => 0,
     requireLevel: () => null,
     turn: { at: (_phase: string, run: () => void) => run() },

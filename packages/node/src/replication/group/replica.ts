@@ -1,5 +1,5 @@
 // One replica of one group. Steps the Raft core with inputs, and executes the resulting effects in the order that effects.ts requires.
-import { asError, Pacer } from '@quorate/runtime'
+import { asError } from '@quorate/runtime'
 import { type Answer, decodeConfiguration, type GroupMessage } from '@quorate/protocol'
 import { type Configuration, type Effects, InvariantViolation, noEffects, type Raft } from '@quorate/raft'
 import type { ReplicatedState } from '@quorate/state-machine'
@@ -7,6 +7,7 @@ import { DamagedRowError, DamageError, type LogEntry, StoreFailedError } from '@
 import { fixed } from '../../base/settings.ts'
 import { ApplyLoop } from './apply-loop.ts'
 import { completeInput, type ReplicaInput } from './complete-input.ts'
+import { EntryPacing } from './entry-pacing.ts'
 import { EntrySource } from './entry-source.ts'
 import type { InputRecorder, NodeReplica, ReplicaHost } from './host.ts'
 import { LeaderClock } from './leader-clock.ts'
@@ -14,12 +15,6 @@ import { RaftMessageSender } from './message-sender.ts'
 import { Proposals } from './proposals.ts'
 import type { ReplicaBehaviour, ReplicaDeps } from './replica-deps.ts'
 import { UnsyncedWrites } from './unsynced-writes.ts'
-
-/**
- * Once this many bytes are queued, they are proposed without waiting for the pacer. Otherwise one round trip per entry would limit
- * the throughput of large values on a busy thread.
- */
-const PIPELINED_BYTES = 65_536
 
 /** A `removed` replica is no longer a member and sends nothing, but its record and rows have yet to be deleted. */
 export type ReplicaCondition = 'live' | 'stopped' | 'condemned' | 'removed'
@@ -58,7 +53,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   readonly #host: ReplicaHost
   readonly #sender: RaftMessageSender
   readonly #entries: EntrySource
-  readonly #pacer: Pacer
+  readonly #pacing: EntryPacing
   readonly #inputs: ReplicaInput[] = []
   readonly #unsynced = new UnsyncedWrites()
   #stepping = false
@@ -70,7 +65,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
     this.#sender = new RaftMessageSender(host, this)
-    this.#pacer = new Pacer(host, () => host.turn.at('propose', this.proposeQueued))
+    this.#pacing = new EntryPacing(host, this)
     this.group = deps.group
     this.incarnation = deps.incarnation
     this.raft = deps.raft
@@ -236,31 +231,24 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     return this.condition === 'condemned' || this.#closed
   }
 
-  /**
-   * Proposes queued sections as log entries. While entries are in flight, sections are batched until the pacer allows the next one, because
-   * each entry has a fixed cost on every replica. Large batches skip this wait, and so do slot moves, because clients are blocked on them.
-   */
+  /** Proposes queued sections as log entries, as far as their pacing allows. */
   readonly proposeQueued = (): void => {
-    if (this.behaviour?.holdsProposals !== true) this.#propose(PIPELINED_BYTES)
+    if (this.behaviour?.holdsProposals !== true) this.#propose('whenDue')
   }
 
   /** Proposes all queued sections that the Raft core has capacity for, even if proposals are held or an entry is in flight. */
   proposeAll(): void {
-    this.#propose(0)
+    this.#propose('now')
   }
 
-  #propose(pipelinedBytes: number): void {
+  #propose(when: 'now' | 'whenDue'): void {
     while (this.proposals.queued) {
-      const { lastIndex, commitIndex } = this.raft
-      const mayWait = this.proposals.queuedBytes < pipelinedBytes && !this.proposals.hasUnbatchable
-      // The thread is idle while apply reads rows, but it reads them for one entry at a time, so more entries would only queue up.
-      if (mayWait && this.isLeader && lastIndex > commitIndex && this.apply.isHeldUpByStore) return
-      if (mayWait && this.isLeader && !this.#pacer.allows(lastIndex - commitIndex)) return
+      if (when === 'whenDue' && this.isLeader && !this.#pacing.isDue()) return
       // If the batch does not fit, keep it queued, because the Raft core would drop all of it.
       if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
       const batch = this.proposals.takeBatch()
       this.#entries.propose(batch)
-      if (this.isLeader) this.#pacer.sent(lastIndex - commitIndex)
+      if (this.isLeader) this.#pacing.proposing()
       this.step({ type: 'propose', bytes: batch.reduce((sum, section) => sum + section.bytes.length, 0) })
       // Sections remain only if the replica was quarantined during the step, so that the core neither appended nor dropped them.
       for (const section of this.#entries.takeProposed() ?? []) section.requester.refused('REPLICA_STOPPED')
@@ -350,6 +338,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Closes the replica: nothing is stepped, applied or sent any more. */
   close(): void {
     this.#closed = true
+    this.#pacing.drained()
     this.#inputs.length = 0
     this.#unsynced.clear()
     this.apply.stop()
@@ -357,6 +346,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   }
 
   #end(code: 'REPLICA_STOPPED'): void {
+    this.#pacing.drained()
     this.proposals.refuseQueued(code)
     this.proposals.leadershipLost()
     this.behaviour?.ended()
@@ -392,7 +382,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     for (const tag of effects.readsDropped) this.behaviour?.readsDropped(tag)
     for (const read of effects.reads) this.behaviour?.readsConfirmed(read.tag, read.index)
     if (effects.commitIndex === null || this.condition !== 'live') return
-    if (effects.commitIndex === this.raft.lastIndex) this.#pacer.drained()
+    if (effects.commitIndex === this.raft.lastIndex) this.#pacing.drained()
     if (isSmallAppend(written) && !this.isLeader) this.apply.advanceLazily(effects.commitIndex)
     else this.apply.advance(effects.commitIndex)
     if (this.proposals.queued) this.#host.turn.at('propose', this.proposeQueued)
@@ -424,6 +414,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #dropped(reason: NonNullable<Effects['dropped']>): void {
     const batch = this.#entries.takeProposed()
     if (batch === null) return
+    if (this.raft.commitIndex === this.raft.lastIndex) this.#pacing.drained()
     const code =
       reason === 'uncommittedFull' ? 'write_queue' : reason === 'transferring' ? 'not_ready' : 'NOT_LEADER'
     for (const section of batch) section.requester.refused(code)
@@ -434,6 +425,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     if (this.isLeader && !this.#wasLeader)
       this.termsWon[this.raft.currentTerm === this.#transferTerm ? 'transfers' : 'elections'] += 1
     if (!this.isLeader && this.#wasLeader) this.proposals.leadershipLost()
+    if (!this.isLeader) this.#pacing.drained()
     if (this.isLeader !== this.#wasLeader) this.#emitLeadershipEvent()
     this.#wasLeader = this.isLeader
     this.behaviour?.roleChanged()

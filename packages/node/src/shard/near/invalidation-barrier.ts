@@ -391,11 +391,8 @@ export class InvalidationBarrier {
       isOver = true
       timeout.cancel()
       if (this.#hasEnded) return
-      if (isInvalidated && this.#trackingFlag.phase === 'set') {
-        // The entry need not be committed: the next leader gets the whole log before it campaigns, and commits it.
-        this.#trackingFlag.change('clear')
-        this.#deps.replica.proposeQueued()
-      }
+      // `transfer` proposes the entry. It need not be committed: the next leader gets the whole log before it campaigns, and commits it.
+      if (isInvalidated && this.#trackingFlag.phase === 'set') this.#trackingFlag.change('clear')
       transfer()
       this.#grantSuspensions -= 1
     }

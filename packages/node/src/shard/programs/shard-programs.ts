@@ -144,11 +144,10 @@ export class ShardPrograms {
     this.#queue.maybeStart()
   }
 
-  /** The entry that clears the tracking flag must be in the log before a leadership transfer begins, so it cannot wait for programs. */
+  /** The entry that clears the tracking flag must be in the log before a leadership transfer begins, so it waits neither for programs nor for pacing. */
   prepareTransfer(): void {
     this.#refuseWaitingLarge('not_ready')
-    if (this.#queue.isEmpty) return
-    this.#queue.refuseAll('not_ready')
+    if (!this.#queue.isEmpty) this.#queue.refuseAll('not_ready')
     this.#deps.replica.proposeAll()
   }
 

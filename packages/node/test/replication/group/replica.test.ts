@@ -5,6 +5,7 @@ import { VirtualTime } from '@quorate/runtime'
 import type { ReplicatedState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { expect, it } from 'vitest'
+import { GroupCommit } from '../../../src/replication/group/group-commit.ts'
 import type { ReplicaHost } from '../../../src/replication/group/host.ts'
 import { Replica } from '../../../src/replication/group/replica.ts'
 
@@ -65,6 +66,7 @@ function start(
     } as unknown as ReplicaHost['quiet'],
     now: () => 0,
     idleMs: () => 0,
+    groupCommit: new GroupCommit({ turn: { number: 0 }, now: () => 0 }),
     timers: new VirtualTime().timers,
     draw: () => 0,
     event: () => {},

@@ -23,6 +23,8 @@ export interface TargetLoad extends LoadSpec {
   readonly nextKey: NextKey
   /** Whether the client is one of a fleet, for which the ceiling confirms reads. Default: false. */
   readonly isFleet?: boolean
+  /** Where a `mix` starts in its cycle of reads and writes. Default: 0. */
+  readonly mixOffset?: number
   /** For a load with a fixed rate: draws the time until this client's next operation. */
   readonly nextGapMs?: () => number
   /** Called for each successful operation. */
@@ -88,9 +90,9 @@ export function runLoad(work: TargetLoad, read: Operation, write: Operation): Pr
   return work.nextGapMs === undefined ? runWorkers(work, operate) : runAtRate(work, work.nextGapMs, operate)
 }
 
-function operationOf({ kind }: LoadSpec, read: Operation, write: Operation): Operation {
+function operationOf({ kind, mixOffset = 0 }: TargetLoad, read: Operation, write: Operation): Operation {
   if (kind !== 'mix') return kind === 'read' || kind === 'lease' ? read : write
-  let count = 0
+  let count = mixOffset
   return (key) => (++count % MIX_PERIOD === 0 ? write(key) : read(key))
 }
 

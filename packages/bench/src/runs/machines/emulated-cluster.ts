@@ -1,5 +1,5 @@
 // A cluster on emulated cores, with its clients.
-import { mkdtempSync } from 'node:fs'
+import { mkdtempSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Cache, connect } from '@quorate/client'
@@ -34,6 +34,7 @@ export class EmulatedCluster {
   readonly #cluster: QuorateCluster
   readonly #operator: Cache
   readonly #clients: BenchChild<SteadyCommand, OperationCounts>
+  #knownToClients: Placement = []
 
   private constructor(spec: ClusterSpec, cluster: QuorateCluster, operator: Cache) {
     this.spec = spec
@@ -57,6 +58,8 @@ export class EmulatedCluster {
         nodeArguments: ['--import', idleMachine.href],
         flags: { labels: `host=${machine.name}` },
       })
+    // Nodes that compete for the real cores would miss heartbeats on a real clock. A slow clock does not slow their work.
+    emulation.unthrottle(nodes / COPIES)
     await cluster.start(READY_TIMEOUT_MS)
     const { endpoints } = cluster
     const started = new EmulatedCluster(spec, cluster, await connect(endpoints, { timeout: TIMEOUT_MS }))
@@ -80,8 +83,23 @@ export class EmulatedCluster {
     return pid
   }
 
+  /** A node that has recently stalled transfers no leaders. */
+  get isAnyStarved(): boolean {
+    return this.#cluster.machines.some(({ logFile }) => {
+      const log = readFileSync(logFile, 'utf8')
+      return log.lastIndexOf('starvation_began') > log.lastIndexOf('starvation_ended')
+    })
+  }
+
   async setLoad(load: Load | null): Promise<void> {
     await this.#clients.request({ do: 'load', load })
+  }
+
+  /** Lets the clients learn where the leaders are, unless they know this placement already. */
+  async findLeaders(placement: Placement): Promise<void> {
+    if (movedShards(this.#knownToClients, placement).length === 0) return
+    await this.#clients.request({ do: 'findLeaders', shards: this.spec.shards })
+    this.#knownToClients = placement
   }
 
   countOperations(): Promise<OperationCounts> {
@@ -100,11 +118,11 @@ export class EmulatedCluster {
   async place(wanted: Placement): Promise<void> {
     const isPlaced = await waitFor(async () => {
       const shards = movedShards(await this.placement(), wanted)
-      // A transfer can time out on a busy machine. The next attempt repeats it.
-      const transfers = await Promise.allSettled(
+      // A transfer can time out, or the nodes can make one of their own meanwhile. The next attempt corrects both.
+      await Promise.allSettled(
         shards.map((shard) => this.#operator.admin.transferLeader(shard, wanted[shard - 1])),
       )
-      return transfers.every(({ status }) => status === 'fulfilled') ? true : null
+      return shards.length === 0 ? true : null
     }, TIMEOUT_MS)
     if (isPlaced === null) throw new Error(`the leaders did not move to ${wanted.join(', ')}`)
   }

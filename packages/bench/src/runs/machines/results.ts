@@ -47,10 +47,12 @@ export interface Row {
   /** The number of shards that each node leads. */
   readonly leaders: readonly number[]
   readonly settling?: Settling | undefined
+  /** With `auto`: each emulated second while the leaders settled. */
+  readonly trace?: readonly Round[] | undefined
   readonly rounds: readonly Round[]
 }
 
-type Measured = Pick<Row, 'rounds'>
+type Measured = Pick<Row, 'rounds' | 'trace'>
 
 const medianOf = ({ rounds }: Measured, field: Exclude<keyof Round, 'nodesBusy'>): number =>
   median(rounds.map((round) => round[field]))
@@ -65,11 +67,13 @@ export const ratiosOf = (row: Measured, base: Measured): number[] =>
 export function flawsOf(row: Measured): string[] {
   const flaws = {
     'the real cores were the limit': medianOf(row, 'realBusy') > REAL_BUSY_MAX,
+    'the real cores were the limit while leaders settled':
+      row.trace !== undefined && medianOf({ rounds: row.trace }, 'realBusy') > REAL_BUSY_MAX,
     'the load generator was the limit': medianOf(row, 'generatorBusy') > GENERATOR_BUSY_MAX,
     'the throttle did not take effect':
       median(row.rounds.map(({ nodesBusy }) => Math.max(...nodesBusy))) > NODE_BUSY_MAX,
     'the clocks were not slowed': Math.abs(medianOf(row, 'clockRatio') - 1) > CLOCK_ERROR_MAX,
-    'operations failed': row.rounds.some(({ failed }) => failed > 0),
+    'operations failed': [...row.rounds, ...(row.trace ?? [])].some(({ failed }) => failed > 0),
   }
   return Object.entries(flaws).flatMap(([flaw, applies]) => (applies ? [flaw] : []))
 }

@@ -8,15 +8,20 @@ import { backgroundCpuLoad, mainThreadCpuMs } from '../../host.ts'
 import type { EmulatedCluster } from './emulated-cluster.ts'
 import type { Emulation } from './emulation.ts'
 import type { Load, Part, Round, Row } from './results.ts'
-import { movedShards, type Placement, type Settling } from './settling.ts'
+import { movedShards, type Placement } from './settling.ts'
 
 /** The utilizations of the real cores and of a load generator at which the factor aims. They are below the limits in results.ts. */
-const REAL_BUSY = 0.72
+const REAL_BUSY = 0.75
 const GENERATOR_BUSY = 0.5
 /** A node needs time to make up for its waits for a real core. */
 const FACTOR_MIN = 2
-/** In real time: how long clients get to find the leaders without the throttle, and then how long queues get to fill with it. */
-const LEAD_IN_MS = 150
+/** Other programs on the real cores may raise the factor this many times. Without a bound, they could stop the clocks. */
+const SHARED_FACTOR_MAX = 2
+/** The emulated time before a round, in which the queues fill. */
+const LEAD_IN_MS = 30
+/** A larger factor does not prolong a round, and shortens the waits for a real core, which matter most at small factors. */
+const ROUND_FACTOR_MARGIN = 1.5
+const FIRST_ROUND_SECONDS = 0.3
 const ATTEMPTS_MAX = 5
 
 export interface RoundOptions {
@@ -28,22 +33,18 @@ export interface RoundOptions {
   readonly factor: number | undefined
 }
 
-export interface Contender {
+export interface Contender extends Pick<Row, 'settling' | 'trace'> {
   /** Clusters of one kind, which are loaded at the same time. */
   readonly clusters: readonly EmulatedCluster[]
   readonly policy: LeaderPolicy
   readonly load: Load
   readonly placement: Placement
-  readonly settling?: Settling
 }
 
 /** Returns the smallest factor at which the real machine keeps up with a round's work. */
-export function factorFor({ coresUsed, generatorBusy, factor }: Round): number {
-  return Math.max(
-    FACTOR_MIN,
-    coresUsed / availableParallelism() / REAL_BUSY,
-    (generatorBusy * factor) / GENERATOR_BUSY,
-  )
+export function factorFor({ coresUsed, realBusy, generatorBusy, factor }: Round): number {
+  const needed = Math.min(realBusy * factor, (SHARED_FACTOR_MAX * coresUsed) / availableParallelism())
+  return Math.max(FACTOR_MIN, needed / REAL_BUSY, (generatorBusy * factor) / GENERATOR_BUSY)
 }
 
 /** Returns a factor to begin with, as if each node and its clients used one core. */
@@ -68,9 +69,15 @@ export async function measureInTurns(
       const previous = entries
         .filter((other) => other.nodes === nodes && other.contender.load === contender.load)
         .flatMap((other) => other.rounds[turn - 1] ?? [])
-      const factor =
-        options.factor ?? (turn === 0 ? firstFactorFor(nodes) : Math.max(...previous.map(factorFor)))
-      rounds.push(await runRound(contender, factor, options))
+      const needed = turn === 0 ? firstFactorFor(nodes) : Math.max(...previous.map(factorFor))
+      const factor = options.factor ?? needed + ROUND_FACTOR_MARGIN
+      rounds.push(
+        await runRound(
+          contender,
+          factor,
+          turn === 0 ? { ...options, roundSeconds: FIRST_ROUND_SECONDS } : options,
+        ),
+      )
     }
   }
   return entries.map(({ contender, rounds }) => rowOf(part, contender, rounds.slice(1)))
@@ -78,7 +85,7 @@ export async function measureInTurns(
 
 function rowOf(
   part: Part,
-  { clusters, policy, load, placement, settling }: Contender,
+  { clusters, policy, load, placement, settling, trace }: Contender,
   rounds: readonly Round[],
 ): Row {
   assert(clusters[0] !== undefined, 'a contender has no cluster')
@@ -94,6 +101,7 @@ function rowOf(
     load,
     leaders,
     settling,
+    trace,
     rounds,
   }
 }
@@ -108,12 +116,12 @@ async function runRound(
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
     await Promise.all(clusters.map((cluster) => cluster.setPolicy(policy)))
     await Promise.all(clusters.map((cluster) => cluster.place(placement)))
-    await Promise.all(clusters.map((cluster) => cluster.setLoad(load)))
-    await sleep(LEAD_IN_MS)
+    await Promise.all(clusters.map((cluster) => cluster.findLeaders(placement)))
     emulation.throttle(factor)
-    await sleep(LEAD_IN_MS)
+    await Promise.all(clusters.map((cluster) => cluster.setLoad(load)))
+    await sleep(LEAD_IN_MS * factor)
     const round = await observe(emulation, clusters, roundSeconds * 1_000)
-    emulation.unthrottle()
+    emulation.unthrottle(factor)
     await Promise.all(clusters.map((cluster) => cluster.setLoad(null)))
     const placements = await Promise.all(clusters.map((cluster) => cluster.placement()))
     if (placements.every((found) => movedShards(placement, found).length === 0)) return round

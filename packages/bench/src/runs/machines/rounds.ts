@@ -14,7 +14,7 @@ import { movedShards, type Placement } from './settling.ts'
 const REAL_BUSY = 0.75
 const GENERATOR_BUSY = 0.5
 /** A node needs time to make up for its waits for a real core. */
-const FACTOR_MIN = 2
+const FACTOR_MIN = 3
 /** Other programs on the real cores may raise the factor this many times. Without a bound, they could stop the clocks. */
 const SHARED_FACTOR_MAX = 2
 /** The emulated time before a round, in which the queues fill. */

@@ -70,5 +70,7 @@ export {
 export type { SlotCommand, SlotReport } from './slots/slot-command.ts'
 export { noSlotRecord, type SlotRecord } from './slots/slot-record.ts'
 export { placeShard } from './slots/place-shard.ts'
+export { plannedOwners } from './slots/change-slot-plan.ts'
+export { forecastSlotMoves } from './slots/slot-forecast.ts'
 export { slotsView } from './slots/slots-view.ts'
 export { planRemoval } from './superseded.ts'

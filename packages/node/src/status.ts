@@ -1,5 +1,5 @@
 // A node's reports about itself: its status document and its readiness.
-import type { HealthCheck, RedisSettings } from '@quorate/protocol'
+import type { HealthCheck, RedisSettings, SlotSize } from '@quorate/protocol'
 import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
 
@@ -305,6 +305,8 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly bytesMax: number
   /** The Redis databases 16 to 31 that have entries in this shard. `bytes` and `pinnedBytes` include them. */
   readonly databases?: readonly DatabaseStatus[]
+  /** The slot with the most bytes outside `databases`. Only a leader reports it. */
+  readonly largestSlot?: SlotSize
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */
   readonly lastVersion: number
   /** Snapshots received. */

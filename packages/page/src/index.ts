@@ -1,6 +1,7 @@
-// The types of the data that a server sends to the page, and the labels of keys. The page's entry point is `main-page.ts`, which `scripts/package.mjs` bundles for
-// browsers.
+// The types of the data that a server sends to the page, and the labels and sizes that the command line shows too. The page's entry point is
+// `main-page.ts`, which `scripts/package.mjs` bundles for browsers.
 export type { EntryDetails, EntryPage, EntryRow, MemberPage, ShownValue, TagStatus } from './entries.ts'
+export { bytes as humanBytes } from './format.ts'
 export { labelOf } from './key-label.ts'
 export type {
   CacheActivity,
@@ -18,3 +19,4 @@ export type {
   ProcessOverview,
 } from './overview.ts'
 export type { EventsReport, HotReport, LoggedEvent } from './reports.ts'
+export { totalSize } from './total-size.ts'

@@ -1,4 +1,4 @@
-// The default shard count of a new cluster, and the minimum size limit for a given shard count.
+// The default shard count of a new cluster, the minimum size limit for a given shard count, and a shard's quota.
 import { limits } from './limits.ts'
 
 const SHARDS_DEFAULT = 8
@@ -21,3 +21,8 @@ export function validateMaxBytes(
   const maxShards = Math.floor(maxBytes / shardBytesMin)
   return `${requirement}, got ${maxBytes} bytes${maxShards === 0 ? '' : `; raise the limit or reduce the number of shards to ${maxShards}`}`
 }
+
+/** Returns the quota of `bytesMax` for a shard that owns `slots` slots. */
+export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
+  // Below `shardBytesMin`, the largest write would never fit, no matter how much was evicted.
+  Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))

@@ -43,6 +43,8 @@ export interface ShardState extends ReplicatedState {
   readonly slotSteps: number
   /** Returns the part of `stats.pinnedBytes` that is in this slot. */
   pinnedBytesIn(slot: number): number
+  /** Visits each served slot that holds entries, with its part of `stats.bytes`. */
+  forEachSlotSize(visit: (slot: number, bytes: number) => void): void
   /** Returns the slots that hold pinned entries, in ascending order, whether or not they are served. */
   pinnedSlots(): readonly number[]
   /** All changes made by the latest `apply`, in version order, if `reportsChanges` was set. Copy any keys or values that you keep. */

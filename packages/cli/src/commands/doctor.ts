@@ -2,7 +2,7 @@
 //
 // Above its verdict, `doctor` says how many failures of nodes the cluster survives, counting the copies that work now. That depends on the
 // copies of each shard, not on the number of nodes, so from five nodes on it names `--copies 5`. This line is no finding, and does not
-// change the exit code.
+// change the exit code. Neither does the line that names a higher size limit, because a full cache is healthy.
 //
 // The finding about evicted queues stays until the nodes restart, and covers only lists and streams.
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
@@ -11,6 +11,8 @@ import type { AddCommand } from '../context.ts'
 import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import { checks, type Diagnosis, runChecks } from '../doctor/examine.ts'
 import { describeFailureTolerance, failureToleranceOf } from '../doctor/failure-tolerance.ts'
+import { fetchHashTags } from '../doctor/fetch-hash-tags.ts'
+import { describeRoom, roomHintOf } from '../doctor/room-checks.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printOne } from '../output.ts'
@@ -30,10 +32,13 @@ export const addDoctor: AddCommand = (program, context, finish) => {
       finish(
         await withCache(context, options, async (cache, call) => {
           const info = await fetchClusterInfo(cache, call)
-          const findings = runChecks(info)
+          const findings = runChecks({ ...info, hashTags: await fetchHashTags(info, cache, call) })
           const failureTolerance = failureToleranceOf(info)
-          const summary =
-            failureTolerance === null ? '' : `${describeFailureTolerance(failureTolerance, info)}\n`
+          const room = roomHintOf(info)
+          const summary = [
+            room === null ? '' : `${describeRoom(room)}\n`,
+            failureTolerance === null ? '' : `${describeFailureTolerance(failureTolerance, info)}\n`,
+          ].join('')
           const wrong = findings.filter(({ level }) => level === 'wrong').length
           await printOne(context, options, {
             record: {
@@ -41,6 +46,8 @@ export const addDoctor: AddCommand = (program, context, finish) => {
               findings,
               /** How many more nodes may fail before a shard loses its majority; null while a shard has no leader. */
               failureTolerance,
+              /** Null unless the cache is full and evicts, and its nodes could carry a higher limit. */
+              room,
             },
             table: report(findings, wrong, summary, useStdoutColor(context, options)),
             name: [...new Set(findings.map(({ check }) => check))].join(', ') || null,

@@ -56,7 +56,9 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
   command('weight')
     .argument('<shard>', 'shard number', parseNumber)
     .argument('<weight>', 'share of slots, relative to other shards: 1 is normal, 0.5 is half', parseWeight)
-    .description("change a shard's share of the slots; for example, 0.5 relieves a hot or full shard")
+    .description(
+      "change a shard's share of the slots and of the size limit; 0.5 halves its load and its room",
+    )
     .action((group: number, weight: number, options: SlotOptions) =>
       change(options, { do: 'weight', shard: group, weight }),
     )

@@ -20,6 +20,7 @@ import {
   blockedMoves,
 } from './plan-checks.ts'
 import { decliningReplicas, failingReplicas, laggingReplicas } from './replica-checks.ts'
+import { crowdedShards } from './room-checks.ts'
 import {
   evictedQueues,
   fullDatabases,
@@ -55,6 +56,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'disks have space': (info) => [...fullDisks(info), ...endingLogs(info)],
   /** A Redis database from 16 to 31 that is 80 % full; from 95 % on, this counts as wrong. With an eviction policy, only from 95 % on. */
   'databases have space': fullDatabases,
+  /** A shard that evicts while the cluster is less than 80 % full, usually because of a large hash tag. */
+  'shards have room': crowdedShards,
   /** A list or stream without a time to live that was evicted since the nodes started. */
   'queues are kept': evictedQueues,
   /** A disk that hangs or is damaged. */

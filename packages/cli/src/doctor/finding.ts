@@ -11,6 +11,8 @@ export interface ClusterInfo {
   readonly outdatedNodes: readonly string[]
   /** The cluster plan, or an error message if it could not be read. */
   readonly view: ClusterView | string
+  /** The hash tags of large slots, with their braces. The page leaves them out, because its viewers may not be allowed to see keys. */
+  readonly hashTags?: ReadonlyMap<number, string>
 }
 
 export interface Finding {

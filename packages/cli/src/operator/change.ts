@@ -9,6 +9,8 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne } from '../output.ts'
 import { escapeLine } from '../escape-controls.ts'
 import { addYes, type ConfirmOptions, confirmOrExitCode, requireAdmin } from './confirm.ts'
+import { diskWarnings } from './capacity.ts'
+import { explainEvictions } from './evictions.ts'
 import { waitForMoves } from './follow.ts'
 import {
   labelText,
@@ -19,7 +21,7 @@ import {
   summaryOf,
 } from './overview.ts'
 import { explainPreference } from './preferred-leaders.ts'
-import { pluralize, humanBytes, humanDuration } from './sizes.ts'
+import { pluralize } from './sizes.ts'
 import { slotTable } from './slots.ts'
 import { suggestedMoves } from './suggest.ts'
 
@@ -76,7 +78,6 @@ export function changeCluster(
     const isNew = change.moves !== undefined || differs(before.view, after.view)
     const preference = explainPreference(before.view, after.view)
     const explained = request.explain?.(after) ?? [
-      ...explainLimit(after.view),
       ...preference,
       // Leaders may move although no copy does.
       ...explainMoves(after).filter((sentence) => preference.length === 0 || sentence !== NO_MOVES),
@@ -88,7 +89,7 @@ export function changeCluster(
       return isNew || leftToMove(after.view) > 0 ? exitCodes.changes : exitCodes.done
     }
     requireAdmin(before.view)
-    if (options.output === 'table') context.err(sentences.map((sentence) => `${sentence}\n`).join(''))
+    if (options.output === 'table') context.err(formatEffects(after, change, sentences))
     const refused = isNew && !skipsConfirmation ? await confirmOrExitCode(context, options) : null
     if (refused !== null) return refused
     // If the change is already in effect, do not apply it again, but still honour `--wait`.
@@ -96,8 +97,13 @@ export function changeCluster(
     const { view, code } = options.wait
       ? await waitForMoves(context, options, cache, before.sizes)
       : { view: changed, code: exitCodes.done }
+    const { forecast } = after.view
     if (view !== null && !(options.wait && options.output === 'jsonl'))
-      await printOne(context, options, { record: { ...view }, table: formatResult(view, isNew, code), name })
+      await printOne(context, options, {
+        record: { ...(forecast !== undefined && { forecast }), ...view },
+        table: formatResult(view, isNew, code),
+        name,
+      })
     return code
   })
 }
@@ -113,18 +119,30 @@ export async function printPlan(
   change: PlanChange,
   sentences: readonly string[],
 ): Promise<void> {
-  const lines = sentences.map((sentence) => `${sentence}\n`).join('')
+  const lines = formatEffects(after, change, sentences)
   const color = useStdoutColor(context, options)
   await printOne(context, options, {
     record: {
       /** The change, in the form that `cache.admin.apply` takes. */
       change,
       ...after.view,
+      /** Sentences about disks that are too small for the change. */
+      warnings: diskWarnings(after, change),
     },
     table: [moveTable(after, color), slotTable(after.view, color), lines].join(''),
     name: null,
   })
 }
+
+/** Adds the evictions and the warnings here, so that no command can leave them out. */
+const formatEffects = (after: OperatorOverview, change: PlanChange, sentences: readonly string[]): string =>
+  [
+    ...explainEvictions(after.view, change),
+    ...sentences,
+    ...diskWarnings(after, change).map((warning) => `warning: ${escapeLine(warning)}`),
+  ]
+    .map((sentence) => `${sentence}\n`)
+    .join('')
 
 export function explainMoves({ view, sizes }: OperatorOverview): string[] {
   const { next, paused, slots, waits } = view
@@ -136,20 +154,6 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
   const summary = parts.join('; ') || NO_MOVES
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
   return waits === null ? [summary] : [summary, `some moves are blocked: ${waits}`]
-}
-
-/**
- * Describes how much a lower size limit will evict. Only the byte count is reliable: the forecast's entry count and duration assume
- * average-sized entries, but the least used entries may be much smaller or larger.
- */
-function explainLimit({ forecast }: ClusterView): string[] {
-  if (forecast === undefined) return []
-  const { bytes, ms } = forecast
-  return bytes === 0
-    ? ['nothing will be evicted']
-    : [
-        `about ${humanBytes(bytes)} will be evicted; that takes about ${humanDuration(ms)}, or longer if the evicted entries are smaller than average`,
-      ]
 }
 
 /** Points out moves that the change calls for but that will not happen, because `--replace-after 0` disables automatic replica moves. */

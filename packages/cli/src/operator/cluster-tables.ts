@@ -1,5 +1,5 @@
 // Human-readable tables of nodes and shards, with faults in red.
-import type { CacheTotals } from '@quorate/page'
+import { type CacheTotals, totalSize } from '@quorate/page'
 import type { ListedNode, ShardSummary } from '../cluster-status.ts'
 import type { Screen } from '../context.ts'
 import { humanBytes } from './sizes.ts'
@@ -40,7 +40,8 @@ export function shardTable(shards: readonly ShardSummary[], color: boolean, scre
 }
 
 export function totalsTable(totals: CacheTotals, color: boolean): string {
-  const { keys, bytes, maxBytes, hits, misses, evictions, databases } = totals
+  const { keys, hits, misses, evictions, databases } = totals
+  const { bytes, maxBytes } = totalSize(totals)
   const hitRate = hits + misses === 0 ? '-' : `${((100 * hits) / (hits + misses)).toFixed(1)} %`
   const row = [String(keys), usage(bytes, maxBytes), hitRate, String(evictions)]
   const lines = databases.map((one) => `Redis database ${one.database}: ${usage(one.bytes, one.bytesMax)}\n`)

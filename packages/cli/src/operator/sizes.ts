@@ -26,14 +26,7 @@ export function sizesOf(nodes: readonly ListedNode[]): Sizes {
 export const bytesToCopy = (moves: readonly MoveView[], { ofShard }: Sizes): number =>
   moves.reduce((sum, { group, coming }) => sum + coming.length * ofShard(group), 0)
 
-const units = ['B', 'kB', 'MB', 'GB', 'TB'] as const
-
-/** Formats a human-readable size, such as `950 B`, `1.2 MB` or `120 MB`. */
-export function humanBytes(bytes: number): string {
-  const step = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3))
-  const count = bytes / 1000 ** step
-  return `${count < 10 && step > 0 ? count.toFixed(1) : count.toFixed(0)} ${units[step]}`
-}
+export { humanBytes } from '@quorate/page'
 
 /** Formats an approximate duration, such as `8 s`, `3 min` or `2.5 h`. */
 export function humanDuration(ms: number): string {

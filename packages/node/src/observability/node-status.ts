@@ -6,6 +6,7 @@ import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate
 import type { MapHolder } from '../control/members/map-holder.ts'
 import type { HostedReplica } from '../control/hosting/host-replica.ts'
 import type { NodeDeps } from '../lifecycle/node-deps.ts'
+import { slotSizesWithoutDatabases } from '../shard/database-quotas.ts'
 import type { ClientCounts } from './metrics.ts'
 import { databaseStatus } from './database-status.ts'
 import { memoryStatus } from './memory-status.ts'
@@ -43,11 +44,19 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     keys: shard?.state.stats.keys ?? 0,
     ...(shard === null ? noContent : contentStatus(shard)),
     ...(databases.length > 0 && { databases }),
+    ...(shard !== null && replica.isLeader && largestSlotOf(shard)),
     snapshotsInstalled: replica.snapshotsInstalled,
     stateHash: state.stateHash(),
     servesReads: raft.servesReads,
     ...(clockLeadMs > 0 && { clockLeadMs }),
   }
+}
+
+function largestSlotOf({ state }: NonNullable<HostedReplica['shard']>): Pick<ShardStatus, 'largestSlot'> {
+  const sizes = slotSizesWithoutDatabases(state)
+  return sizes.length === 0
+    ? {}
+    : { largestSlot: sizes.reduce((one, other) => (other.bytes > one.bytes ? other : one)) }
 }
 
 const noContent = {

@@ -1,5 +1,5 @@
 // Computes a shard's quota of the cluster's size limit (docs/internals/eviction.md).
-import { limits } from '@quorate/protocol'
+import { quotaOf } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../replication/group/host.ts'
 
@@ -15,8 +15,3 @@ export function byteLimitOf(
 ): number {
   return map.bytesMax === 0 ? 0 : quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
 }
-
-/** Returns the quota of `bytesMax` for a shard that owns `slots` slots. */
-export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
-  // Below `shardBytesMin`, the largest write would never fit, no matter how much was evicted.
-  Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))

@@ -13,6 +13,7 @@ import {
   pinnedDatabases,
   slotAt,
   slotOf,
+  type SlotSize,
   valueLength,
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES, type ShardState, type ShardStats } from '@quorate/state-machine'
@@ -31,6 +32,18 @@ export function statsWithoutDatabases(state: PinnedState): ShardStats {
   return bytes === 0
     ? stats
     : { ...stats, bytes: stats.bytes - bytes, pinnedBytes: stats.pinnedBytes - bytes }
+}
+
+const databaseSlots = new Set(pinnedDatabases.map(({ slot }) => slot))
+
+/** Returns the sizes of the slots that hold entries which count against the shard's own limit. */
+export function slotSizesWithoutDatabases(state: ShardState): SlotSize[] {
+  const sizes: SlotSize[] = []
+  state.forEachSlotSize((slot, all) => {
+    const bytes = databaseSlots.has(slot) ? all - state.pinnedBytesIn(slot) : all
+    if (bytes > 0) sizes.push({ slot, bytes })
+  })
+  return sizes
 }
 
 /** Returns the lowest size limit of the cluster with which the shard's databases are within their quotas. */

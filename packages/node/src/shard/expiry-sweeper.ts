@@ -132,7 +132,10 @@ export class ExpirySweeper {
 }
 
 /** Returns how many entries one sweep or eviction may remove: at most `entriesMax`, fewer if entries are large, but at least one. */
-export function removalBatchSize({ keys, bytes }: ShardStats, entriesMax: number): number {
+export function removalBatchSize(
+  { keys, bytes }: Pick<ShardStats, 'keys' | 'bytes'>,
+  entriesMax: number,
+): number {
   const averageBytes = Math.max(1, bytes / Math.max(1, keys))
   return Math.max(1, Math.min(entriesMax, Math.floor(REMOVED_BYTES / averageBytes)))
 }

@@ -1,8 +1,7 @@
 // Throttles eviction after the cluster's size limit is lowered, so that a shard keeps serving clients while it evicts the excess.
-import { type LimitForecast, limits } from '@quorate/protocol'
+import { type LimitForecast, limits, quotaOf } from '@quorate/protocol'
 import type { ShardStats } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
-import { quotaOf } from './byte-limit.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 
 /** Fraction by which a shard may exceed its limit while evictions are in progress. */
@@ -55,13 +54,21 @@ export class ShrinkThrottle {
 
 /** Predicts the effect on a shard of setting the cluster's size limit to `bytesMax`. */
 export function forecast(stats: ShardStats, bytesMax: number, shardBytesMin: number): LimitForecast {
-  const { slots, bytes, keys, pinnedBytes } = stats
+  const { slots, bytes, pinnedBytes } = stats
   const needed = pinnedBytes / PINNED_FRACTION
   // A shard always gets at least `shardBytesMin`, even if its slots would entitle it to less.
   const maxBytesLeast = needed <= shardBytesMin ? 0 : Math.ceil(needed * (limits.slots / slots))
   const limit = bytesMax === 0 ? Infinity : quotaOf(bytesMax, slots, shardBytesMin)
-  const excess = Math.max(0, bytes - limit)
+  return { maxBytesLeast, ...evictionCost(stats, Math.max(0, bytes - limit)) }
+}
+
+/** Estimates the entries and the time that one shard needs to evict `excess` bytes, from the average size of the entries. */
+export function evictionCost(
+  stats: Pick<ShardStats, 'keys' | 'bytes'>,
+  excess: number,
+): Pick<LimitForecast, 'bytes' | 'entries' | 'ms'> {
+  const { bytes, keys } = stats
   const entries = Math.ceil(excess / Math.max(1, bytes / Math.max(1, keys)))
   const ms = (entries / removalBatchSize(stats, fixed.evictEntries)) * SHRINK_PAUSE_MS
-  return { maxBytesLeast, bytes: excess, entries, ms: Math.round(ms) }
+  return { bytes: excess, entries, ms: Math.round(ms) }
 }

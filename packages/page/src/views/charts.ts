@@ -2,6 +2,7 @@
 import { bytes, formatCount, milliseconds, percent, timeOfDay } from '../format.ts'
 import { html, type Markup } from '../html.ts'
 import type { ClusterOverview, NodeOverview } from '../overview.ts'
+import { totalSize } from '../total-size.ts'
 import { hitRateOf, type Line, linesOf, rateOf, type Sample } from '../time-series.ts'
 import { Chart, type ChartProps } from './chart.ts'
 import { literal } from './parts.ts'
@@ -13,11 +14,12 @@ export function cacheCharts(samples: readonly Sample[]): Markup {
     name,
     values: samples.map(({ picture }) => valueOf(picture) ?? null),
   })
-  const { bytes: used = 0, maxBytes = 0 } = samples.at(-1)?.picture.totals ?? {}
+  const latest = samples.at(-1)?.picture.totals
+  const { bytes: used = 0, maxBytes = 0 } = latest == null ? {} : totalSize(latest)
   // Draw the limit only when usage is near enough, because a much higher limit would flatten the curve.
   const limit =
     maxBytes > 0 && used > maxBytes / 4
-      ? [{ ...line('limit', ({ totals }) => totals?.maxBytes), isLimit: true }]
+      ? [{ ...line('limit', ({ totals }) => totals && totalSize(totals).maxBytes), isLimit: true }]
       : []
   return chartGrid('All nodes', samples, [
     {
@@ -40,7 +42,11 @@ export function cacheCharts(samples: readonly Sample[]): Markup {
       lines: [line('p50', ({ activity }) => activity?.p50Ms), line('p99', ({ activity }) => activity?.p99Ms)],
     },
     { title: 'Keys', textOf: formatCount, lines: [line('keys', ({ totals }) => totals?.keys)] },
-    { title: 'Size', textOf: bytes, lines: [line('used', ({ totals }) => totals?.bytes), ...limit] },
+    {
+      title: 'Size',
+      textOf: bytes,
+      lines: [line('used', ({ totals }) => totals && totalSize(totals).bytes), ...limit],
+    },
     {
       title: 'Removals/s',
       textOf: formatCount,

@@ -3,6 +3,7 @@ import { bytes, formatCount, formatInteger, milliseconds, percent } from '../for
 import { html, type Markup } from '../html.ts'
 import { selectedNumber } from '../key-label.ts'
 import type { CacheTotals, ClusterOverview } from '../overview.ts'
+import { totalSize } from '../total-size.ts'
 import { linkTo } from '../route.ts'
 import { hitRateOf, rateOf, recentReads, type Sample } from '../time-series.ts'
 import { bar, type ViewProps } from './parts.ts'
@@ -20,6 +21,7 @@ export function Tiles({ picture, samples }: ViewProps): Markup {
   const operations = rateOf('reads', 'writes', 'nearHits')
   const recent = hitRateOf(recentReads(samples))
   const hitRate = recent ?? (totals && hitRateOf(totals))
+  const size = totals && totalSize(totals)
   const period = recent === null ? 'since the nodes started' : 'in the last minute'
   return html`<dl class="tiles">
       ${tile(
@@ -29,18 +31,18 @@ export function Tiles({ picture, samples }: ViewProps): Markup {
         trend((one) => one.totals?.keys),
       )}
       ${
-        totals === null || totals.maxBytes === 0
+        size === null || size.maxBytes === 0
           ? tile(
               'Size',
-              bytes(totals?.bytes ?? null),
+              bytes(size?.bytes ?? null),
               totals === null ? '' : 'no limit',
-              trend((one) => one.totals?.bytes),
+              trend((one) => one.totals && totalSize(one.totals).bytes),
             )
           : tile(
               'Size',
-              bytes(totals.bytes),
-              `${percent(totals.bytes / totals.maxBytes)} of ${bytes(totals.maxBytes)}`,
-              bar(totals.bytes / totals.maxBytes),
+              bytes(size.bytes),
+              `${percent(size.bytes / size.maxBytes)} of ${bytes(size.maxBytes)}`,
+              bar(size.bytes / size.maxBytes),
             )
       }
       ${tile(

@@ -28,8 +28,8 @@ export type Operation =
     }
   /** Transfers a shard's leadership to the node `to`, or by default to the most up-to-date replica. */
   | { readonly do: 'transfer'; readonly group: GroupId; readonly to?: string }
-  /** Queries a shard's leader for the effect of a new cluster-wide `maxBytes` on its shard. */
-  | { readonly do: 'forecast'; readonly group: GroupId; readonly maxBytes: number }
+  /** Queries a shard's leader for the effect of a new cluster-wide `maxBytes` on its shard. `withSlots` also asks for its `content`. */
+  | { readonly do: 'forecast'; readonly group: GroupId; readonly maxBytes: number; readonly withSlots?: true }
 
 /** A cluster change, for `cache.admin.plan` and `cache.admin.apply`. Settings that you omit stay as they are. */
 export interface PlanChange {
@@ -95,7 +95,12 @@ export type ShardChange =
 
 export type OperationAnswer =
   /** `view` is the cluster's current state. It is null after a `transfer`, which another node executes. */
-  | { readonly ok: true; readonly view: ClusterView | null; readonly forecast?: LimitForecast }
+  | {
+      readonly ok: true
+      readonly view: ClusterView | null
+      readonly forecast?: LimitForecast
+      readonly content?: ShardContent
+    }
   | { readonly ok: false; readonly code: OperationRefusal; readonly message: string }
 
 export type OperationRefusal =
@@ -116,7 +121,23 @@ export type OperationRefusal =
   | 'UNKNOWN'
   | 'OVERLOADED'
 
-/** The effect of a new `maxBytes` on one or all shards. */
+/** The number and size of a shard's entries. */
+export interface ShardContent {
+  readonly keys: number
+  readonly bytes: number
+  /** Omits empty slots. */
+  readonly slots: readonly SlotSize[]
+}
+
+/** The bytes of a slot that count against its shard's quota. */
+export interface SlotSize {
+  /** From 0 to 16,383. */
+  readonly slot: number
+  /** Leaves out the Redis databases 16 to 31. */
+  readonly bytes: number
+}
+
+/** The effect of a new `maxBytes`, or of slot moves, on one or all shards. */
 export interface LimitForecast {
   /** The smallest limit that still fits the entries with `evict: false`. */
   readonly maxBytesLeast: number
@@ -126,6 +147,10 @@ export interface LimitForecast {
   readonly entries: number
   /** Estimate of how long the evictions take, for entries of average size. */
   readonly ms: number
+  /** With slot moves: estimate of the bytes to evict if the slots move in the worst order. At least `bytes`. */
+  readonly peakBytes?: number
+  /** The shards that gave no sizes in time, and that the estimates leave out. */
+  readonly unknownShards?: readonly GroupId[]
 }
 
 /** The settings, nodes and moves of a cluster. A node of an older version omits newer fields. */
@@ -148,7 +173,7 @@ export interface ClusterView {
   readonly preferLeaders?: Labels
   /** Size above which the cluster evicts; 0 means no limit. */
   readonly maxBytes?: number
-  /** Present only when `maxBytes` changes. */
+  /** Present when `maxBytes` changes, and in a preview of slot moves under a size limit. */
   readonly forecast?: LimitForecast
   /** How long a node may be unreachable before it is replaced; if 0, replicas move only on request. */
   readonly replaceAfterMs: number

@@ -99,6 +99,12 @@ export class SlotContents {
     return filled
   }
 
+  /** Visits the slots that hold entries, in no particular order. */
+  forEachSize(visit: (slot: number, bytes: number) => void): void {
+    for (let index = 0; index < this.#used; index++)
+      if (this.#field(index, COUNT) > 0) visit(this.#slots[index] ?? 0, this.#field(index, BYTES))
+  }
+
   /** Returns the first slot at or above `slot` that holds entries, with their average size in bytes; null if there is none. */
   nextNonEmpty(slot: number): { readonly slot: number; readonly averageBytes: number } | null {
     for (let next = slot; next < this.#indexBySlot.length; next++) {

@@ -99,6 +99,12 @@ export class SlotTable {
     return this.#contents.has(slot) && this.isServed(slot) ? this.#contents.of(slot).pinnedBytes : 0
   }
 
+  forEachServedSize(visit: (slot: number, bytes: number) => void): void {
+    this.#contents.forEachSize((slot, bytes) => {
+      if (this.isServed(slot)) visit(slot, bytes)
+    })
+  }
+
   pinnedSlots(): number[] {
     const slots: number[] = []
     for (let slot = 0; slot < limits.slots && this.#pinnedBytes > 0; slot += 1)

@@ -1,9 +1,8 @@
 // Executes admin operations on the leader of the group that they concern: the meta group, or the shard named in a leadership transfer or
 // forecast.
-import { planFingerprint, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
+import { planFingerprint, changePlan, type MetaState, plannedOwners, type PlanResult } from '@quorate/cluster'
 import {
   type ClusterPlan,
-  type GroupId,
   type LimitForecast,
   limits,
   type MapNode,
@@ -17,7 +16,9 @@ import {
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
+import { slotSizesWithoutDatabases } from '../../shard/database-quotas.ts'
 import type { Replicas } from '../hosting/replicas.ts'
+import { type ForecastDeps, forecastLimit, forecastSlots } from './eviction-forecast.ts'
 import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
@@ -26,7 +27,7 @@ import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
 import type { Successors } from './successors.ts'
 
-export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'random'> {
+export interface OperationExecutorDeps extends ForecastDeps, Pick<NodeContext, 'random'> {
   readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly nodes: NodeViews
   readonly successors: Pick<Successors, 'transfer' | 'objectionTo'>
@@ -34,12 +35,8 @@ export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'r
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'state' | 'request'>
   readonly placement: Pick<Placement, 'view' | 'mayBeManual'>
-  /** Routes requests to shard leaders. */
-  readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-/** The number of shards queried concurrently for an eviction forecast. */
-const FORECAST_CONCURRENCY = 16
 const SECRET_BYTES = 32
 
 export const refusal = (code: OperationRefusal, message: string): OperationAnswer => ({
@@ -62,7 +59,9 @@ export class OperationExecutor {
     if (state === null || !state.open) return refusal('NO_LEADER', 'the cluster is still forming')
     try {
       if (operation.do === 'view')
-        return this.#withForecast(state, operation.change, this.#view(state, operation.change))
+        return operation.change === undefined
+          ? this.#view(state)
+          : await this.#preview(state, operation.change)
       if (operation.do === 'remove') return await this.#remove(state, operation)
       return await this.#change(state, operation)
     } catch (error) {
@@ -71,74 +70,55 @@ export class OperationExecutor {
     }
   }
 
-  #forecast({ group, maxBytes }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
-    const forecast = this.#deps.replicas.get(group)?.shard?.forecast(maxBytes) ?? null
-    if (forecast === null) return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
-    return { ok: true, view: null, forecast }
-  }
-
-  /**
-   * Adds an eviction forecast to the answer for a change of `maxBytes`, or refuses the change if the entries with `evict: false` would not
-   * fit. Returns other answers unchanged.
-   */
-  async #withForecast(
-    { map, plan }: MetaState,
-    change: PlanChange | undefined,
-    answer: OperationAnswer,
-  ): Promise<OperationAnswer> {
-    const { maxBytes } = change ?? {}
-    if (maxBytes === undefined || !answer.ok || answer.view === null) return answer
-    const shards = map.groups.flatMap(({ group }) => (group === META_GROUP ? [] : group))
-    const total = await this.#forecastOf(shards, maxBytes)
-    // Do not pass on a shard's NO_LEADER. It would make the router retry the whole operation, although the meta group has a leader.
-    if ('ok' in total)
-      return refusal('UNSAFE', `cannot estimate how much the new limit would evict: ${total.message}`)
-    const currentLimit = plan.plan.maxBytes ?? map.bytesMax
-    const isLess = maxBytes > 0 && (currentLimit === 0 || maxBytes < currentLimit)
-    if (isLess && maxBytes < total.maxBytesLeast) {
-      const reason =
-        'entries with evict: false may use only 10% of it, and each of the Redis databases 16 to 31 half'
-      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, got ${maxBytes}: ${reason}`)
+  #forecast({ group, maxBytes, withSlots }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
+    const shard = this.#deps.replicas.get(group)?.shard
+    const forecast = shard?.forecast(maxBytes)
+    if (shard == null || forecast == null)
+      return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
+    if (withSlots !== true) return { ok: true, view: null, forecast }
+    const { keys, bytes } = shard.state.stats
+    return {
+      ok: true,
+      view: null,
+      forecast,
+      content: { keys, bytes, slots: slotSizesWithoutDatabases(shard.state) },
     }
-    return { ...answer, view: { ...answer.view, forecast: total } }
   }
 
-  /** Queries each shard's leader for the effect of a new `maxBytes`. Resolves with the combined forecast, or with the first refusal. */
-  async #forecastOf(
-    shards: readonly GroupId[],
-    maxBytes: number,
-  ): Promise<LimitForecast | Extract<OperationAnswer, { ok: false }>> {
-    const { router } = this.#deps
-    let sum: LimitForecast = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
-    for (let at = 0; at < shards.length; at += FORECAST_CONCURRENCY) {
-      const some = shards.slice(at, at + FORECAST_CONCURRENCY)
-      const answers = await Promise.all(
-        some.map((group) => router.operate({ do: 'forecast', group, maxBytes })),
-      )
-      for (const answer of answers) {
-        if (!answer.ok) return answer
-        if (answer.forecast !== undefined) sum = mergeForecasts(sum, answer.forecast)
-      }
-    }
-    return sum
+  #view(state: MetaState): OperationAnswer {
+    return { ok: true, view: this.#deps.placement.view(state) }
   }
 
-  #view(state: MetaState, change: PlanChange | undefined): OperationAnswer {
+  /** Returns the view after a change, with a forecast if the change sets the size limit or lets slots move under one. */
+  async #preview(state: MetaState, change: PlanChange): Promise<OperationAnswer> {
     const { placement, settings } = this.#deps
-    if (change === undefined) return { ok: true, view: placement.view(state) }
-    const result = changePlan(state.map, state.plan.plan, change, state.slots, settings.shardBytesMin)
+    const { map, plan } = state
+    const result = changePlan(map, plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
     const blocker = this.#levelBlocker(state, result.plan, change)
     if (blocker !== null) return blocker
-    return { ok: true, view: placement.view(state, { ...state.plan, plan: result.plan }) }
+    const view = placement.view(state, { ...plan, plan: result.plan })
+    const currentLimit = plan.plan.maxBytes ?? map.bytesMax
+    const { maxBytes = currentLimit } = change
+    const isNew = change.maxBytes !== undefined
+    const isLess = maxBytes > 0 && (currentLimit === 0 || maxBytes < currentLimit)
+    const hasSlotMoves = maxBytes > 0 && (view.slots?.left ?? 0) > 0
+    const [ofLimit, ofSlots] = await Promise.all([
+      isNew ? forecastLimit(this.#deps, map, maxBytes, isLess ? 'required' : 'optional') : null,
+      hasSlotMoves && (isNew || change.shards !== undefined || change.paused === false)
+        ? forecastSlots(this.#deps, map, plannedOwners(map, result.plan.slots), { maxBytes, isNew })
+        : null,
+    ])
+    const objection = isLess && ofLimit !== null ? objectionToLowering(maxBytes, ofLimit) : null
+    // Do not pass on a shard's NO_LEADER. It would make the router retry the whole operation, although the meta group has a leader.
+    if (objection !== null) return refusal('UNSAFE', objection)
+    const forecast = ofSlots ?? ofLimit
+    return { ok: true, view: forecast === null ? view : { ...view, forecast } }
   }
 
   async #change(state: MetaState, operation: Extract<Operation, { do: 'change' }>): Promise<OperationAnswer> {
     const { maxBytes } = operation.change
-    const preview =
-      maxBytes === undefined
-        ? null
-        : await this.#withForecast(state, operation.change, this.#view(state, operation.change))
+    const preview = maxBytes === undefined ? null : await this.#preview(state, operation.change)
     if (preview?.ok === false) return preview
     const refused: OperationAnswer[] = []
     await this.#deps.meta.request({
@@ -156,7 +136,7 @@ export class OperationExecutor {
       const open = await this.#undoOpenChanges()
       if (open !== null) return open
     }
-    const now = this.#view(this.#deps.meta.state ?? state, undefined)
+    const now = this.#view(this.#deps.meta.state ?? state)
     const evicts = preview?.view?.forecast
     return evicts === undefined || !now.ok || now.view === null
       ? now
@@ -232,7 +212,7 @@ export class OperationExecutor {
     ).length
     if (hosted > 0) return refusal('UNSAFE', `${name} still hosts ${hosted} replicas: drain it first`)
     await this.#deps.meta.request({ type: 'removeNode', dirId: node.dirId })
-    return this.#view(this.#deps.meta.state ?? state, undefined)
+    return this.#view(this.#deps.meta.state ?? state)
   }
 
   /**
@@ -243,7 +223,7 @@ export class OperationExecutor {
     if (this.#deps.nodes.isActive(dirId))
       return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
     await this.#deps.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
-    return this.#view(this.#deps.meta.state ?? state, undefined)
+    return this.#view(this.#deps.meta.state ?? state)
   }
 
   #transfer({ group, to }: Extract<Operation, { do: 'transfer' }>): OperationAnswer {
@@ -268,13 +248,18 @@ export class OperationExecutor {
   }
 }
 
-/** Shards evict in parallel, so the combined duration is the maximum, not the sum. */
-const mergeForecasts = (sum: LimitForecast, one: LimitForecast): LimitForecast => ({
-  maxBytesLeast: Math.max(sum.maxBytesLeast, one.maxBytesLeast),
-  bytes: sum.bytes + one.bytes,
-  entries: sum.entries + one.entries,
-  ms: Math.max(sum.ms, one.ms),
-})
+/** A lower limit needs the answer of every shard, because the entries that are never evicted must still fit. */
+function objectionToLowering(
+  maxBytes: number,
+  { maxBytesLeast, unknownShards }: LimitForecast,
+): string | null {
+  if (unknownShards !== undefined)
+    return `cannot estimate how much the new limit would evict: no leader of shard ${unknownShards[0]} answered`
+  if (maxBytes >= maxBytesLeast) return null
+  const reason =
+    'entries with evict: false may use only 10% of it, and each of the Redis databases 16 to 31 half'
+  return `maxBytes must be at least ${maxBytesLeast}, got ${maxBytes}: ${reason}`
+}
 
 /**
  * Adds the secret with which nodes verify session grants. It is generated with the plan's first token and never changes, because a new

@@ -9,7 +9,7 @@ import {
   type PlanChange,
   serializePlan,
 } from '@quorate/protocol'
-import { createSeededRandom } from '@quorate/runtime'
+import { createRealTimers, createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf } from '../../../../cluster/test/placement-world.ts'
 import { NodeViews } from '../../../src/control/members/node-views.ts'
@@ -54,6 +54,7 @@ async function changed(
   const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
   const executor = new OperationExecutor({
     settings,
+    timers: createRealTimers(),
     random: createSeededRandom(1),
     nodes,
     levelRaiser,

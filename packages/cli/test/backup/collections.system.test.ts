@@ -329,7 +329,7 @@ test('a job queue is restored only if its database holds none of the selected ke
 test('a restore refuses a database or collection that cannot fit, before it writes anything', async () => {
   expect(await restore(collection(`${DB16}key`, 1, 9, MIB))).toMatchObject({
     code: 1,
-    err: expect.stringContaining('database 16 has 9.4 MB') as string,
+    err: expect.stringContaining('database 16 has 9.0 MiB') as string,
   })
   expect(await restore(collection('key', 1, 9, MIB))).toMatchObject({
     code: 1,
@@ -341,7 +341,7 @@ test('a restore refuses a database or collection that cannot fit, before it writ
 test('a nearly full database is reported, and the size limit cannot be lowered below the size that it needs', async () => {
   expect(await restore(collection(`${DB16}key`, 1, 7, MIB))).toMatchObject({ code: 0 })
   expect(node.measures().databases).toEqual([{ database: 16, bytes: shard()?.bytes, bytesMax: 8 * MIB }])
-  expect((await typed('doctor')).out).toContain('advice: Redis database 16 uses 7.3 MB of its 8.4 MB')
+  expect((await typed('doctor')).out).toContain('advice: Redis database 16 uses 7.0 MiB of its 8.0 MiB')
   await expect(cache.admin.plan({ maxBytes: 13 * MIB })).rejects.toThrow('databases 16 to 31')
   expect((await cache.admin.plan({ maxBytes: 15 * MIB })).forecast?.bytes).toBe(0)
   await expect

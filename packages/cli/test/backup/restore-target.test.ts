@@ -38,7 +38,7 @@ function clusterWith(...sizes: number[]) {
 it('a restore counts the other data of a database, unless the cluster is still freeing that data', async () => {
   const content = new RedisContent()
   content.databaseBytes.set(pinnedDatabases[0], 10 * MIB)
-  await expect(inspectTarget(clusterWith(12, 5), content)).rejects.toThrow('holds 5.2 MB of other data')
+  await expect(inspectTarget(clusterWith(12, 5), content)).rejects.toThrow('holds 5.0 MiB of other data')
   expect((await inspectTarget(clusterWith(12, 5, 1), content)).occupied.size).toBe(0)
 })
 

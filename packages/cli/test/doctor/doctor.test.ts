@@ -54,7 +54,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'databases have space',
     withDatabase(80e6, 100e6),
-    'Redis database 16 uses 80 MB of its 100 MB',
+    'Redis database 16 uses 76 MiB of its 95 MiB',
     '--max-bytes',
   ],
   [
@@ -66,7 +66,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
         shards: [shardStatus(2, 'leader', { databases: [{ database: 17, bytes: 80e6, bytesMax: 100e6 }] })],
       })),
     },
-    'Redis database 17 (1 in standalone mode) uses 80 MB of its 100 MB',
+    'Redis database 17 (1 in standalone mode) uses 76 MiB of its 95 MiB',
     '--max-bytes',
   ],
   [
@@ -347,11 +347,15 @@ test.each(titled)('the doctor check "%s" reports: %s', (check, what, hint, chang
 const leaderChecks = ['leaders are near', 'leaders can be preferred']
 /** The cases of these checks are in stability-checks.test.ts. */
 const stabilityChecks = ['links are stable', 'elections are rare']
+/** The cases of this check are in room.test.ts. */
+const roomChecks = ['shards have room']
 
 test.each(Object.keys(checks))(
   'the doctor check "%s" has a test case, and reports nothing for a healthy cluster',
   (check) => {
-    expect([...cases.map(([name]) => name), ...leaderChecks, ...stabilityChecks]).toContain(check)
+    expect([...cases.map(([name]) => name), ...leaderChecks, ...stabilityChecks, ...roomChecks]).toContain(
+      check,
+    )
     expect(checks[check]?.(infoWith())).toEqual([])
   },
 )
@@ -428,14 +432,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 33 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 34 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 33 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 34 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

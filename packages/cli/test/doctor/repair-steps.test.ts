@@ -73,7 +73,7 @@ function withLeaderFrom(firstIndex: number, freeBytes: number) {
 test.each([
   [10, 5e9, 'healthy', 1, []],
   [11, 12e9, 'degraded', 0, [/^wait/]],
-  [11, 5e9, 'degraded', 0, [/^free 8\.\d+ GB on the disk of n2/, /^wait/]],
+  [11, 5e9, 'degraded', 0, [/^free 8\.\d+ GiB on the disk of n2/, /^wait/]],
 ])(
   "if the leader's log begins at %i and a follower at 9 has %i bytes free, the cluster is %s and survives %i",
   (firstIndex, freeBytes, verdict, tolerance, advice) => {

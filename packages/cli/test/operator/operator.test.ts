@@ -18,7 +18,7 @@ import {
 const names = ['n1', 'n2', 'n3', 'n4']
 let terminal: Terminal
 
-/** Four nodes with two shards of 20 MB each; n4 hosts both. Draining it moves them to n1. */
+/** Four nodes with two shards of 19 MiB each; n4 hosts both. Draining it moves them to n1. */
 function fill({ cache }: Terminal): void {
   cache.map = shardMap([names, names], names)
   cache.reports = names.map((name, index) =>
@@ -50,7 +50,7 @@ const atTerminal = (answer: string | null): Terminal => {
 }
 
 describe('node', () => {
-  const consequence = 'n4 hosts 2 replicas, 40 MB; they will move to n1, n2. Then n4 can be stopped.\n'
+  const consequence = 'n4 hosts 2 replicas, 38 MiB; they will move to n1, n2. Then n4 can be stopped.\n'
 
   test('node drain shows the consequences, and drains only after a confirmation', async () => {
     const yes = atTerminal(' Yes')
@@ -86,7 +86,7 @@ describe('node', () => {
     const { code, out } = await terminal.type('node', 'drain', 'n4', '--dry-run')
     expect(code).toBe(10)
     expect(out).toBe(
-      `SHARD  MOVES    COPIES  WHY    STATE\n1      +n1 -n4  20 MB   drain  next\n2      +n2 -n4  20 MB   drain  next\n${consequence}`,
+      `SHARD  MOVES    COPIES  WHY    STATE\n1      +n1 -n4  19 MiB  drain  next\n2      +n2 -n4  19 MiB  drain  next\n${consequence}`,
     )
     expect((await terminal.type('node', 'undrain', 'n4', '--dry-run')).code).toBe(0)
     expect(terminal.cache.admin.requests).toEqual([])
@@ -97,7 +97,7 @@ describe('node', () => {
     const { code, err } = await terminal.type('node', 'drain', 'n4', '--yes', '--wait')
     expect(code).toBe(1)
     expect(err).toBe(
-      'n4 hosts 2 replicas, 40 MB. None can move: n4 cannot be emptied: shard 1 needs another node.\n' +
+      'n4 hosts 2 replicas, 38 MiB. None can move: n4 cannot be emptied: shard 1 needs another node.\n' +
         'not all moves finished: n4 cannot be emptied: shard 1 needs another node\n',
     )
   })
@@ -213,10 +213,10 @@ describe('rebalance', () => {
     admin.follows = ({ maxBytes }) => (maxBytes === undefined ? {} : { maxBytes, forecast })
     const { err } = await terminal.type('rebalance', 'set', '--max-bytes', '2gib', '--yes')
     expect(err).toContain(
-      'about 1.1 GB will be evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
+      'about 1.0 GiB will be evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
     )
     expect(admin.requests).toEqual([{ maxBytes: 2_147_483_648 }])
-    expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.1 GB')
+    expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.0 GiB')
   })
 
   test('rebalance apply --move and rebalance set send their arguments, and refuse invalid values', async () => {
@@ -279,12 +279,12 @@ describe('rebalance', () => {
       waits: 'n10 is lost',
     }
     expect((await terminal.type('rebalance', 'status')).out)
-      .toBe(`NODE  STATE  REPLICAS  BYTES  DRAINED  LABELS
-n1    up     2         40 MB  drained  zone=a
+      .toBe(`NODE  STATE  REPLICAS  BYTES   DRAINED  LABELS
+n1    up     2         38 MiB  drained  zone=a
 n10   lost   2         0 B
 
 SHARD  MOVES    COPIES  WHY    STATE
-2      +n1 -n4  20 MB   drain  under way
+2      +n1 -n4  19 MiB  drain  under way
 
 3 copies of each shard; 4 moves at once, no rate limit; lost nodes are replaced after 5 min
 blocked: n10 is lost
@@ -308,7 +308,7 @@ describe('waiting for moves', () => {
 
   test('without a terminal, --wait prints one line for each step, or one object with -o jsonl', async () => {
     expect((await terminal.type('node', 'drain', 'n3', '--yes', '--wait')).out).toBe(
-      '0 of 2 moves done, 0 B of 40 MB\n1 of 2 moves done, 20 MB of 40 MB\n2 of 2 moves done, 40 MB of 40 MB\ndone\n',
+      '0 of 2 moves done, 0 B of 38 MiB\n1 of 2 moves done, 19 MiB of 38 MiB\n2 of 2 moves done, 38 MiB of 38 MiB\ndone\n',
     )
     const { out } = await terminal.type('rebalance', 'status', '--watch', '-o', 'jsonl')
     const lines = out.trimEnd().split('\n')
@@ -325,7 +325,7 @@ describe('waiting for moves', () => {
     const [first = admin.current] = admin.way
     admin.way = [first, { ...first, next: first.next.map((move) => ({ ...move, coming: [] })) }]
     expect((await terminal.type('rebalance', 'status', '--watch')).out).toMatch(
-      /^0 of 2 moves done, 0 B of 40 MB\n2 of 2 moves done/,
+      /^0 of 2 moves done, 0 B of 38 MiB\n2 of 2 moves done/,
     )
   })
 

@@ -96,7 +96,7 @@ test("the dashboard's keys, size, hits and evictions match the activity of a cli
   expect(totals?.nearHits).toBeGreaterThan(0)
   const { out } = await quorate('status', '--endpoints', `127.0.0.1:${port}`)
   const [, count, evicted] =
-    /^KEYS +SIZE +HIT RATE +EVICTED\n(\d+) +\d+ MB of 25 MB +75\.0 % +(\d+)$/m.exec(out) ?? []
+    /^KEYS +SIZE +HIT RATE +EVICTED\n(\d+) +\d+ MiB of 24 MiB +75\.0 % +(\d+)$/m.exec(out) ?? []
   expect(Number(count) + Number(evicted), out).toBe(keys.length)
   await cache.delMany(keys)
 })

@@ -281,7 +281,7 @@ describe('/hot', () => {
     expect([code, durations]).toEqual([0, [10_000, 2000]])
     expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
     expect(out).toMatch(/^user:\\u001b\[2J\\u009b +30 +75\.0 %$/m)
-    expect(out).toMatch(/^film +1\.0 MB$/m)
+    expect(out).toMatch(/^film +977 KiB$/m)
   })
 
   test('`hot` prints the names that applications use, and stored names in JSON', async () => {

@@ -367,6 +367,7 @@ const NEEDS_AUTHORITY =
 
 /** The checks whose advice no scenario can follow, each with the reason. */
 export const withoutScenario: Readonly<Record<string, string>> = {
+  'shards have room': 'large-tag.system.test.ts follows the advice on a real node',
   'slots are assigned':
     'it reports a moment of the first start; while a first node is missing, doctor cannot connect',
   'nodes serve':

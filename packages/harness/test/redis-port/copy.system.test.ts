@@ -131,7 +131,7 @@ test('--check writes nothing, and lists the keys, the memory and the commands th
     refusals: expect.arrayContaining([expect.objectContaining({ key: `${'k'.repeat(60)}...` })]),
     warnings: [expect.stringContaining('functions')],
     missingCommands: expect.arrayContaining([{ name: 'geoadd', calls: 1 }]),
-    exceededLimits: [expect.stringContaining('may take 8.4 MB: half of --max-bytes')],
+    exceededLimits: [expect.stringContaining('may take 8.0 MiB: half of --max-bytes')],
   })
   expect(await runCopy('--check', url, quorate.url, '--prefix', 'big:')).toMatchObject({
     exceededLimits: [expect.stringContaining('free')],

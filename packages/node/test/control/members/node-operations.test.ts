@@ -118,7 +118,7 @@ describe('an operation', () => {
     expect(await cluster.wait(requested)).toMatchObject({ ok: true, view: { copies: 3 } })
   })
 
-  it('a change of maxBytes is refused as UNSAFE if a shard has no leader to forecast its evictions', async () => {
+  it('a lower maxBytes is refused as UNSAFE if a shard has no leader to forecast its evictions', async () => {
     const cluster = await started({ names: FOUR, shards: 4 })
     const replicasOf = (group: number): readonly string[] => hosts(cluster, group).map(({ name }) => name)
     const outside = FOUR.find((name) => !replicasOf(0).includes(name)) ?? ''

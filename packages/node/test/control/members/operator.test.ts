@@ -28,6 +28,7 @@ async function changed(
   known: readonly (number | null)[],
   plan = noPlan,
   change: PlanChange = { paused: true },
+  shardAnswer?: Promise<OperationAnswer>,
 ) {
   const self = dirId(1)
   const levelOf = (node: string): number | null => known[node === dirId(2) ? 0 : 1] ?? null
@@ -68,11 +69,13 @@ async function changed(
         return text === null ? 0 : proposed.push(text)
       },
     },
-    router: { operate: async () => ({ ok: true, view: null, forecast }) },
+    router: { operate: async () => shardAnswer ?? { ok: true, view: null, forecast } },
   })
   const answer = await executor.execute({ do: 'change', change })
   const seen = await executor.execute({ do: 'view', change })
   const codeOf = (one: OperationAnswer): string => (one.ok ? 'ok' : one.code)
+  if (answer.ok && shardAnswer !== undefined)
+    expect(seen).toMatchObject({ view: { forecast: { unknownShards: [1] } } })
   return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen) }
 }
 
@@ -189,5 +192,18 @@ describe("a node's copy of the plan", () => {
     holder.offer(planRecord(10, serializePlan({ ...emptyPlan, paused: true, level: LEVEL + 1 })))
     expect(heard).toEqual([5, 9, 10])
     expect(holder.record.plan.paused).toBe(true)
+  })
+})
+
+describe('while a shard has no leader', () => {
+  const limited = planRecord(7, serializePlan({ ...emptyPlan, maxBytes: 96 * MIB }))
+  const refused = Promise.resolve<OperationAnswer>({ ok: false, code: 'NO_LEADER', message: '' })
+  const silent = new Promise<OperationAnswer>(() => {})
+  it.each<readonly [string, PlanChange, Promise<OperationAnswer>, string]>([
+    ['a raise of the limit succeeds', { maxBytes: 128 * MIB }, refused, 'ok'],
+    ['a split does not wait for the shard', { shards: { do: 'split', shard: 1 } }, silent, 'ok'],
+    ['a lower limit is refused', { maxBytes: 64 * MIB }, refused, 'UNSAFE'],
+  ])('%s', async (_, change, answer, code) => {
+    expect(await changed([LEVEL, LEVEL], limited, change, answer)).toMatchObject({ code, seen: code })
   })
 })

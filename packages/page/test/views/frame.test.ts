@@ -24,7 +24,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
     healthy: {
       [TILES]: [
         'Keys 12,000 internal keys included',
-        'Size 64 MiB 50 % of 128 MiB',
+        'Size 82 MiB 55.4 % of 148 MiB',
         'Hit rate 75 % in the last minute',
         'Operations/s 850 50 writes/s',
         'Latency, p99 4.2 ms median 0.8 ms',

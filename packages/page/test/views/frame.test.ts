@@ -43,7 +43,7 @@ const contents: Readonly<Record<ViewName, Readonly<Record<SceneName, Content>>>>
         'Hit rate hits 75 %',
         'Latency p50 0.8 ms p99 4.2 ms',
         'Keys keys 12k',
-        'Size used 64 MiB limit 128 MiB',
+        'Size used 82 MiB limit 148 MiB',
         'Removals/s expired 4 evicted 3',
       ],
     },

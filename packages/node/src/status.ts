@@ -305,6 +305,8 @@ export interface ShardStatus extends Readonly<ShardCounts> {
   readonly bytesMax: number
   /** The Redis databases 16 to 31 that have entries in this shard. `bytes` and `pinnedBytes` include them. */
   readonly databases?: readonly DatabaseStatus[]
+  /** `bytesMax` when this replica last evicted as the leader. Absent if it has not. */
+  readonly bytesMaxAtEviction?: number
   /** The slot with the most bytes outside `databases`. Only a leader reports it. */
   readonly largestSlot?: SlotSize
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */

@@ -204,9 +204,7 @@ export class ShardMachine implements ShardState {
     return this.#slots.servedPinnedBytes(slot)
   }
 
-  forEachSlotSize(visit: (slot: number, bytes: number) => void): void {
-    this.#slots.forEachServedSize(visit)
-  }
+  readonly forEachSlotSize: ShardState['forEachSlotSize'] = (visit) => this.#slots.forEachServedSize(visit)
 
   pinnedSlots(): readonly number[] {
     return this.#slots.pinnedSlots()

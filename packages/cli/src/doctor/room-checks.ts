@@ -100,6 +100,9 @@ function fillsOf({ nodes, map }: ClusterInfo): ShardFill[] {
     const bytes = leader.bytes - databaseBytes(leader)
     // A replica counts only since its own start.
     const hasEvicted = quota > 0 && replicas.some(({ evictions }) => evictions > 0)
+    // Evictions under a smaller quota do not count, or the advice would outlast its cure.
+    const formerQuotas = replicas.flatMap(({ bytesMaxAtEviction }) => bytesMaxAtEviction ?? [])
+    const hasGrown = formerQuotas.length > 0 && Math.max(...formerQuotas) < quota
     return [
       {
         group,
@@ -107,7 +110,7 @@ function fillsOf({ nodes, map }: ClusterInfo): ShardFill[] {
         bytes,
         quota,
         largeSlot: largestSlot !== undefined && largestSlot.bytes >= LARGE_SLOT * bytes ? largestSlot : null,
-        isEvicting: hasEvicted && bytes >= SHARD_FULL * quota,
+        isEvicting: hasEvicted && !hasGrown && bytes >= SHARD_FULL * quota,
         hasEvictingDatabase:
           hasEvicted && databases.some((one) => one.policy !== undefined && one.bytes >= FULL * one.bytesMax),
       },

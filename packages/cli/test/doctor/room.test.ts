@@ -73,6 +73,11 @@ test('doctor names a shard that evicts in a cluster with room, its tag, and a hi
   expect(crowdedShards(cluster(() => full))).toEqual([])
 })
 
+test('doctor does not report a nearly full shard that has not evicted since its quota grew', () => {
+  const cured = { ...tagged, bytesMaxAtEviction: 16 * MIB }
+  expect(crowdedShards(cluster((group) => (group === 8 ? cured : {})))).toEqual([])
+})
+
 test('the advised weight doubles the room, however much the arriving slots hold', () => {
   fc.assert(
     fc.property(fc.nat(24 * MIB), (bytes) => {

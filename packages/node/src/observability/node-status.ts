@@ -21,6 +21,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     [...incarnations].map((one) => map.node(map.nodeOf(replica.group, one) ?? '')?.name ?? `?${one}`)
   const leader = raft.leader === null ? null : map.nodeOf(replica.group, raft.leader)
   const databases = databaseStatus(hosted, map.bytesMax)
+  const bytesMaxAtEviction = shard?.bytesMaxAtEviction ?? 0
   const clockLeadMs = replica.clockLeadMs()
   return {
     group: replica.group,
@@ -45,6 +46,7 @@ export function shardStatus(hosted: HostedReplica, map: MapHolder, durableIndex:
     ...(shard === null ? noContent : contentStatus(shard)),
     ...(databases.length > 0 && { databases }),
     ...(shard !== null && replica.isLeader && largestSlotOf(shard)),
+    ...(bytesMaxAtEviction > 0 && { bytesMaxAtEviction }),
     snapshotsInstalled: replica.snapshotsInstalled,
     stateHash: state.stateHash(),
     servesReads: raft.servesReads,

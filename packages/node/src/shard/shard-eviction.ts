@@ -54,6 +54,8 @@ export class ShardEviction implements EvictionQuota {
    * applied.
    */
   #termStart = Number.POSITIVE_INFINITY
+  /** The shard's limit when this replica last began to evict, or 0 if it never has. */
+  limitAtEviction = 0
 
   /** `pendingBytes` returns the growth that is admitted and not yet applied. */
   constructor(deps: ShardEvictionDeps, pendingBytes: () => number) {
@@ -125,6 +127,7 @@ export class ShardEviction implements EvictionQuota {
     const bytes = this.#excess()
     if (bytes === 0) return null
     const { stats } = this.#state
+    this.limitAtEviction = this.#limit
     const averageBytes = stats.bytes / Math.max(1, stats.keys)
     const count = Math.min(removalBatchSize(stats, fixed.evictEntries), Math.ceil(bytes / averageBytes))
     const isUrgent = this.#neededBytes > 0 || this.#stats.bytes > this.#limit * (1 + URGENT_EXCESS)

@@ -5,7 +5,6 @@ import {
   encodeSection,
   type EvictionPolicy,
   evictionPolicyOf,
-  type LimitForecast,
   limits,
   type ProgramAttempt,
   type RelaxedRead,
@@ -16,7 +15,6 @@ import {
 import type { ShardState } from '@quorate/state-machine'
 import type { LogEntry } from '@quorate/storage'
 import { byteLimitOf } from './byte-limit.ts'
-import { limitForDatabases, statsWithoutDatabases } from './database-quotas.ts'
 import { ShardEviction } from './shard-eviction.ts'
 import { WriteAdmission } from './write-admission.ts'
 import { executeRead, type ReadCallbacks } from './execute-read.ts'
@@ -47,7 +45,6 @@ import type { ReplicaBehaviour } from '../replication/group/replica-deps.ts'
 import { ScanQueue } from './scan-queue.ts'
 import { readStale } from './stale-read.ts'
 import type { StateHashes } from '../replication/group/state-hashes.ts'
-import { forecast } from './shrink-throttle.ts'
 import { ExpirySweeper } from './expiry-sweeper.ts'
 import { ShardWatch } from './watch/shard-watch.ts'
 import type { Watches } from './watch/watches.ts'
@@ -148,10 +145,8 @@ export class Shard implements ReplicaBehaviour {
   /**
    * Predicts the effect on this shard of setting the cluster's size limit to `maxBytes`. Returns null if this replica is not the leader.
    */
-  forecast(maxBytes: number): LimitForecast | null {
-    if (!this.replica.isLeader) return null
-    const own = forecast(statsWithoutDatabases(this.state), maxBytes, this.#host.settings.shardBytesMin)
-    return { ...own, maxBytesLeast: Math.max(own.maxBytesLeast, limitForDatabases(this.state)) }
+  get bytesMaxAtEviction(): number {
+    return this.#eviction.limitAtEviction
   }
 
   evictionPolicyOf(database: number): EvictionPolicy {

@@ -9,9 +9,11 @@ import {
   type OperationAnswer,
   type ShardMap,
 } from '@quorate/protocol'
+import type { ShardState } from '@quorate/state-machine'
 import type { NodeContext } from '../../base/context.ts'
 import { CancellableTimeouts } from '../../base/timeouts.ts'
-import { evictionCost } from '../../shard/shrink-throttle.ts'
+import { limitForDatabases, statsWithoutDatabases } from '../../shard/database-quotas.ts'
+import { evictionCost, forecast as forecastQuota } from '../../shard/shrink-throttle.ts'
 
 export interface ForecastDeps extends Pick<NodeContext, 'settings'> {
   readonly timers: Pick<NodeContext['timers'], 'after'>
@@ -27,6 +29,12 @@ const OPTIONAL_TIMEOUT_MS = 500
 type Answers = Map<GroupId, Extract<OperationAnswer, { ok: true }>>
 
 const noEvictions: LimitForecast = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
+
+/** Returns the answer of one shard's leader. */
+export function forecastShard(state: ShardState, maxBytes: number, shardBytesMin: number): LimitForecast {
+  const own = forecastQuota(statsWithoutDatabases(state), maxBytes, shardBytesMin)
+  return { ...own, maxBytesLeast: Math.max(own.maxBytesLeast, limitForDatabases(state)) }
+}
 
 /** Forecasts a new size limit with the slots where they are. If the answers are `optional`, slow shards count as unknown. */
 export async function forecastLimit(

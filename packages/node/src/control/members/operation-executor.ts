@@ -18,7 +18,7 @@ import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import { slotSizesWithoutDatabases } from '../../shard/database-quotas.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import { type ForecastDeps, forecastLimit, forecastSlots } from './eviction-forecast.ts'
+import { type ForecastDeps, forecastLimit, forecastShard, forecastSlots } from './eviction-forecast.ts'
 import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
@@ -72,9 +72,9 @@ export class OperationExecutor {
 
   #forecast({ group, maxBytes, withSlots }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
     const shard = this.#deps.replicas.get(group)?.shard
-    const forecast = shard?.forecast(maxBytes)
-    if (shard == null || forecast == null)
+    if (shard?.replica.isLeader !== true)
       return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
+    const forecast = forecastShard(shard.state, maxBytes, this.#deps.settings.shardBytesMin)
     if (withSlots !== true) return { ok: true, view: null, forecast }
     const { keys, bytes } = shard.state.stats
     return {

@@ -74,9 +74,8 @@ async function changed(
   const answer = await executor.execute({ do: 'change', change })
   const seen = await executor.execute({ do: 'view', change })
   const codeOf = (one: OperationAnswer): string => (one.ok ? 'ok' : one.code)
-  if (answer.ok && shardAnswer !== undefined)
-    expect(seen).toMatchObject({ view: { forecast: { unknownShards: [1] } } })
-  return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen) }
+  const unknownShards = seen.ok ? seen.view?.forecast?.unknownShards : undefined
+  return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen), unknownShards }
 }
 
 describe('a change of the plan', () => {
@@ -204,6 +203,10 @@ describe('while a shard has no leader', () => {
     ['a split does not wait for the shard', { shards: { do: 'split', shard: 1 } }, silent, 'ok'],
     ['a lower limit is refused', { maxBytes: 64 * MIB }, refused, 'UNSAFE'],
   ])('%s', async (_, change, answer, code) => {
-    expect(await changed([LEVEL, LEVEL], limited, change, answer)).toMatchObject({ code, seen: code })
+    expect(await changed([LEVEL, LEVEL], limited, change, answer)).toMatchObject({
+      code,
+      seen: code,
+      unknownShards: code === 'ok' ? [1] : undefined,
+    })
   })
 })

@@ -1,7 +1,7 @@
 // Decides which nodes `quorate dev` starts when it continues a cluster, whose members may have changed since the last start.
 import path from 'node:path'
 import { peekDirectory } from '@quorate/node'
-import type { DirId, ShardMap } from '@quorate/protocol'
+import { type DirId, isSuperseded, type ShardMap } from '@quorate/protocol'
 import { createRealDisk, lockHolder } from '@quorate/runtime'
 import { type DevOptions, host } from '../dev-addresses.ts'
 import { UsageError } from '../exit-code.ts'
@@ -79,7 +79,7 @@ export function describeMembers(stored: DevOptions, chosen: DevOptions, { map }:
     ...before.filter((name) => !now.includes(name)).map((name) => `${name} was removed, and stays removed`),
     ...now.filter((name) => !before.includes(name)).map((name) => `adding ${name}`),
     ...map.nodes
-      .filter(({ name }) => !now.includes(name))
+      .filter((node) => !now.includes(node.name) && !isSuperseded(node, map.nodes))
       .map(
         ({ name }) =>
           `${name} is a member that "quorate dev" does not run; start it yourself, or: quorate node drain ${name} --wait && quorate node remove ${name}`,

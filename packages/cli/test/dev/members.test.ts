@@ -1,6 +1,6 @@
 // The nodes that `quorate dev` starts after the members of its cluster have changed.
 import { expect, test } from 'vitest'
-import { chooseMembers, type StoredMembers } from '../../src/dev/members.ts'
+import { chooseMembers, describeMembers, type StoredMembers } from '../../src/dev/members.ts'
 import { numbersOf, planNodes } from '../../src/dev/plan.ts'
 import { freeDevPort } from '../support/shell.ts'
 
@@ -53,4 +53,12 @@ test('dev refuses a lower --nodes, and says how to shrink', async () => {
     message: expect.stringContaining('--nodes 2 conflicts'),
     hint: expect.stringContaining('quorate node drain'),
   })
+})
+
+test('dev names a member that runs elsewhere, but not the old directory of a wiped node', () => {
+  const wiped = { ...nodeOf(3), dirId: 'old', name: 'was-old' }
+  const map = { nodes: [...[1, 2, 3, 4].map(nodeOf), wiped], removed: [] }
+  expect(describeMembers(three, three, { map, directories: new Map() })).toEqual([
+    expect.stringContaining('n4 is a member that "quorate dev" does not run'),
+  ])
 })

@@ -289,7 +289,8 @@ export const scenarios: readonly Scenario[] = [
         'quorate rebalance pause',
         `quorate rebalance apply --move 1=${[target, ...(hosts ?? []).slice(1)].join()}`,
         kill(target),
-        2_000,
+        // During the first ten seconds, the advice is to wait for the node.
+        12_000,
         'quorate rebalance resume',
       )(operator)
     },

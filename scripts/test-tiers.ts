@@ -68,6 +68,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/control/hosting/cache-maintainer.test.ts',
   'node/test/control/hosting/node-replay.test.ts',
   'node/test/control/hosting/node-replicas.test.ts',
+  'node/test/control/members/leaders-under-load.test.ts',
   'node/test/control/members/level-raiser.test.ts',
   'node/test/control/members/node-healing.test.ts',
   'node/test/control/members/node-machines.test.ts',

@@ -34,6 +34,8 @@ export {
   type LeaderView,
   type LedShard,
   type NodeLoad,
+  isBusyLeader,
+  isCpuSaturated,
   planTransfer,
   type PlannedTransfer,
 } from './plan-transfer.ts'

@@ -1,5 +1,9 @@
 // Plans a node's leadership transfers. Leaders are colocated on one node while it has spare capacity, and spread out when it becomes busy.
 // If the plan prefers some nodes, leaders return to those nodes first, and are balanced only among nodes that are equally preferred.
+//
+// Under a steady load the transfers of `auto` end (decision 29). Shedding lowers the sum of the squares of the nodes' work, and colocating
+// raises the sum of the squares of their leader counts. Neither undoes the other: nodes colocate for lack of load only while no node is
+// busy, and only if the receiver stays far from busy, and a node sheds nothing within a machine on which nodes colocate for lack of CPU.
 import type { DirId, LeaderPolicy, NodeUtilization } from '@quorate/protocol'
 
 /** The load that a node reports for itself. */
@@ -21,6 +25,12 @@ export interface LeaderView {
   readonly rule: LeaderPolicy
   /** True if this node is drained, and so should lead no shards. */
   readonly isDrained: boolean
+  /** True if a node that leads shards has recently been busy. */
+  readonly wasAnyBusy: boolean
+  /** True if this node's machine has recently run out of CPU under such a load. */
+  readonly wasCpuSaturated: boolean
+  /** Returns a led shard's part of `own.time.work`. */
+  readonly workOf: (group: number) => number
   /** Returns true if the plan prefers the node as a leader. Null without a preference. */
   readonly isPreferred: ((node: DirId) => boolean) | null
   /** Returns how many leaderships may be transferred to the node at once. */
@@ -43,8 +53,6 @@ export interface LedShard {
 export interface PlannedTransfer {
   readonly groups: readonly number[]
   readonly to: DirId
-  /** True if the transfer relieves a busy node. Its effect on the load shows only after a delay. */
-  readonly shedsLoad: boolean
 }
 
 /**
@@ -59,9 +67,21 @@ const DIFFERENCE_MIN = 2
 const BATCH_FRACTION = 1 / 16
 /** A node at or above this utilization is busy, and transfers leaderships to nodes with spare capacity. */
 const BUSY_PERCENT = 80
-/** A node has spare capacity if its utilization is at most this, and its machine has at least half a CPU free. */
-const SPARE_BUSY_PERCENT_MAX = 40
+/**
+ * A node has spare capacity if its utilization is this much below the sender's, and its machine has half a CPU free. Utilization says no
+ * more than that, because a node with little work fills its time with smaller batches.
+ */
+const SPARE_PERCENT_MIN = 5
 const SPARE_CPU_PERCENT_MIN = 50
+/**
+ * The receiver of a shard must stay below the sender's former work by half of the shard's work, or by this fraction of the sender's work.
+ * Any margin narrows the difference between the two nodes. This one also keeps errors of measurement from sending the shard back.
+ */
+const MARGIN_FRACTION = 0.15
+/** A shard with more than this fraction of its node's work is never shed, because it would only make the next node busy. */
+const HOT_SHARD_FRACTION = 2 / 3
+/** Shedding less than this fraction of a node's work is not worth a pause of writes, and would follow the noise of the measurement. */
+const RELIEF_FRACTION_MIN = 0.05
 /** Two nodes colocate their leaders if their combined utilization is at most this, which keeps the receiver well below `BUSY_PERCENT`. */
 const COLOCATE_BUSY_PERCENT = 50
 /**
@@ -100,12 +120,41 @@ function planBalancing(view: LeaderView): PlannedTransfer | null {
   // Also balance evenly if an older node is present, because it always evens out leaders and would hand back any surplus.
   if (rule === 'even' || [own, ...others.values()].some(({ time }) => time === null))
     return pickTransfer(view, lessLoaded, 'spread')
-  const relieving =
-    rule === 'auto' && isBusy(own) ? lessLoaded.filter(([, load]) => hasSpareCapacity(load)) : []
-  const relief = pickTransfer(view, relieving, 'spread')
-  return relief === null
-    ? pickTransfer(view, colocationTargets(view), 'colocate')
-    : { ...relief, shedsLoad: true }
+  const relief = rule === 'auto' && shouldShed(view) ? planShedding(view) : null
+  return relief ?? pickTransfer(view, colocationTargets(view), 'colocate')
+}
+
+/** A loaded node also sheds while another node is busy, because the busy node may share shards only with loaded nodes. */
+const shouldShed = ({ own, others }: LeaderView): boolean =>
+  (own.time?.busyPercent ?? 0) > COLOCATE_BUSY_PERCENT && [own, ...others.values()].some(isBusyLeader)
+
+/** Relieves this node, by a transfer to the node with the least work that can take some of its shards. */
+function planShedding(view: LeaderView): PlannedTransfer | null {
+  const { own, others } = view
+  // A node of 0.7.0 sheds by leader counts, and could hand back a shard that was shed by work. Beside such a node, every shard counts as 1.
+  const isWeighed = [own, ...others.values()].every(({ time }) => time?.work !== undefined)
+  const workAt = ({ leads, time }: NodeLoad): number => (isWeighed ? (time?.work ?? 0) : leads)
+  const targets = [...others]
+    .filter(([, load]) => isMeasured(load) && hasSpareCapacity(view, load))
+    .toSorted(([, one], [, other]) => workAt(one) - workAt(other))
+  if (!isMeasured(own) || targets.length === 0) return null
+  const heaviestFirst = [...view.shards()]
+    .map(({ group, successors }) => ({ group, successors, work: isWeighed ? view.workOf(group) : 1 }))
+    .filter(({ work }) => work <= HOT_SHARD_FRACTION * workAt(own))
+    .toSorted((one, other) => other.work - one.work)
+  for (const [to, load] of targets) {
+    const groups: number[] = []
+    let relief = 0
+    for (const { group, successors, work } of heaviestFirst) {
+      const difference = workAt(own) - workAt(load) - 2 * relief
+      const margin = Math.min(work / 2, MARGIN_FRACTION * workAt(own))
+      if (work + margin > difference || !successors.includes(to)) continue
+      groups.push(group)
+      relief += work
+    }
+    if (relief > RELIEF_FRACTION_MIN * workAt(own)) return batchOf(view, groups, to, Infinity)
+  }
+  return null
 }
 
 type NodeWithLoad = readonly [node: DirId, load: NodeLoad]
@@ -153,8 +202,12 @@ function pickTransfer(
       : purpose === 'leave'
         ? Infinity
         : transferQuota(view, leads)
+  return batchOf(view, groups, to, limit)
+}
+
+function batchOf(view: LeaderView, groups: readonly number[], to: DirId, limit: number): PlannedTransfer {
   const count = Math.max(1, Math.min(limit, maxBatchSize(view), view.maxTransfersTo(to)))
-  return { groups: groups.slice(0, count), to, shedsLoad: false }
+  return { groups: groups.slice(0, count), to }
 }
 
 /**
@@ -184,27 +237,40 @@ function transferQuota(view: LeaderView, leads: number): number {
 }
 
 /** Returns the nodes that should take over this node's leaderships, best first. A target must be ahead of this node. */
-function colocationTargets({ self, own, others, rule }: LeaderView): NodeWithLoad[] {
+function colocationTargets(view: LeaderView): NodeWithLoad[] {
+  const { self, own, others, rule } = view
   return mostFirst(
     [...others].filter(
-      (other) => isAhead(other, [self, own]) && (rule === 'together' || shouldColocate(own, other[1])),
+      (other) => isAhead(other, [self, own]) && (rule === 'together' || shouldColocate(view, other[1])),
     ),
   )
 }
 
-function shouldColocate(own: NodeLoad, other: NodeLoad): boolean {
+function shouldColocate({ own, wasAnyBusy }: LeaderView, other: NodeLoad): boolean {
   if (own.time === null || other.time === null) return false
   return (
     (own.host === other.host && isCpuSaturated(own)) ||
-    own.time.busyPercent + other.time.busyPercent <= COLOCATE_BUSY_PERCENT
+    (!wasAnyBusy && own.time.busyPercent + other.time.busyPercent <= COLOCATE_BUSY_PERCENT)
   )
 }
 
 /** Whether the node's machine has almost no free CPU. */
-const isCpuSaturated = ({ time }: NodeLoad): boolean =>
+export const isCpuSaturated = ({ time }: Pick<NodeLoad, 'time'>): boolean =>
   time !== null && time.freeCpuPercent < SATURATED_FREE_CPU_PERCENT
 
-const isBusy = ({ time }: NodeLoad): boolean => time !== null && time.busyPercent >= BUSY_PERCENT
+const isBusy = ({ time }: Pick<NodeLoad, 'time'>): boolean =>
+  time !== null && time.busyPercent >= BUSY_PERCENT
 
-const hasSpareCapacity = ({ time }: NodeLoad): boolean =>
-  time !== null && time.busyPercent <= SPARE_BUSY_PERCENT_MAX && time.freeCpuPercent >= SPARE_CPU_PERCENT_MIN
+export const isBusyLeader = (load: Omit<NodeLoad, 'host'>): boolean => load.leads > 0 && isBusy(load)
+
+const isMeasured = ({ time }: NodeLoad): boolean => time?.work !== null
+
+function hasSpareCapacity({ own, wasCpuSaturated }: LeaderView, { time, host }: NodeLoad): boolean {
+  if (own.time === null || time === null) return false
+  // The machine may have free CPUs only because its leaders are colocated.
+  if (host === own.host && wasCpuSaturated) return false
+  return (
+    time.busyPercent <= own.time.busyPercent - SPARE_PERCENT_MIN &&
+    time.freeCpuPercent >= SPARE_CPU_PERCENT_MIN
+  )
+}

@@ -50,6 +50,9 @@ function viewOf(world: World, nodes: number, self: number): LeaderView {
     isDrained: false,
     isPreferred: null,
     returning: () => [],
+    wasAnyBusy: false,
+    wasCpuSaturated: false,
+    workOf: () => 1,
     maxTransfersTo: () => Infinity,
     shards: () => shards,
   }
@@ -204,7 +207,7 @@ describe('the planner of leadership transfers', () => {
       }
     }
     expect(planTransfer(young([IDLE, IDLE], 5))).toBe(null)
-    expect(planTransfer(young([BUSY, IDLE], 0))).toEqual({ groups: [0], to: 'n1', shedsLoad: true })
+    expect(planTransfer(young([BUSY, IDLE], 0))).toEqual({ groups: [0], to: 'n1' })
   })
 
   it('leadership goes only to successors with a known leader count, and a drained node transfers even to a busier node', () => {
@@ -222,6 +225,9 @@ describe('the planner of leadership transfers', () => {
       isDrained: false,
       isPreferred: null,
       returning: () => [],
+      wasAnyBusy: false,
+      wasCpuSaturated: false,
+      workOf: () => 1,
       maxTransfersTo: () => 1,
       shards: () => shards,
     } as const

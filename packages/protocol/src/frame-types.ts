@@ -123,7 +123,7 @@ export const peerFrameTypes = {
   excluded: 0x4e,
   /** MessagePack `[command (bin, at most 69,632 bytes)]`, for the meta group's leader */
   metaReport: 0x4f,
-  /** MessagePack `[groups led]` or `[groups led, busyPercent, freeCpuPercent]` */
+  /** MessagePack `[groups led]` or `[groups led, busyPercent, freeCpuPercent, work?]` */
   load: 0x50,
   /** MessagePack `[epoch, JSON text (at most 1 MiB)]` */
   plan: 0x51,

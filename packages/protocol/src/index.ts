@@ -235,6 +235,7 @@ export {
   PEER_CERTIFICATE_EXPIRY,
   peerFeatures,
   PEER_SPACE_REPORTS,
+  PEER_WORK_REPORTS,
 } from './levels.ts'
 export { levelOfKeys, levelOfPayload } from './section/payload-level.ts'
 

@@ -41,6 +41,8 @@ export const PEER_LONG_LOGS: number = SINCE_0_8_BIT
 export const PEER_SPACE_REPORTS: number = SINCE_0_8_BIT
 /** The node reads `hasExpiredCertificate` in the answer to a heartbeat. Releases up to 0.7.0 would close the link. */
 export const PEER_CERTIFICATE_EXPIRY: number = SINCE_0_8_BIT
+/** The node reads `work` in a `load` frame. Releases up to 0.7.0 would close the link. */
+export const PEER_WORK_REPORTS: number = SINCE_0_8_BIT
 /** A node advertises its level in the high bits of `features`, as a multiple of this unit. */
 const LEVEL_UNIT = 2 ** 20
 /** The bits 12 to 18 hold the level that the node knows its cluster to have. Releases up to 0.6.0 neither set nor read them. */

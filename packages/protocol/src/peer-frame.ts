@@ -17,6 +17,11 @@ export interface NodeUtilization {
   readonly busyPercent: number
   /** The idle CPU capacity of the node's machine; 150 means one and a half cores. */
   readonly freeCpuPercent: number
+  /**
+   * The work of the shards that the node leads, in reads per second; a write counts as several reads. Null if the node has no current
+   * measurement. Missing unless both nodes announce `PEER_WORK_REPORTS`.
+   */
+  readonly work?: number | null
 }
 
 /**

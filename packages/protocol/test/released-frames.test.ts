@@ -47,7 +47,8 @@ interface Direction {
 /** A node sends these frames only to a peer whose hello has their feature bit, because the last release refuses them. */
 function needsFeature(frame: object | null): boolean {
   const { type, hasExpiredCertificate } = (frame ?? {}) as { type?: string; hasExpiredCertificate?: true }
-  return type === 'space' || hasExpiredCertificate === true
+  const { time } = (frame ?? {}) as { time?: { work?: unknown } | null }
+  return type === 'space' || time?.work !== undefined || hasExpiredCertificate === true
 }
 
 /** A node reports such a position only to a peer with `PEER_LONG_LOGS`, and does not work beside other peers once its hello has one. */

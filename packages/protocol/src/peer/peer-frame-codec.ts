@@ -57,11 +57,19 @@ const snapshotId = text(1, 255)
 const stateHash = checked(text(1, 128), 'state hash is not lower-case hex', (hash) => HEX.test(hash))
 const slotMoves = converted<readonly SlotMove[], Uint8Array>(view, encodeSlotMoves, decodeSlotMoves)
 const percentages = record({ busyPercent: integer(0, 100), freeCpuPercent: u32 })
-/** A node that does not know its utilization leaves both fields out. */
-const utilization: Layout<NodeUtilization | null> = rest({
-  pack: (time) => (time === null ? [] : percentages.pack(time)),
-  unpack: (packed, field) =>
-    Array.isArray(packed) && packed.length === 0 ? null : percentages.unpack(packed, field),
+const percentagesAndWork = record({ busyPercent: integer(0, 100), freeCpuPercent: u32, work: nullable(u32) })
+/** A node that does not know its utilization leaves all fields out. */
+const utilization: Layout<NodeUtilization | null> = rest<NodeUtilization | null>({
+  pack: (time) => {
+    if (time === null) return []
+    return time.work === undefined
+      ? percentages.pack(time)
+      : percentagesAndWork.pack({ ...time, work: time.work })
+  },
+  unpack: (packed, field) => {
+    const length = Array.isArray(packed) ? packed.length : null
+    return length === 0 ? null : (length === 3 ? percentagesAndWork : percentages).unpack(packed, field)
+  },
 })
 
 const table: FrameTable<PeerFrame> = {

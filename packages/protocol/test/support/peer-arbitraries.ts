@@ -225,7 +225,12 @@ const rarePeerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
   fc.record({
     type: fc.constant('load' as const),
     leads: group,
-    time: fc.option(fc.record({ busyPercent: fc.nat(100), freeCpuPercent: group })),
+    time: fc.option(
+      fc.record(
+        { busyPercent: fc.nat(100), freeCpuPercent: group, work: fc.option(group) },
+        { requiredKeys: ['busyPercent', 'freeCpuPercent'] },
+      ),
+    ),
   }),
   fc.record({ type: fc.constant('addressHint' as const), dirId: identity, peerAddress: name }),
   fc.record({ type: fc.constant('plan' as const), epoch: natural, text: fc.string() }),

@@ -4,13 +4,15 @@
 // A node that is at least 10 % busy, and has run for 30 s, gives no leader to a process that is younger than 30 s, unless it is drained.
 import assert from 'node:assert/strict'
 import {
+  isBusyLeader,
+  isCpuSaturated,
   type LedShard,
   type NodeLoad,
   planTransfer,
   type PlannedTransfer,
   type TransferCause,
 } from '@quorate/cluster'
-import { type DirId, limits, META_GROUP } from '@quorate/protocol'
+import { type DirId, limits, META_GROUP, type NodeUtilization, PEER_WORK_REPORTS } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import type { Replica } from '../../replication/group/replica.ts'
@@ -19,11 +21,12 @@ import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../../replication/links/peer-transport.ts'
 import type { NodeSettings } from '../../base/settings.ts'
 import type { MapHolder } from './map-holder.ts'
-import { COLD_MS, type LoadReports } from './load-reports.ts'
+import { COLD_MS, type LoadReport, type LoadReports } from './load-reports.ts'
 import type { SuccessorOptions, Successors } from './successors.ts'
 import { CpuLoadMeter } from './cpu-load.ts'
 import { type LeaderPreferenceDeps, preferredNodes, ReturnBackoff } from './leader-preference.ts'
 import type { PlanHolder } from './plan-holder.ts'
+import { ShardWorkMeter } from './shard-work.ts'
 
 export interface BalancerDeps
   extends Pick<NodeContext, 'self' | 'now' | 'effort' | 'starvation'>, LeaderPreferenceDeps {
@@ -52,8 +55,10 @@ const FAILURE_BACKOFF_MS = 10_000
 const COOLDOWN_CHECKS = 20
 /** The minimum time that a leadership is kept before it is moved merely to lower costs. A recently started node is exempt. */
 const SETTLED_MS = 300_000
-/** The pause after a busy node has shed leaderships, because the effect on its load takes time to show. */
-const SHED_COOLDOWN_MS = 20_000
+/** For this long after any leading node was busy, nodes measure their shards' work, and do not colocate leaders for lack of load. */
+const BUSY_MEMORY_MS = 60_000
+/** The most work that a `load` frame can carry. */
+const WORK_MAX = 2 ** 32 - 1
 
 interface ReplicaScan {
   readonly led: readonly Replica[]
@@ -68,7 +73,7 @@ interface ReplicaScan {
  * Each shard's leader decides whether to transfer its leadership, because only it knows which voters could take over.
  *
  * Two nodes that check at the same moment may act on outdated load reports. That is rare because check intervals are randomized, and
- * harmless because a transfer requires leader counts that differ by at least two.
+ * harmless because a later transfer corrects the surplus.
  *
  * The meta group's leader is not balanced, because it does almost no work.
  */
@@ -77,14 +82,17 @@ export class LeaderBalancer {
   /** The mean interval between checks, in ms. 0 disables balancing. */
   readonly #everyMs: number
   readonly #time: CpuLoadMeter
+  readonly #work = new ShardWorkMeter()
   readonly #createdAt: number
   readonly #backoff: ReturnBackoff
   #nextCheckAt = 0
   #last: ReplicaScan | null = null
   /** True if this node gained or lost a leadership since the last tick. The next tick then sends a load report. */
   #changed = false
-  /** No transfer starts before this time. */
-  #pausedUntil = 0
+  /** When a node that leads shards was last seen busy. */
+  #anyBusyAt = -Infinity
+  /** When this node's machine last had no free CPU, within `BUSY_MEMORY_MS` of `#anyBusyAt`. */
+  #cpuSaturatedAt = -Infinity
   /** Invariant: at most one batch is in flight, and it has at least one group. An empty batch would set its node's batch size to 0. */
   #inFlight: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
   /**
@@ -115,17 +123,24 @@ export class LeaderBalancer {
     if (!due && !this.#changed) return
     this.#changed = false
     const { led, since, someAreBehind } = this.#scanReplicas(now)
-    const time = this.#time.read(now)
+    const cpu = this.#time.read(now)
+    this.#rememberLoad({ leads: led.length, time: cpu }, now)
+    const work = this.#measureWork(led, now)
+    const time = cpu === null ? null : withWork(cpu, work)
     // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
     // Withhold the load report while this node is drained or has an apply backlog, so that peers transfer no leaderships to it. A replica
     // with a backlog would not take over. After a certificate has expired, only the missing report holds back a node of 0.7.0.
     if (!someAreBehind && !isDrained && !eligibility.hasExpiredCertificate)
-      pairs.broadcastLater({ type: 'load', leads: led.length, time })
+      pairs.broadcastLater((features) => ({
+        type: 'load',
+        leads: led.length,
+        time: (features & PEER_WORK_REPORTS) === 0 ? cpu : time,
+      }))
     if (!due) return
     this.#scheduleCheck(now)
     this.#backoff.setPreference(preferLeaders)
-    if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
+    if (this.#waitsForTransfer(now)) return
     // A transfer is an election, which starved nodes may take seconds to finish, and their load reports say little.
     if (this.#deps.starvation.graceMs > 0 && !isDrained) return
     const isLoadedAndWarm = (time?.busyPercent ?? 0) >= LOADED_PERCENT && now - this.#createdAt >= COLD_MS
@@ -139,6 +154,9 @@ export class LeaderBalancer {
       others,
       rule,
       isDrained,
+      wasAnyBusy: this.#wasAnyBusy(now),
+      wasCpuSaturated: now - this.#cpuSaturatedAt < SETTLED_MS,
+      workOf: (group) => work?.get(group) ?? 0,
       isPreferred,
       maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
       shards: () => this.#shards(led, since, now, cause),
@@ -151,6 +169,29 @@ export class LeaderBalancer {
     if (isPreferred?.(transfer.to) === true && !isPreferred(self))
       for (const group of transfer.groups) this.#backoff.began(group, since.get(group) ?? now, now)
     this.#begin(transfer, now)
+  }
+
+  #rememberLoad(own: LoadReport, now: number): void {
+    const reports = [own, ...this.#deps.loads.valid().map(([, report]) => report)]
+    if (reports.some(isBusyLeader)) this.#anyBusyAt = now
+    if (this.#wasAnyBusy(now) && isCpuSaturated(own)) this.#cpuSaturatedAt = now
+  }
+
+  #wasAnyBusy(now: number): boolean {
+    return now - this.#anyBusyAt < BUSY_MEMORY_MS
+  }
+
+  /** Returns the work of each led shard, or null without a current measurement. A cluster without a busy node measures nothing. */
+  #measureWork(led: readonly Replica[], now: number): ReadonlyMap<number, number> | null {
+    if (!this.#wasAnyBusy(now) || this.#time.hasDropped) {
+      this.#work.reset()
+      return null
+    }
+    const states = led.flatMap(({ group }) => {
+      const state = this.#deps.replicas.get(group)?.shard?.state
+      return state === undefined ? [] : [[group, state] as const]
+    })
+    return this.#work.read(new Map(states), now)
   }
 
   /** Sets the next check half to one and a half intervals from now, so that nodes do not check at the same moment. */
@@ -228,15 +269,20 @@ export class LeaderBalancer {
     return failed
   }
 
-  #begin({ groups, to, shedsLoad }: PlannedTransfer, now: number): void {
+  #begin({ groups, to }: PlannedTransfer, now: number): void {
     assert(this.#inFlight === null, `transfers to ${to} begin during those to ${this.#inFlight?.to}`)
     assert(groups.length > 0, `the batch of transfers to ${to} is empty`)
     this.#inFlight = { to, groups, endsAt: now + TRANSFER_TIMEOUT_MS }
-    if (shedsLoad) this.#pausedUntil = now + SHED_COOLDOWN_MS
     for (const group of groups) {
       const replica = this.#deps.replicas.get(group)?.replica
       const voter = this.#deps.map.incarnationAt(group, to)
       if (replica !== undefined && voter !== null) replica.transferTo(voter)
     }
   }
+}
+
+function withWork(cpu: NodeUtilization, shards: ReadonlyMap<number, number> | null): NodeUtilization {
+  if (shards === null) return { ...cpu, work: null }
+  const total = [...shards.values()].reduce((sum, work) => sum + work, 0)
+  return { ...cpu, work: Math.min(WORK_MAX, total) }
 }

@@ -159,11 +159,16 @@ export class PeerTransport {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }
 
-  /** Broadcasts a non-urgent frame. If the nodes are idle, it waits for the next outgoing frame, to avoid waking them. */
-  broadcastLater(frame: PeerFrame): void {
-    for (const { link } of this.#peers.values())
+  /**
+   * Broadcasts a non-urgent frame, in the form that each peer's features allow. If the nodes are idle, the frame waits for the next
+   * outgoing frame, to avoid waking them.
+   */
+  broadcastLater(frameFor: (features: number) => PeerFrame): void {
+    for (const [node, { link }] of this.#peers) {
+      const frame = frameFor(this.acceptor.helloOf(node)?.features ?? 0)
       if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
       else link.send(frame)
+    }
   }
 
   /** Called at every tick of the node. */

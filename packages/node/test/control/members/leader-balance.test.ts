@@ -34,7 +34,7 @@ it('a node that is behind with applying does not announce its leader count, so i
       },
     },
     idleness,
-    pairs: { broadcastLater: (frame) => said.push(frame) },
+    pairs: { broadcastLater: (frameFor) => said.push(frameFor(0)) },
   })
   const poll = (): number => {
     now += 200
@@ -140,12 +140,12 @@ describe('the leaders of a cluster', () => {
     expect(leads(cluster)).toContain(6)
     const isShared = (): boolean => {
       const counts = leads(cluster)
-      return Math.max(...counts) === 4 && counts.reduce((sum, count) => sum + count) === 6
+      return Math.max(...counts) <= 3 && counts.reduce((sum, count) => sum + count) === 6
     }
     fraction = 1
     await cluster.until('another one helps', () => isShared(), 120_000)
     // No node is busy any more, and none has time for the work of two.
-    await cluster.run(60_000)
+    await cluster.run(70_000)
     expect(isShared(), leads(cluster).join()).toBe(true)
   })
 

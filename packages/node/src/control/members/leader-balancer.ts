@@ -26,7 +26,7 @@ import type { SuccessorOptions, Successors } from './successors.ts'
 import { CpuLoadMeter } from './cpu-load.ts'
 import { type LeaderPreferenceDeps, preferredNodes, ReturnBackoff } from './leader-preference.ts'
 import type { PlanHolder } from './plan-holder.ts'
-import { ShardWorkMeter } from './shard-work.ts'
+import { type ShardWork, ShardWorkMeter } from './shard-work.ts'
 
 export interface BalancerDeps
   extends Pick<NodeContext, 'self' | 'now' | 'effort' | 'starvation'>, LeaderPreferenceDeps {
@@ -126,7 +126,7 @@ export class LeaderBalancer {
     const cpu = this.#time.read(now)
     this.#rememberLoad({ leads: led.length, time: cpu }, now)
     const work = this.#measureWork(led, now)
-    const time = cpu === null ? null : withWork(cpu, work)
+    const time = withWork(cpu, work, 'most')
     // A drained node transfers away all its leaderships.
     const isDrained = plan.isDrained(self)
     // Withhold the load report while this node is drained or has an apply backlog, so that peers transfer no leaderships to it. A replica
@@ -150,13 +150,13 @@ export class LeaderBalancer {
     for (const node of this.#batchSizes.keys()) if (!others.has(node)) this.#batchSizes.delete(node)
     const transfer = planTransfer({
       self,
-      own: { leads: led.length, time, host: this.#machineOf(self) },
+      own: { leads: led.length, time: withWork(cpu, work, 'least'), host: this.#machineOf(self) },
       others,
       rule,
       isDrained,
       wasAnyBusy: this.#wasAnyBusy(now),
       wasCpuSaturated: now - this.#cpuSaturatedAt < SETTLED_MS,
-      workOf: (group) => work?.get(group) ?? 0,
+      workOf: (group) => work?.get(group)?.least ?? 0,
       isPreferred,
       maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
       shards: () => this.#shards(led, since, now, cause),
@@ -182,7 +182,7 @@ export class LeaderBalancer {
   }
 
   /** Returns the work of each led shard, or null without a current measurement. A cluster without a busy node measures nothing. */
-  #measureWork(led: readonly Replica[], now: number): ReadonlyMap<number, number> | null {
+  #measureWork(led: readonly Replica[], now: number): ReadonlyMap<number, ShardWork> | null {
     if (!this.#wasAnyBusy(now) || this.#time.hasDropped) {
       this.#work.reset()
       return null
@@ -281,8 +281,13 @@ export class LeaderBalancer {
   }
 }
 
-function withWork(cpu: NodeUtilization, shards: ReadonlyMap<number, number> | null): NodeUtilization {
+function withWork(
+  cpu: NodeUtilization | null,
+  shards: ReadonlyMap<number, ShardWork> | null,
+  bound: keyof ShardWork,
+): NodeUtilization | null {
+  if (cpu === null) return null
   if (shards === null) return { ...cpu, work: null }
-  const total = [...shards.values()].reduce((sum, work) => sum + work, 0)
+  const total = [...shards.values()].reduce((sum, work) => sum + work[bound], 0)
   return { ...cpu, work: Math.min(WORK_MAX, total) }
 }

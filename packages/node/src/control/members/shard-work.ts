@@ -15,31 +15,56 @@ interface Sample {
   readonly total: number
 }
 
-export class ShardWorkMeter {
+interface History {
   /** Invariant: `older` was taken at least `WINDOW_MS` before `newer`. */
-  #samples = new Map<number, { readonly older: Sample | null; readonly newer: Sample }>()
+  readonly older: Sample | null
+  readonly newer: Sample
+  /** The rate in the window that ended at `older`. */
+  readonly formerRate: number | null
+}
+
+/**
+ * A shard's work in the last two windows, in reads per second. The windows of two nodes differ, so a change of the whole load looks like an
+ * imbalance for a moment. A node therefore plans with its `least` work, and reports its `most`.
+ */
+export interface ShardWork {
+  readonly least: number
+  readonly most: number
+}
+
+export class ShardWorkMeter {
+  #histories = new Map<number, History>()
 
   /**
-   * Returns the work of each shard in reads per second, and forgets all other shards. Returns null while a shard is too new to be measured,
-   * because the node would seem to have less work than it has.
+   * Returns the work of each shard, and forgets all other shards. Returns null while a shard is too new to be measured, because the node
+   * would seem to have less work than it has.
    */
-  read(shards: ReadonlyMap<number, Counters>, now: number): ReadonlyMap<number, number> | null {
-    const before = this.#samples
-    const work = new Map<number, number>()
-    this.#samples = new Map()
+  read(shards: ReadonlyMap<number, Counters>, now: number): ReadonlyMap<number, ShardWork> | null {
+    const before = this.#histories
+    const work = new Map<number, ShardWork>()
+    this.#histories = new Map()
     for (const [group, { counts, lastVersion }] of shards) {
       const sample = { at: now, total: counts.hits + counts.misses + READS_PER_WRITE * lastVersion }
-      const known = before.get(group) ?? { older: null, newer: sample }
-      const samples = now - known.newer.at >= WINDOW_MS ? { older: known.newer, newer: sample } : known
-      this.#samples.set(group, samples)
-      if (samples.older !== null) work.set(group, IDLE_WORK + rateBetween(samples.older, sample))
+      const history = advance(before.get(group), sample)
+      this.#histories.set(group, history)
+      if (history.older === null) continue
+      const rate = rateBetween(history.older, sample)
+      const rates = [rate, history.formerRate ?? rate]
+      work.set(group, { least: IDLE_WORK + Math.min(...rates), most: IDLE_WORK + Math.max(...rates) })
     }
     return work.size === shards.size ? work : null
   }
 
   reset(): void {
-    this.#samples.clear()
+    this.#histories.clear()
   }
+}
+
+function advance(history: History | undefined, sample: Sample): History {
+  if (history === undefined) return { older: null, newer: sample, formerRate: null }
+  const { older, newer } = history
+  if (sample.at - newer.at < WINDOW_MS) return history
+  return { older: newer, newer: sample, formerRate: older === null ? null : rateBetween(older, newer) }
 }
 
 /** The counters of reads start again at 0 when a replica loads its state. */

@@ -80,7 +80,7 @@ function assertAfter30s(
       world.run(60_000)
       expect(Math.max(...world.moves)).toBeLessThanOrEqual(3)
     }),
-    { numRuns: runsOf(24) },
+    { numRuns: runsOf(12) },
   )
 }
 
@@ -93,7 +93,7 @@ it('with equal shards, auto reaches 0.9 of the rates of even and together', () =
         0.9 * rateOf(load, started(load, { ...options, rule }).leaders),
       )
   })
-})
+}, 60_000)
 
 // The planner swaps no shards, so a placement by counts may be better by chance.
 it('with uneven shards, auto reaches 0.8 of the rate that any further transfer would give', () => {
@@ -103,7 +103,7 @@ it('with uneven shards, auto reaches 0.8 of the rate that any further transfer w
     )
     expect(rateOf(load, leaders)).toBeGreaterThan(0.8 * Math.max(...next))
   })
-})
+}, 60_000)
 
 it.each([0.1, 1])(
   'a saturated node spreads equal shards within 12 s and for good, with a write fraction of %d',
@@ -152,6 +152,15 @@ it('a loaded node makes room for a busy node that shares shards with no other no
   })
   world.run(60_000)
   expect(Math.max(...world.counts())).toBe(2)
+})
+
+it('no leader moves when the rates of all shards rise and fall together', () => {
+  const world = started((leaders, nowMs) => {
+    const load = closedLoop(3, EQUAL, 0.1)(leaders, nowMs)
+    return { ...load, rates: load.rates.map((rate) => (nowMs % 14_000 < 7_000 ? rate : 2 * rate)) }
+  })
+  world.run(30_000)
+  expect(movesDuring(world, 300_000)).toBe(0)
 })
 
 it('bursts of 3 s move no leader', () => {

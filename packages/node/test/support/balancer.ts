@@ -18,8 +18,9 @@ export class TestBalancer extends LeaderBalancer {
 
   constructor(deps: TestBalancerDeps) {
     const loads = new LoadReports(deps)
-    const successors = new Successors({ ...deps, loads, peerHealth: healthyPeers })
-    super({ ...deps, loads, successors, eligibility: { hasExpiredCertificate: false } })
+    const eligibility = { hasExpiredCertificate: false }
+    const successors = new Successors({ ...deps, loads, eligibility, peerHealth: healthyPeers })
+    super({ ...deps, loads, successors, eligibility })
     this.loads = loads
   }
 }

@@ -2,7 +2,7 @@
 #   docker compose --file compose.yaml --file compose-ports.yaml up --detach
 # For other machines of a private network, set ADDRESS to this machine's address in that network.
 x-environment: &environment
-  QUORATE_REDIS_ADVERTISE: n1=${ADDRESS:-127.0.0.1}:7450,n2=${ADDRESS:-127.0.0.1}:7451,n3=${ADDRESS:-127.0.0.1}:7452
+  QUORATE_REDIS_ADVERTISE: n1=${ADDRESS:-127.0.0.1}:7475,n2=${ADDRESS:-127.0.0.1}:7476,n3=${ADDRESS:-127.0.0.1}:7477
 
 services:
   n1:
@@ -12,6 +12,7 @@ services:
     ports:
       - ${ADDRESS:-127.0.0.1}:7400:7400
       - ${ADDRESS:-127.0.0.1}:7450:7450
+      - ${ADDRESS:-127.0.0.1}:7475:7460
       - ${ADDRESS:-127.0.0.1}:7600:7600
   n2:
     environment:
@@ -20,6 +21,7 @@ services:
     ports:
       - ${ADDRESS:-127.0.0.1}:7401:7400
       - ${ADDRESS:-127.0.0.1}:7451:7450
+      - ${ADDRESS:-127.0.0.1}:7476:7460
       - ${ADDRESS:-127.0.0.1}:7601:7600
   n3:
     environment:
@@ -28,4 +30,5 @@ services:
     ports:
       - ${ADDRESS:-127.0.0.1}:7402:7400
       - ${ADDRESS:-127.0.0.1}:7452:7450
+      - ${ADDRESS:-127.0.0.1}:7477:7460
       - ${ADDRESS:-127.0.0.1}:7602:7600

@@ -1,5 +1,6 @@
 # Three nodes on one machine, for applications in the same Compose network: `connect('quorate://n1:7400,n2:7400,n3:7400')`, or
-# redis://n1:7450. Prometheus there scrapes n1:7600, n2:7600 and n3:7600. For applications outside, add compose-ports.yaml.
+# redis://n1:7450, or n1:7460 for Redis clients in cluster mode. Prometheus there scrapes n1:7600, n2:7600 and n3:7600.
+# For applications outside, add compose-ports.yaml.
 x-node: &node
   image: quorate:0.8.0-dev
   # You build this image yourself. An image of that name in a registry would be somebody else's.
@@ -12,6 +13,9 @@ x-environment: &environment
   QUORATE_BOOTSTRAP: n1=n1:7500,n2=n2:7500,n3=n3:7500
   QUORATE_MAX_BYTES: 1GiB
   QUORATE_REDIS: 0.0.0.0:7450
+  QUORATE_REDIS_CLUSTER: 0.0.0.0:7460
+  # Leads cluster clients to their port, even if they start at 7450. List the nodes that you add, too.
+  QUORATE_REDIS_ADVERTISE: n1=n1:7460,n2=n2:7460,n3=n3:7460
 
 services:
   n1:

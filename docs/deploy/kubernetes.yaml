@@ -13,6 +13,7 @@ spec:
   ports:
     - { name: client, port: 7400 }
     - { name: redis, port: 7450 }
+    - { name: redis-cluster, port: 7460 }
     - { name: peer, port: 7500 }
     - { name: http, port: 7600 }
 ---
@@ -27,6 +28,7 @@ spec:
   ports:
     - { name: client, port: 7400 }
     - { name: redis, port: 7450 }
+    - { name: redis-cluster, port: 7460 }
 ---
 # A drain of machines takes one node at a time: with two down, no shard is served. This does not cover rollouts, scaling and
 # deleted pods.
@@ -103,6 +105,8 @@ spec:
             - { name: QUORATE_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7400' }
             - { name: QUORATE_PEER_ADVERTISE, value: '$(QUORATE_ID).$(POD_DOMAIN):7500' }
             - { name: QUORATE_REDIS, value: '0.0.0.0:7450' }
+            # Redis clients in cluster mode connect here, so that they follow the pods when you scale.
+            - { name: QUORATE_REDIS_CLUSTER, value: '0.0.0.0:7460' }
             - { name: QUORATE_HTTP, value: '0.0.0.0:7600' }
             # Further pods join through these three, so the list stays the same when you add nodes.
             - name: QUORATE_BOOTSTRAP
@@ -111,6 +115,7 @@ spec:
           ports:
             - { name: client, containerPort: 7400 }
             - { name: redis, containerPort: 7450 }
+            - { name: redis-cluster, containerPort: 7460 }
             - { name: peer, containerPort: 7500 }
             - { name: http, containerPort: 7600 }
           # A pod is not ready until /readyz has passed once, so rollouts and drains wait for its copies. That can take long, and a restart

@@ -105,9 +105,13 @@ test('compose-ports.yaml advertises the ports that it publishes', async () => {
     const redis = (settings['redisAdvertise'] as { name: string; address: string }[]).find(
       (one) => one.name === name,
     )
-    expect(settings).toMatchObject({ listen: '0.0.0.0:7400', redis: '0.0.0.0:7450' })
+    expect(settings).toMatchObject({
+      listen: '0.0.0.0:7400',
+      redis: '0.0.0.0:7450',
+      redisCluster: '0.0.0.0:7460',
+    })
     expect(ports).toEqual(
-      expect.arrayContaining([`${String(settings['advertise'])}:7400`, `${redis?.address}:7450`]),
+      expect.arrayContaining([`${String(settings['advertise'])}:7400`, `${redis?.address}:7460`]),
     )
   }
 })
@@ -165,9 +169,9 @@ describe('kubernetes.yaml', () => {
     expect((await settingsOfPod('quorate-0'))['labels']).toEqual({})
   })
 
-  test('the Service for clients leads to the client port and the Redis port of the ready pods', async () => {
-    const { listen, redis } = await settingsOfPod('quorate-0')
-    expect(forClients.spec.ports.map(({ port }) => `0.0.0.0:${port}`)).toEqual([listen, redis])
+  test('the Service for clients leads to the client port and the Redis ports of the ready pods', async () => {
+    const { listen, redis, redisCluster } = await settingsOfPod('quorate-0')
+    expect(forClients.spec.ports.map(({ port }) => `0.0.0.0:${port}`)).toEqual([listen, redis, redisCluster])
     expect(forClients.spec.publishNotReadyAddresses).toBeUndefined()
   })
 

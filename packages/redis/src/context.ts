@@ -14,6 +14,7 @@ import type { ClusterClient } from './cluster/cluster-client.ts'
 import type { Topology } from './cluster/topology.ts'
 import { TimeSlice } from './state/time-slice.ts'
 import type { Store, Watched } from './state/store.ts'
+import type { MapReaders } from './peers/map-readers.ts'
 import type { ScanCursors } from './peers/scan-cursors.ts'
 import type { SharedScripts } from './peers/shared-scripts.ts'
 import type { HeldBytes } from './state/transaction-memory.ts'
@@ -28,6 +29,8 @@ export interface ClientState extends KnownClient {
   version: RespVersion
   name: string
   library: string
+  /** The major version of the library, or 0 if it has not reported one. */
+  libraryMajor: number
   /** The stored number of the selected database, which is 16 to 31 in standalone mode. */
   database: number
   /** Invariant: `isStandalone` never changes, because the client's commands would reach other keys. */
@@ -70,6 +73,7 @@ export const newClient = (
   version: 2,
   name: '',
   library: '',
+  libraryMajor: 0,
   database: storedDatabase(0, settings),
   settings,
   queue: null,
@@ -118,6 +122,7 @@ export interface Context {
   readonly earlierAnswered?: () => Promise<void>
   /** Present only on the cluster-mode port. */
   readonly clusterClient?: ClusterClient
+  readonly mapReaders: MapReaders
   readonly cursors: ScanCursors
   readonly scripts: SharedScripts
   readonly largeMemory: LargeMemory

@@ -43,6 +43,10 @@ export class ScriptLru {
     }
   }
 
+  shas(): Iterable<string> {
+    return this.#sources.keys()
+  }
+
   clear(): void {
     this.#sources.clear()
     this.#bytes = 0

@@ -1,30 +1,36 @@
-// Clients in cluster mode find all keys after a node has restarted. Three ports in front of one node play the three nodes.
-import { type Cache, connect } from '@quorate/client'
+// Clients in cluster mode find all keys after a change of the nodes. Several ports in front of one node play the nodes.
+import { connect } from '@quorate/client'
 import { createNode } from '@quorate/node'
-import { openRedisServer, redisCodec, type RedisServer } from '@quorate/redis'
+import type { ShardMap } from '@quorate/protocol'
+import { createSharedState, openRedisServer, redisCodec, type RedisServer } from '@quorate/redis'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Cluster } from 'ioredis'
+import { Cluster, Redis } from 'ioredis'
 import { createCluster } from 'redis'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 
 const NAMES = ['n1', 'n2', 'n3']
+const JOINING = ['n4', 'n5', 'n6']
 const KEYS = Array.from({ length: 300 }, (_, at) => `key:${at}`)
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-restart-'))
 const node = createNode({ name: 'n1', dataDirectory: directory, shards: 1 })
+const shared = createSharedState()
+/** The ports' clock. A test moves it past their grace periods. */
+let nowMs = Date.now()
 const servers = new Map<string, RedisServer>()
 const ports = new Map<string, number>()
 
-/** Connects a client whose map shows the three nodes. */
-async function connectAsThree(): Promise<Cache> {
-  const cache = await connect(node.clientAddress, { codec: redisCodec })
-  const map = {
-    ...cache.shardMap(),
-    nodes: NAMES.map((name) => ({ name, dirId: name.repeat(16), clientAddress: name })),
-    groups: [{ group: 1, replicas: NAMES.map((name) => ({ node: name.repeat(16) })) }],
-  }
-  return Object.assign(cache, { shardMap: () => map })
+/** The map that the ports see. */
+let map: ShardMap
+
+function setMembers(names: readonly string[], leaving: readonly string[] = []): void {
+  map = {
+    ...node.portLink().shardMap(),
+    nodes: names.map((name) => ({ name, dirId: name.repeat(16), clientAddress: name })),
+    groups: [{ group: 1, replicas: names.map((name) => ({ node: name.repeat(16) })) }],
+    leaving: leaving.map((name) => name.repeat(16)),
+  } as unknown as ShardMap
 }
 
 async function start(name: string): Promise<void> {
@@ -35,7 +41,10 @@ async function start(name: string): Promise<void> {
     ownAddress: name,
     endpointOf: (other) => ({ host: '127.0.0.1', port: ports.get(other.name) ?? 0 }),
     isAway: (other) => !servers.has(other),
-    connect: connectAsThree,
+    connect: () => connect(node.clientAddress, { codec: redisCodec }),
+    contact: { ...node.portLink(), shardMap: () => map },
+    shared,
+    now: () => nowMs,
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
     failed: (error) => {
@@ -52,12 +61,13 @@ async function stop(name: string): Promise<void> {
   await server?.close()
 }
 
-beforeAll(async () => {
-  await node.start()
+beforeAll(() => node.start())
+beforeEach(async () => {
+  setMembers(NAMES)
   await Promise.all(NAMES.map(start))
 })
+afterEach(() => Promise.all([...servers.keys()].map(stop)))
 afterAll(async () => {
-  await Promise.all(NAMES.map(stop))
   await node.stop()
   rmSync(directory, { recursive: true })
 })
@@ -112,4 +122,45 @@ it.each([
   await client.flush()
   expect(await client.keys()).toEqual([])
   client.close()
+})
+
+it.each([
+  ['ioredis', ioredis],
+  ['node-redis', nodeRedis],
+])('%s with few keys misses no key, and follows a replacement of all nodes', async (_, open) => {
+  const client = await open()
+  const plain = new Redis(ports.get('n1') ?? 0, '127.0.0.1').on('error', () => undefined)
+  onTestFinished(() => (client.close(), plain.disconnect()))
+  await Promise.all(KEYS.map((key) => plain.set(key, 1)))
+  const work = async (): Promise<number> => {
+    nowMs += 1_000
+    await Promise.all(KEYS.slice(0, 20).flatMap((key) => [client.set(key), plain.get(key)]))
+    return client.masters()
+  }
+  await work()
+  await Promise.all(JOINING.map(start))
+  for (const leaving of [[], NAMES]) {
+    setMembers([...NAMES, ...JOINING], leaving)
+    expect(new Set(await client.keys())).toEqual(new Set(KEYS))
+    await expect.poll(work, { timeout: 10_000 }).toBe(6 - leaving.length)
+    await work()
+  }
+  await Promise.all(NAMES.map(stop))
+  expect(new Set(await client.keys())).toEqual(new Set(KEYS))
+})
+
+it('ioredis has one subscription for each sharded channel after a join', async () => {
+  const port = ports.get('n1') ?? 0
+  const cluster = new Cluster([{ host: '127.0.0.1', port }], { shardedSubscribers: true })
+  const plain = new Redis(port, '127.0.0.1')
+  onTestFinished(() => (cluster.disconnect(), plain.disconnect()))
+  const channels = KEYS.slice(0, 30)
+  await Promise.all(channels.map((key) => cluster.get(key)))
+  for (const channel of channels) await cluster.ssubscribe(channel)
+  await start('n4')
+  setMembers([...NAMES, 'n4'])
+  cluster.refreshSlotsCache()
+  const receivers = () => Promise.all(channels.map((channel) => plain.spublish(channel, '')))
+  await expect.poll(receivers, { timeout: 10_000 }).toContain(2)
+  await expect.poll(() => ((nowMs += 1_000), receivers()), { timeout: 10_000 }).toEqual(channels.map(() => 1))
 })

@@ -21,6 +21,7 @@ export class RedisPorts {
     },
     reachesLeader: () => this.#deps !== null && reachesLeader(this.#deps),
     members: () => (this.#deps === null ? [] : membersOf(this.#deps)),
+    shardMap: () => this.#deps?.map.map ?? null,
     clockAheadMs: () => this.#deps?.peerHealth.clockAheadMs() ?? null,
   }
 

@@ -1,4 +1,5 @@
 // The interface through which a node's Redis ports ask those of the other nodes (docs/internals/pubsub.md, "Requests between ports").
+import type { ShardMap } from '../shard-map.ts'
 
 /** Resolves with the response, which is empty if the node has nothing to report. */
 export type PortRequestHandler = (request: Uint8Array) => Promise<Uint8Array>
@@ -31,6 +32,8 @@ export interface ClusterContact {
   reachesLeader(): boolean
   /** Returns each member once, or none until the node has started. */
   members(): readonly ClusterMember[]
+  /** Returns the node's shard map, or null until it has one. */
+  shardMap(): ShardMap | null
   /** Returns how far the node's wall clock is ahead of the majority's in ms, or null while no majority reports. */
   clockAheadMs(): number | null
 }

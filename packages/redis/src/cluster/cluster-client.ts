@@ -1,29 +1,32 @@
-// Tracks which slots a cluster-mode client believes this node owns (docs/guide/from-redis.md, "Cluster mode").
+// Decides which keys a connection of the cluster port lists, and when it gets MOVED (docs/internals/redis-port.md, "Cluster clients").
 //
 // Client libraries reload the slot map only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would
-// never learn that a node is back, and would omit its keys from KEYS and SCAN forever.
+// never learn that a node has joined, is back or is leaving. A plain client fails a command that gets MOVED, so a connection first has to
+// show that it routes by slot.
 //
-// WATCH and the commands inside MULTI are never redirected, and EXEC only behind a redirected command on its slot. A client that sent
-// hardly any keys during an outage can miss the returned node's keys, and must reload the slots or reconnect before it lists keys.
+// WATCH and the commands inside MULTI are never redirected, and EXEC only behind a redirected command on its slot.
 import { ErrorReply } from '@quorate/commands'
 import { limits } from '@quorate/protocol'
-import { hasSlot, type SlotRange, slotsIn, type Topology } from './topology.ts'
+import { ExpectedSlots, REDIRECTS_TO_RELOAD } from './expected-slots.ts'
+import type { SlotHistory } from './slot-history.ts'
+import { hasSlot, hasUnreachableNode, type SlotRange, slotsIn, type Topology, unionOf } from './topology.ts'
 
-/**
- * Thresholds for detecting that a client routes by slot: how many distinct slots of this node it must use in a row. A non-routing client
- * would eventually reach `PROOF_SLOTS` by chance, so the higher `LATE_PROOF_SLOTS` applies to a client that has already sent a key of
- * another node.
- */
-const PROOF_SLOTS = 12
-const LATE_PROOF_SLOTS = 40
+/** A client routes if a plain client would have sent only expected slots with less than this probability: 12 slots, with three nodes. */
+const PROOF_CHANCE = 2e-6
+/** The same after a key that no map explains: 40 slots. A plain client would eventually reach `PROOF_CHANCE` by luck. */
+const LATE_PROOF_CHANCE = 1e-19
+/** The same if the client's host has loaded the slot map with the client's library: 4 slots. */
+const MAP_READER_CHANCE = 0.02
+/** While the client may expect more than this share of all slots here, a key is no evidence that it routes. */
+const EVIDENCE_SHARE_MAX = 0.9
 /**
  * After a MOVED, commands for the same slot are redirected too for this long. Otherwise pipelined commands would overtake the redirected
  * command.
  */
 const REDIRECT_MS = 1_000
 /**
- * The minimum time between redirects while the topology is unchanged. Redirects are still needed then, because a client may have given up
- * on a node that restarted too quickly to show up as a topology change.
+ * The time between series of redirects while the slot map is unchanged. Redirects are still needed then, because a client may have given up
+ * on a node that restarted too quickly to show up in the map.
  */
 const PAUSE_MS = 60_000
 /**
@@ -33,54 +36,88 @@ const PAUSE_MS = 60_000
  *
  * There is no grace period if the owner is known to have just come back.
  */
-const GRACE_MS = 2_000
+export const GRACE_MS = 2_000
+/** When a SCAN begins, the earlier scans of its connection count as abandoned if none has asked for a page for this long. */
+const SCAN_IDLE_MS = 60_000
+
+export interface ClusterClientDeps {
+  readonly history: SlotHistory
+  /** Resolves with true if the client's host has loaded the slot map from any node, with the client's library. It never rejects. */
+  readonly isMapReader: () => Promise<boolean>
+}
 
 export class ClusterClient {
+  readonly #deps: ClusterClientDeps
+  readonly #expected: ExpectedSlots
   /** A `plain` client sends every key to this node, and would not understand MOVED. */
   #kind: 'unknown' | 'routing' | 'plain' = 'unknown'
-  /** The slots of this node that the client has used in a row. For a routing client, the set is cleared whenever a node is unreachable. */
+  /** The expected slots that the client has used in a row. Empty for a routing client. */
   readonly #proof = new Set<number>()
-  /**
-   * The slots that this node advertised while another node was unreachable. They are kept until the client has learned that the node is
-   * back.
-   */
-  #borrowed: readonly SlotRange[] | null = null
+  /** The probability that a plain client would have used only expected slots, with as many slots as `#proof` has. */
+  #chance = 1
+  /** Null until this node has asked, which it does at most once for each slot map. */
+  #isMapReader: boolean | null = null
+  /** True if the client has loaded its map over this connection while a node was unreachable, as a library does after a failure. */
+  #reloadedInOutage = false
   /** When the client's recent run of commands for other nodes' slots began (`since`), and when the latest such command arrived (`at`). */
-  #foreign: { readonly since: number; readonly at: number; readonly topology: Topology } | null = null
-  #redirected: {
-    readonly slot: number
-    readonly at: number
-    readonly topology: Topology
-    readonly reply: ErrorReply
-  } | null = null
+  #foreign: { readonly since: number; readonly at: number } | null = null
+  #redirected: { readonly slot: number; readonly at: number; readonly reply: ErrorReply } | null = null
+  /** The slots of the current series of redirects. Invariant: at most `REDIRECTS_TO_RELOAD`. */
+  #series: number[] = []
+  /** The unfinished scans. Their slots never shrink, because the client chose its nodes before it began to scan. */
+  #scans: { count: number; at: number; ranges: readonly SlotRange[] } | null = null
+
+  constructor(deps: ClusterClientDeps, now: number) {
+    this.#deps = deps
+    this.#expected = new ExpectedSlots(deps.history, now)
+  }
 
   /** Returns the slots whose keys the client expects this node to list. When in doubt, it is better to list a key twice than to miss it. */
-  listedRanges(topology: Topology): readonly SlotRange[] {
-    return (hasUnreachableNode(topology) ? null : this.#borrowed) ?? topology.own?.ranges ?? []
+  listedRanges(topology: Topology, now: number): readonly SlotRange[] {
+    this.#follow(topology, now)
+    return this.#expected.ranges
+  }
+
+  /** Returns the slots for one page of a SCAN. Call `scanEnded` after the last page. */
+  scannedRanges(isFirstPage: boolean, topology: Topology, now: number): readonly SlotRange[] {
+    if (isFirstPage && now - (this.#scans?.at ?? now) >= SCAN_IDLE_MS) this.#scans = null
+    const { count = 0, ranges = [] } = this.#scans ?? {}
+    const all = unionOf([...ranges, ...this.listedRanges(topology, now)])
+    this.#scans = { count: count + Number(isFirstPage), at: now, ranges: all }
+    return all
+  }
+
+  scanEnded(): void {
+    if (this.#scans !== null && this.#scans.count > 1) this.#scans.count -= 1
+    else this.#scans = null
   }
 
   /** Records that this topology was sent to the client. */
-  learned(topology: Topology): void {
-    this.#borrowed = hasUnreachableNode(topology) ? (topology.own?.ranges ?? null) : null
-    if (this.#borrowed !== null && this.#kind === 'routing') this.#proof.clear()
+  learned(topology: Topology, now: number): void {
+    this.#follow(topology, now)
+    this.#expected.learned()
+    this.#reloadedInOutage = hasUnreachableNode(topology)
   }
 
   /** Records a command for this slot. Returns the MOVED error to reply with, or null if the command should run. */
   redirect(slot: number, topology: Topology, now: number): ErrorReply | null {
     const again = this.#redirected === null ? null : this.redirectAgain(slot, now)
     if (again !== null || topology.own === undefined) return again
+    this.#follow(topology, now)
     if (hasSlot(topology.own.ranges, slot)) {
-      this.#usedOwnSlot(slot, topology)
+      this.#addProof(slot)
+      this.#expected.usedOwnSlot(slot)
       return null
     }
-    this.#proof.clear()
-    if (this.#kind === 'unknown') this.#kind = this.#borrowed === null ? 'plain' : 'routing'
+    const isExpected = this.#expected.usedForeignSlot(slot)
+    if (this.#kind !== 'routing') this.#weighForeignSlot(slot, isExpected)
     if (this.#kind === 'plain') return null
+    const isGraceOver =
+      this.#foreignMs(now) >= GRACE_MS || (isExpected && this.#expected.wasBorrowed(slot, now - PAUSE_MS))
     const owner = topology.endpoints.find(({ ranges }) => hasSlot(ranges, slot))
-    if (owner === undefined || !this.#mayRedirect(topology, now)) return null
-    this.#borrowed = null
+    if (!this.#routes() || !isGraceOver || owner === undefined || !this.#addToSeries(slot, now)) return null
     const reply = new ErrorReply(`MOVED ${slot} ${owner.host}:${owner.port}`)
-    this.#redirected = { slot, at: now, topology, reply }
+    this.#redirected = { slot, at: now, reply }
     return reply
   }
 
@@ -90,29 +127,62 @@ export class ClusterClient {
     return last?.slot === slot && now - last.at < REDIRECT_MS ? last.reply : null
   }
 
-  #usedOwnSlot(slot: number, topology: Topology): void {
-    const needed = this.#kind === 'plain' ? LATE_PROOF_SLOTS : PROOF_SLOTS
-    // While this node owns all slots, receiving a key is no evidence that the client routes by slot.
-    if (this.#proof.size < needed && slotsIn(topology.own?.ranges ?? []) < limits.slots) this.#proof.add(slot)
-    if (this.#proof.size >= needed) {
-      this.#kind = 'routing'
-      this.#borrowed = null
+  #follow(topology: Topology, now: number): void {
+    if (!this.#expected.follow(topology, now)) return
+    this.#foreign = null
+    this.#series = []
+    this.#isMapReader ||= null
+  }
+
+  #addProof(slot: number): void {
+    if (this.#kind === 'routing' || this.#proof.has(slot)) return
+    const share = slotsIn(this.#expected.ranges) / limits.slots
+    if (share > EVIDENCE_SHARE_MAX) return
+    this.#proof.add(slot)
+    this.#chance *= share
+    if (this.#chance >= (this.#kind === 'plain' ? LATE_PROOF_CHANCE : PROOF_CHANCE)) return
+    this.#kind = 'routing'
+    this.#proof.clear()
+  }
+
+  #weighForeignSlot(slot: number, isExpected: boolean): void {
+    const hasIgnoredRedirect = this.#series.includes(slot)
+    if (isExpected && !hasIgnoredRedirect) return this.#addProof(slot)
+    this.#proof.clear()
+    this.#chance = 1
+    // If an older map explains the slot, the proof only starts again.
+    if (hasIgnoredRedirect || !hasSlot(this.#expected.ranges, slot)) this.#kind = 'plain'
+  }
+
+  /** The other nodes answer in the background, normally within the grace period. */
+  #routes(): boolean {
+    if (this.#kind === 'routing' || this.#reloadedInOutage) return true
+    if (this.#chance >= MAP_READER_CHANCE) return false
+    if (this.#isMapReader === null) {
+      this.#isMapReader = false
+      void this.#deps.isMapReader().then((isMapReader) => (this.#isMapReader ||= isMapReader))
     }
-    if (this.#kind === 'routing' && hasUnreachableNode(topology)) this.learned(topology)
+    return this.#isMapReader
+  }
+
+  /** Records a command for another node's slot, and returns for how long the client has been sending such commands. */
+  #foreignMs(now: number): number {
+    const earlier = this.#foreign
+    const since = earlier !== null && now - earlier.at < PAUSE_MS ? earlier.since : now
+    this.#foreign = { since, at: now }
+    return now - since
   }
 
   /**
-   * Rate-limits redirects. One MOVED makes a library reload the whole slot map, and more would only fail the pipelines that it has sent
-   * meanwhile.
+   * Returns false if the redirect would exceed the limit. Most libraries reload the whole map after one MOVED, and more would only fail the
+   * pipelines that they have sent meanwhile. The next MOVED therefore waits, which also keeps the order of the redirected slot.
    */
-  #mayRedirect(topology: Topology, now: number): boolean {
-    const earlier = this.#foreign
-    const since = earlier?.topology === topology && now - earlier.at < PAUSE_MS ? earlier.since : now
-    this.#foreign = { since, at: now, topology }
-    const last = this.#redirected
-    if (last?.topology === topology && now - last.at < PAUSE_MS) return false
-    return this.#borrowed !== null || now - since >= GRACE_MS
+  #addToSeries(slot: number, now: number): boolean {
+    const elapsedMs = now - (this.#redirected?.at ?? -Infinity)
+    if (elapsedMs >= PAUSE_MS) this.#series = []
+    if (elapsedMs < REDIRECT_MS || this.#series.length >= REDIRECTS_TO_RELOAD || this.#series.includes(slot))
+      return false
+    this.#series.push(slot)
+    return true
   }
 }
-
-const hasUnreachableNode = ({ endpoints }: Topology): boolean => endpoints.some(({ isAway }) => isAway)

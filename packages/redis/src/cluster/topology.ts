@@ -23,6 +23,17 @@ export const rangesWithin = (ranges: readonly SlotRange[], range: SlotRange): Sl
     .map(({ first, last }) => ({ first: Math.max(first, range.first), last: Math.min(last, range.last) }))
     .filter(({ first, last }) => first <= last)
 
+/** Returns the same slots as ranges that neither overlap nor touch, in ascending order. */
+export function unionOf(ranges: readonly SlotRange[]): SlotRange[] {
+  const union: SlotRange[] = []
+  for (const range of ranges.toSorted((one, other) => one.first - other.first)) {
+    const before = union.at(-1)
+    if (before === undefined || before.last + 1 < range.first) union.push(range)
+    else union.splice(-1, 1, { first: before.first, last: Math.max(before.last, range.last) })
+  }
+  return union
+}
+
 export interface NodeEndpoint {
   /** A Redis-style node id of 40 hex digits. */
   readonly id: string
@@ -42,6 +53,8 @@ export interface Topology {
   /** The cluster's size limit, in bytes; 0 means no limit. */
   readonly bytesMax: number
 }
+
+export const hasUnreachableNode = ({ endpoints }: Topology): boolean => endpoints.some(({ isAway }) => isAway)
 
 export interface TopologyDeps {
   /** Returns the address at which Redis clients reach a node. */

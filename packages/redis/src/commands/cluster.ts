@@ -64,7 +64,7 @@ const CLUSTER_DISABLED = 'ERR This instance has cluster support disabled'
 
 function cluster(
   [subcommand, ...args]: readonly Buffer[],
-  { topology, client, server, clusterClient }: Context,
+  { topology, client, server, clusterClient, mapReaders, now }: Context,
 ): Reply {
   if (
     client.settings.isStandalone ||
@@ -77,7 +77,8 @@ function cluster(
   if (['SLOTS', 'SHARDS', 'NODES'].includes(wanted)) {
     // This node would claim all slots. After an error, a client keeps its map and asks another node.
     if (server.isIsolated()) return isolated
-    clusterClient?.learned(topology())
+    clusterClient?.learned(topology(), now())
+    mapReaders.add(client)
   }
   switch (wanted) {
     case 'SLOTS':

@@ -89,6 +89,8 @@ function clientCommand([subcommand, ...rest]: readonly Buffer[], context: Contex
       return client.id
     case 'SETINFO':
       if (keywordOf(rest[0]) === 'LIB-NAME') client.library = parseClientName(rest[1])
+      if (keywordOf(rest[0]) === 'LIB-VER')
+        client.libraryMajor = Number(/^\d+/.exec(keywordOf(rest[1]))?.[0] ?? 0)
       return OK
     case 'NO-EVICT':
     case 'NO-TOUCH':

@@ -17,7 +17,10 @@ const usages: Readonly<Record<string, readonly [operands: string, purpose: strin
   'client|no-evict': ['ON|OFF', 'Has no effect.'],
   'client|no-touch': ['ON|OFF', 'Has no effect.'],
   'client|reply': ['ON|OFF|SKIP', 'Turns replies on or off, or leaves out the next reply.'],
-  'client|setinfo': ['LIB-NAME|LIB-VER <value>', "Names this connection's library. The version is not kept."],
+  'client|setinfo': [
+    'LIB-NAME|LIB-VER <value>',
+    "Names this connection's library. The version is not shown.",
+  ],
   'client|setname': ['<name>', 'Names this connection.'],
   'client|tracking': [
     'ON|OFF [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN|OPTOUT] [NOLOOP]',

@@ -3,6 +3,7 @@ import { bufferOf, CommandError, EMPTY_BUFFER, keywordOf, type Reply, unsupporte
 import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import { hasSlot } from '../cluster/topology.ts'
 import type { Command, Commands, Context } from '../context.ts'
+import { listedSlots } from '../keyspace/list-names.ts'
 import { failureOf } from '../protocol/failure-of.ts'
 import { Confirmations, encodeReply, PushReply } from '../protocol/reply.ts'
 import { help } from './help.ts'
@@ -97,7 +98,8 @@ const answersFor = (kind: TopicKind, name: Uint8Array, { server, topology }: Con
 
 async function channels(kind: TopicKind, pattern: Buffer | undefined, context: Context): Promise<Reply> {
   const names = await context.subscriber.client.topics(kind, pattern ?? null, scopeOf(kind, context))
-  return names.filter((name) => answersFor(kind, name, context)).map(bufferOf)
+  const slots = kind === 'sharded' ? listedSlots(context) : null
+  return names.filter((name) => slots === null || hasSlot(slots, slotOf(name))).map(bufferOf)
 }
 
 async function subscribers(kind: TopicKind, names: readonly Buffer[], context: Context): Promise<Reply> {

@@ -11,11 +11,12 @@ import {
   syntaxError,
 } from '@quorate/commands'
 import { databaseOfKey, limits, type ScanCursor, slotOf, isLongKey } from '@quorate/protocol'
+import { ALL_SLOTS, rangesWithin } from '../cluster/topology.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { countDatabase } from '../keyspace/count-keys.ts'
 import { flushKeys } from '../keyspace/flush.ts'
 import { matcherOf } from '../keyspace/glob.ts'
-import { type KeyFilter, listNames, reportedSlots } from '../keyspace/list-names.ts'
+import { type KeyFilter, listedSlots, listNames } from '../keyspace/list-names.ts'
 
 const COUNT = 10
 /** The number of slots with which a SCAN begins. */
@@ -55,6 +56,7 @@ async function scan([cursor = EMPTY_BUFFER, ...rest]: readonly Buffer[], context
     ...(Buffer.isBuffer(type) && { type: type.toString().toLowerCase() }),
   }
   const page = await pageFrom(context, cursor.toString('latin1'), count, filter)
+  if (page.cursor === '0') context.clusterClient?.scanEnded()
   return [page.cursor, await matching(context, page.names, matches)]
 }
 
@@ -84,6 +86,8 @@ async function pageFrom(
 ): Promise<{ readonly cursor: string; readonly names: readonly Buffer[] }> {
   const number = /^\d{1,16}$/.test(cursor) ? Number(cursor) : Number.NaN
   if (!Number.isSafeInteger(number)) throw new CommandError('ERR invalid cursor')
+  const slots =
+    context.clusterClient?.scannedRanges(number === 0, context.topology(), context.now()) ?? ALL_SLOTS
   const position = await context.cursors.positionOf(number)
   const isResumed = position.after.length > 0
   const examinedMax = Math.max(EXAMINED_MIN, 10 * count)
@@ -92,11 +96,12 @@ async function pageFrom(
   const names: Buffer[] = []
   let examined = 0
   // The slots of other nodes would look empty, and make the ranges below far too wide.
-  const reported = reportedSlots(context).find(({ last }) => last >= position.slot)?.first ?? 0
+  const reported = slots.find(({ last }) => last >= position.slot)?.first ?? 0
   const start = isResumed ? position.slot : Math.max(position.slot, reported)
   for (let first = start, width = isResumed ? 1 : FIRST_SLOTS; ;) {
     const end = Math.min(limits.slots, first + width)
-    for await (const page of listNames(context, filter, [{ first, last: end - 1 }], position.after)) {
+    const ranges = rangesWithin(slots, { first, last: end - 1 })
+    for await (const page of listNames(context, filter, ranges, position.after)) {
       for (const name of page.names) names.push(name)
       examined += page.examined
       const stop = page.listedUpTo
@@ -137,7 +142,7 @@ async function randomKey(_: readonly Buffer[], context: Context): Promise<Reply>
     { first: start, last: limits.slots - 1 },
     { first: 0, last: start - 1 },
   ]) {
-    for await (const { names } of listNames(context, filter, [range]))
+    for await (const { names } of listNames(context, filter, rangesWithin(listedSlots(context), range)))
       if (sample.push(...names) >= RANDOMKEY_SAMPLE_SIZE) break
     if (sample.length >= RANDOMKEY_SAMPLE_SIZE) break
   }

@@ -12,6 +12,7 @@ import { type RawClient, slotOf } from '@quorate/protocol'
 import type { Timers } from '@quorate/runtime'
 import { Batcher } from '../batch/batcher.ts'
 import { ClusterClient } from '../cluster/cluster-client.ts'
+import type { SlotHistory } from '../cluster/slot-history.ts'
 import type { SlotRange, Topology } from '../cluster/topology.ts'
 import type { Context, Request } from '../context.ts'
 import { sparingPlaceholders } from '../multi/own-removals.ts'
@@ -32,12 +33,16 @@ import { jobOf } from './job-of.ts'
 import { type GuardedConnection, needsNoCluster, NO_TOKEN, RefusalGuard } from './refusal-guard.ts'
 import { startCall } from './start-call.ts'
 
-export interface DispatcherDeps extends Pick<Context, 'cursors' | 'scripts' | 'largeMemory' | 'now'> {
+export interface DispatcherDeps extends Pick<
+  Context,
+  'cursors' | 'mapReaders' | 'scripts' | 'largeMemory' | 'now'
+> {
   readonly timers: Timers
   readonly idleMs: () => number
   readonly clientPool: ClientPool
   readonly slowLog: SlowLog
   readonly commandStats: CommandStats
+  readonly slotHistory: SlotHistory
   readonly topologyOf: (cache: Cache) => Topology
   readonly plainTopologyOf: (cache: Cache) => Topology
   /** Returns the server information that a client with this token is allowed to see. */
@@ -351,7 +356,7 @@ export class Dispatcher implements JobOwner {
   }
 
   #newContext(cache: PooledCache): Context {
-    const { cursors, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
+    const { cursors, mapReaders, largeMemory, now, topologyOf, plainTopologyOf, serverInfoFor } = this.#deps
     const { client, subscriber, tracking } = this.#owner
     const server = serverInfoFor(this.#token)
     const topology = (): Topology => topologyOf(cache)
@@ -361,6 +366,7 @@ export class Dispatcher implements JobOwner {
     return {
       batcher,
       cursors,
+      mapReaders,
       scripts: this.#deps.scripts,
       largeMemory,
       now,
@@ -375,8 +381,15 @@ export class Dispatcher implements JobOwner {
       subscriber,
       tracking,
       cache,
-      ...(server.isCluster && { clusterClient: new ClusterClient() }),
+      ...(server.isCluster && { clusterClient: this.#clusterClient() }),
     }
+  }
+
+  /** A connection that changes its token keeps its slot map. */
+  #clusterClient(): ClusterClient {
+    const { slotHistory: history, mapReaders, now } = this.#deps
+    const isMapReader = (): Promise<boolean> => mapReaders.has(this.#owner.client)
+    return this.#context?.clusterClient ?? new ClusterClient({ history, isMapReader }, now())
   }
 }
 

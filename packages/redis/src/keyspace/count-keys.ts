@@ -6,14 +6,18 @@
 import { QuorateError } from '@quorate/client'
 import { EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { type DatabaseCount, databaseOfKey, isDataKind, slotOf } from '@quorate/protocol'
-import { ALL_SLOTS, type SlotRange } from '../cluster/topology.ts'
+import { ALL_SLOTS, rangesWithin, type SlotRange } from '../cluster/topology.ts'
 import type { Context } from '../context.ts'
-import { listNames, reportedSlots } from './list-names.ts'
+import { listNames } from './list-names.ts'
 
 /** A database of up to this many keys is listed if its count may include expired keys. */
 const EXACT_KEYS_MAX = 10_000
 /** If a MULTI has changed more slots than this after a DBSIZE, the whole database is listed. */
 const LISTED_SLOTS_MAX = 256
+
+/** A client can drop a key that two nodes list, but cannot correct a sum. A node therefore counts only its current slots. */
+const countedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[] =>
+  clusterClient === undefined ? ALL_SLOTS : (topology().own?.ranges ?? [])
 
 /** Resolves with the number of keys in the client's database. */
 export async function countDatabase(context: Context): Promise<number> {
@@ -22,7 +26,7 @@ export async function countDatabase(context: Context): Promise<number> {
   const changed = new Set([...(overlay?.values() ?? [])].map(({ key }) => slotOf(key)))
   if (changed.size > LISTED_SLOTS_MAX) return countListed(context, ALL_SLOTS)
   const listed = [...changed].toSorted((left, right) => left - right)
-  const slots = reportedSlots(context).flatMap((range) => without(range, listed))
+  const slots = countedSlots(context).flatMap((range) => without(range, listed))
   const counts = await cache
     .countKeys({ prefix: prefixOf(client.database), slots })
     .catch((error: unknown) => {
@@ -42,8 +46,9 @@ export async function countDatabase(context: Context): Promise<number> {
 }
 
 async function countListed(context: Context, ranges: readonly SlotRange[]): Promise<number> {
+  const slots = ranges.flatMap((range) => rangesWithin(countedSlots(context), range))
   let count = 0
-  for await (const { names } of listNames(context, {}, ranges)) count += names.length
+  for await (const { names } of listNames(context, {}, slots)) count += names.length
   return count
 }
 
@@ -68,7 +73,7 @@ export async function countAllDatabases(
   context: Context,
   isPatient: boolean,
 ): Promise<readonly KeyspaceCount[] | null> {
-  const range = { prefix: EMPTY_BUFFER, slots: reportedSlots(context) }
+  const range = { prefix: EMPTY_BUFFER, slots: countedSlots(context) }
   try {
     const known = await context.cache.countKeys(range, isPatient ? undefined : INFO_TIMEOUT_MS)
     if (known !== null || !isPatient) return known

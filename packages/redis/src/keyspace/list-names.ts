@@ -1,7 +1,7 @@
 // Lists the keys of a client's database (docs/internals/redis-port.md, "Whole databases").
 import { bufferOf, EMPTY_BUFFER, prefixOf } from '@quorate/commands'
 import { databaseOfKey, isDataKind, slotOf, startsWith } from '@quorate/protocol'
-import { ALL_SLOTS, hasSlot, rangesWithin, type SlotRange } from '../cluster/topology.ts'
+import { ALL_SLOTS, hasSlot, type SlotRange } from '../cluster/topology.ts'
 import type { Context, NamePage } from '../context.ts'
 import { nameOf } from './key-read.ts'
 
@@ -12,23 +12,21 @@ export interface KeyFilter {
   readonly limit?: number
 }
 
-/** Returns the slots that this port reports on. Cluster clients ask every node, and add up the replies. */
-export const reportedSlots = ({ clusterClient, topology }: Context): readonly SlotRange[] =>
-  clusterClient?.listedRanges(topology()) ?? ALL_SLOTS
+/** Returns the slots that this connection lists. Cluster clients ask every node, and join the replies. */
+export const listedSlots = ({ clusterClient, topology, now }: Context): readonly SlotRange[] =>
+  clusterClient?.listedRanges(topology(), now()) ?? ALL_SLOTS
 
-/** Yields the data keys in those of the slots that this port reports on. The first slot resumes after the key `last`. */
+/** Yields the data keys in the slots. The first slot resumes after the key `last`. */
 export async function* listNames(
   context: Context,
   { literalPrefix = EMPTY_BUFFER, type, limit }: KeyFilter = {},
-  ranges: readonly SlotRange[] = ALL_SLOTS,
+  slots: readonly SlotRange[] = listedSlots(context),
   last: Uint8Array = EMPTY_BUFFER,
 ): AsyncGenerator<NamePage> {
   const { cache, overlay } = context
   const { database } = context.client
   const { length } = prefixOf(database)
   const prefix = new Uint8Array(Buffer.concat([prefixOf(database), literalPrefix]))
-  const reported = reportedSlots(context)
-  const slots = ranges.flatMap((range) => rangesWithin(reported, range))
   const isWanted = (key: Uint8Array, kind: string): boolean =>
     (type ?? kind) === kind && databaseOfKey(key) === database
   // The caller may have changed its database or pattern since it got the position.

@@ -10,6 +10,8 @@ const requestTypes = {
   clients: 4,
   findCursor: 5,
   invalidate: 6,
+  listScripts: 7,
+  findMapReader: 8,
 } as const
 type RequestType = keyof typeof requestTypes
 

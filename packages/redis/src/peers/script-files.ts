@@ -41,6 +41,11 @@ export class ScriptFiles {
     return this.#resets === 0 && this.#sizes.has(sha)
   }
 
+  /** Resolves with the SHA-1s of the files, the oldest first. */
+  async shas(): Promise<string[]> {
+    return (await this.#enqueue(async () => [...this.#sizes.keys()])) ?? []
+  }
+
   /** Resolves with null unless the file exists and its text has this SHA-1. */
   async read(sha: string): Promise<Buffer | null> {
     if (this.#resets === 0 && !this.#sizes.has(sha)) return null

@@ -2,8 +2,9 @@
 // write and no level (docs/internals/redis-port.md, "One server").
 //
 // A node that lacks a script asks the others before it answers NOSCRIPT. Each node keeps loaded scripts in its data directory, or only in
-// memory while its disk is full.
+// memory while its disk is full. A node also copies the loaded scripts of each peer that it meets, so that they outlast the first nodes.
 import { ErrorReply, type Script, shaOf } from '@quorate/commands'
+import type { ClusterMember } from '@quorate/protocol'
 import type { ScriptCache, ScriptRequest } from '../state/script-cache.ts'
 import type { Peers } from './peers.ts'
 import { isSha, type ScriptFiles } from './script-files.ts'
@@ -14,6 +15,10 @@ const DISK_MS = 1_000
 const RESEND_MS = 1_000
 /** The first byte of a response with a script says which command brought the script. */
 const [FROM_EVAL, FROM_LOAD] = [0, 1]
+/** A list of this many SHA-1s fits into one response. */
+const LISTED_MAX = 65_536
+/** The wait after an incomplete copy of the peers' scripts doubles between these bounds. A peer of an older release never lists any. */
+const [RETRY_MS_MIN, RETRY_MS_MAX] = [250, 600_000]
 
 export class SharedScripts {
   readonly #cache: ScriptCache
@@ -25,6 +30,11 @@ export class SharedScripts {
   /** The SHA-1s of the scripts that this node has sent to its peers since `#sentSince`. */
   readonly #sent = new Set<string>()
   #sentSince = -Infinity
+  /** The names of the peers that were active at the last call of `catchUp`. */
+  #activePeers: readonly string[] = []
+  #isCopying = false
+  /** Null while this node has the loaded scripts of all active peers. */
+  #nextCopy: { readonly at: number; readonly retryMs: number } | null = null
 
   constructor(
     cache: ScriptCache,
@@ -38,6 +48,10 @@ export class SharedScripts {
     this.#files = files
     peers.serve('loadScript', (source) => this.#store(cache.load(source)).then(() => null))
     peers.serve('flushScripts', () => this.#flushHere().then(() => null))
+    // The line break tells an empty list from no response.
+    peers.serve('listScripts', async () =>
+      Buffer.from(`${[...(await this.#loadedShas())].slice(-LISTED_MAX).join('\n')}\n`),
+    )
     peers.serve('findScript', async (given) => {
       const script = cache.find(given) ?? (await this.#restore(given.toString('latin1')))
       if (script === null) return null
@@ -96,6 +110,52 @@ export class SharedScripts {
     if (script instanceof ErrorReply) return false
     if (isLoaded) void this.#files?.write(script)
     return true
+  }
+
+  /** Copies the loaded scripts that this node lacks, once a peer has become active. The owner calls this regularly. It never rejects. */
+  async catchUp(members: readonly Pick<ClusterMember, 'name' | 'isOwn' | 'isActive'>[]): Promise<void> {
+    if (this.#isCopying) return
+    const active = members.filter(({ isOwn, isActive }) => isActive && !isOwn).map(({ name }) => name)
+    if (active.some((name) => !this.#activePeers.includes(name)))
+      this.#nextCopy = { at: this.#now(), retryMs: RETRY_MS_MIN }
+    this.#activePeers = active
+    if (this.#nextCopy === null || this.#now() < this.#nextCopy.at) return
+    const { retryMs } = this.#nextCopy
+    this.#isCopying = true
+    const isComplete = await this.#copyFrom(active.length)
+    this.#isCopying = false
+    this.#nextCopy = isComplete
+      ? null
+      : { at: this.#now() + retryMs, retryMs: Math.min(2 * retryMs, RETRY_MS_MAX) }
+  }
+
+  /** Resolves with false if a peer did not answer, or a listed script did not arrive. */
+  async #copyFrom(peerCount: number): Promise<boolean> {
+    const flushes = this.#flushes
+    const lists = await this.#peers.askAll('listScripts')
+    const own = await this.#loadedShas()
+    let isComplete = lists.length >= peerCount
+    for (const sha of new Set(lists.flatMap((list) => list.toString('latin1').split('\n')))) {
+      if (!isSha(sha) || own.has(sha)) continue
+      const given = Buffer.from(sha, 'latin1')
+      if (flushes === this.#flushes) await this.fetch(given)
+      if (flushes !== this.#flushes) return true
+      const script = this.#cache.find(given)
+      // The text may have come from an EVAL, here or at the peer that answered first.
+      if (script === null) isComplete = false
+      else await this.#keep(script.source)
+    }
+    return isComplete
+  }
+
+  /** Waits for the file even if its write has begun, so that a long copy never fills the queue of the disk. */
+  async #keep(source: Buffer): Promise<void> {
+    const script = this.#cache.load(source)
+    await unlessDiskHangs(this.#files?.write(script))
+  }
+
+  async #loadedShas(): Promise<Set<string>> {
+    return new Set([...((await unlessDiskHangs(this.#files?.shas())) ?? []), ...this.#cache.loadedShas()])
   }
 
   async #restore(sha: string): Promise<Script | null> {

@@ -5,6 +5,8 @@ import type { CommandSettings } from '@quorate/commands'
 import type { ClusterContact } from '@quorate/protocol'
 import { createRealTimers, type PacerDeps } from '@quorate/runtime'
 import { CHECK_MS } from '../cluster/failure-detector.ts'
+import { SlotHistory } from '../cluster/slot-history.ts'
+import { MovedChannels } from '../pubsub/moved-channels.ts'
 import { ClientPool, type Connect } from '../state/client-pool.ts'
 import { AcceptBacklog } from './accept-backlog.ts'
 import type { ConnectionReport } from './client-report.ts'
@@ -105,7 +107,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const { numbers = () => emptyStats, masters = [] } = options
   const { shared = createSharedState() } = options
   const connections = new Set<Connection>()
-  const { failover, ...topologies } = followCluster(options, connections)
+  const { failover, check, ...topologies } = followCluster(options, connections, shared)
   const counters = new PortCounters(numbers)
   const { clientDirectory } = shared
   clientDirectory.addPort(connections)
@@ -153,7 +155,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   const address = await listen(server.on('connection', backlog.accepted), options)
   const unwatchStalls = watchStalls(options, shared, connections, backlog)
   const sampler = setInterval(() => counters.sample(performance.now()), SAMPLE_MS).unref()
-  const checker = setInterval(() => failover.check(), CHECK_MS).unref()
+  const checker = setInterval(check, CHECK_MS).unref()
   return {
     address,
     clients: () => [...connections].map(({ report }) => report),
@@ -170,7 +172,12 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
   }
 }
 
-const alone: ClusterContact = { reachesLeader: () => true, members: () => [], clockAheadMs: () => 0 }
+const alone: ClusterContact = {
+  reachesLeader: () => true,
+  members: () => [],
+  shardMap: () => null,
+  clockAheadMs: () => 0,
+}
 
 /** Tells the connections of each stall of the process, until the returned function is called. */
 function watchStalls(
@@ -193,13 +200,17 @@ function watchStalls(
   }
 }
 
-/** Follows which nodes this node reaches, and tells clients so. */
+/** Follows which nodes this node reaches, and tells clients so. The caller runs `check` every `CHECK_MS`. */
 function followCluster(
   options: RedisServerOptions,
   connections: ReadonlySet<Connection>,
-): Pick<ConnectionDeps, 'topologyOf' | 'plainTopologyOf'> & { readonly failover: Failover } {
+  { scripts }: SharedState,
+): Pick<ConnectionDeps, 'topologyOf' | 'plainTopologyOf' | 'slotHistory'> & {
+  readonly failover: Failover
+  readonly check: () => void
+} {
   const { ownAddress, endpointOf, plainEndpointOf = endpointOf, isAway = () => false } = options
-  const { contact = alone, masters = [], isolationChanged = () => undefined } = options
+  const { contact = alone, masters = [], isolationChanged = () => undefined, now = Date.now } = options
   const failover = new Failover({
     contact,
     connections,
@@ -209,9 +220,24 @@ function followCluster(
   })
   const topologies = new TopologyCache({ ownAddress, endpointOf, isAway })
   const plainTopologies = new TopologyCache({ ownAddress, endpointOf: plainEndpointOf, isAway })
+  const slotHistory = new SlotHistory()
+  const movedChannels = new MovedChannels(slotHistory)
+  const check = (): void => {
+    failover.check()
+    const map = contact.shardMap()
+    if (map === null) return
+    void scripts.catchUp(contact.members())
+    const subscribed = [...connections].filter(({ subscriber }) => subscriber.count('sharded') > 0)
+    if (options.isCluster !== true && subscribed.length === 0) return
+    slotHistory.observe(topologies.of(map), now())
+    movedChannels.check(subscribed, now())
+  }
   return {
     failover,
-    topologyOf: (cache: Cache) => topologies.of(cache.shardMap()),
+    check,
+    slotHistory,
+    // The pooled clients hear of a change at different times. The node's own map gives all connections and the history one order of maps.
+    topologyOf: (cache: Cache) => topologies.of(contact.shardMap() ?? cache.shardMap()),
     plainTopologyOf: (cache: Cache) => plainTopologies.of(cache.shardMap()),
   }
 }

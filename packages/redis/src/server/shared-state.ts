@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { PortLink } from '@quorate/protocol'
 import { ClientDirectory } from '../peers/client-directory.ts'
+import { MapReaders } from '../peers/map-readers.ts'
 import { Peers } from '../peers/peers.ts'
 import { ScanCursors } from '../peers/scan-cursors.ts'
 import { ScriptFiles, type ScriptFilesOptions } from '../peers/script-files.ts'
@@ -20,6 +21,7 @@ export interface SharedState {
   readonly stalls: StallDetector
   readonly scripts: SharedScripts
   readonly cursors: ScanCursors
+  readonly mapReaders: MapReaders
   readonly clientDirectory: ClientDirectory
   readonly nodeTracking: NodeTracking
 }
@@ -50,6 +52,7 @@ export function createSharedState(
     stalls: new StallDetector(),
     scripts: new SharedScripts(scriptCache, peers, files),
     cursors: new ScanCursors(peers),
+    mapReaders: new MapReaders(peers),
     clientDirectory: new ClientDirectory(peers, now),
     nodeTracking: new NodeTracking(peers, runId),
   }

@@ -69,6 +69,10 @@ export class ScriptCache {
     return this.#loaded.get(sha) !== undefined
   }
 
+  loadedShas(): Iterable<string> {
+    return this.#loaded.shas()
+  }
+
   clear(): void {
     this.#evaluated.clear()
     this.#loaded.clear()

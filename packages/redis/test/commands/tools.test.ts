@@ -56,6 +56,7 @@ function contextOf(server: Partial<Context['server']> = {}): Context {
     client,
     subscriber,
     tracking,
+    mapReaders: createSharedState().mapReaders,
     server: facts,
     ...layouts,
     now: () => 5_000,

@@ -1,7 +1,7 @@
 // Programs in cluster mode ask each node, and add up what they hear.
 import { expect, it } from 'vitest'
-import { ClusterClient } from '../../src/cluster/cluster-client.ts'
 import { type Topology, assignSlots } from '../../src/cluster/topology.ts'
+import { newClusterClient } from '../support/cluster-clients.ts'
 import { modelClient } from '../support/model-client.ts'
 import { ModelStore } from '../support/model-store.ts'
 
@@ -14,7 +14,7 @@ function nodesOf(present: readonly boolean[]) {
     store,
     nodes: assignSlots(present).map((ranges) =>
       modelClient(store, {
-        clusterClient: new ClusterClient(),
+        clusterClient: newClusterClient(),
         topology: () => ({ own: { ranges }, endpoints: [] }) as unknown as Topology,
       }),
     ),

@@ -130,3 +130,25 @@ it('EVALSHA runs a script that only a peer has in the order of its pipeline, als
     '+PONG',
   ])
 })
+
+const withFirstNode = [{ name: 'n1', isOwn: false, isActive: true }]
+
+it('a node that joins copies the loaded scripts once, and tries again if its peer does not answer', async () => {
+  const { mesh, start } = createNodes()
+  await start(1).load(source)
+  // After a restart, the script is only in a file.
+  start(1)
+  let now = 0
+  const joined = start(2, {}, () => now)
+  mesh.down.add(1)
+  await joined.catchUp(withFirstNode)
+  mesh.down.clear()
+  now += 1_000
+  await joined.catchUp(withFirstNode)
+  const { requests } = mesh
+  now += 600_000
+  await joined.catchUp(withFirstNode)
+  expect(mesh.requests).toBe(requests)
+  mesh.down.add(1)
+  expect(await start(2).fetch(sha)).toBe(true)
+})

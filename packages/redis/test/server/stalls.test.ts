@@ -17,6 +17,7 @@ const REFUSED =
 
 const contactOf = (...names: string[]): ClusterContact => ({
   reachesLeader: () => true,
+  shardMap: () => null,
   members: () => names.map((name) => ({ name, isActive: true }) as ClusterMember),
   clockAheadMs: () => 0,
 })

@@ -9,6 +9,7 @@ import { ClientPool } from '../../src/state/client-pool.ts'
 import { redisCodec } from '../../src/keyspace/codec.ts'
 import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
+import { SlotHistory } from '../../src/cluster/slot-history.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
 import { emptyStats } from '../../src/state/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
@@ -58,6 +59,7 @@ export async function connectFake(
         peakOf: (bytes: number) => bytes,
         clients: async () => [],
       }),
+      slotHistory: new SlotHistory(),
       topologyOf: () => ({ bytesMax: 0 }),
       timers: time.timers,
       idleMs: () => time.nowMs,

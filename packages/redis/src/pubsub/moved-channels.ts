@@ -1,0 +1,61 @@
+// Ends sharded subscriptions whose slot has gone to another node (docs/guide/pubsub.md, "Sharded channels").
+//
+// After a change of the slot map, ioredis subscribes at the new node, and expects the old node to end the subscription as Redis does. The
+// other libraries keep their one subscription, which goes on working here. A `sunsubscribe` could only make them lose messages.
+import { bufferOf } from '@quorate/commands'
+import { slotOf } from '@quorate/protocol'
+import { GRACE_MS } from '../cluster/cluster-client.ts'
+import type { SlotHistory } from '../cluster/slot-history.ts'
+import { hasSlot } from '../cluster/topology.ts'
+import type { ClientState } from '../context.ts'
+import type { Subscriber } from './subscriber.ts'
+
+/**
+ * How long a slot map must be unchanged. ioredis reloads the map from any node, and subscribes again only if that map differs, so all nodes
+ * need the time to hear of the change. It exceeds the grace period, so that a busy client has subscribed at the new node by then.
+ */
+const SETTLE_MS = GRACE_MS + 500
+/** The most subscriptions that one check ends, so that it does not delay heartbeats. */
+const ENDED_MAX = 2_000
+
+interface SubscribedConnection {
+  readonly client: Pick<ClientState, 'name' | 'libraryMajor'>
+  readonly subscriber: Subscriber
+}
+
+export class MovedChannels {
+  readonly #history: SlotHistory
+  /** The version of the slot map and the number of subscriptions when a subscriber was last checked. */
+  readonly #checked = new WeakMap<Subscriber, { readonly version: number; readonly count: number }>()
+
+  constructor(history: SlotHistory) {
+    this.#history = history
+  }
+
+  /** The history must be up to date. */
+  check(connections: Iterable<SubscribedConnection>, now: number): void {
+    const { version, changedAt, current, former } = this.#history
+    if (former.length === 0 || now - changedAt < SETTLE_MS) return
+    // A slot that this node never had may be its own in the map of a node that cannot reach a peer.
+    const hasMoved = (slot: number): boolean =>
+      !hasSlot(current, slot) && former.some(({ ranges }) => hasSlot(ranges, slot))
+    let ended = 0
+    for (const { client, subscriber } of connections) {
+      const count = subscriber.count('sharded')
+      const checked = this.#checked.get(subscriber)
+      if ((checked?.version === version && checked.count === count) || !subscribesAgain(client)) continue
+      for (const name of subscriber.client.names('sharded').filter((one) => hasMoved(slotOf(one)))) {
+        const [left = 0] = subscriber.client.unsubscribe('sharded', [name])
+        subscriber.push(['sunsubscribe', bufferOf(name), left])
+        ended += 1
+        if (ended >= ENDED_MAX) return
+      }
+      this.#checked.set(subscriber, { version, count: subscriber.count('sharded') })
+    }
+  }
+}
+
+/** Only the cluster client of ioredis gives a connection this name. Version 5 treats an unrequested `sunsubscribe` as a fatal error. */
+function subscribesAgain({ name, libraryMajor }: SubscribedConnection['client']): boolean {
+  return name.startsWith('ioredis-cluster(ssubscriber)') && libraryMajor >= 6
+}

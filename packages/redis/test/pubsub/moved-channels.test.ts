@@ -1,0 +1,37 @@
+// Which sharded subscriptions a node ends after a change of the slot map. harness/test has the real library.
+import { expect, it } from 'vitest'
+import { SlotHistory } from '../../src/cluster/slot-history.ts'
+import { MovedChannels } from '../../src/pubsub/moved-channels.ts'
+import type { Subscriber } from '../../src/pubsub/subscriber.ts'
+
+const IOREDIS = 'ioredis-cluster(ssubscriber)'
+
+it.each([
+  { name: IOREDIS, libraryMajor: 6, now: 2_500, ended: ['sunsubscribe,c,2'] },
+  { name: IOREDIS, libraryMajor: 6, now: 2_499, ended: [] },
+  { name: IOREDIS, libraryMajor: 5, now: 2_500, ended: [] },
+  { name: '', libraryMajor: 6, now: 2_500, ended: [] },
+])(
+  'a moved subscription ends only if the map has settled and the client subscribes again: %j',
+  ({ now, ended, ...client }) => {
+    // The node keeps the slot of b (3300), loses the slot of c (7365), and never had the slot of a (15495).
+    const names = new Set(['a', 'b', 'c'].map((name) => Buffer.from(name)))
+    const history = new SlotHistory()
+    for (const last of [8_191, 5_460]) {
+      const own = { id: '', host: 'n1', port: 7460, isAway: false, ranges: [{ first: 0, last }] }
+      history.observe({ own, endpoints: [own], bytesMax: 0 }, 0)
+    }
+    const pushes: string[] = []
+    const subscriber = {
+      count: () => names.size,
+      push: (message: unknown[]) => pushes.push(message.join()),
+      client: {
+        names: () => [...names],
+        unsubscribe: (_: string, some: Buffer<ArrayBuffer>[]) =>
+          some.map((name) => names.delete(name) && names.size),
+      },
+    } as unknown as Subscriber
+    new MovedChannels(history).check([{ client, subscriber }], now)
+    expect(pushes).toEqual(ended)
+  },
+)

@@ -32,6 +32,7 @@ import { redisLibraries } from './redis-libraries.ts'
 import { redisCompare } from './redis-compare.ts'
 import { redisCopy } from './redis-copy.ts'
 import { redisFailover } from './redis-failover/redis-failover.ts'
+import { redisGrowth } from './redis-growth/redis-growth.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { rows } from './rows.ts'
@@ -64,6 +65,7 @@ const checks = [
   redisSuite,
   redisPackages,
   redisLibraries,
+  redisGrowth,
   rows,
   production,
   bullmqSuite,

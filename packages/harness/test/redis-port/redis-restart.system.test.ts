@@ -159,6 +159,8 @@ it('ioredis has one subscription for each sharded channel after a join', async (
   for (const channel of channels) await cluster.ssubscribe(channel)
   await start('n4')
   setMembers([...NAMES, 'n4'])
+  // Each port notices the change at these commands, before the clock moves.
+  await Promise.all(channels.map((key) => cluster.get(key)))
   cluster.refreshSlotsCache()
   const receivers = () => Promise.all(channels.map((channel) => plain.spublish(channel, '')))
   await expect.poll(receivers, { timeout: 10_000 }).toContain(2)

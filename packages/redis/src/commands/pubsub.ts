@@ -59,10 +59,11 @@ async function changeSubscriptions(
 const subscribe = (word: string, kind: TopicKind): Command => ({
   arguments: [1, Infinity],
   pubsub: 'subscribe',
-  run: (names, context) =>
-    changeSubscriptions(word, kind, names, context, (some) =>
-      context.subscriber.client.subscribe(kind, some),
-    ),
+  run: (names, context) => {
+    const { subscriber } = context
+    if (kind === 'sharded') subscriber.shardedAt = context.now()
+    return changeSubscriptions(word, kind, names, context, (some) => subscriber.client.subscribe(kind, some))
+  },
 })
 
 const unsubscribe = (word: string, kind: TopicKind): Command => ({

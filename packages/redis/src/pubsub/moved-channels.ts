@@ -25,8 +25,8 @@ interface SubscribedConnection {
 
 export class MovedChannels {
   readonly #history: SlotHistory
-  /** The version of the slot map and the number of subscriptions when a subscriber was last checked. */
-  readonly #checked = new WeakMap<Subscriber, { readonly version: number; readonly count: number }>()
+  /** The version of the slot map and the time of the latest SSUBSCRIBE when a subscriber was last checked. */
+  readonly #checked = new WeakMap<Subscriber, { readonly version: number; readonly shardedAt: number }>()
 
   constructor(history: SlotHistory) {
     this.#history = history
@@ -41,16 +41,21 @@ export class MovedChannels {
       !hasSlot(current, slot) && former.some(({ ranges }) => hasSlot(ranges, slot))
     let ended = 0
     for (const { client, subscriber } of connections) {
-      const count = subscriber.count('sharded')
+      const { shardedAt } = subscriber
       const checked = this.#checked.get(subscriber)
-      if ((checked?.version === version && checked.count === count) || !subscribesAgain(client)) continue
-      for (const name of subscriber.client.names('sharded').filter((one) => hasMoved(slotOf(one)))) {
+      if ((checked?.version === version && checked.shardedAt === shardedAt) || !subscribesAgain(client))
+        continue
+      const names = subscriber.client.names('sharded')
+      const moved = names.filter((name) => hasMoved(slotOf(name)))
+      // After a reload, ioredis repeats SSUBSCRIBE for the channels that stay here. Until then it has no other subscription to rely on.
+      const mayHaveReloaded = shardedAt >= changedAt - SETTLE_MS || moved.length === names.length
+      for (const name of mayHaveReloaded ? moved : []) {
         const [left = 0] = subscriber.client.unsubscribe('sharded', [name])
         subscriber.push(['sunsubscribe', bufferOf(name), left])
         ended += 1
         if (ended >= ENDED_MAX) return
       }
-      this.#checked.set(subscriber, { version, count: subscriber.count('sharded') })
+      this.#checked.set(subscriber, { version, shardedAt })
     }
   }
 }

@@ -31,6 +31,8 @@ export class Subscriber implements PubSubListener {
    * each notification only once.
    */
   ownRanges: (() => readonly SlotRange[]) | null = null
+  /** When the client last sent SSUBSCRIBE, in wall-clock ms. */
+  shardedAt: number = -Infinity
   readonly #socket: Socket
   readonly #deps: SubscriberDeps
   readonly #state: SubscriberState

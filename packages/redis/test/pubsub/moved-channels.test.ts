@@ -10,10 +10,11 @@ it.each([
   { name: IOREDIS, libraryMajor: 6, now: 2_500, ended: ['sunsubscribe,c,2'] },
   { name: IOREDIS, libraryMajor: 6, now: 2_499, ended: [] },
   { name: IOREDIS, libraryMajor: 5, now: 2_500, ended: [] },
+  { name: IOREDIS, libraryMajor: 6, now: 2_500, shardedAt: -60_000, ended: [] },
   { name: '', libraryMajor: 6, now: 2_500, ended: [] },
 ])(
   'a moved subscription ends only if the map has settled and the client subscribes again: %j',
-  ({ now, ended, ...client }) => {
+  ({ now, ended, shardedAt = 0, ...client }) => {
     // The node keeps the slot of b (3300), loses the slot of c (7365), and never had the slot of a (15495).
     const names = new Set(['a', 'b', 'c'].map((name) => Buffer.from(name)))
     const history = new SlotHistory()
@@ -23,7 +24,7 @@ it.each([
     }
     const pushes: string[] = []
     const subscriber = {
-      count: () => names.size,
+      shardedAt,
       push: (message: unknown[]) => pushes.push(message.join()),
       client: {
         names: () => [...names],

@@ -32,6 +32,11 @@ export class DiskBudget {
     return !this.#decliningNodes.has(node) && hasSpaceFor(space, bytes)
   }
 
+  /** Returns the largest size that a replica of the shard has reported, or 0 without a report. */
+  sizeOf(group: GroupId): number {
+    return this.#shardBytes.get(group) ?? 0
+  }
+
   /** Called when a copy to the node is planned. */
   allocate(group: GroupId, node: DirId): void {
     this.#add(node, this.#shardBytes.get(group) ?? 0)

@@ -49,6 +49,8 @@ export interface DraftShard {
   members: readonly DraftNode[]
   /** The incarnations of the shard's current replicas, by node. A lower incarnation means an older replica. */
   readonly incarnations: ReadonlyMap<DirId, number>
+  /** The incarnations with which the shard was founded. */
+  readonly founders: readonly number[]
   /** Members whose replica is damaged. */
   quarantined: readonly DraftNode[]
   /** Members whose replica declines entries. */
@@ -251,7 +253,7 @@ export class PlacementDraft {
     return best
   }
 
-  #shardOf({ group: id, replicas, change }: MapGroup, views: PlacementViews): DraftShard {
+  #shardOf({ group: id, replicas, founders, change }: MapGroup, views: PlacementViews): DraftShard {
     const isUndone = change?.cancelled === true
     const members = replicas
       .filter(({ incarnation }) => change === null || isUndone || change.target.includes(incarnation))
@@ -263,6 +265,7 @@ export class PlacementDraft {
       id,
       members: [],
       incarnations,
+      founders,
       quarantined,
       declining,
       isFixed: isUndone,

@@ -1,9 +1,18 @@
 // Plans moves that spread each shard's replicas over zones and hosts, and then balance the replica counts of the nodes.
+//
+// The counts alone decide whether a replica moves, and sizes only choose among such moves. Balancing therefore ends even while sizes change.
 import { withReplacement, type PlacementDraft, type DraftShard, type DraftNode } from './placement-draft.ts'
 import { spreadPenalty } from './spread.ts'
 
 /** The minimum load difference that triggers a move. Each such move lowers the sum of squared loads, so no move is ever undone. */
 const DIFFERENCE_MIN = 2
+/** Shards up to this size (64 KiB) are equally cheap to copy. */
+const SMALL_SHARD_BYTES = 65_536
+/** Larger sizes are compared in steps of a tenth, so that ordinary writes rarely change a plan. */
+const SIZE_STEP = 1.1
+/** A move compares the replicas of at most this many nodes, so that planning stays fast in large clusters. */
+const DONORS_MAX = 8
+const COST_MAX = Number.MAX_SAFE_INTEGER
 
 /** Swaps the members of each shard for as long as that improves its spread over zones, hosts and machines. */
 export function spreadShards(draft: PlacementDraft): void {
@@ -73,7 +82,7 @@ export function balanceNodes(draft: PlacementDraft, copies: number): void {
  */
 type Donors = ReadonlyMap<DraftNode, Set<number>>
 
-/** Moves one replica to `to`, from the most loaded node that has a suitable replica. */
+/** Moves the cheapest replica to `to`, from the most loaded nodes that have a suitable replica. */
 function moveOneReplica(
   draft: PlacementDraft,
   donors: Donors,
@@ -84,22 +93,28 @@ function moveOneReplica(
     let load = maxLoadBelow(donors, Infinity);
     load - to.load >= DIFFERENCE_MIN;
     load = maxLoadBelow(donors, load)
-  )
+  ) {
+    const candidates: Candidate[] = []
     for (const [from, refused] of donors) {
       if (from.load !== load || refused.has(to.domainClass)) continue
-      const shard = pickShardToMove(draft, from, to, isMovable)
-      if (shard === null) {
+      const candidate = cheapestReplica(draft, from, to, isMovable)
+      if (candidate === null) {
         // Another node of the class may take a shard that `to` already hosts, or has no space for.
         if (![...from.shards].some((one) => one.members.includes(to) || draft.lacksSpace(one, to)))
           refused.add(to.domainClass)
         continue
       }
-      const before = shard.members
-      draft.replaceMember(shard, from, to, 'balance')
-      // Clear the cached refusals, because the move may allow another member of this shard to move.
-      for (const node of [...before, to]) donors.get(node)?.clear()
-      return true
+      candidates.push(candidate)
+      if (candidate.cost <= 0 || candidates.length === DONORS_MAX) break
     }
+    const [best] = candidates.toSorted((one, other) => one.cost - other.cost || other.nextCost - one.nextCost)
+    if (best === undefined) continue
+    const before = best.shard.members
+    draft.replaceMember(best.shard, best.from, to, 'balance')
+    // Clear the cached refusals, because the move may allow another member of this shard to move.
+    for (const node of [...before, to]) donors.get(node)?.clear()
+    return true
+  }
   return false
 }
 
@@ -109,15 +124,23 @@ function maxLoadBelow(donors: Donors, limit: number): number {
   return highest
 }
 
-/** Returns a shard that can move from `from` to `to` without worsening its spread; null if there is none. */
-function pickShardToMove(
+interface Candidate {
+  readonly shard: DraftShard
+  readonly from: DraftNode
+  readonly cost: number
+  /** The cost of the node's next choice. If two nodes offer equally cheap replicas, the node with the worse alternative gives. */
+  readonly nextCost: number
+}
+
+/** Returns the cheapest, and then the oldest, replica that can move from `from` to `to` without worsening its shard's spread. */
+function cheapestReplica(
   draft: PlacementDraft,
   from: DraftNode,
   to: DraftNode,
   isMovable: (shard: DraftShard) => boolean,
-): DraftShard | null {
-  let best: DraftShard | null = null
-  let lowest = Infinity
+): Candidate | null {
+  const newest = lastArrivalAt(from)
+  const choices: { shard: DraftShard; cost: number; incarnation: number }[] = []
   for (const shard of from.shards) {
     const { members } = shard
     if (members.includes(to) || !isMovable(shard)) continue
@@ -127,15 +150,33 @@ function pickShardToMove(
       penaltyWith(withReplacement(members, from, to)) > penaltyWith(members)
     )
       continue
-    // Prefer a replica that has not been copied yet, because moving it is free. Then prefer the oldest, because an operator may have placed
-    // a recent replica deliberately.
-    const rank = draft.needsNoExtraCopy(shard, from, to)
-      ? -1
-      : (shard.incarnations.get(from.dirId) ?? Infinity)
-    if (best !== null && rank >= lowest) continue
-    if (draft.lacksSpace(shard, to)) continue
-    best = shard
-    lowest = rank
+    // The last arrival moves last, because an operator may have placed that replica deliberately.
+    const copyCost = shard === newest ? COST_MAX : sizeClassOf(draft.budget.sizeOf(shard.id))
+    const isFree = draft.needsNoExtraCopy(shard, from, to)
+    const cost = isFree ? -1 : copyCost
+    const incarnation = isFree ? 0 : (shard.incarnations.get(from.dirId) ?? Infinity)
+    if (!draft.lacksSpace(shard, to)) choices.push({ shard, cost, incarnation })
   }
-  return best
+  const [best, next] = choices.toSorted(
+    (one, other) => one.cost - other.cost || one.incarnation - other.incarnation,
+  )
+  return best === undefined
+    ? null
+    : { shard: best.shard, from, cost: best.cost, nextCost: next?.cost ?? COST_MAX }
+}
+
+const sizeClassOf = (bytes: number): number =>
+  bytes <= SMALL_SHARD_BYTES ? 0 : Math.ceil(Math.log(bytes / SMALL_SHARD_BYTES) / Math.log(SIZE_STEP))
+
+/** Returns the shard that a move has brought to the node most recently, if any. */
+function lastArrivalAt({ shards, dirId }: DraftNode): DraftShard | null {
+  let last: DraftShard | null = null
+  let highest = 0
+  for (const shard of shards) {
+    const incarnation = shard.incarnations.get(dirId) ?? 0
+    if (incarnation <= highest || shard.founders.includes(incarnation)) continue
+    last = shard
+    highest = incarnation
+  }
+  return last
 }

@@ -76,6 +76,8 @@ export class PlacementWorld {
   >()
   /** Replicas that were copied to a node. */
   copied = 0
+  copiedBytes = 0
+  #sizes: readonly number[] = []
   #index = 1_000
 
   constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
@@ -93,9 +95,16 @@ export class PlacementWorld {
     spaceOf: (node) => {
       const room = this.room.get(node)
       if (room === undefined) return null
-      const sizes = new Map(shardsOf(this.map).map(({ group }) => [group, SHARD_BYTES]))
+      const sizes = new Map(shardsOf(this.map).map(({ group }) => [group, this.#sizeOf(group)]))
       return { freeBytes: 2 * RESERVE_BYTES + room * REPLICA_DISK_BYTES, reserveBytes: RESERVE_BYTES, sizes }
     },
+  }
+
+  /** Lets every node report ample space, and these sizes of the shards 1, 2 and so on. */
+  reportSizes(sizes: readonly number[]): this {
+    this.#sizes = sizes
+    for (const node of this.map.nodes) this.room.set(node.dirId, 1e12)
+    return this
   }
 
   /** Fills the node's disk, so that the replicas of its shards decline entries. */
@@ -156,6 +165,7 @@ export class PlacementWorld {
       expect([newest?.dirId, others], `${label}: beside its old directory`).toEqual([node, []])
     }
     this.copied += coming.length
+    this.copiedBytes += coming.length * this.#sizeOf(id)
     this.map = this.#change({ type: 'assign', group: id, nodes })
     this.underWay.set(id, { coming, hosts })
   }
@@ -187,6 +197,10 @@ export class PlacementWorld {
     for (const group of shardsOf(this.map))
       for (const node of hostsOf(group)) loads.set(node, (loads.get(node) ?? 0) + 1)
     return nodes.map((at) => loads.get(dirId(at)) ?? 0)
+  }
+
+  #sizeOf(group: GroupId): number {
+    return this.#sizes[group - 1] ?? SHARD_BYTES
   }
 
   #group(id: number): MapGroup | undefined {

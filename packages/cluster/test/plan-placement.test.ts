@@ -128,3 +128,74 @@ describe('the placement planner', () => {
     )
   })
 })
+
+const MIB = 1_048_576
+const anySizes = (count: number): fc.Arbitrary<number[]> =>
+  fc.array(
+    fc.integer({ min: 0, max: 40 }).map((step) => Math.round(MIB * 1.2 ** step)),
+    { minLength: count, maxLength: count },
+  )
+
+/** Drains these nodes and no others, and plans again after each move, as the meta leader does. Returns the bytes copied. */
+function settleWithout(world: PlacementWorld, drained: readonly number[]): number {
+  const before = world.copiedBytes
+  world.plan = { ...world.plan, drained: drained.map(dirId) }
+  for (let [move] = world.next().moves; move !== undefined; [move] = world.next().moves) world.take(move)
+  return world.copiedBytes - before
+}
+
+const sumOfSmallest = (sizes: readonly number[], count: number): number =>
+  sizes
+    .toSorted((one, other) => one - other)
+    .slice(0, count)
+    .reduce((sum, bytes) => sum + bytes, 0)
+
+describe('placement of uneven shards', () => {
+  it.each(upTo(8))('the only large shard, %i, stays in place while three nodes join', (large) => {
+    const world = founded(3, 8, 3, 6).reportSizes(upTo(8).map((at) => (at === large ? 500 * MIB : 4_000)))
+    for (const absent of [[5, 6], [6], []]) expect(settleWithout(world, absent)).toBeLessThan(MIB)
+    expect(world.loads(upTo(6))).toEqual([4, 4, 4, 4, 4, 4])
+  })
+
+  it('three nodes that join at once, and their drain, copy the fewest possible bytes', () => {
+    fc.assert(
+      fc.property(anySizes(8), (sizes) => {
+        const world = founded(3, 8, 3, 6).reportSizes(sizes)
+        const least = 3 * sumOfSmallest(sizes, 4)
+        expect([settleWithout(world, []), settleWithout(world, [4, 5, 6])]).toEqual([least, least])
+      }),
+      { numRuns: runsOf(40) },
+    )
+  })
+
+  it('three nodes that join in turn copy on average within 2 % of the fewest possible bytes', () => {
+    const ratios = fc.sample(anySizes(8), 100).map((sizes) => {
+      const world = founded(3, 8, 3, 6).reportSizes(sizes)
+      for (const absent of [[5, 6], [6], []]) settleWithout(world, absent)
+      // The fourth node needs six different shards, and the next two nodes need four each.
+      return world.copiedBytes / (sumOfSmallest(sizes, 6) + 2 * sumOfSmallest(sizes, 4))
+    })
+    expect(ratios.reduce((sum, ratio) => sum + ratio) / ratios.length).toBeLessThan(1.02)
+  })
+
+  it('placement terminates even if all sizes change after each move, and new sizes then start no move', () => {
+    fc.assert(
+      fc.property(anyWorld, fc.infiniteStream(anySizes(12)), (world, sizes) => {
+        const next = () => world.reportSizes(sizes.next().value).next().moves
+        let left = next().length * 2 + 5
+        for (let [move] = next(); move !== undefined; [move] = next()) {
+          world.take(move)
+          expect((left -= 1)).toBeGreaterThanOrEqual(0)
+        }
+        expect(next()).toEqual([])
+      }),
+      { numRuns: runsOf(100) },
+    )
+  })
+
+  it("balancing does not undo an operator's move of the smallest shard", () => {
+    const world = new PlacementWorld(mapOf(2, [[1], [1], [2], [2]]), { copies: 1 })
+    world.reportSizes([MIB, 9 * MIB, 9 * MIB, 5 * MIB]).take({ group: 1, nodes: [dirId(2)], why: 'ordered' })
+    expect(world.settle().moves).toEqual([{ group: 4, nodes: [dirId(1)], why: 'balance' }])
+  })
+})

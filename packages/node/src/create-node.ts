@@ -257,6 +257,10 @@ class Node implements QuorateNode {
     return this.#clients?.reports() ?? []
   }
 
+  hotKeyCounts(): ReturnType<QuorateNode['hotKeyCounts']> {
+    return this.#hot?.counts?.byKey ?? null
+  }
+
   async hotKeys(durationMs: number): Promise<HotReport> {
     if (this.#hot === null || this.#phase !== 'running') throw new Error('the node is not running')
     return this.#hot.sample(durationMs)
@@ -394,7 +398,7 @@ class Node implements QuorateNode {
     const clients = new ClientAcceptor({
       turn: this.#turn,
       service: clientService(deps, {
-        status: () => this.status(),
+        status: () => ({ ...this.status(), ...hot.sampleTraffic() }),
         tokenUses: () => clients.tokenReport(deps.plan.record.plan.tokens),
       }),
       tokenUses: this.#tokenUses,

@@ -10,6 +10,7 @@ export type {
   NodeStatus,
   ReadinessCheck,
   ShardStatus,
+  ShardTraffic,
   SlotMoveStatus,
 } from './status.ts'
 export { MembershipRefusedError, type MembershipRefusal } from './control/members/membership-request.ts'

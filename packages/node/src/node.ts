@@ -222,6 +222,8 @@ export interface QuorateNode {
    * running.
    */
   hotKeys(durationMs: number): Promise<HotReport>
+  /** Returns the count of a running `hotKeys` call, or null. A Redis port adds the commands that it has merged into one call. */
+  hotKeyCounts(): { add(key: Uint8Array): void } | null
   /** Returns the current metrics; null before there are any. They cost nothing between calls. */
   measures(): NodeMeasures | null
   /** Returns the checks of `/readyz`. The node is ready if all are `ok`. You can call it at any time, even before `start`. */

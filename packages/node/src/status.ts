@@ -29,6 +29,8 @@ export interface NodeStatus {
   readonly peerAddress: string
   /** The operator port's bind address, possibly `0.0.0.0`; null if the port is off. Absent from older nodes. */
   readonly httpAddress?: string | null
+  /** The shards with traffic in the second after a client's earlier status request. Absent without such a request in the last ten seconds. */
+  readonly traffic?: readonly ShardTraffic[]
   /** `blank` until the node belongs to a cluster, then `recovering`, `serving` or `halted`. */
   readonly state: 'blank' | 'recovering' | 'serving' | 'halted'
   /** Version of the shard map on this node. */
@@ -191,7 +193,7 @@ export interface NearDelay {
 export interface HotReport {
   /** Length of the measurement. */
   readonly seconds: number
-  /** The shards that the node leads. Only their keys are counted. */
+  /** The shards that the node leads. It counts their keys, and the commands that its Redis ports merge. */
   readonly shards: readonly number[]
   /** Key reads and writes by clients, excluding stale reads at other nodes. */
   readonly operations: number
@@ -333,6 +335,16 @@ export interface DatabaseStatus {
   readonly bytesMax: number
   /** The eviction policy. Absent for `noeviction`. */
   readonly policy?: 'volatile-lru' | 'allkeys-lru'
+}
+
+/** The traffic of a shard at its leader, estimated from a sample. */
+export interface ShardTraffic {
+  /** Number of the shard. */
+  readonly shard: number
+  /** Keys read or written, and programs run. */
+  readonly perSecond: number
+  /** The slots with at least 5 % of that traffic, and at least 20 per second. */
+  readonly busySlots: readonly { readonly slot: number; readonly perSecond: number }[]
 }
 
 export type RequestKind = 'read' | 'write'

@@ -21,7 +21,7 @@ export interface HotReport {
   /** True if the Redis port is in standalone mode. Absent from older nodes. */
   readonly standalone?: boolean
   readonly seconds: number
-  /** The shards that the node leads. Only their keys are counted. */
+  /** The shards that the node leads. */
   readonly shards: readonly number[]
   readonly operations: number
   readonly busiestKeys: readonly { readonly key: string; readonly operations: number }[]

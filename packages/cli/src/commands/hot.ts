@@ -77,7 +77,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   const isStandalone = reports.some(({ standalone }) => standalone === true)
   const labelled = (counts: Counts): Counts =>
     summed(counts).map(([key, count]) => [keyText(key, isStandalone), count])
-  // Merge the nodes' reports. A key has a single leader, but a prefix can span many nodes.
+  // Merge the nodes' reports. A key is counted by its leader, and by each Redis port that merges commands on it.
   const keys = labelled(
     reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)),
   )

@@ -31,6 +31,7 @@ export interface RedisPortDeps {
     QuorateNode,
     | 'admits'
     | 'clientAddress'
+    | 'hotKeyCounts'
     | 'largeProgramBytes'
     | 'limitExceeded'
     | 'measures'
@@ -97,6 +98,7 @@ function openServer(deps: RedisPortDeps, now: () => number): Promise<RedisServer
     connectionsMax: () => Math.min(CONNECTIONS_MAX, openSockets.max),
     numbers: () => estimateClusterStats(node.measures()),
     isAway: createPeerDownCheck(node),
+    hotKeyCounts: () => node.hotKeyCounts(),
     contact: node.portLink(),
     isolationChanged: (isIsolated) =>
       log({ code: isIsolated ? 'redis_isolated' : 'redis_isolation_ended', address }),

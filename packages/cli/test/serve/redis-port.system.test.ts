@@ -45,6 +45,7 @@ async function open(
       limitExceeded: (where, error) => node.limitExceeded(where, error),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
+      hotKeyCounts: () => node.hotKeyCounts(),
       portLink: () => node.portLink(),
       watchRedisSettings: (listener) => node.watchRedisSettings(listener),
       openShare: (address, resume) => node.openShare(address, resume),

@@ -39,6 +39,7 @@ function play(node: Partial<QuorateNode>, openHttp?: Port['open']) {
     },
     admits: () => true,
     openMessages: () => expect.unreachable(),
+    hotKeyCounts: () => null,
     portLink: () => expect.unreachable(),
     openShare: () => expect.unreachable(),
     tokenName: () => null,

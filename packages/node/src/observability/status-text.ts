@@ -12,9 +12,10 @@ export const STATUS_TEXT_BYTES: number = limits.frameBytes - 64
 export function statusText(status: NodeStatus, bytesMax: number): string {
   const whole = JSON.stringify(status)
   if (Buffer.byteLength(whole) <= bytesMax) return whole
-  const { nodes, shards } = status
+  // The traffic grows with the shards too, and a part of it would make the other shards seem idle.
+  const { nodes, shards, traffic: _, ...rest } = status
   const counted = {
-    ...status,
+    ...rest,
     nodes: [],
     shards: [],
     omitted: { nodes: nodes.length, shards: shards.length },

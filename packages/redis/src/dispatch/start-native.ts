@@ -90,8 +90,11 @@ function answerReads(jobs: CallJobs, values: ReadValues, context: Context, owner
     }
     owner.finish(jobs[at] ?? assert.fail('a value has no job'), reply)
   }
-  if (jobs.length > values.length)
+  if (jobs.length > values.length) {
     context.server.commandStats.countReads(jobs.length - values.length, reply !== null)
+    const counts = context.server.hotKeyCounts?.()
+    if (counts != null) for (const job of jobs.slice(values.length)) counts.add(keyOfJob(job))
+  }
   return COMPLETE
 }
 

@@ -72,6 +72,8 @@ export async function runProgram(
     }
     switch (reply.type) {
       case 'ran':
+        if (reply.replies.length > 1) countHotKeys(context, program, reply.replies.length)
+        return reply
       case 'watchFailed':
         return reply
       case 'failed':
@@ -88,6 +90,14 @@ export async function runProgram(
         assert.fail('a script is missing although the program carries it')
     }
   }
+}
+
+/** Counts the first key of each command that has run, except for the program's own key, which the leader has counted. */
+function countHotKeys({ server }: Context, { commands }: PortProgram, ran: number): void {
+  const counts = server.hotKeyCounts?.()
+  if (counts == null) return
+  const firstKeys = commands.slice(0, ran).flatMap(({ keys }) => keys.slice(0, 1))
+  for (const key of firstKeys.slice(1)) counts.add(key)
 }
 
 function runOrdinary(context: Context, program: PortProgram): Promise<PortProgramReply> {

@@ -62,6 +62,7 @@ export interface RedisServerOptions
   readonly masters?: readonly string[]
   /** By default, the node always reaches a leader, and has no peers. */
   readonly contact?: ClusterContact
+  readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   /** Called when the node has reached no leader for five seconds, and when it reaches one again. */
   readonly isolationChanged?: (isIsolated: boolean) => void
   /** Give the same state to all ports of a node. */
@@ -123,6 +124,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
       isCluster,
       isIsolated: () => failover.isIsolated,
       masters,
+      hotKeyCounts: options.hotKeyCounts,
       slowLog: shared.slowLog.viewFor(token, () => options.readsAllKeys?.(token) ?? false),
       port: (server.address() as AddressInfo).port,
       connectionsMax: options.connectionsMax ?? (() => Infinity),

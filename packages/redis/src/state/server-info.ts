@@ -116,6 +116,8 @@ export interface ServerInfo {
   /** Covers the clients of all tokens. */
   readonly activity: () => PortActivity
   readonly commandStats: Pick<CommandStats, 'calls' | 'countReads' | 'errors' | 'used'>
+  /** Returns the node's running count for `quorate hot`, or null. A leader counts one key of a merged call, and the port adds the others. */
+  readonly hotKeyCounts?: (() => { add(key: Uint8Array): void } | null) | undefined
   /** Resets the statistics of the port. Returns false if the caller's token may not. */
   readonly resetStats: () => boolean
   readonly writesAllKeys: () => boolean

@@ -11,13 +11,14 @@ import { Connection, type ConnectionDeps } from '../../src/server/connection.ts'
 import { CommandStats } from '../../src/state/command-stats.ts'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
 import { createSharedState } from '../../src/server/shared-state.ts'
-import { emptyStats } from '../../src/state/server-info.ts'
+import { emptyStats, type ServerInfo } from '../../src/state/server-info.ts'
 import { PushWriter } from '../../src/pubsub/pushes.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const TIMEOUT_MS = 900
 
 export interface FakePortOptions extends Partial<ConnectionDeps> {
+  readonly hotKeyCounts?: ServerInfo['hotKeyCounts']
   readonly isIsolated?: () => boolean
   /** The client of another connection. The two connections then share batches, as those of one port and token do. */
   readonly cache?: Cache
@@ -54,6 +55,7 @@ export async function connectFake(
         numbers: () => ({ ...emptyStats, keys: 7, largestDatabaseBytes }),
         activity: () => ({ connected: 1 }),
         commandStats,
+        hotKeyCounts: deps.hotKeyCounts,
         connectionsMax: () => Infinity,
         policyOf: () => 'noeviction' as const,
         peakOf: (bytes: number) => bytes,

@@ -1,14 +1,19 @@
-// Finds the busiest and the largest keys of the shards that this node leads. It has no cost unless a report has been requested.
+// Finds the busiest and the largest keys, and the busiest slots, of the shards that this node leads. It has no cost between samples.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeDeps } from '../../lifecycle/node-deps.ts'
-import type { HotReport } from '../../status.ts'
+import type { HotReport, NodeStatus, ShardTraffic } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
+import { RequestCounts } from './request-counts.ts'
+import { SlotCounts } from './slot-counts.ts'
 import { type SampledShard, type ShardCoverage, SizeSample } from './size-sample.ts'
 
 /** The length of each list of keys or prefixes in a report. */
 const TOP_COUNT = 20
+const TRAFFIC_SAMPLE_MS = 1_000
+/** An older sample no longer describes the present traffic. */
+const TRAFFIC_VALIDITY_MS = 10_000
 
 interface LedShard extends SampledShard {
   /** The number of entries in the shard, with the pages and owner records of collections. `bytes` is their total size. */
@@ -21,7 +26,14 @@ type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'r
 
 export class HotKeySampler {
   /** Null while no sample is running, so the servers then pay only for a null check. */
-  counts: KeyCounts | null = null
+  counts: RequestCounts | null = null
+  readonly #running = new RequestCounts()
+  #trafficTimer: Timer | null = null
+  #lastTraffic: {
+    readonly at: number
+    readonly epoch: number | undefined
+    readonly shards: readonly ShardTraffic[]
+  } | null = null
   readonly #deps: HotKeySamplerDeps
   #inFlight: Promise<HotReport> | null = null
   #end: () => void = () => undefined
@@ -39,17 +51,45 @@ export class HotKeySampler {
     return this.#inFlight
   }
 
+  /** Returns the result of a recent sample of the slots, if there is one, and starts the next sample. */
+  sampleTraffic(): Pick<NodeStatus, 'traffic'> {
+    if (this.#running.bySlot === null && !this.#isClosed) this.#countSlots()
+    const last = this.#lastTraffic
+    // After a change of the map, a sampled slot may belong to another shard.
+    if (last === null || last.epoch !== this.#deps.map.map?.epoch) return {}
+    return this.#deps.now() - last.at > TRAFFIC_VALIDITY_MS ? {} : { traffic: last.shards }
+  }
+
   /** Ends a running sample early, so that it does not delay the shutdown. */
   close(): void {
     this.#isClosed = true
+    this.#trafficTimer?.cancel()
     this.#end()
+  }
+
+  #setRunning(samples: Partial<Pick<RequestCounts, 'byKey' | 'bySlot'>>): void {
+    const { byKey, bySlot } = Object.assign(this.#running, samples)
+    this.counts = byKey === null && bySlot === null ? null : this.#running
+  }
+
+  #countSlots(): void {
+    const { now, timers, map } = this.#deps
+    const startedAt = now()
+    const bySlot = new SlotCounts()
+    this.#setRunning({ bySlot })
+    this.#trafficTimer = timers.after(TRAFFIC_SAMPLE_MS, () => {
+      this.#setRunning({ bySlot: null })
+      const at = now()
+      const shards = bySlot.byShard(map.map?.slots ?? new Uint32Array(), (at - startedAt) / 1000)
+      this.#lastTraffic = { at, epoch: map.map?.epoch, shards }
+    })
   }
 
   async #count(durationMs: number): Promise<HotReport> {
     const { now, timers } = this.#deps
     const startedAt = now()
     const counts = new KeyCounts()
-    this.counts = counts
+    this.#setRunning({ byKey: counts })
     const sample = new SizeSample(this.#deps, ledShards(this.#deps))
     await new Promise<void>((resolve) => {
       const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, resolve)
@@ -58,7 +98,7 @@ export class HotKeySampler {
         resolve()
       }
     })
-    this.counts = null
+    this.#setRunning({ byKey: null })
     sample.end()
     const shards = ledShards(this.#deps)
     const bytes = shards.reduce((sum, shard) => sum + shard.bytes, 0)

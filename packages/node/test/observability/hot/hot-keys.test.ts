@@ -57,6 +57,28 @@ it('a leader counts key accesses only during a hotKeys call, and reports its lar
   expect((await cluster.wait(node.hotKeys(100))).operations).toBe(0)
 })
 
+it("a client's status request samples the slots for one second, and the result expires", async () => {
+  const cluster = new TestCluster()
+  const leader = await cluster.formed()
+  const { node } = leader
+  if (node === null) throw new Error('the leader does not run')
+  const client = await cluster.client(leader.name)
+  await cluster.wait(client.open())
+  const traffic = async () => (await cluster.wait(client.status())).traffic
+  expect(await traffic()).toBeUndefined()
+  // A sample of keys that ends meanwhile must not end the sample of slots.
+  await cluster.wait(node.hotKeys(10))
+  for (let at = 0; at < 30; at += 1) await cluster.wait(client.get('busy'))
+  await cluster.wait(client.set('quiet', 'x'))
+  await cluster.wait(node.hotKeys(1_000))
+  await cluster.wait(client.get('late'))
+  expect(await traffic()).toEqual([
+    { shard: 1, perSecond: 31, busySlots: [{ slot: slotOf(bytesOf('busy')), perSecond: 30 }] },
+  ])
+  await cluster.wait(node.hotKeys(11_500))
+  expect(await traffic()).toBeUndefined()
+})
+
 it('a follower reports no hot keys, and a stopping node ends a running count early', async () => {
   const cluster = new TestCluster()
   await cluster.formed()

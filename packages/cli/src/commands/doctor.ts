@@ -8,7 +8,7 @@
 import { addClientOptions, type ClientOptions, useStdoutColor, withCache } from '../client-options.ts'
 import { colorize } from '../color.ts'
 import type { AddCommand } from '../context.ts'
-import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
+import { fetchWithTraffic } from '../doctor/fetch-cluster-info.ts'
 import { checks, type Diagnosis, runChecks } from '../doctor/examine.ts'
 import { describeFailureTolerance, failureToleranceOf } from '../doctor/failure-tolerance.ts'
 import { fetchHashTags } from '../doctor/fetch-hash-tags.ts'
@@ -31,7 +31,7 @@ export const addDoctor: AddCommand = (program, context, finish) => {
     .action(async (options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const info = await fetchClusterInfo(cache, call)
+          const info = await fetchWithTraffic(cache, call)
           const findings = runChecks({ ...info, hashTags: await fetchHashTags(info, cache, call) })
           const failureTolerance = failureToleranceOf(info)
           const room = roomHintOf(info)

@@ -1,6 +1,7 @@
 // All checks of `quorate doctor`, keyed by the names used in machine-readable output.
 import { absentNodes } from './absent-nodes.ts'
 import { exceededLimits, slowNearCaches, throttledClients } from './client-checks.ts'
+import { sharedDatabases } from './database-checks.ts'
 import { endingLogs, fullDisks, slowDisks, unhealthyDisks } from './disk-checks.ts'
 import type { Check, ClusterInfo, Finding } from './finding.ts'
 import { distantLeaders, unmetPreference } from './leader-checks.ts'
@@ -102,6 +103,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are near': distantLeaders,
   /** A shard without a copy on a node that `--prefer-leaders` names, or an older node that suspends the preference. */
   'leaders can be preferred': unmetPreference,
+  /** Two Redis databases from 16 to 31 in one shard, each with 200 calls a second, while another shard could take one. */
+  'busy databases are apart': sharedDatabases,
   /** An empty node that you can remove. */
   'drained nodes go': drainedNodes,
   /** A Redis command that has failed at a limit in the last hour. */

@@ -3,6 +3,8 @@ import type { ClusterView } from '@quorate/client'
 import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
+import { waitForTraffic } from '../operator/traffic.ts'
+import { hasSharedDatabases } from './database-checks.ts'
 import type { ClusterInfo } from './finding.ts'
 
 export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise<ClusterInfo> {
@@ -13,6 +15,14 @@ export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise
     .filter(({ features }) => features !== undefined && (features & FEATURE_CLUSTER_PLAN) === 0)
     .map(({ name }) => name)
   return { map, nodes, shards: summariseShards(nodes, map), outdatedNodes, view }
+}
+
+/** Fetches the state a second time if a check needs the sample of traffic that the first request has started. */
+export async function fetchWithTraffic(cache: Cache, call: CallOptions): Promise<ClusterInfo> {
+  const info = await fetchClusterInfo(cache, call)
+  if (!hasSharedDatabases(info)) return info
+  await waitForTraffic(call.signal)
+  return fetchClusterInfo(cache, call)
 }
 
 /**

@@ -1,4 +1,7 @@
 // Finds a shard with a disproportionate amount of data or traffic, and suggests moving some of its slots.
+//
+// No move divides a slot, so a very large or busy slot never makes its shard a source. It only keeps its shard from being a target. Each
+// move brings the remaining load of two shards closer to their shares, so the suggestions end while that load is steady.
 import type { PlanChange } from '@quorate/client'
 import { pluralize } from './sizes.ts'
 
@@ -9,6 +12,8 @@ export interface ShardLoad {
   readonly bytes: number
   /** Reads and writes per second. */
   readonly work: number
+  /** The part of `bytes` and `work` that lies in single large or busy slots. */
+  readonly indivisible?: Readonly<Record<LoadMetric, number>>
 }
 
 export interface SlotSuggestion {
@@ -33,7 +38,8 @@ export function suggestSlotMove(shards: readonly ShardLoad[]): SlotSuggestion | 
   return suggestBy('bytes', shards) ?? suggestBy('work', shards)
 }
 
-function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSuggestion | null {
+function suggestBy(metric: LoadMetric, whole: readonly ShardLoad[]): SlotSuggestion | null {
+  const shards = whole.map(divisiblePartOf)
   const expectedLoad = expectedLoadBy(metric, shards)
   const expectedOtherLoad = expectedLoadBy(metric === 'bytes' ? 'work' : 'bytes', shards)
   const ratio = (one: ShardLoad): number => one[metric] / expectedLoad(one)
@@ -45,7 +51,10 @@ function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSugges
   // has just received.
   const isFree = (one: ShardLoad): boolean =>
     one[metric] < expectedLoad(one) && one[metric === 'bytes' ? 'work' : 'bytes'] <= expectedOtherLoad(one)
-  const [target] = shards.filter(isFree).toSorted((one, other) => ratio(one) - ratio(other))
+  const occupied = new Set(whole.filter(hasHeavySlot).map(({ shard }) => shard))
+  const [target] = shards
+    .filter((one) => isFree(one) && !occupied.has(one.shard))
+    .toSorted((one, other) => ratio(one) - ratio(other))
   if (target === undefined) return null
   const moved = Math.min(surplus, expectedLoad(target) - target[metric])
   const slots = Math.min(source.slots - 1, Math.max(1, Math.round((source.slots * moved) / source[metric])))
@@ -56,6 +65,16 @@ function suggestBy(metric: LoadMetric, shards: readonly ShardLoad[]): SlotSugges
     why: `shard ${from} has ${ratio(source).toFixed(1)} times its share of the ${NAMES[metric]}: ${pluralize(slots, 'slot')} of its ${source.slots} can move to shard ${to}`,
   }
 }
+
+const divisiblePartOf = ({ indivisible, ...shard }: ShardLoad): ShardLoad => ({
+  ...shard,
+  bytes: Math.max(0, shard.bytes - (indivisible?.bytes ?? 0)),
+  work: Math.max(0, shard.work - (indivisible?.work ?? 0)),
+})
+
+const hasHeavySlot = ({ indivisible }: ShardLoad): boolean =>
+  indivisible !== undefined &&
+  (indivisible.bytes >= SURPLUS_MIN.bytes || indivisible.work >= SURPLUS_MIN.work)
 
 /** Returns a function that gives the load a shard would have if load were proportional to weight. */
 function expectedLoadBy(metric: LoadMetric, shards: readonly ShardLoad[]): (shard: ShardLoad) => number {

@@ -1,51 +1,50 @@
 // Samples each shard's load for one second, and suggests slot moves if one shard is far busier than the others.
-import { META_GROUP } from '@quorate/protocol'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type ListedNode, listNodes, type ShardSummary, summariseShards } from '../cluster-status.ts'
+import type { ClusterView } from '@quorate/client'
+import { assessGroups, META_GROUP } from '@quorate/protocol'
+import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
 import { databaseBytes } from '../pinned-databases.ts'
 import type { OperatorOverview } from './overview.ts'
 import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './imbalance.ts'
+import { trafficByShard, waitForTraffic } from './traffic.ts'
 
-const SAMPLE_MS = 1_000
-
+/** Suggests a move only if it is known to evict nothing. */
 export async function suggestSlots(
   { signal }: Pick<CliContext, 'signal'>,
-  { view, nodes }: OperatorOverview,
+  { view }: OperatorOverview,
   cache: Cache,
   call: CallOptions,
 ): Promise<SlotSuggestion | null> {
-  const before = new Map(summariseShards(nodes).map((shard) => [shard.group, shard]))
-  const startedAt = performance.now()
-  await sleep(SAMPLE_MS, undefined, { signal }).catch(() => undefined)
-  const now = summariseShards(listNodes(await cache.status(call)).map(withoutDatabases))
-  const seconds = (performance.now() - startedAt) / 1_000
-  const planned = new Map(view.slots?.shards.map((allocation) => [allocation.shard, allocation]))
-  const loads = now.flatMap((shard): ShardLoad[] => {
-    const { group, slots, bytes } = shard
-    const allocation = planned.get(group)
-    if (group === META_GROUP || allocation?.state === 'leaving') return []
-    const work = workBetween(before.get(group), shard) / seconds
-    return [{ shard: group, slots, bytes, weight: allocation?.weight ?? 1, work }]
-  })
-  return suggestSlotMove(loads)
+  await waitForTraffic(signal)
+  const suggestion = suggestSlotMove(loadsOf(listNodes(await cache.status(call)), view))
+  if (suggestion === null || (view.maxBytes ?? 0) === 0) return suggestion
+  const { forecast } = await cache.admin.plan(suggestion.change, call)
+  if (forecast === undefined || forecast.unknownShards !== undefined) return null
+  return (forecast.peakBytes ?? forecast.bytes) === 0 ? suggestion : null
 }
 
-/**
- * Removes pinned databases from a node's sizes. A pinned database is one slot with a limit of its own, so moving other slots would not
- * relieve its shard.
- */
-const withoutDatabases = (node: ListedNode): ListedNode =>
-  node.state === 'unreachable'
-    ? node
-    : {
-        ...node,
-        shards: node.shards.map((shard) => ({ ...shard, bytes: shard.bytes - databaseBytes(shard) })),
-      }
-
-/** Returns 0 after a leader change, because the new leader's counters are not comparable with the old ones. */
-function workBetween(before: ShardSummary | undefined, now: ShardSummary): number {
-  if (before === undefined || before.leader !== now.leader || before.term !== now.term) return 0
-  const reads = now.hits + now.misses - before.hits - before.misses
-  return Math.max(0, reads) + Math.max(0, now.lastVersion - before.lastVersion)
+function loadsOf(nodes: readonly ListedNode[], view: ClusterView): ShardLoad[] {
+  const planned = new Map(view.slots?.shards.map((allocation) => [allocation.shard, allocation]))
+  const leaders = assessGroups(nodes.filter((node) => node.state !== 'unreachable'))
+    .flatMap(({ leader }) => leader ?? [])
+    .filter(({ group }) => group !== META_GROUP && planned.get(group)?.state !== 'leaving')
+  const traffic = trafficByShard(nodes)
+  // A leader of an older release has no sample, and its shards would seem idle.
+  if (leaders.some(({ group, slots }) => slots > 0 && !traffic.has(group))) traffic.clear()
+  return leaders.map((leader) => {
+    const { group, slots, bytes, largestSlot } = leader
+    const { perSecond = 0, busySlots = [] } = traffic.get(group) ?? {}
+    const indivisible = {
+      bytes: databaseBytes(leader) + (largestSlot?.bytes ?? 0),
+      work: busySlots.reduce((sum, slot) => sum + slot.perSecond, 0),
+    }
+    return {
+      shard: group,
+      slots,
+      bytes,
+      weight: planned.get(group)?.weight ?? 1,
+      work: perSecond,
+      indivisible,
+    }
+  })
 }

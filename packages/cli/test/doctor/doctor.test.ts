@@ -349,13 +349,19 @@ const leaderChecks = ['leaders are near', 'leaders can be preferred']
 const stabilityChecks = ['links are stable', 'elections are rare']
 /** The cases of this check are in room.test.ts. */
 const roomChecks = ['shards have room']
+/** The cases of this check are in database-checks.test.ts. */
+const databaseChecks = ['busy databases are apart']
 
 test.each(Object.keys(checks))(
   'the doctor check "%s" has a test case, and reports nothing for a healthy cluster',
   (check) => {
-    expect([...cases.map(([name]) => name), ...leaderChecks, ...stabilityChecks, ...roomChecks]).toContain(
-      check,
-    )
+    expect([
+      ...cases.map(([name]) => name),
+      ...leaderChecks,
+      ...stabilityChecks,
+      ...roomChecks,
+      ...databaseChecks,
+    ]).toContain(check)
     expect(checks[check]?.(infoWith())).toEqual([])
   },
 )
@@ -432,14 +438,14 @@ describe('the doctor command', () => {
   test('doctor exits 0 if nothing is wrong, and 5 otherwise', async () => {
     expect(await terminal.type('doctor')).toEqual({
       code: 0,
-      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 34 checks\n',
+      out: 'the cluster survives the failure of 1 node\nnothing is wrong: 35 checks\n',
       err: '',
     })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 34 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nthe cluster survives .*\nnothing is wrong: 35 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -56,6 +56,25 @@ describe('suggested slot moves', () => {
     expect(suggestSlotMove(even.map((one) => ({ ...one, bytes: 0, work: 0 })))).toBe(null)
   })
 
+  test('load in single slots causes no move, however large it is', () => {
+    const extra = fc.record({ bytes: fc.nat(2_000_000_000), work: fc.nat(100_000) })
+    fc.assert(
+      fc.property(fc.array(extra, { maxLength: 8 }), (extras) => {
+        const shards = extras.map((indivisible, at) =>
+          load(at + 1, { bytes: 1_000 + indivisible.bytes, work: 100 + indivisible.work, indivisible }),
+        )
+        expect(suggestSlotMove(shards)).toBe(null)
+      }),
+    )
+  })
+
+  test('a shard with a busy slot receives no slots', () => {
+    const occupied = load(1, { work: 9_000, indivisible: { bytes: 0, work: 9_000 } })
+    expect(suggestSlotMove([occupied, load(2, { work: 9_000 }), load(3)])?.change).toMatchObject({
+      shards: { from: 2, to: 3 },
+    })
+  })
+
   test('the suggested moves converge after a few steps for any load, and never empty a shard', () => {
     const shard = fc.record({
       slots: fc.integer({ min: 0, max: 4_000 }),

@@ -22,6 +22,7 @@ import type { CrashPointCounts } from '../simulation/crash-points.ts'
 import { ageDirectories } from '../simulation/age-directories.ts'
 import { type AgedCounter, observeCrossings } from '../simulation/crossings.ts'
 import { installGuards } from '../simulation/guards.ts'
+import { Growth } from './growth.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import { waitForPlan, waitForConvergence, heal, outliveStoredReplies, waitForSlotMoves } from './recovery.ts'
@@ -44,6 +45,7 @@ const WARM_UP_MS = 400
 const EXTENSION_STEP_MS = 500
 /** Every operation ends by its deadline, so a client that takes longer than this to stop is hung. */
 const STOP_BUDGET_MS = 15_000
+const GROWTH_BUDGET_MS = 180_000
 const FINAL_READS_BUDGET_MS = 60_000
 
 export interface SeedResult {
@@ -128,6 +130,7 @@ class SeedRun {
   readonly #invariants: InvariantMonitor
   readonly #clients: ClientFleet
   readonly #nemesis: Nemesis
+  readonly #growth: Growth | null
   /** Violations for behaviour that the run was required to exercise but did not. */
   readonly #coverageViolations: Violation[] = []
   #loadFromMs = 0
@@ -157,12 +160,14 @@ class SeedRun {
       plan.clientFaultPauseMsMean !== undefined,
     )
     this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, schedule)
+    this.#growth = options.grow === true ? new Growth(this.#cluster, plan) : null
   }
 
   async execute(): Promise<void> {
     const [world, cluster, plan, clients] = [this.#world, this.#cluster, this.#plan, this.#clients]
     world.note('world', `plan ${JSON.stringify(plan)}`)
-    for (const { name } of cluster.machines) cluster.startNode(name)
+    const initial = this.#growth === null ? cluster.machines : cluster.machines.slice(0, plan.nodes)
+    for (const { name } of initial) cluster.startNode(name)
     this.#invariants.start()
     if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
       return world.fail(`the cluster did not form: ${cluster.describe()}`)
@@ -194,6 +199,8 @@ class SeedRun {
         setUpTenant(cluster, plan.tenant, keyPrefixes),
       )
     }
+    if (this.#growth !== null)
+      await this.#within(BOOT_BUDGET_MS, 'filling the shards', this.#growth.fillShards())
     const { raiseAtMs } = plan
     clients.start(
       raiseAtMs === undefined ? mix : withDelayedLongKeys(mix, cluster, raiseAtMs),
@@ -207,10 +214,11 @@ class SeedRun {
     else this.#crossed = await observeCrossings(cluster, plan.age, () => this.#injectFaults())
     await heal(cluster, plan)
     // Workloads with programs skip this extra load, because their final writes already show that the cluster has healed.
-    if (plan.programSlots === undefined) await world.pass(HEALED_LOAD_MS)
+    // With `grow`, the load has already continued until the end of the drains.
+    if (plan.programSlots === undefined && this.#growth === null) await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
-    if (plan.operatorPauseMsMean !== undefined) await waitForPlan(cluster, plan)
+    if (plan.operatorPauseMsMean !== undefined || this.#growth !== null) await waitForPlan(cluster, plan)
     if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)
     if (plan.largeProgramShare !== undefined) await outliveStoredReplies(cluster)
     await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
@@ -260,6 +268,7 @@ class SeedRun {
         ...this.#largeTally(),
         ...this.#upgradeTally(),
         ...this.#climateTally(),
+        ...this.#growth?.tally,
       },
       relaxed: countRelaxed(called),
       barrierWaits: this.#invariants.barrierWaits.total,
@@ -278,10 +287,12 @@ class SeedRun {
   async #injectFaults(): Promise<void> {
     const { durationMs } = this.#plan
     this.#nemesis.start()
+    const growing = this.#growth?.growAndShrink()
     await this.#world.pass(durationMs)
     for (let ms = durationMs; ms < EXTENDED_MS && !this.#hasDoneEnough(); ms += EXTENSION_STEP_MS)
       await this.#world.pass(EXTENSION_STEP_MS)
     await this.#nemesis.stop()
+    if (growing !== undefined) await this.#within(GROWTH_BUDGET_MS, 'the joins and drains', growing)
   }
 
   /**

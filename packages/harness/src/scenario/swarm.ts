@@ -80,6 +80,8 @@ export interface RunOverrides extends TenantOverrides {
   readonly relocations?: boolean | undefined
   /** If true, operators change the cluster's plan. The cluster then also heals itself, and has spare nodes to move replicas to. */
   readonly plans?: boolean | undefined
+  /** If true, the spare nodes join amid the faults, and as many nodes are then drained. */
+  readonly grow?: boolean | undefined
   /** If true, slots move back and forth between shards. */
   readonly slotMoves?: boolean | undefined
   /** If true, half of the clients read through a near cache, and the run fails if the caches are barely exercised. */
@@ -166,6 +168,8 @@ const SHARD_MEMORY_BYTES = [100, 30_000] as const
 
 /** This part of the runs with distances keeps reliable streams between its nodes, as TCP gives them. */
 const RELIABLE_PROBABILITY = 0.5
+
+const GROWTH_FAULTS = /^(?:crash|power-loss|partition|pause|clock)/
 
 const OLD_PROBABILITY = 0.5
 
@@ -255,7 +259,22 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     ? { ...plan.settings, replaceAfterMs: random.between(...REPLACE_AFTER_MS) }
     : plan.settings
   const drawn = { ...plan, settings, shards, maxBytes }
+  if (overrides.grow === true) return withGrowth(drawn, random)
   return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
+}
+
+/** No node counts as lost in such a run, so only a drain ends the copy to a dead node. Faults that need a replacement are left out. */
+function withGrowth(plan: RunPlan, random: SeededRandom): RunPlan {
+  return {
+    ...plan,
+    nodes: 3,
+    spares: 3,
+    shards: random.wholeBetween(3, 8),
+    clients: CLIENTS_MIN,
+    maxBytes: 0,
+    settings: { ...plan.settings, replaceAfterMs: 3_600_000 },
+    faults: [...new Set(['crash', ...plan.faults.filter((kind) => GROWTH_FAULTS.test(kind))])],
+  }
 }
 
 /** Returns the plan with distances and slow disks, if it has drawn a degraded network or `isSlow` is set. */
@@ -267,10 +286,10 @@ function withGeography(plan: RunPlan, seed: number, { isSlow }: RunOverrides): R
 }
 
 /** Returns the plan with an age, if the seed draws one or `isOld` is set. */
-function withAge(plan: RunPlan, seed: number, { isOld, upgrade }: RunOverrides): RunPlan {
+function withAge(plan: RunPlan, seed: number, { isOld, upgrade, grow }: RunOverrides): RunPlan {
   const random = new SeededRandom(seed, 'age')
   const drawsOld = random.chance(OLD_PROBABILITY)
-  if (!(isOld ?? drawsOld)) return plan
+  if (grow === true || !(isOld ?? drawsOld)) return plan
   // An older release refuses a log beyond segment 2^21, so no rollback would run.
   const hasOldLogs = upgrade !== true
   return { ...plan, age: { bits: random.chance(0.5) ? 31 : 32, loadMs: plan.durationMs, hasOldLogs } }

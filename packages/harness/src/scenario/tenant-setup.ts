@@ -18,7 +18,7 @@ export async function setUpTenant(
   if (isStandalone) await operator.insist({ redis: { standalone: true } })
   const pause = (): Promise<void> =>
     new Promise((resolve) => void cluster.world.process.schedule(POLL_MS, 'tenant', resolve))
-  for (const machine of cluster.machines) {
+  for (const machine of cluster.machines.filter(({ running }) => running)) {
     while (machine.responsiveNode?.admits(PREFIX_TOKEN) !== true) {
       // The operator cannot insist, because the cluster refuses a token that an attempt without an answer has added.
       if (hasPrefixToken) await operator.change({ tokens: { add } })

@@ -24,7 +24,7 @@ export interface SimArguments {
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--large] [--upgrade]
                 [--prefix-token on|off] [--database D] [--standalone on|off] [--slow on|off] [--workload W]
-                [--old on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
+                [--grow] [--old on|off] [--faults F] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -36,6 +36,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                     (default: a third of the runs evict, a third have little memory, and half use getOrSet)
   --moves           nodes occasionally restart at different addresses, usually all at once (default: off)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: half of the runs self-heal)
+  --grow            three nodes with uneven shards grow to six and drain three; in half of the runs, a new node dies during its copy
   --slot-moves      operators open and retire shards, and move slots back and forth (default: off)
   --near            half of the clients read through a near cache and have faults; a run fails if the caches are barely used
                     (default: a quarter of the runs have near caches)
@@ -69,6 +70,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       cache: { type: 'boolean', default: false },
       moves: { type: 'boolean', default: false },
       plans: { type: 'boolean', default: false },
+      grow: { type: 'boolean', default: false },
       'slot-moves': { type: 'boolean', default: false },
       near: { type: 'boolean', default: false },
       large: { type: 'boolean', default: false },
@@ -92,12 +94,15 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     throw new Error('--schedule requires --seed or --shrink')
   if (printsSchedule && (seed === undefined || twice))
     throw new Error('--print-schedule requires --seed and cannot be used with --twice')
+  if (values.grow && (values.plans || values.cache || values.old === 'on' || values.shards === '1'))
+    throw new Error('--grow cannot be used with --plans, --cache, --old on or --shards 1')
   const common = {
     seconds: values.time === undefined ? undefined : positive('--time', values.time),
     shards: values.shards === undefined ? undefined : positive('--shards', values.shards),
     cache: values.cache,
     relocations: values.moves,
     plans: values.plans,
+    grow: values.grow,
     slotMoves: values['slot-moves'],
     near: values.near,
     large: values.large,
@@ -125,6 +130,7 @@ export function replayCommand(job: SeedJob): string {
     job.cache && '--cache',
     job.relocations && '--moves',
     job.plans && '--plans',
+    job.grow && '--grow',
     job.slotMoves && '--slot-moves',
     job.near && '--near',
     job.large && '--large',

@@ -17,6 +17,7 @@ export interface CommonSeedOptions extends Pick<
   | 'faults'
   | 'relocations'
   | 'plans'
+  | 'grow'
   | 'slotMoves'
   | 'near'
   | 'large'

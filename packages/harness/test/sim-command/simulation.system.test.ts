@@ -32,6 +32,7 @@ const earlyMove = JSON.stringify({
 const resultOf = simulateBeforeAll([
   { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
   { seed: 59, seconds, plans: true },
+  { seed: 1, seconds: 3, shards: 3, isSlow: false, grow: true },
   {
     seed: 6186,
     seconds,
@@ -65,6 +66,14 @@ it.each([58, 59])(
     expect(resultOf(seed).faults['plan']).toBeGreaterThanOrEqual(3)
   },
 )
+
+it('joins and drains end with uneven shards, although a new node dies during its copy', () => {
+  expect(resultOf(1).tally).toMatchObject({
+    'runs with uneven shards': 1,
+    'runs that drained a node which died during its copy': 1,
+    'runs with completed drains': 1,
+  })
+})
 
 it('a custom workload for real processes runs unchanged in the simulator', () => {
   expect(resultOf(58).workloads['tickets']).toBeGreaterThan(100)

@@ -18,7 +18,7 @@ const PAUSE_MS = 2_000
 const WAIT_MS = 4_000
 const COMMAND_MS_MAX = 120_000
 
-const UNITS = ['B', 'kB', 'MB', 'GB']
+const UNITS = ['B', 'KiB', 'MiB', 'GiB']
 const NAMES = String.raw`(n\d+(?:, n\d+)*)`
 
 type Step = readonly [words: RegExp, act: (...found: string[]) => unknown]
@@ -187,7 +187,7 @@ export class AdvisedOperator {
         each((name) => this.restart(name, { settings: cluster.options.settings })),
       ),
       step(String.raw`^free (\S+) (\S+) on the disk of ${NAMES}`, (amount, unit = '', name = '') => {
-        cluster.machine(name).disk.capacityBytes += Math.round(Number(amount) * 1000 ** UNITS.indexOf(unit))
+        cluster.machine(name).disk.capacityBytes += Math.round(Number(amount) * 1024 ** UNITS.indexOf(unit))
       }),
       step(
         `^(?:relieve|repair) the disk of ${NAMES}`,

@@ -55,6 +55,7 @@ test("doctor's command ends the evictions of a large hash tag, and a lower weigh
 
   const { forecast } = JSON.parse((await typed(`shard weight ${shard} 1 --yes --wait -o json`)).out)
   const evictedBytes = (KEYS - (await keysWithinQuotas())) * VALUE.length
-  expect(evictedBytes / forecast.bytes).toBeGreaterThan(0.95)
-  expect(evictedBytes / forecast.bytes).toBeLessThan(1.15)
+  // The shard ends between 31/32 of its quota, which the forecast assumes, and the whole quota.
+  expect(evictedBytes / forecast.bytes).toBeGreaterThan(0.9)
+  expect(evictedBytes / forecast.bytes).toBeLessThan(1.05)
 }, 120_000)

@@ -142,9 +142,6 @@ export class Shard implements ReplicaBehaviour {
     return byteLimitOf(this.#host, this.state)
   }
 
-  /**
-   * Predicts the effect on this shard of setting the cluster's size limit to `maxBytes`. Returns null if this replica is not the leader.
-   */
   get bytesMaxAtEviction(): number {
     return this.#eviction.limitAtEviction
   }

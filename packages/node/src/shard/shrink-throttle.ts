@@ -1,6 +1,6 @@
 // Throttles eviction after the cluster's size limit is lowered, so that a shard keeps serving clients while it evicts the excess.
 import { type LimitForecast, limits, quotaOf } from '@quorate/protocol'
-import type { ShardStats } from '@quorate/state-machine'
+import { EVICTION_SLACK, type ShardStats } from '@quorate/state-machine'
 import { fixed } from '../base/settings.ts'
 import { removalBatchSize } from './expiry-sweeper.ts'
 
@@ -59,7 +59,8 @@ export function forecast(stats: ShardStats, bytesMax: number, shardBytesMin: num
   // A shard always gets at least `shardBytesMin`, even if its slots would entitle it to less.
   const maxBytesLeast = needed <= shardBytesMin ? 0 : Math.ceil(needed * (limits.slots / slots))
   const limit = bytesMax === 0 ? Infinity : quotaOf(bytesMax, slots, shardBytesMin)
-  return { maxBytesLeast, ...evictionCost(stats, Math.max(0, bytes - limit)) }
+  const evicted = bytes > limit ? bytes - Math.floor(limit * (1 - EVICTION_SLACK)) : 0
+  return { maxBytesLeast, ...evictionCost(stats, evicted) }
 }
 
 /** Estimates the entries and the time that one shard needs to evict `excess` bytes, from the average size of the entries. */

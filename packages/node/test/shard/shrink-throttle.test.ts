@@ -22,9 +22,10 @@ it('the forecast for a lower limit gives the bytes and entries to evict, the dur
   const stats = { slots: 8_192, keys: 5_120, bytes: 512_000, pinnedBytes: 10_000 } as ShardStats
   expect(forecast(stats, 512_000, 1)).toEqual({
     maxBytesLeast: 200_000,
-    bytes: 256_000,
-    entries: 2_560,
-    ms: 10 * SHRINK_PAUSE_MS,
+    // The shard evicts down to 31/32 of its quota of 256,000 bytes.
+    bytes: 264_000,
+    entries: 2_640,
+    ms: Math.round((2_640 / 256) * SHRINK_PAUSE_MS),
   })
   // A tenth of the least that a shard gets is enough for them, however few slots it has.
   expect(forecast({ ...stats, slots: 1 }, 512_000, 100_000)).toMatchObject({ maxBytesLeast: 0 })

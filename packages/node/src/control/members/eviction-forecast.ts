@@ -1,5 +1,5 @@
 // Asks the shards' leaders what they hold, and adds up how much a change of the plan would evict (docs/internals/eviction.md, "Forecasts").
-import { forecastSlotMoves } from '@quorate/cluster'
+import { forecastSlotMoves, type ShardExcess, type SlotForecastInput } from '@quorate/cluster'
 import {
   type GroupId,
   type LimitForecast,
@@ -9,7 +9,7 @@ import {
   type OperationAnswer,
   type ShardMap,
 } from '@quorate/protocol'
-import type { ShardState } from '@quorate/state-machine'
+import { EVICTION_SLACK, type ShardState } from '@quorate/state-machine'
 import type { NodeContext } from '../../base/context.ts'
 import { CancellableTimeouts } from '../../base/timeouts.ts'
 import { limitForDatabases, statsWithoutDatabases } from '../../shard/database-quotas.ts'
@@ -79,7 +79,7 @@ export async function forecastSlots(
   }
   const { shardBytesMin } = deps.settings
   let peakBytes = 0
-  for (const excess of forecastSlotMoves({ owners, planned, slotBytes, maxBytes, shardBytesMin }).values()) {
+  for (const excess of evictionsOf({ owners, planned, slotBytes, maxBytes, shardBytesMin })) {
     total = merge(total, { ...noEvictions, ...evictionCost(held, excess.bytes) })
     peakBytes += excess.peakBytes
   }
@@ -88,6 +88,33 @@ export async function forecastSlots(
     { ...total, peakBytes },
     shards.filter((shard) => answers.get(shard)?.content === undefined),
   )
+}
+
+/** Prefers the forecast of the slot moves, which includes the new limit, unless missing sizes make it the lower one. */
+export function combineForecasts(
+  ofLimit: LimitForecast | null,
+  ofSlots: LimitForecast | null,
+): LimitForecast | null {
+  if (ofLimit === null || ofSlots === null) return ofSlots ?? ofLimit
+  const { bytes, peakBytes = bytes, unknownShards } = ofSlots
+  if (unknownShards === undefined || bytes > ofLimit.bytes) return ofSlots
+  return { ...ofLimit, peakBytes: Math.max(peakBytes, ofLimit.bytes), unknownShards }
+}
+
+/** A shard evicts only above its quota, but then goes on until it is `EVICTION_SLACK` below the quota. */
+function evictionsOf(input: SlotForecastInput): ShardExcess[] {
+  const evicting = [...forecastSlotMoves(input)].filter(([, { peakBytes }]) => peakBytes > 0)
+  if (evicting.length === 0) return []
+  const kept = 1 - EVICTION_SLACK
+  const withSlack = forecastSlotMoves({
+    ...input,
+    maxBytes: input.maxBytes * kept,
+    shardBytesMin: Math.floor(input.shardBytesMin * kept),
+  })
+  return evicting.map(([shard, excess]) => {
+    const { bytes, peakBytes } = withSlack.get(shard) ?? excess
+    return { bytes: excess.bytes > 0 ? bytes : 0, peakBytes }
+  })
 }
 
 const shardsOf = ({ groups }: ShardMap): GroupId[] =>

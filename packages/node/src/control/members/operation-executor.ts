@@ -18,7 +18,13 @@ import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../../base/context.ts'
 import { slotSizesWithoutDatabases } from '../../shard/database-quotas.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import { type ForecastDeps, forecastLimit, forecastShard, forecastSlots } from './eviction-forecast.ts'
+import {
+  combineForecasts,
+  type ForecastDeps,
+  forecastLimit,
+  forecastShard,
+  forecastSlots,
+} from './eviction-forecast.ts'
 import type { LevelRaiser } from './level-raiser.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
@@ -112,7 +118,7 @@ export class OperationExecutor {
     const objection = isLess && ofLimit !== null ? objectionToLowering(maxBytes, ofLimit) : null
     // Do not pass on a shard's NO_LEADER. It would make the router retry the whole operation, although the meta group has a leader.
     if (objection !== null) return refusal('UNSAFE', objection)
-    const forecast = ofSlots ?? ofLimit
+    const forecast = combineForecasts(ofLimit, ofSlots)
     return { ok: true, view: forecast === null ? view : { ...view, forecast } }
   }
 

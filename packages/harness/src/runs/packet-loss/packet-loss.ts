@@ -19,6 +19,7 @@ import { etcd } from '../../store/etcd.ts'
 import { jsonHttpClient } from '../../store/json-http-client.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { launcher } from '../../store/quorate-serve.ts'
+import { percentile } from '../../trial/percentile.ts'
 import { type Build, compareRecovery, WAIT_MS_MAX } from './recovery.ts'
 
 const NODES = 3
@@ -152,8 +153,7 @@ async function writeSteadily(
     return performance.now() - startedAt
   }
   const times = await Promise.all(Array.from({ length: writes }, (_, sequence) => write(sequence)))
-  const sorted = times.toSorted((one, other) => one - other)
-  const quantiles = [0.5, 0.99].map((share) => sorted[Math.floor(share * writes)]?.toFixed(0) ?? '-')
+  const quantiles = [0.5, 0.99].map((quantile) => percentile(times, quantile).toFixed(0))
   const lost = contender.lostLinks === undefined ? '-' : `${contender.lostLinks() - lostBefore}`
   return { failed, row: [contender.name, `${failed}`, ...quantiles, lost] }
 }

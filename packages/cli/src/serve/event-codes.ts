@@ -169,7 +169,7 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     level: 'error',
     means: 'a replica was quarantined: its data cannot be trusted and is never used again',
   },
-  snapshot_installed: { level: 'info', means: 'a replica caught up from a snapshot' },
+  snapshot_installed: { level: 'info', means: 'a replica caught up from a snapshot of `bytes` bytes' },
   snapshot_failed: { level: 'warn', means: 'a snapshot could not be sent; it is retried' },
   copy_failed: { level: 'warn', means: 'copying a shard for a backup failed; the backup retries' },
   snapshot_given_up: {

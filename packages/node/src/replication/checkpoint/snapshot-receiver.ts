@@ -166,7 +166,7 @@ export class SnapshotReceiver {
     if (!chunk.last) return 'more'
     if (incoming.rows !== chunk.snapshot.rowCount) return 'refused'
     incoming.installed = await this.#host.checkpoints.exclusively(() =>
-      this.#install(chunk.snapshot, incoming.generation, chunk.from),
+      this.#install(chunk.snapshot, incoming),
     )
     return incoming.installed || this.#hasCommitted(chunk.snapshot.index) ? 'installed' : 'refused'
   }
@@ -175,7 +175,10 @@ export class SnapshotReceiver {
    * Installs the snapshot in this order: checkpoint the new generation, persist the log's new start, then notify the Raft core and the
    * sender.
    */
-  async #install(identity: SnapshotIdentity, generation: number, from: number): Promise<boolean> {
+  async #install(
+    identity: SnapshotIdentity,
+    { generation, from, bytes }: IncomingSnapshot,
+  ): Promise<boolean> {
     const replica = this.#replica
     const { group, incarnation } = replica
     await replica.apply.pause()
@@ -225,7 +228,7 @@ export class SnapshotReceiver {
         configurationIndex: identity.configurationIndex,
       })
       this.#drop(old)
-      this.#host.event({ code: 'snapshot_installed', group, index: identity.index })
+      this.#host.event({ code: 'snapshot_installed', group, index: identity.index, bytes })
       return true
     } finally {
       replica.installing = false

@@ -10,6 +10,7 @@ import { eviction } from './eviction.ts'
 import { files } from './files.ts'
 import { firstStart } from './first-start.ts'
 import { fuzzRun } from './fuzz.ts'
+import { growAndShrink } from './grow-and-shrink.ts'
 import { install } from './install.ts'
 import { kubernetes } from './kubernetes/kubernetes.ts'
 import { luaAnswers } from './lua/lua-answers.ts'
@@ -42,7 +43,7 @@ import { soak } from './soak/soak.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Trials whose steps are defined by a script. */
-const scripted = [elastic, shardChanges, upgrade, eviction, backup]
+const scripted = [elastic, growAndShrink, shardChanges, upgrade, eviction, backup]
 
 /** Standalone checks and benchmarks, which are not trials. */
 const checks = [

@@ -2,6 +2,9 @@
 // Their operations are checked as one history: none may fail, be lost, be applied twice or have an unknown outcome. If all nodes end up
 // upgraded, the slots of these keys are then moved to another shard, and the upgrade is finalized. The release must then refuse to start
 // if the level has risen, and must still run otherwise. Redis clients run scripts and transactions throughout.
+//
+// With `--full-mib`, the cache is at its limit and evicts throughout. The history allows no eviction of its own keys: they are in constant
+// use, so the cache must prefer the entries that nobody reads.
 import { connect } from '@quorate/client'
 import { LEVEL, limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
@@ -32,6 +35,7 @@ import { slotsOf } from '../history/key-slots.ts'
 import { mixedShape } from '../history/plan.ts'
 import { RedisCounters } from '../workload/redis-counters.ts'
 import { applyShardChange } from './apply-shard-change.ts'
+import { CacheFiller } from './cache-filler.ts'
 
 const POLL_MS = 100
 /** The number of operations that each version's clients must complete before every step, and after the last step. */
@@ -54,8 +58,9 @@ export const upgrade: NamedRun = scriptedRun({
     steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
     shards: count('number of shards', 4),
     clients: count('total number of clients across all versions', 16),
+    fullMib: optional(count('keep the cache full and evicting, at this limit in MiB', 64)),
   },
-  scenario: ({ from, checkout, steps, shards, clients }) => {
+  scenario: ({ from, checkout, steps, shards, clients, fullMib }) => {
     const directory = makeWorkDirectory('releases')
     process.once('exit', () => removeWorkDirectory(directory))
     const packed = packedReleases.map((name) => unpackRelease(name, path.join(directory, name)))
@@ -72,11 +77,13 @@ export const upgrade: NamedRun = scriptedRun({
       extraPorts: ['redis'],
       flags: (machine: Machine) => ({
         redis: machine.address('redis').listen,
+        ...(fullMib !== undefined && { 'max-bytes': `${fullMib}MiB` }),
         // As in containers, the Redis ports of these nodes dial peer ports, which releases up to 0.6.0 do not open to them.
         ...(machine.name !== 'n3' && { advertise: machine.address('client').listen }),
       }),
       clients: Math.ceil(clients / builds.length),
-      start: (context, cluster) => start(context, cluster, { builds, released, order: steps.split(',') }),
+      start: (context, cluster) =>
+        start(context, cluster, { builds, released, order: steps.split(','), isFull: fullMib !== undefined }),
     }
   },
 })
@@ -88,14 +95,17 @@ interface Plan {
   readonly released: ReleasedBuild
   /** The nodes to switch to the other version, in order. */
   readonly order: readonly string[]
+  readonly isFull: boolean
 }
 
 interface Clients {
   readonly loads: readonly ReleasedLoad[]
   readonly redis: RedisCounters
+  readonly filler: CacheFiller | null
 }
 
 async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan): Promise<ScriptedLoad> {
+  const filler = plan.isFull ? await CacheFiller.start(cluster) : null
   const history: Operation[] = []
   const record = (operation: Operation): void => {
     history.push(operation)
@@ -115,7 +125,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
   for (const node of cluster.machines) redis.connect(node)
   const stopRedis = (): Promise<unknown> =>
     Promise.all(cluster.machines.map(async (node) => redis.disconnect(node)))
-  const clients = { loads, redis }
+  const clients = { loads, redis, filler }
   let movesFromMs = Infinity
   return {
     play: async (steps) => {
@@ -130,7 +140,8 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
       await stopRedis()
       printLine(`${redis.verify()} Redis scripts and transactions, each applied once`)
     },
-    stop: async () => void (await Promise.all([stopRedis(), ...loads.map((load) => load.stop())])),
+    stop: async () =>
+      void (await Promise.all([stopRedis(), filler?.stop(), ...loads.map((load) => load.stop())])),
     judge: () => keyed.judge(),
     // Clients of 0.1.0 (named `c1`, `c2` and so on) do not know about slot moves. They may resend an in-flight operation to the slot's new
     // shard under a new id, and then cannot determine the outcome of the first attempt.
@@ -238,13 +249,14 @@ async function moveSlotsToOneShard(
   await admin.close()
 }
 
-/** Waits until each version's clients have completed `OPERATIONS_BETWEEN` more operations. */
-async function waitForWork({ machines }: QuorateCluster, { loads, redis }: Clients): Promise<void> {
+/** Waits until each version's clients have completed `OPERATIONS_BETWEEN` more operations, and a full cache has evicted again. */
+async function waitForWork({ machines }: QuorateCluster, { loads, redis, filler }: Clients): Promise<void> {
   const goals = [
     ...loads.map((load) => goalOf(() => load.completed(), OPERATIONS_BETWEEN)),
     ...machines.map((node) => goalOf(() => redis.completed(node), INCREMENTS_BETWEEN)),
   ]
   await waitUntil(() => goals.every((isReached) => isReached()), 'the clients are making no progress')
+  await filler?.fill()
 }
 
 function goalOf(completed: () => number, more: number): () => boolean {

@@ -5,11 +5,12 @@
  * `...` stands for anything.
  */
 import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { pathToFileURL } from 'node:url'
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { type DevCluster, startDevCluster } from '../../../keyv/test/support/dev-cluster.ts'
 import { binPath } from '../../src/bin-path.ts'
 import { docBlocks } from '../support/doc-blocks.ts'
@@ -19,11 +20,11 @@ const root = path.resolve(import.meta.dirname, '../../../..')
 /** Lies in the checkout, so that programs find `quorate` as if it were installed. */
 const directory = path.join(root, 'node_modules', '.cache', `quorate-guides-${process.pid}`)
 
-const blocks = docBlocks('js', 'ts', 'console')
+/** The blocks of this page change their cluster and build on each other, so they have a test of their own. */
+const GROWTH_PAGE = 'docs/operations/grow-and-shrink.md'
+const blocks = docBlocks('js', 'ts', 'console').filter(({ name }) => !name.startsWith(GROWTH_PAGE))
 
 let cluster: DevCluster
-/** Four nodes for what operators do, as three cannot spare one. Its blocks run in the order of the page. */
-let operated: DevCluster | null = null
 beforeAll(async () => {
   mkdirSync(directory, { recursive: true })
   for (const [name, line] of [
@@ -37,17 +38,8 @@ beforeAll(async () => {
 })
 afterAll(async () => {
   await cluster.stop()
-  await operated?.stop()
   rmSync(directory, { recursive: true, force: true })
 })
-
-/** Starts the cluster that operators change, with 20 MB in it, and as many shards as it has by itself. */
-async function startOperated(): Promise<DevCluster> {
-  const started = await startDevCluster(undefined, undefined, 4, 8)
-  const value = new Uint8Array(100_000)
-  await started.cache.setMany(Array.from({ length: 200 }, (_, at) => [`key:${at}`, value] as const))
-  return started
-}
 
 function run(command: string, ...args: string[]): Promise<string> {
   return runAt(cluster, command, ...args)
@@ -128,10 +120,10 @@ async function runProgram(file: string): Promise<void> {
 
 /** Runs each command and checks what it prints. */
 async function checkConsole(text: string, place: DevCluster = cluster): Promise<void> {
-  for (const part of text.split(/^\$ /m).slice(1)) {
+  for (const part of text.split(/^ *\$ /m).slice(1)) {
     const [command = '', ...lines] = part.trimEnd().split('\n')
     const shown = (await runAt(place, 'sh', '-c', `(${command}) 2>&1`)).trim()
-    expect(shown, command).toMatch(patternOf(lines.join('\n')))
+    expect(shown, command).toMatch(patternOf(lines.join('\n').trim()))
   }
 }
 
@@ -146,9 +138,7 @@ function patternOf(text: string): RegExp {
 
 test.each(blocks)(
   'the example at $name runs, and gives the documented output',
-  async ({ name, language, text }) => {
-    if (language === 'console' && name.startsWith('docs/operations/tasks.md'))
-      return checkConsole(text, (operated ??= await startOperated()))
+  async ({ language, text }) => {
     const check = async (): Promise<void> => {
       if (language === 'console') return checkConsole(text)
       await runProgram(await programFile(language, text))
@@ -157,6 +147,55 @@ test.each(blocks)(
     await (/health|status/.test(text) ? vi.waitFor(check, { timeout: 60_000 }) : check())
   },
 )
+
+test(`the commands of ${GROWTH_PAGE} grow a full cache, and shrink it again`, async () => {
+  const operated = await startDevCluster()
+  onTestFinished(() => operated.stop())
+  const { cache } = operated
+  const maxBytes = 48 * 2 ** 20
+  await cache.admin.apply({ maxBytes })
+  const value = new Uint8Array(100_000)
+  for (let at = 0; at * value.length < 1.1 * maxBytes; at += 1) await cache.set(`key:${at}`, value)
+
+  const sizes: string[] = []
+  for (const { name, language, text } of docBlocks('sh', 'console')) {
+    if (!name.startsWith(GROWTH_PAGE)) continue
+    if (language === 'sh') {
+      await joinNode(text, operated)
+      continue
+    }
+    await checkConsole(text, operated)
+    const view = await cache.admin.view()
+    const hosts = view.nodes.filter(({ replicas }) => replicas > 0)
+    sizes.push(`${(view.maxBytes ?? 0) / 2 ** 20} MiB on ${hosts.length}`)
+  }
+  expect([...new Set(sizes)]).toEqual(['48 MiB on 4', '96 MiB on 4', '48 MiB on 3'])
+}, 300_000)
+
+/** Runs a `quorate serve --join` with this machine's addresses and directory, and waits until `quorate nodes` lists the node. */
+async function joinNode(command: string, place: DevCluster): Promise<void> {
+  const [member] = await place.cache.status()
+  const local: Readonly<Record<string, string>> = {
+    '/var/lib/quorate': path.join(directory, 'n4'),
+    '10.0.0.4:7400': `127.0.0.1:${await freePort()}`,
+    '10.0.0.4:7500': `127.0.0.1:${await freePort()}`,
+    '10.0.0.1:7500': member?.status?.['peerAddress'] as string,
+  }
+  const [, ...words] = command.trim().split(' ')
+  expect(words).toEqual(expect.arrayContaining(Object.keys(local)))
+  const node = spawn(process.execPath, [binPath, ...words.map((word) => local[word] ?? word)], {
+    stdio: 'ignore',
+  })
+  const closed = once(node, 'close')
+  onTestFinished(async () => {
+    node.kill('SIGKILL')
+    await closed
+  })
+  await vi.waitFor(async () => expect(await runAt(place, 'quorate', 'nodes')).toContain('n4'), {
+    timeout: 60_000,
+    interval: 500,
+  })
+}
 
 test('the example checker fails an example whose output differs from the documented output', async () => {
   const program = await programFile('js', 'await cache.get("nobody")   // => 5')

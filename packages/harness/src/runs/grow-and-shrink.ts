@@ -1,7 +1,7 @@
 // Grows a full cluster from three to six nodes under load, and shrinks it again (docs/operations/grow-and-shrink.md). The run decides only
 // when nodes come and go, and that the first limit returns. Every other change is a command that `quorate doctor` has printed.
 import { connect } from '@quorate/client'
-import type { NodeEvent, NodeStatus } from '@quorate/node'
+import type { NodeStatus } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import { readFileSync } from 'node:fs'
 import { checkCounters, totalCounters } from '../check/counters.ts'
@@ -31,6 +31,12 @@ interface DoctorReport {
   readonly ok: boolean
   readonly findings: readonly { readonly level: string; readonly what: string; readonly do: string }[]
   readonly room: { readonly command: string } | null
+}
+
+interface LoggedEvent {
+  readonly time: string
+  readonly group: number
+  readonly bytes?: number
 }
 
 export const growAndShrink: NamedRun = scriptedRun({
@@ -178,28 +184,41 @@ async function printMinutes(what: string, act: () => Promise<void>): Promise<voi
   printLine(`${what} took ${((performance.now() - startedMs) / 60_000).toFixed(1)} minutes`)
 }
 
-/** Compares the snapshots that the nodes installed during `act` with the least that the step has to copy. */
+/**
+ * Compares the replicas that the nodes created during `act` with the least that the step has to copy. A replica counts with the size of
+ * its shard, because it needs no snapshot while the leader still has the whole log. The snapshots show copies that were repeated.
+ */
 async function printCopies(
-  { machines }: QuorateCluster,
+  cluster: QuorateCluster,
   leastBytes: number,
   act: () => Promise<unknown>,
 ): Promise<void> {
-  const before = machines.flatMap(snapshotsOf)
+  const replicas = (await cluster.statuses()).flatMap(({ shards }) => shards)
+  const sizeOf = ({ group }: LoggedEvent): number =>
+    Math.max(...replicas.filter((one) => one.group === group).map(({ bytes }) => bytes))
+  const since = new Date().toISOString()
   await act()
-  const after = machines.flatMap(snapshotsOf)
-  const bytes = bytesOf(after) - bytesOf(before)
+  const logged = (code: string): LoggedEvent[] =>
+    cluster.machines
+      .flatMap((machine) => eventsOf(machine, code))
+      .filter(({ time, group }) => time >= since && group !== META_GROUP)
+  const created = logged('replica_created')
+  const copied = created.reduce((sum, event) => sum + sizeOf(event), 0)
+  const ratio = (copied / leastBytes).toFixed(2)
   printLine(
-    `copied ${formatMib(bytes)} in ${after.length - before.length} snapshots: ${(bytes / leastBytes).toFixed(2)} times the least possible, ${formatMib(leastBytes)}`,
+    `copied ${formatMib(copied)} to ${created.length} replicas: ${ratio} times the least possible, ${formatMib(leastBytes)}`,
+  )
+  const snapshots = logged('snapshot_installed')
+  printLine(
+    `${snapshots.length} snapshots carried ${formatMib(snapshots.reduce((sum, { bytes = 0 }) => sum + bytes, 0))}`,
   )
 }
 
-function snapshotsOf({ logFile, running }: Machine): { readonly bytes: number }[] {
-  if (!running) return []
+function eventsOf({ logFile }: Machine, code: string): LoggedEvent[] {
   return readFileSync(logFile, 'utf8')
     .split('\n')
-    .filter((line) => line.includes('"snapshot_installed"'))
-    .map((line) => JSON.parse(line) as NodeEvent & { readonly bytes: number })
-    .filter(({ group }) => group !== META_GROUP)
+    .filter((line) => line.includes(`"code":"${code}"`))
+    .map((line) => JSON.parse(line) as LoggedEvent)
 }
 
 const statusesOf = (cluster: QuorateCluster, nodes: number): Promise<readonly NodeStatus[]> =>

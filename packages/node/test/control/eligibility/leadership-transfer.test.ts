@@ -51,6 +51,7 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
     plan: { record: noPlan, isDrained: () => false },
     levelRaiser: { membersBelow: () => [] },
     peerHealth: healthyPeers,
+    eligibility: { hasExpiredCertificate: false },
     loads: { isSteady: () => true, isCold: () => false },
   })
   await transferAllLeadership({ replicas: { all: () => [{ replica }] }, successors, clock, timers })

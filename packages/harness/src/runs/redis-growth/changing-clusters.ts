@@ -1,5 +1,6 @@
 // Quorate and Redis Cluster on six machines, of which the first three run at the start.
 import { limits } from '@quorate/protocol'
+import { Redis } from 'ioredis'
 import type { Machine } from '../../lab/machine.ts'
 import { openPlainLab } from '../../lab/open-lab.ts'
 import { waitFor } from '../../lab/wait-for.ts'
@@ -9,6 +10,8 @@ import { runQuorate } from '../../store/quorate-serve.ts'
 import { portOf, singleRedis } from '../../store/redis.ts'
 
 const TIMEOUT_MS = 120_000
+const BATCH_SLOTS = 256
+const SLOT_KEYS_MAX = 1_000
 
 export interface ChangingCluster {
   /** The port of the first node for cluster clients. */
@@ -107,22 +110,25 @@ export async function startRedisCluster(directory: string): Promise<ChangingClus
   }
   await waitForInfo(ports, 'cluster_known_nodes:1')
   for (const [at, one] of first.entries())
-    await redisCli('-p', one, 'cluster', 'addslotsrange', startOfThird(at), startOfThird(at + 1) - 1)
+    await redisCli('-p', one, 'cluster', 'addslotsrange', startOfSixth(2 * at), startOfSixth(2 * at + 2) - 1)
   await meet(machines.slice(1, 3))
   await waitForInfo(first, 'cluster_state:ok')
   const ids = await Promise.all(
     first.map(async (one) => (await redisCli('-p', one, 'cluster', 'myid')).trim()),
   )
+  const moveHalves = async (half: 0 | 1): Promise<void> => {
+    for (const [at, from] of first.entries())
+      await moveSlots(from, ports[at + 3] ?? 0, startOfSixth(2 * at + half), startOfSixth(2 * at + half + 1))
+    await waitForInfo(ports, 'cluster_state:ok', `cluster_size:${half === 0 ? 6 : 3}`)
+  }
   return {
     port,
     grow: async () => {
       await meet(machines.slice(3))
       await waitForInfo(ports, 'cluster_state:ok', 'cluster_known_nodes:6')
-      await redisCli('--cluster', 'rebalance', last, '--cluster-use-empty-masters')
+      await moveHalves(0)
     },
-    drain: async () => {
-      await redisCli('--cluster', 'rebalance', last, '--cluster-weight', ...ids.map((id) => `${id}=0`))
-    },
+    drain: () => moveHalves(1),
     remove: async () => {
       for (const id of ids) await redisCli('--cluster', 'del-node', last, id)
       await Promise.all(machines.slice(0, 3).map((machine) => machine.stop()))
@@ -131,4 +137,26 @@ export async function startRedisCluster(directory: string): Promise<ChangingClus
   }
 }
 
-const startOfThird = (at: number): number => Math.floor((limits.slots * at) / 3)
+const startOfSixth = (at: number): number => Math.floor((limits.slots * at) / 6)
+
+/** Migrates slots between two ports in pipelines. `redis-cli --cluster rebalance` moves one slot at a time, which takes minutes. */
+async function moveSlots(from: number, to: number, start: number, end: number): Promise<void> {
+  const source = new Redis(from, '127.0.0.1')
+  const target = new Redis(to, '127.0.0.1')
+  try {
+    const [sourceId, targetId] = await Promise.all([source.cluster('MYID'), target.cluster('MYID')])
+    const move = async (slot: number): Promise<void> => {
+      await target.cluster('SETSLOT', slot, 'IMPORTING', sourceId)
+      await source.cluster('SETSLOT', slot, 'MIGRATING', targetId)
+      for (const key of await source.cluster('GETKEYSINSLOT', slot, SLOT_KEYS_MAX))
+        await source.call('MIGRATE', '127.0.0.1', to, key, 0, TIMEOUT_MS)
+      await target.cluster('SETSLOT', slot, 'NODE', targetId)
+      await source.cluster('SETSLOT', slot, 'NODE', targetId)
+    }
+    for (let slot = start; slot < end; slot += BATCH_SLOTS)
+      await Promise.all(Array.from({ length: Math.min(BATCH_SLOTS, end - slot) }, (_, at) => move(slot + at)))
+  } finally {
+    source.disconnect()
+    target.disconnect()
+  }
+}

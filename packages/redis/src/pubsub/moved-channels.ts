@@ -8,6 +8,7 @@ import { GRACE_MS } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
 import { hasSlot } from '../cluster/topology.ts'
 import type { ClientState } from '../context.ts'
+import { nameOf } from '../keyspace/key-read.ts'
 import type { Subscriber } from './subscriber.ts'
 
 /**
@@ -25,37 +26,55 @@ interface SubscribedConnection {
 
 export class MovedChannels {
   readonly #history: SlotHistory
-  /** The version of the slot map and the time of the latest SSUBSCRIBE when a subscriber was last checked. */
-  readonly #checked = new WeakMap<Subscriber, { readonly version: number; readonly shardedAt: number }>()
+  /** The version of the slot map that `#moved` describes. */
+  #version = -1
+  /**
+   * The moved channels that each subscriber had when the map settled. A later subscription stays: its client may have a newer map from a
+   * node that noticed an outage first, and would not subscribe again.
+   */
+  #moved = new WeakMap<Subscriber, { readonly names: ReadonlySet<string>; readonly isAll: boolean }>()
 
   constructor(history: SlotHistory) {
     this.#history = history
   }
 
   /** The history must be up to date. */
-  check(connections: Iterable<SubscribedConnection>, now: number): void {
-    const { version, changedAt, current, former } = this.#history
+  check(connections: readonly SubscribedConnection[], now: number): void {
+    const { version, changedAt, former } = this.#history
     if (former.length === 0 || now - changedAt < SETTLE_MS) return
-    // A slot that this node never had may be its own in the map of a node that cannot reach a peer.
-    const hasMoved = (slot: number): boolean =>
-      !hasSlot(current, slot) && former.some(({ ranges }) => hasSlot(ranges, slot))
+    if (version !== this.#version) this.#findMoved(connections)
     let ended = 0
-    for (const { client, subscriber } of connections) {
-      const { shardedAt } = subscriber
-      const checked = this.#checked.get(subscriber)
-      if ((checked?.version === version && checked.shardedAt === shardedAt) || !subscribesAgain(client))
-        continue
-      const names = subscriber.client.names('sharded')
-      const moved = names.filter((name) => hasMoved(slotOf(name)))
+    for (const { subscriber } of connections) {
+      const moved = this.#moved.get(subscriber)
+      if (moved === undefined) continue
       // After a reload, ioredis repeats SSUBSCRIBE for the channels that stay here. Until then it has no other subscription to rely on.
-      const mayHaveReloaded = shardedAt >= changedAt - SETTLE_MS || moved.length === names.length
-      for (const name of mayHaveReloaded ? moved : []) {
+      const mayHaveReloaded = subscriber.shardedAt >= changedAt - SETTLE_MS || moved.isAll
+      if (!mayHaveReloaded) continue
+      for (const name of subscriber.client.names('sharded')) {
+        if (!moved.names.has(nameOf(bufferOf(name)))) continue
         const [left = 0] = subscriber.client.unsubscribe('sharded', [name])
         subscriber.push(['sunsubscribe', bufferOf(name), left])
         ended += 1
         if (ended >= ENDED_MAX) return
       }
-      this.#checked.set(subscriber, { version, shardedAt })
+      this.#moved.delete(subscriber)
+    }
+  }
+
+  #findMoved(connections: readonly SubscribedConnection[]): void {
+    const { version, current, former } = this.#history
+    // A slot that this node never had may be its own in the map of a node that cannot reach a peer.
+    const hasMoved = (slot: number): boolean =>
+      !hasSlot(current, slot) && former.some(({ ranges }) => hasSlot(ranges, slot))
+    this.#version = version
+    this.#moved = new WeakMap()
+    for (const { client, subscriber } of connections) {
+      if (!subscribesAgain(client)) continue
+      const all = subscriber.client.names('sharded')
+      const names = new Set(
+        all.filter((name) => hasMoved(slotOf(name))).map((name) => nameOf(bufferOf(name))),
+      )
+      if (names.size > 0) this.#moved.set(subscriber, { names, isAll: names.size === all.length })
     }
   }
 }

@@ -5,7 +5,7 @@ import type { NodeDeps } from '../../lifecycle/node-deps.ts'
 import type { HotReport, NodeStatus, ShardTraffic } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
-import { RequestCounts } from './request-counts.ts'
+import { RunningSamples } from './running-samples.ts'
 import { SlotCounts } from './slot-counts.ts'
 import { type SampledShard, type ShardCoverage, SizeSample } from './size-sample.ts'
 
@@ -26,8 +26,8 @@ type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'r
 
 export class HotKeySampler {
   /** Null while no sample is running, so the servers then pay only for a null check. */
-  counts: RequestCounts | null = null
-  readonly #running = new RequestCounts()
+  counts: RunningSamples | null = null
+  readonly #running = new RunningSamples()
   #trafficTimer: Timer | null = null
   #lastTraffic: {
     readonly at: number
@@ -67,7 +67,7 @@ export class HotKeySampler {
     this.#end()
   }
 
-  #setRunning(samples: Partial<Pick<RequestCounts, 'byKey' | 'bySlot'>>): void {
+  #setRunning(samples: Partial<Pick<RunningSamples, 'byKey' | 'bySlot'>>): void {
     const { byKey, bySlot } = Object.assign(this.#running, samples)
     this.counts = byKey === null && bySlot === null ? null : this.#running
   }

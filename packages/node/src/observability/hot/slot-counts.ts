@@ -1,5 +1,5 @@
 // Estimates the reads and writes of each slot from a sample of the requests.
-import { type GroupId, slotOf } from '@quorate/protocol'
+import { type GroupId, limits, slotOf } from '@quorate/protocol'
 import type { ShardTraffic } from '../../status.ts'
 
 /** After each 512 keys, fewer requests are counted, so the cost grows only with the square root of the traffic. */
@@ -12,7 +12,9 @@ const BUSY_SHARE = 0.05
 const BUSY_PER_SECOND_MIN = 20
 
 export class SlotCounts {
-  readonly #operations = new Map<number, number>()
+  readonly #operations = new Uint32Array(limits.slots)
+  /** The slots whose count in `#operations` is above zero. */
+  readonly #usedSlots: number[] = []
   #keys = 0
   #phase = 0
 
@@ -26,19 +28,23 @@ export class SlotCounts {
   add(key: Uint8Array, weight: number): void {
     const slot = slotOf(key)
     this.#keys += 1
-    this.#operations.set(slot, (this.#operations.get(slot) ?? 0) + weight)
+    const count = this.#operations[slot] ?? 0
+    if (count === 0) this.#usedSlots.push(slot)
+    this.#operations[slot] = count + weight
   }
 
   /** `owners` has the shard of each slot. */
   byShard(owners: Uint32Array, seconds: number): ShardTraffic[] {
     const totals = new Map<GroupId, number>()
     const shardOf = (slot: number): GroupId => owners[slot] ?? 0
-    for (const [slot, count] of this.#operations)
-      totals.set(shardOf(slot), (totals.get(shardOf(slot)) ?? 0) + count)
-    const busy = [...this.#operations]
-      .filter(([slot, count]) => count >= BUSY_SHARE * (totals.get(shardOf(slot)) ?? 0))
-      .map(([slot, count]) => ({ slot, perSecond: Math.round(count / seconds) }))
-      .filter(({ perSecond }) => perSecond >= BUSY_PER_SECOND_MIN)
+    const countOf = (slot: number): number => this.#operations[slot] ?? 0
+    const rateOf = (slot: number): number => Math.round(countOf(slot) / seconds)
+    for (const slot of this.#usedSlots)
+      totals.set(shardOf(slot), (totals.get(shardOf(slot)) ?? 0) + countOf(slot))
+    const busy = this.#usedSlots
+      .filter((slot) => rateOf(slot) >= BUSY_PER_SECOND_MIN)
+      .filter((slot) => countOf(slot) >= BUSY_SHARE * (totals.get(shardOf(slot)) ?? 0))
+      .map((slot) => ({ slot, perSecond: rateOf(slot) }))
     return [...totals].map(([shard, total]) => ({
       shard,
       perSecond: Math.round(total / seconds),

@@ -3,11 +3,11 @@ import { limits, slotOf } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import type { NodeDeps } from '../../../src/lifecycle/node-deps.ts'
 import { HotKeySampler } from '../../../src/observability/hot/hot-key-sampler.ts'
-import { RequestCounts } from '../../../src/observability/hot/request-counts.ts'
+import { RunningSamples } from '../../../src/observability/hot/running-samples.ts'
 import { SlotCounts } from '../../../src/observability/hot/slot-counts.ts'
 
 it.each([2, 3, 4])('a small sample finds the rate of a key that every %i requests use once', (period) => {
-  const [counts, slots, busy] = [new RequestCounts(), new SlotCounts(), Buffer.from('busy')]
+  const [counts, slots, busy] = [new RunningSamples(), new SlotCounts(), Buffer.from('busy')]
   counts.bySlot = slots
   const add = vi.spyOn(slots, 'add')
   for (let at = 0; at < 60_000; at += 1) counts.read([at % period === 0 ? busy : Buffer.from(`key:${at}`)])

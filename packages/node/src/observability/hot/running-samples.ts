@@ -5,7 +5,7 @@ import type { SlotCounts } from './slot-counts.ts'
 
 const cursor = new CommandCursor()
 
-export class RequestCounts {
+export class RunningSamples {
   byKey: KeyCounts | null = null
   bySlot: SlotCounts | null = null
 

@@ -139,7 +139,7 @@ function cheapestReplica(
   to: DraftNode,
   isMovable: (shard: DraftShard) => boolean,
 ): Candidate | null {
-  const newest = lastArrivalAt(from)
+  const recent = recentArrivals(from, to)
   const choices: { shard: DraftShard; cost: number; incarnation: number }[] = []
   for (const shard of from.shards) {
     const { members } = shard
@@ -150,8 +150,8 @@ function cheapestReplica(
       penaltyWith(withReplacement(members, from, to)) > penaltyWith(members)
     )
       continue
-    // The last arrival moves last, because an operator may have placed that replica deliberately.
-    const copyCost = shard === newest ? COST_MAX : sizeClassOf(draft.budget.sizeOf(shard.id))
+    // Recent arrivals move last, because an operator may have placed them deliberately.
+    const copyCost = recent.has(shard) ? COST_MAX : sizeClassOf(draft.budget.sizeOf(shard.id))
     const isFree = draft.needsNoExtraCopy(shard, from, to)
     const cost = isFree ? -1 : copyCost
     const incarnation = isFree ? 0 : (shard.incarnations.get(from.dirId) ?? Infinity)
@@ -168,15 +168,18 @@ function cheapestReplica(
 const sizeClassOf = (bytes: number): number =>
   bytes <= SMALL_SHARD_BYTES ? 0 : Math.ceil(Math.log(bytes / SMALL_SHARD_BYTES) / Math.log(SIZE_STEP))
 
-/** Returns the shard that a move has brought to the node most recently, if any. */
-function lastArrivalAt({ shards, dirId }: DraftNode): DraftShard | null {
-  let last: DraftShard | null = null
-  let highest = 0
-  for (const shard of shards) {
-    const incarnation = shard.incarnations.get(dirId) ?? 0
-    if (incarnation <= highest || shard.founders.includes(incarnation)) continue
-    last = shard
-    highest = incarnation
-  }
-  return last
+/**
+ * Returns the last shard that a move has brought to `from`, and earlier ones that may have come from `to`, because `to` was a host by then.
+ * They are at most half of the node's shards, so that sizes still matter.
+ */
+function recentArrivals(from: DraftNode, to: DraftNode): Set<DraftShard> {
+  const incarnationOf = (shard: DraftShard): number => shard.incarnations.get(from.dirId) ?? 0
+  let hostSince = Infinity
+  for (const { incarnations } of to.shards)
+    hostSince = Math.min(hostSince, incarnations.get(to.dirId) ?? Infinity)
+  const arrivals = [...from.shards]
+    .filter((shard) => incarnationOf(shard) > 0 && !shard.founders.includes(incarnationOf(shard)))
+    .toSorted((one, other) => incarnationOf(other) - incarnationOf(one))
+    .filter((shard, at) => at === 0 || incarnationOf(shard) > hostSince)
+  return new Set(arrivals.slice(0, Math.floor(from.shards.size / 2)))
 }

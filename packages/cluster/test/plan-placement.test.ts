@@ -198,4 +198,11 @@ describe('placement of uneven shards', () => {
     world.reportSizes([MIB, 9 * MIB, 9 * MIB, 5 * MIB]).take({ group: 1, nodes: [dirId(2)], why: 'ordered' })
     expect(world.settle().moves).toEqual([{ group: 4, nodes: [dirId(1)], why: 'balance' }])
   })
+
+  it('balancing undoes neither of two moves to the same node', () => {
+    const world = new PlacementWorld(mapOf(2, [[1], [1], [1], [2], [2], [2]]), { copies: 1 })
+    world.reportSizes([1, 1, 9, 9, 5, 7].map((size) => size * MIB))
+    for (const group of [1, 2]) world.take({ group, nodes: [dirId(2)], why: 'ordered' })
+    expect(world.settle().moves.map(({ group }) => group)).toEqual([5, 6])
+  })
 })

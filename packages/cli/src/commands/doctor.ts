@@ -46,7 +46,7 @@ export const addDoctor: AddCommand = (program, context, finish) => {
               findings,
               /** How many more nodes may fail before a shard loses its majority; null while a shard has no leader. */
               failureTolerance,
-              /** Null unless the cache is full and evicts, and its nodes could carry a higher limit. */
+              /** Null unless the cache is full and evicts. Its `command` is null if the nodes cannot carry a higher limit. */
               room,
             },
             table: report(findings, wrong, summary, useStdoutColor(context, options)),

@@ -22,6 +22,8 @@ const GROWTH_MIN = 1.25
 /** With more slots than this, one shard's leader would serve nearly all requests. */
 const SLOTS_MAX = 0.75 * limits.slots
 const MIB = 1_048_576
+const MORE_NODES =
+  'enlarge the disks, or add nodes with "quorate serve --join" (a hash tag or standalone database must fit on one node), and run doctor again'
 
 export interface ShardFill {
   readonly group: number
@@ -34,12 +36,12 @@ export interface ShardFill {
   readonly hasEvictingDatabase: boolean
 }
 
-/** A higher size limit for a cluster that evicts. */
+/** The size limits that the nodes of an evicting cluster could carry. */
 export interface RoomHint {
-  /** The suggested limit, at most twice the current one. */
-  readonly maxBytes: number
+  /** The suggested limit, at most twice the current one. Null if the nodes cannot carry clearly more. */
+  readonly maxBytes: number | null
   /** Sets that limit. */
-  readonly command: string
+  readonly command: string | null
   /** The highest limit that the disks could carry. */
   readonly maxBytesOnDisk: number
   /** The highest limit at which all entries stay in memory. */
@@ -70,7 +72,7 @@ export function listCrowded(info: ClusterInfo): ShardFill[] {
   return isFull(fills, view) ? [] : fills.filter(({ isEvicting }) => isEvicting)
 }
 
-/** Returns null unless the cluster is full, evicts, and has nodes that could carry clearly more. */
+/** Returns null unless the cluster is full and evicts. */
 export function roomHintOf(info: ClusterInfo): RoomHint | null {
   const { view, nodes } = info
   // A raise must wait for the moves, because the old nodes would have to carry it until then.
@@ -84,12 +86,13 @@ export function roomHintOf(info: ClusterInfo): RoomHint | null {
   const maxBytesInMemory = Math.min(maxBytesOnDisk, ...capacities.map(({ inMemory }) => inMemory))
   const { maxBytes: current = 0 } = view
   const maxBytes = Math.floor(Math.min(GROWTH * current, maxBytesOnDisk) / MIB) * MIB
-  if (maxBytes <= GROWTH_MIN * current) return null
+  if (maxBytes <= GROWTH_MIN * current)
+    return { maxBytes: null, command: null, maxBytesOnDisk, maxBytesInMemory }
   return { maxBytes, command: setLimit(maxBytes), maxBytesOnDisk, maxBytesInMemory }
 }
 
 export const describeRoom = ({ command, maxBytesOnDisk, maxBytesInMemory }: RoomHint): string =>
-  `the cache is full and evicts; its nodes could carry a limit of about ${humanBytes(maxBytesOnDisk)} on disk, or ${humanBytes(maxBytesInMemory)} in memory; for more room: ${command}`
+  `the cache is full and evicts; its nodes could carry a limit of about ${humanBytes(maxBytesOnDisk)} on disk, or ${humanBytes(maxBytesInMemory)} in memory; for more room: ${command ?? MORE_NODES}`
 
 /** Returns no shard while one of them has no leader, because the total would be too low. */
 function fillsOf({ nodes, map }: ClusterInfo): ShardFill[] {

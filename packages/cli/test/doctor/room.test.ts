@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { cacheTotals } from '../../src/cache-totals.ts'
 import { listNodes } from '../../src/cluster-status.ts'
-import { crowdedShards, roomHintOf } from '../../src/doctor/room-checks.ts'
+import { crowdedShards, describeRoom, roomHintOf } from '../../src/doctor/room-checks.ts'
 import { diskWarnings } from '../../src/operator/capacity.ts'
 import { totalsTable } from '../../src/operator/cluster-tables.ts'
 import { explainEvictions } from '../../src/operator/evictions.ts'
@@ -97,13 +97,13 @@ test('doctor advises a higher limit if a weight would make another large tag evi
 })
 
 test('doctor names twice the limit once a full cluster has twice the nodes', () => {
-  expect(roomHintOf(cluster(() => full))).toBeNull()
+  expect(describeRoom(roomHintOf(cluster(() => full)))).toMatch(/about 256 MiB on disk.*add nodes/)
   expect(roomHintOf(cluster(() => full, { sets: 2 }))).toMatchObject({
     command: 'quorate rebalance set --max-bytes 512MiB',
     maxBytesOnDisk: 512 * MIB,
   })
   expect(roomHintOf(cluster(() => ({}), { sets: 2 }))).toBeNull()
-  expect(roomHintOf(cluster(() => full, { sets: 2, machineBoot: 'shared' }))).toBeNull()
+  expect(roomHintOf(cluster(() => full, { sets: 2, machineBoot: 'shared' })).command).toBeNull()
 })
 
 test('a size limit beyond the disks brings a warning', () => {

@@ -1,6 +1,7 @@
 // The entries of a node's groups leave together while writes keep arriving (docs/internals/node.md, "Group commit").
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { propertySeed } from '../../../../../scripts/property-runs.ts'
 import { DELAY_MS_MAX, DELAYED_TURNS_MAX, GroupCommit } from '../../../src/replication/group/group-commit.ts'
 
 /** Returns the decision of each turn. Two groups ask in each, and must get the same one. */
@@ -44,6 +45,6 @@ it('no stream of writes delays an entry beyond the limits of turns and time', ()
         waited = delays ? { turns: waited.turns + 1, ms: waited.ms + turns[at].ms } : { turns: 0, ms: 0 }
       }
     }),
-    { seed: 1, numRuns: 50 },
+    { seed: propertySeed(1), numRuns: 50 },
   )
 })

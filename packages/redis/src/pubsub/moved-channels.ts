@@ -7,7 +7,6 @@ import { slotOf } from '@quorate/protocol'
 import { GRACE_MS } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
 import { hasSlot } from '../cluster/topology.ts'
-import type { ClientState } from '../context.ts'
 import { nameOf } from '../keyspace/key-read.ts'
 import type { Subscriber } from './subscriber.ts'
 
@@ -20,7 +19,7 @@ const SETTLE_MS = GRACE_MS + 500
 const ENDED_MAX = 2_000
 
 interface SubscribedConnection {
-  readonly client: Pick<ClientState, 'name' | 'libraryMajor'>
+  readonly client: { readonly name: string; readonly libraryMajor: number }
   readonly subscriber: Subscriber
 }
 

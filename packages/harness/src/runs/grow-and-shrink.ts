@@ -30,7 +30,7 @@ const SETTLED_SHARE_MAX = 1.05
 interface DoctorReport {
   readonly ok: boolean
   readonly findings: readonly { readonly level: string; readonly what: string; readonly do: string }[]
-  readonly room: { readonly command: string } | null
+  readonly room: { readonly command: string | null } | null
 }
 
 interface LoggedEvent {
@@ -88,7 +88,7 @@ async function grow(
   await steps.run('the limit rises', [], async () => {
     // `doctor` offers more room whenever the cache is full again, so the run takes that hint only here.
     const { room } = await followDoctor(cluster)
-    if (room === null) throw new Error('doctor names no higher limit for six full nodes')
+    if (room?.command == null) throw new Error('doctor names no higher limit for six full nodes')
     await runCommand(cluster, `${room.command} --yes`)
     await followDoctor(cluster)
   })

@@ -1,7 +1,7 @@
-import { readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 import { performance } from 'node:perf_hooks'
 import type { CpuLoad } from '../cpu-load.ts'
+import { readOrEmpty } from './cgroup-limit.ts'
 
 /** The machine's idle time is read at most this often. */
 const SAMPLE_MS = 1_000
@@ -11,16 +11,16 @@ const TICK_MS = 10
 export function createRealCpuLoad(): CpuLoad {
   // Count the CPUs only once, because the call is slow on machines with many CPUs.
   const count = cpus().length
-  let last = { at: performance.now(), idleMs: machineIdleMs() }
+  let last = { at: performance.now(), stat: readStat() }
   let idleCpus = count
   return {
     busyMs: () => performance.eventLoopUtilization().active,
     freeCpus: () => {
       const at = performance.now()
       if (at - last.at >= SAMPLE_MS) {
-        const idleMs = machineIdleMs()
-        idleCpus = idleMs === null || last.idleMs === null ? count : (idleMs - last.idleMs) / (at - last.at)
-        last = { at, idleMs }
+        const stat = readStat()
+        idleCpus = idleCpusBetween(last.stat, stat, at - last.at) ?? count
+        last = { at, stat }
       }
       // The load average alone would show free CPUs for half a minute after the machine has become saturated.
       return Math.min(idleCpus, count - (loadavg()[0] ?? 0))
@@ -28,13 +28,20 @@ export function createRealCpuLoad(): CpuLoad {
   }
 }
 
-/** Returns the idle time of all CPUs together. Returns null outside Linux, and in a sandbox that hides the file or fills it with zeros. */
-function machineIdleMs(): number | null {
-  try {
-    const [idle, iowait] = readFileSync('/proc/stat', 'latin1').split(/ +/, 6).slice(4)
-    const ticks = Number(idle) + Number(iowait)
-    return ticks > 0 ? ticks * TICK_MS : null
-  } catch {
-    return null
-  }
+const readStat = (): string => readOrEmpty('/proc/stat')
+
+/**
+ * Returns the mean number of idle CPUs between two texts of /proc/stat. Returns null if the file is missing, as outside Linux, if a sandbox
+ * shows constant times, or if the idle time has fallen, which proc(5) allows for `iowait`.
+ */
+export function idleCpusBetween(before: string, after: string, elapsedMs: number): number | null {
+  const earlier = ticksOf(before)
+  const ticks = ticksOf(after).map((total, at) => total - (earlier[at] ?? NaN))
+  const [idle = NaN, iowait = NaN] = ticks.slice(3)
+  return idle + iowait >= 0 && ticks.some((spent) => spent > 0)
+    ? ((idle + iowait) * TICK_MS) / elapsedMs
+    : null
 }
+
+/** Returns the times user, nice, system, idle and iowait of all CPUs together. */
+const ticksOf = (stat: string): number[] => stat.split(/\s+/, 6).slice(1).map(Number)

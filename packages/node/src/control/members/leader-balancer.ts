@@ -24,7 +24,7 @@ import type { MapHolder } from './map-holder.ts'
 import { COLD_MS, type LoadReport, type LoadReports } from './load-reports.ts'
 import type { SuccessorOptions, Successors } from './successors.ts'
 import { CpuLoadMeter } from './cpu-load.ts'
-import { type LeaderPreferenceDeps, preferredNodes, ReturnBackoff } from './leader-preference.ts'
+import { type LeaderPreferenceDeps, preferredNodes, TransferBackoff } from './leader-preference.ts'
 import type { PlanHolder } from './plan-holder.ts'
 import { type ShardWork, ShardWorkMeter } from './shard-work.ts'
 
@@ -84,7 +84,10 @@ export class LeaderBalancer {
   readonly #time: CpuLoadMeter
   readonly #work = new ShardWorkMeter()
   readonly #createdAt: number
-  readonly #backoff: ReturnBackoff
+  /** A preferred node may follow well and still fail as a leader, for example if it stalls under load. */
+  readonly #backoff: TransferBackoff
+  /** If the busiest shard changes every few seconds, leaders would follow it without end. */
+  readonly #sheddingBackoff: TransferBackoff
   #nextCheckAt = 0
   #last: ReplicaScan | null = null
   /** True if this node gained or lost a leadership since the last tick. The next tick then sends a load report. */
@@ -106,7 +109,8 @@ export class LeaderBalancer {
     this.#everyMs = deps.settings.balanceLeadersMs
     this.#createdAt = deps.now()
     this.#time = new CpuLoadMeter(deps.effort, this.#createdAt)
-    this.#backoff = new ReturnBackoff(COOLDOWN_CHECKS * this.#everyMs)
+    this.#backoff = new TransferBackoff(COOLDOWN_CHECKS * this.#everyMs)
+    this.#sheddingBackoff = new TransferBackoff(COOLDOWN_CHECKS * this.#everyMs)
     this.#scheduleCheck(this.#createdAt)
   }
 
@@ -148,6 +152,9 @@ export class LeaderBalancer {
     const isPreferred = preferredNodes(this.#deps)
     const others = this.#otherLoads()
     for (const node of this.#batchSizes.keys()) if (!others.has(node)) this.#batchSizes.delete(node)
+    const mayShed = rule === 'auto' && !isDrained && this.#wasAnyBusy(now)
+    const dueBy = (backoff: TransferBackoff): Replica[] =>
+      led.filter(({ group }) => backoff.isDue(group, since.get(group) ?? now, now))
     const transfer = planTransfer({
       self,
       own: { leads: led.length, time: withWork(cpu, work, 'least'), host: this.#machineOf(self) },
@@ -159,15 +166,15 @@ export class LeaderBalancer {
       workOf: (group) => work?.get(group)?.least ?? 0,
       isPreferred,
       maxTransfersTo: (node) => this.#batchSizes.get(node) ?? 1,
-      shards: () => this.#shards(led, since, now, cause),
+      shards: () => this.#shards(mayShed ? dueBy(this.#sheddingBackoff) : led, since, now, cause),
       returning: () =>
-        led
-          .filter(({ group }) => this.#backoff.isDue(group, since.get(group) ?? now, now))
-          .map((replica) => this.#shard(replica, cause, true, { waitsForCommits: true })),
+        dueBy(this.#backoff).map((replica) => this.#shard(replica, cause, true, { waitsForCommits: true })),
     })
     if (transfer === null) return
     if (isPreferred?.(transfer.to) === true && !isPreferred(self))
       for (const group of transfer.groups) this.#backoff.began(group, since.get(group) ?? now, now)
+    else if (mayShed)
+      for (const group of transfer.groups) this.#sheddingBackoff.began(group, since.get(group) ?? now, now)
     this.#begin(transfer, now)
   }
 

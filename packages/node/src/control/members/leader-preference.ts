@@ -23,16 +23,13 @@ export function preferredNodes({
   return (node) => hasLabels(labels[node], preferLeaders)
 }
 
-/** A return has lasted if the leadership stays away for this long. This is also the longest wait before the next return. */
+/** A transfer has lasted if the leadership stays away for this long. This is also the longest wait before the next transfer. */
 const LASTING_MS = 300_000
 
-/**
- * Delays the returns from this node. A preferred node may follow well and still fail as a leader, for example if it stalls under
- * load. Each failure costs an election, so the wait doubles after every return that did not last.
- */
-export class ReturnBackoff {
+/** Delays transfers from this node. Each transfer costs an election, so a group's wait doubles after every transfer that did not last. */
+export class TransferBackoff {
   readonly #firstWaitMs: number
-  /** For each group, the last return that this node began, and the wait before it. Times are monotonic, in ms. */
+  /** For each group, the last transfer that this node began, and the wait before it. Times are monotonic, in ms. */
   readonly #last = new Map<number, { readonly at: number; readonly waitMs: number }>()
   #preference = ''
 

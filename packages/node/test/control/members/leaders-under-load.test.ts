@@ -163,6 +163,15 @@ it('no leader moves when the rates of all shards rise and fall together', () => 
   expect(movesDuring(world, 300_000)).toBe(0)
 })
 
+it('leaders move rarely if the busiest shard changes every 5 s', () => {
+  const world = started((leaders, nowMs) => {
+    const busiest = (3 * Math.floor(nowMs / 5_000)) % EQUAL.length
+    return closedLoop(3, EQUAL.with(busiest, 4), 0.1)(leaders, nowMs)
+  })
+  world.run(330_000)
+  expect(movesDuring(world, 300_000)).toBeLessThan(5 * EQUAL.length)
+})
+
 it('bursts of 3 s move no leader', () => {
   const world = started((leaders, nowMs) => steadyLoad(3, nowMs % 15_000 < 3_000 ? 2 : 0.1)(leaders, nowMs))
   expect(movesDuring(world, 400_000)).toBe(0)

@@ -41,7 +41,7 @@ it('no stream of writes delays an entry beyond the limits of turns and time', ()
     fc.property(fc.array(turn, { minLength: 30 }), (turns) => {
       let waited = { turns: 0, ms: 0 }
       for (const [at, delays] of decisions(turns).entries()) {
-        if (delays) expect(waited.turns < DELAYED_TURNS_MAX && waited.ms < DELAY_MS_MAX).toBe(true)
+        expect(delays && (waited.turns >= DELAYED_TURNS_MAX || waited.ms >= DELAY_MS_MAX)).toBe(false)
         waited = delays ? { turns: waited.turns + 1, ms: waited.ms + turns[at].ms } : { turns: 0, ms: 0 }
       }
     }),

@@ -17,7 +17,7 @@ function openIoredis() {
   return {
     get: (key) => cluster.get(key),
     subscribe: (channel) => cluster.ssubscribe(channel),
-    scans: () => cluster.nodes('master').map((node) => node.scanStream({ count: 1_000 }).toArray()),
+    scans: () => cluster.nodes('master').map((node) => node.scanStream({ count: 100 }).toArray()),
   }
 }
 
@@ -25,7 +25,7 @@ async function openNodeRedis() {
   const cluster = createCluster({ rootNodes: [{ socket: seed }] })
   await cluster.on('error', () => undefined).connect()
   const scan = async (node) =>
-    Readable.from((await cluster.nodeClient(node)).scanIterator({ COUNT: 1_000 })).toArray()
+    Readable.from((await cluster.nodeClient(node)).scanIterator({ COUNT: 100 })).toArray()
   return {
     get: (key) => cluster.get(key),
     subscribe: (channel) => cluster.sSubscribe(channel, heard),
@@ -35,8 +35,17 @@ async function openNodeRedis() {
 
 const client = library === 'ioredis' ? openIoredis() : await openNodeRedis()
 
+/** Both libraries close their connection to a node that has left their map, which fails a scan that is under way. */
+function scanAgain(error) {
+  if (!['Connection is closed.', 'Disconnects client'].includes(error.message)) throw error
+  process.stderr.write(`  ${library} scans again: ${error.message}\n`)
+  return Promise.all(client.scans())
+}
+
 async function list() {
-  const pages = await Promise.all(client.scans()).catch((error) => (failed(error), []))
+  const pages = await Promise.all(client.scans())
+    .catch(scanAgain)
+    .catch((error) => (failed(error), []))
   print(`keys ${pages.flat(2).join(' ')}`)
 }
 

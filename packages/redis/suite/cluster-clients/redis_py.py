@@ -25,12 +25,15 @@ def read():
 
 
 def listen():
+    reported = set()
     while True:
         try:
             message = subscriber.get_sharded_message()
         except Exception as error:
-            report(f"error of the subscriber: {error!r}")
-            return
+            if type(error) not in reported:
+                report(f"error of the subscriber: {error!r}")
+            reported.add(type(error))
+            message = None
         if message is None:
             time.sleep(0.02)
         elif message["type"] == "smessage":
@@ -45,7 +48,7 @@ for task in (read, listen):
 for _ in sys.stdin:
     keys = []
     try:
-        keys.extend(cluster.scan_iter(count=1000))
+        keys.extend(cluster.scan_iter(count=100))
     except Exception as error:
         report(f"error {error!r}")
     report(f"keys {' '.join(keys)}")

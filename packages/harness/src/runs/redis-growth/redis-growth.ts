@@ -130,11 +130,13 @@ async function runStep(
     printLine(`  ${line}`)
     // redis-py never moves a subscription, so its subscriber fails once when its node stops.
     const losesSubscriber = step === 'remove' && client.library === 'redis-py'
+    // redis-py also closes the subscriber's socket when a node leaves its map, which fails a read that is under way.
+    const isInterrupted = step === 'drain' && errors[0]?.startsWith('of the subscriber') === true
     const isRight =
       first === KEYS &&
       last === KEYS &&
       after.repeated === 0 &&
-      (losesSubscriber ? errors.length <= 1 : after.lost + errors.length === 0)
+      (losesSubscriber ? errors.length <= 1 : after.lost === 0 && errors.length === Number(isInterrupted))
     return isRight ? [] : [line]
   })
 }

@@ -40,6 +40,15 @@ def listen():
             report(f"message {message['data']}")
 
 
+def scan():
+    try:
+        return list(cluster.scan_iter(count=100))
+    except KeyError as error:
+        # redis-py fails a scan that is under way when a node leaves its map.
+        print(f"  redis-py scans again: {error!r}", file=sys.stderr)
+        return list(cluster.scan_iter(count=100))
+
+
 subscriber = cluster.pubsub()
 for room in range(30):
     subscriber.ssubscribe(f"room:{room}")
@@ -48,7 +57,7 @@ for task in (read, listen):
 for _ in sys.stdin:
     keys = []
     try:
-        keys.extend(cluster.scan_iter(count=100))
+        keys = scan()
     except Exception as error:
         report(f"error {error!r}")
     report(f"keys {' '.join(keys)}")

@@ -1,7 +1,7 @@
 // Which sharded subscriptions a node ends after a change of the slot map. harness/test has the real library.
 import { expect, it } from 'vitest'
 import { SlotHistory } from '../../src/cluster/slot-history.ts'
-import { MovedChannels } from '../../src/pubsub/moved-channels.ts'
+import { MovedChannels } from '../../src/server/moved-channels.ts'
 import type { Subscriber } from '../../src/pubsub/subscriber.ts'
 
 const IOREDIS = 'ioredis-cluster(ssubscriber)'

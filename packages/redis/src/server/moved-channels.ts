@@ -8,7 +8,7 @@ import { GRACE_MS } from '../cluster/cluster-client.ts'
 import type { SlotHistory } from '../cluster/slot-history.ts'
 import { hasSlot } from '../cluster/topology.ts'
 import { nameOf } from '../keyspace/key-read.ts'
-import type { Subscriber } from './subscriber.ts'
+import type { Subscriber } from '../pubsub/subscriber.ts'
 
 /**
  * How long a slot map must be unchanged. ioredis reloads the map from any node, and subscribes again only if that map differs, so all nodes

@@ -45,6 +45,7 @@ function reported(part: string, layout: Topology): string {
     topology: () => layout,
     client: { library: '', name: '', settings: defaultSettings },
     server: { isIsolated: () => false },
+    mapReaders: { add: () => {} },
   } as unknown as Context
   const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)
   return encodeReply(reply as never, 2).toString()

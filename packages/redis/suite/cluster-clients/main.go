@@ -22,7 +22,7 @@ func report(err error) {
 func list(ctx context.Context, cluster *redis.ClusterClient) (keys []string) {
 	var lock sync.Mutex
 	report(cluster.ForEachMaster(ctx, func(ctx context.Context, node *redis.Client) error {
-		scan := node.Scan(ctx, 0, "", 100).Iterator()
+		scan := node.Scan(ctx, 0, "", 1000).Iterator()
 		for scan.Next(ctx) {
 			lock.Lock()
 			keys = append(keys, scan.Val())

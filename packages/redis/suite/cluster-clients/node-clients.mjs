@@ -17,7 +17,7 @@ function openIoredis() {
   return {
     get: (key) => cluster.get(key),
     subscribe: (channel) => cluster.ssubscribe(channel),
-    scans: () => cluster.nodes('master').map((node) => node.scanStream({ count: 100 }).toArray()),
+    scans: () => cluster.nodes('master').map((node) => node.scanStream({ count: 1_000 }).toArray()),
   }
 }
 
@@ -25,7 +25,7 @@ async function openNodeRedis() {
   const cluster = createCluster({ rootNodes: [{ socket: seed }] })
   await cluster.on('error', () => undefined).connect()
   const scan = async (node) =>
-    Readable.from((await cluster.nodeClient(node)).scanIterator({ COUNT: 100 })).toArray()
+    Readable.from((await cluster.nodeClient(node)).scanIterator({ COUNT: 1_000 })).toArray()
   return {
     get: (key) => cluster.get(key),
     subscribe: (channel) => cluster.sSubscribe(channel, heard),

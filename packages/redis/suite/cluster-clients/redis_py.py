@@ -42,11 +42,11 @@ def listen():
 
 def scan():
     try:
-        return list(cluster.scan_iter(count=100))
+        return list(cluster.scan_iter(count=1000))
     except KeyError as error:
         # redis-py fails a scan that is under way when a node leaves its map.
         print(f"  redis-py scans again: {error!r}", file=sys.stderr)
-        return list(cluster.scan_iter(count=100))
+        return list(cluster.scan_iter(count=1000))
 
 
 subscriber = cluster.pubsub()

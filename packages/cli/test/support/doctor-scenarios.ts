@@ -369,6 +369,8 @@ const NEEDS_AUTHORITY =
 /** The checks whose advice no scenario can follow, each with the reason. */
 export const withoutScenario: Readonly<Record<string, string>> = {
   'shards have room': 'large-tag.system.test.ts follows the advice on a real node',
+  'busy databases are apart':
+    'it needs steady traffic in two Redis databases; database-checks.test.ts checks the advised move',
   'slots are assigned':
     'it reports a moment of the first start; while a first node is missing, doctor cannot connect',
   'nodes serve':

@@ -6,7 +6,7 @@ import { sum } from '../cache-totals.ts'
 import type { ListedNode } from '../cluster-status.ts'
 import { isStandaloneMode, listDatabases } from '../pinned-databases.ts'
 import type { OperatorOverview } from './overview.ts'
-import { humanBytes } from './sizes.ts'
+import { bytesToCopy, humanBytes } from './sizes.ts'
 
 /** Under writes, the log and the rows that await compaction bring a disk to this multiple of the entries' size. */
 const DISK_PEAK_FACTOR = 3
@@ -57,7 +57,10 @@ export function diskWarnings(after: OperatorOverview, change: PlanChange): strin
 function copyWarnings({ view, nodes, sizes }: OperatorOverview): string[] {
   const reports = nodes.filter((node) => node.state !== 'unreachable')
   const comingBytes = ({ id }: NodeStatus): number =>
-    sum(view.next.filter(({ coming }) => coming.includes(id)).map(({ group }) => sizes.ofShard(group)))
+    bytesToCopy(
+      view.next.map((move) => ({ ...move, coming: move.coming.filter((name) => name === id) })),
+      sizes,
+    )
   return reports.flatMap((node) => {
     const { id, disk } = node
     const bytes = sum(reports.filter((other) => sharesDisk(node, other)).map(comingBytes))

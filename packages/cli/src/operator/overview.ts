@@ -51,7 +51,7 @@ const signed = (names: readonly string[], sign: string): string[] => names.map((
  * Merges each shard's pending steps into a single move from its current nodes to its final nodes. The byte total still includes copies to
  * intermediate nodes.
  */
-function merged(steps: readonly MoveRecord[]): MoveRecord[] {
+function merged(steps: readonly MoveRecord[], sizes: Sizes): MoveRecord[] {
   const groups = new Set(steps.map(({ group }) => group))
   return [...groups].flatMap((group) => {
     const ofShard = steps.filter((step) => step.group === group)
@@ -62,7 +62,7 @@ function merged(steps: readonly MoveRecord[]): MoveRecord[] {
       ...last,
       coming: last.nodes.filter((name) => !before.includes(name)),
       going: before.filter((name) => !last.nodes.includes(name)),
-      bytes: ofShard.reduce((sum, { bytes }) => sum + bytes, 0),
+      bytes: bytesToCopy(ofShard, sizes),
     }
   })
 }
@@ -73,7 +73,7 @@ export function moveTable(overview: OperatorOverview, color: boolean): string {
   const [started, next] = [true, false].map((isStarted) =>
     records.filter(({ state }) => (state === 'under way') === isStarted),
   )
-  const rows = [...(started ?? []), ...merged(next ?? [])].map((move): Cell[] => {
+  const rows = [...(started ?? []), ...merged(next ?? [], overview.sizes)].map((move): Cell[] => {
     const { state, step, cancelled } = move
     const isStarted = state === 'under way'
     return [

@@ -22,9 +22,13 @@ export function sizesOf(nodes: readonly ListedNode[]): Sizes {
   }
 }
 
-/** Returns how many bytes the moves will copy. Each added node receives a full replica. */
-export const bytesToCopy = (moves: readonly MoveView[], { ofShard }: Sizes): number =>
-  moves.reduce((sum, { group, coming }) => sum + coming.length * ofShard(group), 0)
+/** Counts each new replica once, because the later steps of a shard repeat the new nodes of its earlier steps. */
+export function bytesToCopy(moves: readonly MoveView[], { ofShard }: Sizes): number {
+  const replicas = new Map(
+    moves.flatMap(({ group, coming }) => coming.map((node) => [`${group} ${node}`, group] as const)),
+  )
+  return [...replicas.values()].reduce((sum, group) => sum + ofShard(group), 0)
+}
 
 export { humanBytes } from '@quorate/page'
 

@@ -262,7 +262,7 @@ export class Placement {
 
   /**
    * Returns the names of the nodes that will probably be ready soon, if the planner would then find more than `moves`. On a busy machine,
-   * one late heartbeat makes a node ineligible, and an operator must not be told to add a node because of that.
+   * a single late heartbeat briefly excludes a node from placement. The view must not report that as a lack of nodes.
    */
   #awaitedNodes(map: ShardMap, plan: ClusterPlan, moves: readonly PlannedMove[]): string[] {
     const views = this.#views()

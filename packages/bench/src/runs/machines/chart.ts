@@ -1,7 +1,10 @@
 // Draws the chart of docs/operations/grow-and-shrink.md. Its colours are legible on both light and dark pages.
 import { HarnessUsageError } from '@quorate/harness'
 import { median } from '../../measurement.ts'
-import { flawsOf, type Load, LOADS, rateOf, type Row } from './results.ts'
+import { flawsOf, generatorCostOf, type Load, LOADS, rateOf, type Row } from './results.ts'
+
+/** The sizes are measured minutes apart, and shared cores can double their speed meanwhile. */
+const SPEED_RATIO_MAX = 1.25
 
 const PLOT = { left: 44, right: 430, top: 60, bottom: 240 }
 const GREY = '#768390'
@@ -25,6 +28,7 @@ export function pointsOf(rows: readonly Row[]): Point[] {
   const sizes = [...new Set(valid.map(({ nodes }) => nodes))].toSorted((one, other) => one - other)
   if (sizes.length < 2) throw new HarnessUsageError('a chart needs valid rows with auto for two sizes')
   return LOADS.flatMap((load) => {
+    checkSteadySpeed(valid.filter((row) => row.load === load))
     const rateAt = (nodes: number): number => {
       const rates = valid.filter((row) => row.load === load && row.nodes === nodes).map(rateOf)
       if (rates.length === 0)
@@ -33,6 +37,15 @@ export function pointsOf(rows: readonly Row[]): Point[] {
     }
     return sizes.map((nodes) => ({ load, nodes, multiple: rateAt(nodes) / rateAt(Math.min(...sizes)) }))
   })
+}
+
+function checkSteadySpeed(rows: readonly Row[]): void {
+  const costs = rows.map(generatorCostOf)
+  const [least, most] = [Math.min(...costs), Math.max(...costs)]
+  if (most > SPEED_RATIO_MAX * least)
+    throw new HarnessUsageError(
+      `the real cores changed their speed between the rows: an operation cost the load generator ${least.toFixed(0)} to ${most.toFixed(0)} µs; measure again`,
+    )
 }
 
 export function drawChart(points: readonly Point[]): string {

@@ -59,6 +59,10 @@ const medianOf = ({ rounds }: Measured, field: Exclude<keyof Round, 'nodesBusy'>
 
 export const rateOf = (row: Measured): number => medianOf(row, 'rate')
 
+/** Returns the load generator's CPU time for one operation, in µs. It shows the speed of the real cores, whatever the cluster's size. */
+export const generatorCostOf = ({ rounds }: Measured): number =>
+  median(rounds.map(({ generatorBusy, factor, rate }) => (1e6 * generatorBusy * factor) / rate))
+
 /** Returns the ratio of the rates in each round. */
 export const ratiosOf = (row: Measured, base: Measured): number[] =>
   row.rounds.map(({ rate }, at) => rate / (base.rounds[at]?.rate ?? Number.NaN))

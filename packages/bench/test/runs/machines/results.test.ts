@@ -25,7 +25,7 @@ const row = (changes: Partial<Row>, ...rates: number[]): Row => ({
   policy: 'auto',
   load: 'mix',
   leaders: [8, 0, 0],
-  rounds: rates.map((rate) => ({ ...valid, rate })),
+  rounds: rates.map((rate) => ({ ...valid, rate, generatorBusy: rate / 10_000 })),
   ...changes,
 })
 
@@ -114,6 +114,11 @@ describe('the chart', () => {
       row({ nodes: 12, rounds: [{ ...valid, realBusy: 1 }] }),
     ]
     expect(drawChart(pointsOf([...rows, ...ignored])).match(/\d\.\d×/g)).toEqual(['1.8×', '1.5×'])
+  })
+
+  it('is refused if the real cores were faster for one size', () => {
+    const faster = row({ nodes: 6, rounds: [{ ...valid, rate: 200, generatorBusy: 0.01 }] })
+    expect(() => pointsOf([...rows, faster])).toThrow('cost the load generator 200 to 400 µs')
   })
 
   it('is refused if a point is missing', () => {

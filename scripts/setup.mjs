@@ -61,10 +61,15 @@ function offerPackage() {
   const directory = path.join(root, 'node_modules', 'quorate')
   mkdirSync(directory, { recursive: true })
   const manifest = { type: 'module', exports: { '.': './index.js', './*': './*.js' } }
-  writeFileSync(path.join(directory, 'package.json'), JSON.stringify(manifest))
+  writeIfChanged(path.join(directory, 'package.json'), JSON.stringify(manifest))
   for (const [entry, name] of Object.entries(entries))
     for (const extension of ['js', 'd.ts'])
-      writeFileSync(path.join(directory, `${entry}.${extension}`), `export * from '@quorate/${name}'\n`)
+      writeIfChanged(path.join(directory, `${entry}.${extension}`), `export * from '@quorate/${name}'\n`)
+}
+
+/** A rewritten file is empty for a moment, in which another running script may import it. */
+function writeIfChanged(file, text) {
+  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text)
 }
 
 function run(command, args) {

@@ -216,6 +216,7 @@ export const longSystemTests: readonly string[] = [
   'cli/test/serve/hostile-sockets.system.test.ts',
   'cli/test/serve/memory.system.test.ts',
   'harness/test/answers/redis-answers.system.test.ts',
+  'harness/test/command/first-run.system.test.ts',
   'harness/test/command/harness-faults.system.test.ts',
   'harness/test/command/harness-load.system.test.ts',
   'harness/test/compatibility/older-upgrade.system.test.ts',

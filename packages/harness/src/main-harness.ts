@@ -1,13 +1,15 @@
 // `quorate-harness` injects faults into a store while clients use it, and checks their history (docs/contributing/harness.md).
 import { Command } from 'commander'
-import { addCommand, addNamedRuns } from './command/add-command.ts'
+import { addCommand } from './command/add-command.ts'
 import { controls } from './command/controls.ts'
 import { matrix } from './command/matrix.ts'
 import { report } from './command/report.ts'
+import { addRunCommand } from './command/run-command.ts'
 import { customTrial } from './command/trial-run.ts'
 import { workloads } from './workload/workloads.ts'
 import { nemeses } from './nemesis/nemeses.ts'
-import { EXIT_USAGE, HarnessUsageError } from './os/errors.ts'
+import { enterCallerDirectory } from './os/caller-directory.ts'
+import { EXIT_USAGE } from './os/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
@@ -19,14 +21,7 @@ const program = new Command('quorate-harness')
   // subcommand.
   .enablePositionalOptions()
 
-const run = addCommand(program, customTrial).hook('preSubcommand', (parent, named) => {
-  if (parent.options.some((option) => parent.getOptionValueSource(option.attributeName()) === 'cli'))
-    throw new HarnessUsageError(
-      `flags must follow the name of the run; see quorate-harness run ${named.name()} --help`,
-    )
-})
-addNamedRuns(run, runs)
-run.showHelpAfterError('see `quorate-harness run --help` for flags and named runs')
+addRunCommand(program, customTrial, runs)
 
 program
   .command('list')
@@ -45,8 +40,10 @@ program
 
 addCommand(program, matrix)
 addCommand(program, controls)
+program.showHelpAfterError('to start a run, a nemesis or a workload, type: npm run harness -- run NAME')
 
 await runMain(async () => {
+  enterCallerDirectory()
   await program.parseAsync()
   return Number(process.exitCode ?? 0)
 })

@@ -3,11 +3,12 @@ import { Command } from 'commander'
 import { randomInt } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import { addFlags, amount, count, optional, text, type Values } from './command/flags.ts'
+import { addFlags, amount, count, duration, location, optional, text, type Values } from './command/flags.ts'
 import { checkout } from './install/package.ts'
 import { allJobs, foreignSuites, isSelected, logNameOf, plannedJobs, seedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, describeSeeds, type JobResult, summarize } from './nightly/summary.ts'
+import { enterCallerDirectory } from './os/caller-directory.ts'
 import { EXIT_USAGE, HarnessUsageError } from './os/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
@@ -17,12 +18,15 @@ const FRESH_SEED_MIN = 100_000
 const FRESH_SEED_MAX = 1_000_000_000
 
 const flags = {
-  minutes: amount('time limit; a job that is still running is stopped', 240),
+  minutes: duration('m', amount('time limit; a job that is still running is stopped', 240)),
   seed: count('the first seed (default: a fresh one)', randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), 0),
   only: optional(
     text('comma-separated job names: seeds, seeds:WORKLOAD, properties, mutants, a named run, ...'),
   ),
-  out: text('the directory for the output of each job, and for the files of failing seeds', 'nightly'),
+  out: location(
+    'the directory for the output of each job, and for the files of failing seeds',
+    path.join(checkout, 'nightly'),
+  ),
 }
 
 function parseFlags(): Values<typeof flags> {
@@ -33,6 +37,7 @@ function parseFlags(): Values<typeof flags> {
 }
 
 await runMain(async () => {
+  enterCallerDirectory()
   const { minutes, seed, ...given } = parseFlags()
   const [out, only] = [path.resolve(given.out), given.only?.split(',')]
   const planned = plannedJobs(seed, runs)

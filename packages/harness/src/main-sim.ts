@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { writeHistories } from './check/write-histories.ts'
 import { bandsOf } from './page/seed-page.ts'
+import { enterCallerDirectory } from './os/caller-directory.ts'
 import { EXIT_USAGE } from './os/errors.ts'
 import { printLine, progress } from './process/report.ts'
 import { formatSchedule, parseSchedule } from './nemesis/schedule.ts'
@@ -125,6 +126,7 @@ async function main(): Promise<number> {
     printLine(usage)
     return 0
   }
+  enterCallerDirectory()
   let options: SimArguments
   let schedule: string | undefined
   try {

@@ -7,7 +7,7 @@ import { formatTable } from '../process/table.ts'
 import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
-import { count, installFlag, text, type Values } from './flags.ts'
+import { count, duration, installFlag, location, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { ensurePackages } from '../os/debian-package.ts'
 
@@ -31,8 +31,11 @@ const expectations: readonly Control[] = [
 const RUNS_MAX = 5
 
 const flags = {
-  out: text('output directory, with a report for each run', path.join(tmpdir(), 'quorate-harness-controls')),
-  time: count('duration of each run in seconds', 30, 5, 86_400),
+  out: location(
+    'output directory, with a report for each run',
+    path.join(tmpdir(), 'quorate-harness-controls'),
+  ),
+  time: duration('s', count('duration of each run in seconds', 30, 5, 86_400)),
   install: installFlag,
 }
 

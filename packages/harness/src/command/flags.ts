@@ -1,5 +1,7 @@
 // Declarative flags for all commands. The parser, the help text and the value types are all derived from a table of flags.
+import { messageOf } from '@quorate/runtime'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import path from 'node:path'
 import type { SteadyDelays } from '../lab/steady-delays.ts'
 
 export interface Flag<Value> {
@@ -36,8 +38,42 @@ function parseAmount(given: string): number {
   throw new InvalidArgumentError('Expected a non-negative number.')
 }
 
+const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const
+const UNIT_NAMES = { ms: 'milliseconds', s: 'seconds', m: 'minutes' } as const
+
+/** Lets a flag that counts in `unit` also take a duration such as `30s` or `2m`. */
+export function duration(unit: keyof typeof UNIT_NAMES, flag: Flag<number>): Flag<number> {
+  const parse = (given: string): number => {
+    try {
+      return flag.parse(inUnit(unit, given))
+    } catch (error) {
+      throw new InvalidArgumentError(
+        `${messageOf(error)} The flag takes ${UNIT_NAMES[unit]}, or a duration such as 30s or 2m.`,
+      )
+    }
+  }
+  return { ...flag, placeholder: 'duration', parse }
+}
+
+/**
+ * Rewrites a duration as a bare number of `unit`, and returns any other text unchanged. The client's `durationMs` would round a delay of
+ * `0.5ms` up.
+ */
+export function inUnit(unit: keyof typeof UNIT_MS, given: string): string {
+  const [, number, suffix] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(given) ?? []
+  if (suffix === undefined) return given
+  const value = (Number(number) * UNIT_MS[suffix as keyof typeof UNIT_MS]) / UNIT_MS[unit]
+  // Without rounding, 1.1h would not be a whole number of seconds.
+  return value.toPrecision(15)
+}
+
 export function text(about: string, fallback: string = ''): Flag<string> {
   return { about, placeholder: 'text', parse: (given) => given, fallback }
+}
+
+/** Defines a flag for a file or directory. A given path becomes absolute, because nodes and other children run in their own directories. */
+export function location(about: string, fallback: string = ''): Flag<string> {
+  return { about, placeholder: 'path', parse: (given) => path.resolve(given), fallback }
 }
 
 export function toggle(about: string, fallback: boolean = false): Flag<boolean> {
@@ -64,13 +100,15 @@ export const installFlag: Flag<boolean> = toggle(
 /** The flags common to all trials. The default seed is kept short so that it is easy to retype. */
 export const trialFlags: { readonly seed: Flag<number>; readonly out: Flag<string | undefined> } = {
   seed: count('random seed; it does not reproduce the timing', Date.now() % 1_000_000, 0),
-  out: optional(text('output directory (default: a new temporary one)')),
+  out: optional(location('output directory (default: a new temporary one)')),
 }
 
 /** The flags of `SteadyDelays`. They have no default, so that the command that repeats a run omits them. */
 export const delayFlags: Readonly<Record<'roundTripDelay' | 'syncDelay', Flag<number | undefined>>> = {
-  roundTripDelay: optional(amount('milliseconds to add to each round trip between servers', 0)),
-  syncDelay: optional(amount('milliseconds to add to each sync', 0)),
+  roundTripDelay: optional(
+    duration('ms', amount('milliseconds to add to each round trip between servers', 0)),
+  ),
+  syncDelay: optional(duration('ms', amount('milliseconds to add to each sync', 0))),
 }
 
 export const delaysOf = ({ roundTripDelay = 0, syncDelay = 0 }: Values<typeof delayFlags>): SteadyDelays => ({

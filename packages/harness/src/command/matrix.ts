@@ -13,13 +13,13 @@ import { recoveriesOf, type TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
 import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
-import { count, installFlag, optional, text, type Values } from './flags.ts'
+import { count, duration, installFlag, location, optional, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { ensurePackages } from '../os/debian-package.ts'
 
 const flags = {
-  out: text('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),
-  time: count('duration of each run in seconds', 30, 5, 86_400),
+  out: location('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),
+  time: duration('s', count('duration of each run in seconds', 30, 5, 86_400)),
   only: optional(text('select only the runs whose workload or nemesis has this name')),
   install: installFlag,
 }

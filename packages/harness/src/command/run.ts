@@ -1,7 +1,7 @@
 // Runs one fault-injection trial: creates its test machines (the lab), prints the result, and writes the result and the HTML report to a
 // directory.
-import { createSeededRandom } from '@quorate/runtime'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { createSeededRandom, messageOf } from '@quorate/runtime'
+import { accessSync, constants, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RealLab } from '../lab/real-lab.ts'
@@ -29,7 +29,7 @@ export interface RunRequest extends Omit<TrialPlan, 'lab' | 'random' | 'progress
   readonly nodes: number
   readonly delays?: SteadyDelays
   /**
-   * The output directory. Logs, disks and images are kept in its `lab` subdirectory, which is removed after an `ok` run. Default: a new
+   * The absolute path of the output. Logs, disks and images are kept in its `lab` subdirectory, which is removed after an `ok` run. Default: a new
    * temporary directory.
    */
   readonly out: string | undefined
@@ -47,7 +47,7 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
     throw new HarnessUsageError(
       `${store.name} has no port named ${PEER_PORT}, which --round-trip-delay needs`,
     )
-  const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
+  const out = makeOutputDirectory(request.out)
   progress(`${store.name}, seed ${seed}, results in ${out}`)
   const directory = path.join(out, 'lab')
   // Remove files from an earlier run, which would otherwise be mistaken for this run's data.
@@ -58,6 +58,19 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
   printResult(end)
   printLine(report(out))
   return end.result.verdict
+}
+
+function makeOutputDirectory(out: string | undefined): string {
+  try {
+    if (out === undefined) return mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
+    mkdirSync(out, { recursive: true })
+    accessSync(out, constants.W_OK)
+    return out
+  } catch (error) {
+    throw new HarnessUsageError(
+      `cannot write the results (${messageOf(error)}); choose a directory with --out`,
+    )
+  }
 }
 
 async function runIn(directory: string, request: RunRequest): Promise<TrialOutput> {

@@ -1,9 +1,11 @@
 // Trial runs: `quorate-harness run` with a user-selected workload and nemeses, and its presets.
 import { rerunInNamespaces } from '../lab/enter-namespaces.ts'
+import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
-import { HarnessUsageError } from '../os/errors.ts'
+import { swarmFaults } from '../nemesis/faults.ts'
+import { HarnessUsageError, UnsupportedEnvironmentError } from '../os/errors.ts'
 import { printLine } from '../process/report.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { Store } from '../store/store.ts'
@@ -14,8 +16,10 @@ import {
   count,
   delayFlags,
   delaysOf,
+  duration,
   type FlagTable,
   installFlag,
+  location,
   optional,
   reproduceCommand,
   text,
@@ -39,8 +43,11 @@ const flags = {
   system: text('the store to test', 'quorate'),
   nodes: optional(count('number of machines (default: 3, or as many as the nemeses need)', NODES, 1, 9)),
   clients: count('clients per workload', 8, 1, 1_000),
-  time: count('duration in seconds', 60, 5, 86_400),
-  recovery: count('seconds allowed from healing a fault until all keys are available', 15, 1, 600),
+  time: duration('s', count('duration in seconds', 60, 5, 86_400)),
+  recovery: duration(
+    's',
+    count('seconds allowed from healing a fault until all keys are available', 15, 1, 600),
+  ),
   near: nearFlag,
   ...delayFlags,
   ...trialFlags,
@@ -58,6 +65,8 @@ interface Trial {
    * For a run that tests the harness itself, the verdict that it must reach to pass: `illegal` if the harness is expected to find a bug.
    */
   readonly expected?: Verdict
+  /** If set, even root gets proxies instead of namespaces, so that the run needs no Debian package. */
+  readonly isUnprivileged?: true
 }
 
 type Settings = Pick<
@@ -80,6 +89,8 @@ export const customTrial: NamedRun = {
 export interface Preset<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
   /** Overrides the defaults of 3 nodes, 4 shards and 16 clients. */
   readonly size?: { readonly nodes?: number; readonly shards?: number; readonly clients?: number }
+  /** The default of `--out`, instead of a temporary directory. */
+  readonly out?: string
   /** Describes the trial. The store under test defaults to the current build of Quorate. */
   trial(values: Values<Table>): Omit<Trial, 'store'> & Partial<Trial>
 }
@@ -90,9 +101,11 @@ export function presetRun<Table extends FlagTable>(preset: Preset<Table>): Named
     nodes: count('number of machines', nodes, 1, 9),
     shards: count('number of shards', shards),
     clients: count('clients per workload', clients),
+    time: optional({ ...flags.time, about: "duration in seconds, instead of the preset's own" }),
     near: nearFlag,
     ...delayFlags,
     ...trialFlags,
+    ...(preset.out !== undefined && { out: location('output directory', preset.out) }),
     install: installFlag,
   }
   return {
@@ -101,7 +114,11 @@ export function presetRun<Table extends FlagTable>(preset: Preset<Table>): Named
     run: (values: Values<Table> & Values<typeof shared>) => {
       const trial = { store: quorateStore({ shards: values.shards }), ...preset.trial(values) }
       const settings = { ...values, recovery: PRESET_RECOVERY_SECONDS }
-      return runWithNemeses(trial, settings, reproduceCommand(values, preset.name))
+      return runWithNemeses(
+        { ...trial, time: values.time ?? trial.time },
+        settings,
+        reproduceCommand(values, preset.name),
+      )
     },
   }
 }
@@ -112,9 +129,12 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
   const { clients, seed, install } = settings
   const loads = await resolvePlugins('workload', trial.workload, workloads)
   const faults = await findNemeses(trial.nemesis)
-  ensurePackages([store, ...faults], install)
-  const code = await rerunInNamespaces([], install)
-  if (code !== null) return code
+  refuseSimulated(loads, faults)
+  if (trial.isUnprivileged !== true) {
+    ensurePackages([store, ...faults], install)
+    const code = await rerunInNamespaces([], install)
+    if (code !== null) return code
+  }
   const verdict = await runOnce({
     store,
     workloads: loads,
@@ -135,6 +155,20 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
     `verdict of the control: ${isExpected ? `ok, it is ${expected}` : `failed, expected ${expected}`}`,
   )
   return isExpected ? 0 : 1
+}
+
+/** Throws an error that names the simulator's command if a workload or fault exists only there. */
+function refuseSimulated(loads: readonly Workload[], faults: readonly Nemesis[]): void {
+  const advice = 'runs only in the simulator; type: npm run sim -- --seeds 1..3'
+  for (const { name, needs = [] } of loads)
+    if (needs.includes('simulated-ports')) throw new HarnessUsageError(`${name} ${advice} --workload ${name}`)
+  const name = faults.find(({ abilities }) => abilities?.includes('simulation'))?.name
+  if (name === undefined) return
+  throw new UnsupportedEnvironmentError(
+    swarmFaults.includes(name)
+      ? `${name} ${advice} --faults ${name}`
+      : `${name} runs only in the simulator, with a flag or a schedule; type: npm run sim -- --help`,
+  )
 }
 
 async function findNemeses(list: string): Promise<readonly Nemesis[]> {

@@ -15,6 +15,8 @@ export interface Launch {
 
 /** Large enough to capture a command's full output, which is needed to diagnose a failure. */
 const OUTPUT_BYTES_MAX = 64 * 2 ** 20
+/** Enough for an uncaught error, which Node prints with its properties. */
+const QUOTED_LINES_MAX = 12
 
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
@@ -104,6 +106,15 @@ export abstract class RestartableProcess {
   /** Returns the last lines of the log, which usually say why the program ended. */
   logTail(lines: number = 5): string {
     return readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-lines).join('\n')
+  }
+
+  /** Names the log and quotes its end. Stack frames are left out, because they would displace the error's message. */
+  describeLog(): string {
+    const lines = this.logTail(Infinity)
+      .split('\n')
+      .filter((line) => !/^\s+at |^$/.test(line))
+    if (lines.length === 0) return `${this.logFile} is empty`
+    return [`${this.logFile} ends with:`, ...lines.slice(-QUOTED_LINES_MAX)].join('\n  ')
   }
 
   /** Returns the processes to launch at the next start, with the main program first. */

@@ -1,5 +1,11 @@
 // Output helpers for harness programs, which report progress on stderr, results on stdout, and an exit code.
-import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageError } from '../os/errors.ts'
+import {
+  EXIT_SKIPPED,
+  EXIT_USAGE,
+  UnsupportedEnvironmentError,
+  HarnessUsageError,
+  StartError,
+} from '../os/errors.ts'
 
 const EXIT_INTERRUPTED = 130
 
@@ -32,6 +38,10 @@ function explain(error: unknown): number {
   if (error instanceof UnsupportedEnvironmentError) {
     progress(`SKIPPED: ${error.message}`)
     return EXIT_SKIPPED
+  }
+  if (error instanceof StartError) {
+    progress(`FAILED ${error.message}`)
+    return 1
   }
   progress(`FAILED ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`)
   return 1

@@ -7,7 +7,7 @@ import { statSync } from 'node:fs'
 import path from 'node:path'
 import { BackupCheck } from '../check/backup.ts'
 import type { Violation } from '../check/violation.ts'
-import { amount, count, optional, text, type Values } from '../command/flags.ts'
+import { amount, count, duration, optional, text, type Values } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import type { WorkloadContext } from '../workload/workload.ts'
@@ -27,8 +27,8 @@ const flags = {
   shards: count('number of shards', 8),
   valueBytes: count('value size in bytes', 128),
   clients: count('number of concurrent clients', 32),
-  think: amount('mean think time between operations, in ms', 10),
-  calm: amount('seconds of baseline load before each backup', 10),
+  think: duration('ms', amount('mean think time between operations, in ms', 10)),
+  calm: duration('s', amount('seconds of baseline load before each backup', 10)),
   runs: count('number of backups; the last one is restored', 3),
   rate: optional(text('passed to `quorate backup --rate` if given')),
   restoreRate: text('passed to `quorate restore --rate`', '0'),

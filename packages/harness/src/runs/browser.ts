@@ -2,7 +2,7 @@
 // rebinding. Only a page from an explicitly allowed origin may succeed.
 import { connect } from '@quorate/client'
 import { checkRun } from '../command/check-run.ts'
-import { optional, text } from '../command/flags.ts'
+import { location, optional } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages, visit } from '../process/browser.ts'
 import { freePorts } from '../os/free-ports.ts'
@@ -17,7 +17,7 @@ export const browser: NamedRun = checkRun({
   name: 'browser',
   about: 'check in Chromium that only web pages from allowed origins can reach a node',
   flags: {
-    launcher: optional(text('bin/quorate.js of another build, which need not support --allow-origin')),
+    launcher: optional(location('bin/quorate.js of another build, which need not support --allow-origin')),
   },
   packages: browserPackages,
   network: 'loopback',

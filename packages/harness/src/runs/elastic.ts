@@ -7,7 +7,7 @@ import { connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { assessGroups, META_GROUP } from '@quorate/protocol'
 import { rmSync } from 'node:fs'
-import { amount, count, text, toggle } from '../command/flags.ts'
+import { amount, count, duration, text, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun } from '../command/scripted-run.ts'
 import type { Machine } from '../lab/machine.ts'
@@ -49,10 +49,13 @@ export const elastic: NamedRun = scriptedRun({
     shards: count('number of shards', 8),
     clients: count('number of concurrent clients', 64),
     // On two cores, a think time of 20 ms would use up the CPU that new nodes need to start.
-    think: amount('mean think time between operations, in ms', 60),
-    calm: amount('seconds of baseline load before the first step', 25),
+    think: duration('ms', amount('mean think time between operations, in ms', 60)),
+    calm: duration('s', amount('seconds of baseline load before the first step', 25)),
     replaceAfter: text('passed to `quorate serve --replace-after`', '10s'),
-    killEvery: amount('kill and restart a random node at this interval in seconds; 0 = never', 0),
+    killEvery: duration(
+      's',
+      amount('kill and restart a random node at this interval in seconds; 0 = never', 0),
+    ),
     grow: toggle('begin with a single node, which two others join'),
   },
   scenario: ({ shards, clients, think, calm, replaceAfter, killEvery, grow }) => ({

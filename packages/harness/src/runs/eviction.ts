@@ -5,7 +5,7 @@
 import { defaultShards } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Violation } from '../check/violation.ts'
-import { amount, count, optional, type Values } from '../command/flags.ts'
+import { amount, count, duration, optional, type Values } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import { LongValues } from '../workload/long-values.ts'
@@ -48,11 +48,11 @@ const flags = {
   updates: amount('fraction of hits followed by a write (a miss always writes)', 0.5),
   shards: optional(count('number of shards (default: what `quorate dev` picks for this limit)', 1)),
   clients: count('number of operations in flight', 256),
-  moveLeaders: amount(
-    'force elections by pausing the busiest leader at this interval in seconds; 0 = never',
-    0,
+  moveLeaders: duration(
+    's',
+    amount('force elections by pausing the busiest leader at this interval in seconds; 0 = never', 0),
   ),
-  minutes: amount('time limit; the run fails if any values are still unwritten', 20),
+  minutes: duration('m', amount('time limit; the run fails if any values are still unwritten', 20)),
 }
 
 type RunOptions = Values<typeof flags>

@@ -7,7 +7,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
-import { count, text } from '../command/flags.ts'
+import { count, location } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../os/free-ports.ts'
 import { hasNamespaces, NamespacedProcess } from '../process/namespaced-process.ts'
@@ -26,7 +26,7 @@ export const firstStart: NamedRun = checkRun({
   flags: {
     rounds: count('number of attempts', 200),
     busy: count('number of cores to keep busy with background load', 2, 0),
-    launcher: text('bin/quorate.js of another build to test', ownLauncher),
+    launcher: location('bin/quorate.js of another build to test', ownLauncher),
   },
   check: async ({ rounds, busy, launcher }, directory) => {
     const isNamespaced = hasNamespaces()

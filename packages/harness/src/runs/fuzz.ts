@@ -1,6 +1,6 @@
 // Feeds generated and corrupted inputs to this project's own parsers (docs/contributing/harness.md, "The fuzzer").
 import { checkRun } from '../command/check-run.ts'
-import { amount, count, optional, reproduceCommand, text, trialFlags } from '../command/flags.ts'
+import { amount, count, duration, optional, reproduceCommand, text, trialFlags } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { defaultCaps, MIB } from '../fuzz/caps.ts'
 import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
@@ -16,7 +16,7 @@ export const fuzzRun: NamedRun = checkRun({
   name: 'fuzz',
   about: 'fuzz the parsers for hangs, crashes, memory exhaustion and undocumented errors',
   flags: {
-    time: amount('total duration in seconds', 60),
+    time: duration('s', amount('total duration in seconds', 60)),
     seed: { ...trialFlags.seed, about: 'random seed for the inputs' },
     target: optional(text('only this parser: resp, commands, scripts, frames, backup, jsonl or csv')),
     input: optional(count('only the input with this number, which is kept in a file if it fails', 1)),

@@ -5,7 +5,7 @@ import type { NodeStatus } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import { readFileSync } from 'node:fs'
 import { checkCounters, totalCounters } from '../check/counters.ts'
-import { amount, count } from '../command/flags.ts'
+import { amount, count, duration } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import type { Machine } from '../lab/machine.ts'
@@ -46,7 +46,7 @@ export const growAndShrink: NamedRun = scriptedRun({
     maxMib: count('size limit of the three nodes in MiB, at least 12 for each shard', 512),
     shards: count('number of shards; only an even number spreads evenly over six nodes', 8, 2),
     clients: count('number of concurrent clients', 8),
-    think: amount('mean think time between operations, in ms', 40),
+    think: duration('ms', amount('mean think time between operations, in ms', 40)),
   },
   scenario: ({ maxMib, shards, clients, think }) => ({
     nodes: NODES,

@@ -1,7 +1,10 @@
-// Preset trials that run this build under one nemesis. Their length is given as a number of faults or rounds.
-import { count, type Flag, toggle } from '../command/flags.ts'
+// Preset trials that run this build with fixed workloads and nemeses.
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { count, duration, type Flag, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { presetRun } from '../command/trial-run.ts'
+import { checkout } from '../install/package.ts'
 import { quorateUnsynced } from '../store/quorate-controls.ts'
 
 const rounds = (seconds: number, fallback: number): Flag<number> =>
@@ -15,15 +18,31 @@ const PAIR_SECONDS = 16
 const SNAPSHOT_SECONDS = 10
 /** The time for one power loss, the restart, and the fault-free period before the next power loss. */
 const POWER_LOSS_SECONDS = 6
+/** With the start of the nodes, the last round of faults and the check, the run takes about a minute. */
+const FAULTS_SECONDS = 45
 
 export const presets: readonly NamedRun[] = [
+  presetRun({
+    name: 'faults',
+    about: 'kill, pause and partition nodes for about a minute; needs no root',
+    size: { clients: 4 },
+    out: path.join(checkout, 'harness-runs', `faults-${randomBytes(3).toString('hex')}`),
+    flags: {},
+    trial: () => ({
+      workload: 'register,counter',
+      // The proxies that partition the nodes read /proc.
+      nemesis: process.platform === 'linux' ? 'crash,pause,partition' : 'crash,pause',
+      time: FAULTS_SECONDS,
+      isUnprivileged: true,
+    }),
+  }),
   presetRun({
     name: 'kill',
     about: 'kill nodes (SIGKILL) under load, one at a time or all at once',
     size: { clients: 32 },
     flags: {
       kills: count(`approximate number of kills, one every ${KILL_SECONDS} s`, 45),
-      seconds: count('minimum duration; the kills may take longer', 0, 0),
+      seconds: duration('s', count('minimum duration; the kills may take longer', 0, 0)),
       all: toggle('kill all nodes at once'),
     },
     trial: ({ kills, seconds, all }) => ({
@@ -71,7 +90,7 @@ export const presets: readonly NamedRun[] = [
     name: 'membership',
     about: 'drain and refill nodes under load, so that every shard changes its members',
     size: { nodes: 5 },
-    flags: { seconds: count('duration of the run', 60) },
+    flags: { seconds: duration('s', count('duration of the run', 60)) },
     trial: ({ seconds }) => ({ workload: 'mixed', nemesis: 'members', time: seconds }),
   }),
 ]

@@ -2,7 +2,7 @@
 import { type Cache, connect } from '@quorate/client'
 import { META_GROUP, type ShardChange } from '@quorate/protocol'
 import { readFileSync } from 'node:fs'
-import { amount, count } from '../command/flags.ts'
+import { amount, count, duration } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun } from '../command/scripted-run.ts'
 import { startKeyed } from '../workload/keyed.ts'
@@ -20,10 +20,13 @@ export const shardChanges: NamedRun = scriptedRun({
   flags: {
     shards: count('initial number of shards', 8),
     clients: count('number of concurrent clients', 64),
-    calm: amount('seconds of baseline load before the first step', 10),
-    killEvery: amount(
-      'kill the source, target and meta group leaders in turn at this interval in seconds; 0 = never',
-      0,
+    calm: duration('s', amount('seconds of baseline load before the first step', 10)),
+    killEvery: duration(
+      's',
+      amount(
+        'kill the source, target and meta group leaders in turn at this interval in seconds; 0 = never',
+        0,
+      ),
     ),
   },
   scenario: ({ shards, clients, calm, killEvery }) => ({

@@ -10,7 +10,7 @@ import { LEVEL, limits } from '@quorate/protocol'
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { count, optional, text } from '../command/flags.ts'
+import { count, location, optional, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import { checkout as thisCheckout } from '../install/package.ts'
@@ -53,7 +53,7 @@ export const upgrade: NamedRun = scriptedRun({
       'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',
       lastRelease,
     ),
-    checkout: optional(text('a checkout in which that version is already built')),
+    checkout: optional(location('a checkout in which that version is already built')),
     // By default, n2 switches back and forth while the cluster has mixed versions.
     steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
     shards: count('number of shards', 4),

@@ -1,7 +1,7 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
 import { DATABASES } from '@quorate/commands'
-import { parseSwitch } from '../command/flags.ts'
+import { inUnit, parseSwitch } from '../command/flags.ts'
 import { swarmFaults } from '../nemesis/faults.ts'
 import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
@@ -30,7 +30,7 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --print-schedule  prints the faults of the run, and nothing else
   --shrink N        removes faults as long as the seed still fails; writes the schedule and a page to --out
   --seeds A..B      runs a range of seeds and prints a summary
-  --time T          simulated seconds of load and faults in every run (default 60)
+  --time T          simulated time of load and faults in every run: seconds, or a duration such as 2m (default 60)
   --shards S        number of shards in every run (default: half of the seeds have 4, the others 1 to 64)
   --cache           every run evicts, has little memory and loads through getOrSet
                     (default: a third of the runs evict, a third have little memory, and half use getOrSet)
@@ -97,7 +97,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
   if (values.grow && (values.plans || values.cache || values.old === 'on' || values.shards === '1'))
     throw new Error('--grow cannot be used with --plans, --cache, --old on or --shards 1')
   const common = {
-    seconds: values.time === undefined ? undefined : positive('--time', values.time),
+    seconds: values.time === undefined ? undefined : parseSeconds(values.time),
     shards: values.shards === undefined ? undefined : positive('--shards', values.shards),
     cache: values.cache,
     relocations: values.moves,
@@ -166,6 +166,13 @@ function parseDatabase(text: string | undefined): number | undefined {
   if (!/^\d+$/.test(text) || Number(text) >= DATABASES)
     throw new Error(`--database ${text}: expected a number from 0 to ${DATABASES - 1}`)
   return Number(text)
+}
+
+function parseSeconds(text: string): number {
+  const seconds = Number(inUnit('s', text))
+  if (!Number.isSafeInteger(seconds) || seconds < 1)
+    throw new Error(`--time ${text}: expected a positive integer of seconds, or a duration such as 30s or 2m`)
+  return seconds
 }
 
 function positive(flag: string, text: string): number {

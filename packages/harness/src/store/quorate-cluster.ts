@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Machine, machineNamed } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
 import type { SteadyDelays } from '../lab/steady-delays.ts'
+import { StartError } from '../os/errors.ts'
 import { StatusReader } from './status-reader.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 
@@ -79,7 +80,7 @@ export class QuorateCluster {
     for (const machine of this.bootstrapNodes) if (!machine.running) machine.start()
     await this.waitFor('every node answers and every shard is served', timeoutMs, (statuses) => {
       const ended = this.#ended()
-      if (ended.length > 0) throw new Error(ended.join('\n'))
+      if (ended.length > 0) throw new StartError(ended.join('\n'))
       return this.#isServed(statuses)
     })
   }
@@ -144,7 +145,7 @@ export class QuorateCluster {
   #ended(): string[] {
     return this.bootstrapNodes
       .filter(({ running }) => !running)
-      .map((machine) => `${machine.name} is not running; its log ends with:\n${machine.logTail()}`)
+      .map((machine) => `${machine.name} is not running; ${machine.describeLog()}`)
   }
 }
 

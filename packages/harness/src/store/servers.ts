@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
 import type { SteadyDelays } from '../lab/steady-delays.ts'
+import { StartError } from '../os/errors.ts'
 import type { Store } from './store.ts'
 
 const START_MS_MAX = 60_000
@@ -49,7 +50,7 @@ async function untilListening(machine: Machine): Promise<void> {
   const deadlineMs = performance.now() + START_MS_MAX
   while (!(await isListening(machine.address('client').listen))) {
     if (!machine.running || performance.now() > deadlineMs)
-      throw new Error(`${machine.name} is not listening; its log ends with:\n${machine.logTail()}`)
+      throw new StartError(`${machine.name} is not listening; ${machine.describeLog()}`)
     await sleep(POLL_MS)
   }
 }

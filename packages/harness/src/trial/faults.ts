@@ -134,7 +134,7 @@ export class TrialFaultRunner {
     const { what = nemesis.name, machines = [] } = effect
     this.#open += 1
     this.#injected += 1
-    progress(`${nemesis.name}: ${what}`)
+    progress(`${timestamp(fromMs)} ${nemesis.name}: ${what}`)
     let proof: string | null = null
     let problem: string | null = null
     // Record errors instead of throwing, so that the clients' history is still checked if this fault goes wrong.
@@ -159,7 +159,9 @@ export class TrialFaultRunner {
     const recoveryMs = isAlone() ? servedMs : null
     this.records.push({ nemesis: nemesis.name, what, machines, fromMs, toMs, proof, problem, recoveryMs })
     const recovered = recoveryMs === null ? '' : `; recovered after ${recoveryMs.toFixed(0)} ms`
-    progress(`${nemesis.name}: healed, ${problem ?? proof ?? 'HAD NO EFFECT'}${recovered}`)
+    progress(
+      `${timestamp(now())} ${nemesis.name}: healed, ${problem ?? proof ?? 'HAD NO EFFECT'}${recovered}`,
+    )
   }
 
   /** Waits until the store is fully replicated. Other faults of the round may block this until they are healed. */
@@ -191,3 +193,5 @@ export class TrialFaultRunner {
     return Math.max(0, fromMs + forMs + (family === 'crash' ? 0 : EXTRA_DURATION_MS) - this.#options.now())
   }
 }
+
+const timestamp = (ms: number): string => `[${(ms / 1_000).toFixed(0).padStart(2)} s]`

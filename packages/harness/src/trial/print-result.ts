@@ -34,5 +34,14 @@ export function printResult({ result, history }: TrialOutput): void {
     for (const operation of operations.slice(0, OPERATIONS_SHOWN)) printLine(`  ${operation}`)
   }
   if (findings.length > FINDINGS_SHOWN) printLine(`... and ${findings.length - FINDINGS_SHOWN} more`)
+  if ((result.linearizable ?? []).length > 0) printLine(describeLinearizable({ result, history }))
   printLine(`verdict: ${verdict}`)
+}
+
+function describeLinearizable({ result: { workloads, linearizable = [] }, history }: TrialOutput): string {
+  const part = linearizable.length === workloads.length ? '' : ` of ${linearizable.join(', ')}`
+  const exception = history.some(({ how }) => how === 'stale')
+    ? ', apart from reads that allowed a stale value'
+    : ''
+  return `the history${part} is linearizable${exception}`
 }

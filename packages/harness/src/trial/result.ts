@@ -31,6 +31,8 @@ export interface TrialResult {
   readonly verdict: Verdict
   readonly store: string
   readonly workloads: readonly string[]
+  /** The workloads whose histories were checked and found linearizable. Empty if any checker reported a violation. */
+  readonly linearizable?: readonly string[]
   readonly nemeses: readonly string[]
   readonly nodes: number
   readonly clients: number

@@ -3,7 +3,6 @@ import type { ConnectOptions } from '@quorate/client'
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation, type Evidence, type Finding } from '../check/violation.ts'
-import type { Machine } from '../lab/machine.ts'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openContext } from '../workload/context.ts'
 import { type Load, tallyOf, type Workload } from '../workload/workload.ts'
@@ -19,6 +18,7 @@ import { timeUntilServed } from '../workload/probe.ts'
 import type { TrialResult, Verdict } from './result.ts'
 import type { FaultRecord } from '../history/run-events.ts'
 import { type Script, type ScriptedLoad, ScriptSteps } from './script.ts'
+import { startNodes } from './start-nodes.ts'
 
 const SERVED_TIMEOUT_MS = 60_000
 const SETTLE_TIMEOUT_MS = 60_000
@@ -76,8 +76,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
   const bootstrapNodes = machines.slice(0, script?.bootstrapNodes)
-  for (const machine of bootstrapNodes) machine.start()
-  if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(bootstrapNodes))
+  await startNodes(bootstrapNodes, async () => (await untilServed()) < SERVED_TIMEOUT_MS)
+  if (script === undefined) progress(`the store is up; clients run for about ${lengthMs / 1_000} s`)
 
   const history: Operation[] = []
   const record = (operation: Operation): void => void history.push(operation)
@@ -121,6 +121,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const result: TrialResult = {
     verdict: verdictOf(violations, unmet),
     ...about,
+    linearizable:
+      violations.length > 0 ? [] : about.workloads.filter((_, at) => loads[at]?.checksLinearizability),
     lengthMs: endedMs,
     counts,
     rates,
@@ -225,9 +227,4 @@ function shifted(operation: Operation, startedAtMs: number): Operation {
     callMs: callMs - startedAtMs,
     returnMs: returnMs === null ? null : returnMs - startedAtMs,
   }
-}
-
-function notServed(machines: readonly Machine[]): string {
-  const logs = machines.map((machine) => `${machine.name}:\n${machine.logTail()}`)
-  return `the store is still unavailable after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
 }

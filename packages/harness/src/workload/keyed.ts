@@ -77,6 +77,7 @@ export async function startKeyed(
   const clients = await join(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {
     name,
+    checksLinearizability: true,
     history: clients.history,
     values,
     keys: () => sets.current(),

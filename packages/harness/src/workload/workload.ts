@@ -113,6 +113,8 @@ export interface PortSocket {
 
 /** A workload that has been started. */
 export interface Load {
+  /** Set if `judge` passes the history of every key to the linearizability checker. */
+  readonly checksLinearizability?: true
   /** Finishes the operations in flight and closes the clients. */
   stop(): Promise<void>
   /** Reads the store's final state and checks the whole history. Called after all faults are healed. */

@@ -3,9 +3,19 @@ import { Command } from 'commander'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { addFlags, amount, count, optional, reproduceCommand, text, toggle } from '../../src/command/flags.ts'
+import {
+  addFlags,
+  amount,
+  count,
+  duration,
+  optional,
+  reproduceCommand,
+  text,
+  toggle,
+} from '../../src/command/flags.ts'
 import { checkout } from '../../src/install/package.ts'
 import { runs } from '../../src/runs/runs.ts'
+import { parseSimArguments } from '../../src/sim-command/arguments.ts'
 
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
@@ -24,7 +34,7 @@ function parse(...given: string[]): Record<string, string | number | boolean | u
   const command = new Command().exitOverride().configureOutput({ writeErr: () => {} })
   addFlags(command, {
     shards: count('', 8),
-    killEvery: amount('', 0),
+    killEvery: duration('s', amount('', 0)),
     grow: toggle(''),
     rate: optional(text('')),
     out: optional(text('')),
@@ -47,6 +57,26 @@ it.each([
   ['--shards', '1.5'],
   ['--kill-every', 'often'],
   ['--kill-every', '-1'],
+  ['--kill-every', '5M'],
 ])('a named run refuses %s %s', (flag, value) => {
   expect(() => parse(flag, value)).toThrow(/is invalid/)
+})
+
+it.each([
+  ['30', 30],
+  ['30s', 30],
+  ['2m', 120],
+  ['1.1h', 3_960],
+  ['5000ms', 5],
+])('the harness and the simulator take %s for %d seconds', (given, seconds) => {
+  expect(parse('--kill-every', given)['killEvery']).toBe(seconds)
+  expect(parseSimArguments(['--seed', '1', '--time', given]).common.seconds).toBe(seconds)
+})
+
+it('every flag of a named run that describes a length of time takes a duration', () => {
+  const times = runs
+    .flatMap(({ flags }) => Object.values(flags))
+    .filter(({ about }) => /seconds|in ms|duration|time limit/.test(about))
+  expect(times.length).toBeGreaterThan(0)
+  expect(times.filter(({ placeholder }) => placeholder !== 'duration')).toEqual([])
 })

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { buildVersion, messageOf } from '@quorate/runtime'
 import { checkRun } from '../../command/check-run.ts'
-import { text } from '../../command/flags.ts'
+import { location } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { waitFor } from '../../lab/wait-for.ts'
 import { UnsupportedEnvironmentError } from '../../os/errors.ts'
@@ -19,7 +19,7 @@ const STOP_MS_MAX = 30_000
 export const containers: NamedRun = checkRun({
   name: 'containers',
   about: 'build the image, start the Compose files with Podman, and use the nodes from outside',
-  flags: { debian: text('a root file system from debootstrap, which saves making one') },
+  flags: { debian: location('a root file system from debootstrap, which saves making one') },
   packages: {
     podman: 'podman',
     buildah: 'buildah',

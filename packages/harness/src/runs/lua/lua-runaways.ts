@@ -5,7 +5,7 @@ import { encodeKey, slotOf } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { RespClient, splitArgs } from '../../store/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
-import { count, optional } from '../../command/flags.ts'
+import { count, duration, optional } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import type { Machine } from '../../lab/machine.ts'
 import { peakResidentBytes } from '../../process/memory-use.ts'
@@ -36,7 +36,11 @@ interface RunawayOutcome {
 export const luaRunaways: NamedRun = checkRun({
   name: 'lua-runaways',
   about: 'check that runaway Lua scripts fail, change nothing, and cause no election',
-  flags: { wait: optional(count('fail if another shard waits longer than this many milliseconds', 1)) },
+  flags: {
+    wait: optional(
+      duration('ms', count('fail if another shard waits longer than this many milliseconds', 1)),
+    ),
+  },
   check: async ({ wait }, directory) => {
     // With more shards than nodes, some node leads two.
     const cluster = await QuorateCluster.open({

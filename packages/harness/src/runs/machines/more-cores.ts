@@ -5,7 +5,7 @@ import type { Cache } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 import { checkRun } from '../../command/check-run.ts'
-import { count } from '../../command/flags.ts'
+import { count, duration } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import { waitFor } from '../../lab/wait-for.ts'
@@ -41,9 +41,9 @@ export const moreCores: NamedRun = checkRun({
   flags: {
     shards: count('shards per cluster', 12, 6),
     turns: count('number of measured rounds', 5),
-    seconds: count('duration of each load', 3),
-    warm: count('warm-up for each load, in seconds', 6),
-    idle: count('how long to measure the idle nodes, in seconds', 15),
+    seconds: duration('s', count('duration of each load', 3)),
+    warm: duration('s', count('warm-up for each load, in seconds', 6)),
+    idle: duration('s', count('how long to measure the idle nodes, in seconds', 15)),
   },
   network: 'machines',
   check: async ({ shards, turns, seconds, warm, idle }, directory) => {

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect } from '@quorate/client'
 import { checkRun } from '../../command/check-run.ts'
-import { count, optional, text, toggle } from '../../command/flags.ts'
+import { count, location, optional, toggle } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import type { Machine } from '../../lab/machine.ts'
 import { among } from '../../lab/network.ts'
@@ -42,7 +42,7 @@ export const packetLoss: NamedRun = checkRun({
     writes: count('writes in each round, ten a second', 490),
     rounds: count('rounds of packet loss', 3, 0),
     recoveries: count('repetitions of each failover and partition', 3, 0),
-    baseline: optional(text('a built checkout to compare with (default: the last release)')),
+    baseline: optional(location('a built checkout to compare with (default: the last release)')),
     mixed: toggle("run this build on one of the baseline's three nodes"),
   },
   packages: { nftables: 'nft', ...etcd.packages },

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../../command/check-run.ts'
-import { count } from '../../command/flags.ts'
+import { count, duration } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { blockOf, readPage, typeErrorsOf } from '../../install/guide-examples.ts'
 import { checkout, installInto } from '../../install/package.ts'
@@ -37,7 +37,7 @@ export const production: NamedRun = checkRun({
   name: 'production',
   about:
     "run the guide's service while its cluster is down, frozen or slow, a query hangs, and its database is down",
-  flags: { phase: count('seconds of each phase', 12, 10, 600) },
+  flags: { phase: duration('s', count('seconds of each phase', 12, 10, 600)) },
   packages: postgresPackages,
   check: async ({ phase }, directory) => {
     const project = path.join(directory, 'project')

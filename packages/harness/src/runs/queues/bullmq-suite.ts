@@ -6,7 +6,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import path from 'node:path'
 import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
-import { count, text } from '../../command/flags.ts'
+import { count, location, text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { machineNamed } from '../../lab/machine.ts'
 import { HarnessUsageError } from '../../os/errors.ts'
@@ -38,7 +38,7 @@ export const bullmqSuite: NamedRun = checkRun({
   name: 'bullmq-suite',
   about: "run BullMQ's test suite on database 16, with redis-server as the control",
   flags: {
-    suite: text('a checkout of BullMQ whose tests are ready to run'),
+    suite: location('a checkout of BullMQ whose tests are ready to run'),
     files: text('comma-separated parts of the names of the test files to run'),
     workers: count("test files that run at a time; BullMQ's own test command runs one", 1),
   },

@@ -4,7 +4,7 @@ import { connect } from '@quorate/client'
 import { appendFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../../command/check-run.ts'
-import { count, optional, text } from '../../command/flags.ts'
+import { count, duration, location, optional } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { waitFor } from '../../lab/wait-for.ts'
 import { UnsupportedEnvironmentError } from '../../os/errors.ts'
@@ -26,8 +26,11 @@ export const soak: NamedRun = checkRun({
   name: 'soak',
   about: 'check that memory, descriptors and files stop growing in a full cache under a steady load',
   flags: {
-    minutes: count('the length of the run; a much shorter one compares with a cache that still fills', 45),
-    samples: optional(text("a file to which each minute's figures are appended as a line of JSON")),
+    minutes: duration(
+      'm',
+      count('the length of the run; a much shorter one compares with a cache that still fills', 45),
+    ),
+    samples: optional(location("a file to which each minute's figures are appended as a line of JSON")),
   },
   check: async ({ minutes, samples }, directory) => {
     if (process.platform !== 'linux') throw new UnsupportedEnvironmentError('the run reads /proc of Linux')

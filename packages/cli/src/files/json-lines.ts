@@ -23,6 +23,7 @@ import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type RawFields, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
 import { TextLineSplitter } from './line-splitter.ts'
+import { refuseDumpedCollection, refuseOtherDatabase } from './redis-dumps.ts'
 import { type FileCodec, formatLossless, type ValueSerializer, encodeStored } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
@@ -126,11 +127,15 @@ function parseLine(
   rounded: (token: string) => void,
 ): Line {
   const given: RawFields = {}
+  let members: Record<string, unknown> = {}
   let fault: string | null = null
   return readLine(
     line,
     () => {
-      fault = collectFields(parseObject(json), given, options)
+      members = parseObject(json)
+      // This refusal comes before the key is read, or the line would supersede the key of the same name in database 0.
+      refuseOtherDatabase(members)
+      fault = collectFields(members, given, options)
       // Accept integer keys, because databases export numeric IDs as JSON numbers.
       if (Number.isSafeInteger(given.key)) return String(given.key)
       const key = typeof given.key === 'string' ? given.key : parseBase64(given.key)
@@ -141,6 +146,7 @@ function parseLine(
       return key
     },
     () => {
+      refuseDumpedCollection(members)
       if (fault !== null) throw new InvalidEntryError(fault)
       if (given.value === undefined) throw new InvalidEntryError('the line has no "value"')
       const codec = codecOf(given, options.codec)
@@ -157,7 +163,7 @@ function parseLine(
   )
 }
 
-function parseObject(json: string): object {
+function parseObject(json: string): Record<string, unknown> {
   if (hasMoreElementsThan(json, ELEMENTS_MAX))
     throw new InvalidEntryError(
       `the line has more elements than fit in a value of ${limits.valueBytes} bytes; write a larger value as base64`,

@@ -1,0 +1,49 @@
+// Imports of the JSON lines that RIOT and redis-dump write, and of ordinary lines that resemble them.
+import { expect, test } from 'vitest'
+import { imported, openStored } from '../support/stored-cache.ts'
+
+async function importLines(lines: object[], ...flags: string[]) {
+  const target = openStored()
+  const file = lines.map((line) => `${JSON.stringify({ key: 'k', ...line })}\n`).join('')
+  return { ...(await imported(target, file, ...flags)), kept: target.kept }
+}
+
+test.each([
+  { type: 'HASH', ttl: -1, value: { name: 'Ada' } },
+  { type: 'list', ttl: 1_893_456_000_000, value: ['a'] },
+  { type: 'set', db: 0, value: ['a'] },
+  { type: 'zset', ttl: -1, value: [{ value: 'a', score: 1 }] },
+  { type: 'stream', event: 'scan', timestamp: 1, value: [{ id: '1-0', body: { a: 'b' } }] },
+])('an import refuses a dumped $type and names quorate copy', async (line) => {
+  const { code, err, kept } = await importLines([line, { key: 'text', type: 'string', ttl: -1, value: 'a' }])
+  expect([code, [...kept.keys()]]).toEqual([1, ['text']])
+  expect(err).toContain(`a Redis ${line.type.toLowerCase()}`)
+  expect(err).toContain('quorate copy')
+})
+
+test('--except leaves out a dumped collection without a refusal', async () => {
+  const { code, kept } = await importLines([{ type: 'set', ttl: -1, value: ['a'] }], '--except', 'k')
+  expect([code, kept.size]).toEqual([0, 0])
+})
+
+test.each([
+  { db: 2, type: 'string', ttl: -1, value: 2 },
+  { db: 2, type: 'list', ttl: -1, value: ['a'] },
+])('a $type of database 2 is refused, and does not supersede the key of database 0', async (line) => {
+  const { code, err, kept } = await importLines([{ db: 0, type: 'string', ttl: -1, value: 7 }, line])
+  expect([code, kept.get('k')?.stored]).toEqual([1, 7])
+  expect(err).toMatch(/"k" belongs to Redis database 2.*quorate copy/)
+})
+
+test.each([
+  { type: 'list', value: ['milk'] },
+  { type: 'set', ttl: '1h', value: { pieces: 3 } },
+  { type: 'hash', ttl: -1, value: '9f86d081' },
+  { type: 'product', ttl: -1, value: {} },
+  { type: 'noise', db: 70, value: 1 },
+  { type: 'string', db: 'orders', value: 'a' },
+])('the ordinary line %j is imported with a warning', async (line) => {
+  const { code, err, kept } = await importLines([line])
+  expect([code, kept.size]).toEqual([0, 1])
+  expect(err).toContain('the field "type" is ignored')
+})

@@ -48,7 +48,9 @@ function typeErrorsOf(blocks: readonly Block[]): string[] {
     const [place = '', index, line] = /^(\d+)\.mts\((\d+),\d+\)/.exec(error) ?? []
     const block = blocks[Number(index)]
     if (block === undefined) return [error]
-    if (block.language !== 'ts' && UNTYPED_PARAMETER.test(error)) return []
+    // The guide offers the OpenTelemetry module for both languages.
+    const isTypeScript = block.language === 'ts' || block.text.includes('@opentelemetry/')
+    if (!isTypeScript && UNTYPED_PARAMETER.test(error)) return []
     const [page, fence] = block.name.split(':')
     return [`${page}:${Number(fence) + Number(line)}${error.slice(place.length)}`]
   })

@@ -28,6 +28,8 @@ beforeAll(async () => {
   writeFileSync(file, recipe)
   const { contextManager } = (await import(pathToFileURL(file).href)) as { contextManager: ContextManager }
   rmSync(directory, { recursive: true })
+  // The recipe must work with the SDKs before 2.11, which lack this method.
+  Object.assign(contextManager, { attach: undefined })
   provider.register({ contextManager })
 })
 afterAll(() => provider.shutdown())

@@ -3,7 +3,7 @@ import { connect } from 'quorate'
 
 const endpoints = process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400'
 const cache = await connect(endpoints)
-// Another process would do the same: the loader runs once in the whole cluster.
+// A client in another process would also wait for the running loader, as long as the cluster answers.
 const another = await connect(endpoints)
 
 let queries = 0

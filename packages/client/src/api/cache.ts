@@ -165,9 +165,9 @@ export interface Cache extends AsyncDisposable, Counting, Locking, Tagging {
     options?: UpdateOptions<Duration>,
   ): Promise<Updated<Value>>
   /**
-   * Resolves with the value. On a miss, it calls `loader` and stores the result. One loader runs per key in the whole cluster, and all
-   * other callers wait for its value. One `timeout` covers everything, including the loader. The load continues while any caller of this
-   * client waits.
+   * Resolves with the value. On a miss, it calls `loader` and stores the result. Other callers of the key, in any process, wait for that
+   * value. Several loaders can run if the cluster is slow or away, or if a load fails, finds nothing or hangs; see `whenAway`. One `timeout`
+   * covers everything, including the loader. The load continues while any caller of this client waits.
    *
    * While a key is loading, reads see a miss, but conditions, `del`, `touch` and `incr` see an entry. If the key is deleted or written
    * meanwhile, the loaded value is not stored.

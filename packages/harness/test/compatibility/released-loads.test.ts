@@ -5,15 +5,17 @@ import { tagStatePrefix } from '@quorate/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { propertySeed } from '../../../../scripts/property-runs.ts'
 import { type LoadedRows, TagChecker } from '../../src/check/tags.ts'
-import { lastRelease, packedReleases } from '../../src/process/released-build.ts'
+import { packedReleases } from '../../src/process/released-build.ts'
 import { SeededRandom } from '../../src/seeded-random.ts'
 import { NearWorld } from '../support/near-world.ts'
 import { releasedConnect } from '../support/released-client.ts'
 
-/** The nightly tier sets the number of random steps of each caller, and then runs all releases that have tags. */
+/** The nightly tier sets the number of random steps of each caller, and then runs all releases that have tags, not just the last two. */
 const longSteps = process.env['RELEASED_STEPS']
 const releases =
-  longSteps === undefined ? [lastRelease] : packedReleases.slice(packedReleases.indexOf('fe3f977b'))
+  longSteps === undefined
+    ? packedReleases.slice(-2)
+    : packedReleases.slice(packedReleases.indexOf('fe3f977b'))
 const STEPS = Number(longSteps ?? 25)
 const CALLERS = 3
 const TAGS = ['user:1', 'user:2', 'news']

@@ -1,7 +1,8 @@
-// The HTML report of a run on real processes: the verdict, the findings, the leaders over time, the faults with their proofs, and
-// statistics.
+// The HTML report of a run on real processes: the verdict, the latencies over time, the findings, the leaders, the faults with their
+// proofs, and statistics.
 import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
+import { describeLinearizability } from '../trial/linearizability.ts'
 import { isProved, type TrialResult } from '../trial/result.ts'
 import type { FaultRecord, LeadersSample } from '../history/run-events.ts'
 import type { Operation } from '../history/history.ts'
@@ -26,8 +27,16 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
   const { verdict, store, workloads, nemeses, repeat, findings, leaders, lengthMs } = result
   const title = `${store}: ${workloads.join(', ')} under ${nemeses.join(', ') || 'no faults'}`
   const faults = result.faults.map(bandOf)
+  const summary = describeLinearizability(result, history)
+  const operations = history.map(({ type, callMs, returnMs }) => ({
+    type,
+    call: callMs * NS_PER_MS,
+    return: returnMs === null ? null : returnMs * NS_PER_MS,
+  }))
   return renderPage(verdict, title, [
+    ...(summary === null ? [] : [{ kind: 'summary', text: toSentence(summary) } as const]),
     { kind: 'paragraph', text: explainVerdict(result) },
+    { kind: 'latencies', operations, faults, until: lengthMs * NS_PER_MS },
     { kind: 'facts', facts: runInfoOf(result) },
     ...(repeat === undefined ? [] : [{ kind: 'code', text: repeat } as const]),
     ...findingBlocks(findings, history, faults),
@@ -43,6 +52,8 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
     ...statsBlocks(result, history),
   ])
 }
+
+const toSentence = (line: string): string => `${line.charAt(0).toUpperCase()}${line.slice(1)}.`
 
 function explainVerdict({ verdict, faults, nemeses, counts }: TrialResult): string {
   switch (verdict) {

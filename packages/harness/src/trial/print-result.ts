@@ -1,5 +1,6 @@
 import { printLine } from '../process/report.ts'
 import { countErrors } from '../history/history.ts'
+import { describeLinearizability } from './linearizability.ts'
 import { isProved, recoveriesOf } from './result.ts'
 import type { TrialOutput } from './trial.ts'
 
@@ -34,14 +35,7 @@ export function printResult({ result, history }: TrialOutput): void {
     for (const operation of operations.slice(0, OPERATIONS_SHOWN)) printLine(`  ${operation}`)
   }
   if (findings.length > FINDINGS_SHOWN) printLine(`... and ${findings.length - FINDINGS_SHOWN} more`)
-  if ((result.linearizable ?? []).length > 0) printLine(describeLinearizable({ result, history }))
+  const linearizability = describeLinearizability(result, history)
+  if (linearizability !== null) printLine(linearizability)
   printLine(`verdict: ${verdict}`)
-}
-
-function describeLinearizable({ result: { workloads, linearizable = [] }, history }: TrialOutput): string {
-  const part = linearizable.length === workloads.length ? '' : ` of ${linearizable.join(', ')}`
-  const exception = history.some(({ how }) => how === 'stale')
-    ? ', apart from reads that allowed a stale value'
-    : ''
-  return `the history${part} is linearizable${exception}`
 }

@@ -1,5 +1,6 @@
 // The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
 import { expect, test } from 'vitest'
+import { checkLinearizable } from '../../src/check/linearizable.ts'
 import { reproduceCommand } from '../../src/command/flags.ts'
 import { formatMatrix } from '../../src/page/matrix-page.ts'
 import { formatDuration, formatTimestamp } from '../../src/page/numbers.ts'
@@ -143,6 +144,64 @@ test('the report page explains each verdict, even for a run without faults and o
     expect(page).toContain(`<span class="mark ${verdict}">`)
     expect(page).not.toMatch(/NaN|Infinity|undefined|null/)
   }
+})
+
+test('the report page calls a history linearizable only as far as the run has checked that', () => {
+  const read = operation({ callMs: 1, returnMs: 2 })
+  const summaryOf = (fields: Partial<TrialResult>, history = [read]) =>
+    /class="summary">([^<]*)/.exec(
+      formatPage({ ...nothing, linearizable: ['register'], ...fields }, history),
+    )?.[1]
+  expect(summaryOf({})).toBe('The history is linearizable.')
+  expect(summaryOf({ workloads: ['register', 'queue'] })).toBe('The history of register is linearizable.')
+  expect(summaryOf({}, [{ ...read, how: 'stale' }])).toContain('apart from reads that allowed a stale')
+  expect(summaryOf({}, [])).toBeUndefined()
+  for (const verdict of ['ok', 'illegal', 'unknown'] as const)
+    expect(summaryOf({ verdict, linearizable: [] })).toBeUndefined()
+  const unwritten = [{ ...read, seen: { value: 'never written', version: 1 } }]
+  const findings = checkLinearizable(new Map([[read.key, unwritten]])).map((violation) => ({
+    by: violation.checker,
+    message: violation.message,
+    operations: [],
+  }))
+  expect(summaryOf({ verdict: 'illegal', findings }, unwritten)).toBe('The history is not linearizable.')
+})
+
+/** Returns the centres of an outcome's markers. The plot spans x from 108 to 908, and y from 260 up to 0. */
+const markersOf = (page: string, type: Operation['type']): string[] =>
+  new RegExp(`<path class="${type}" d="([^"]*)`).exec(page)?.[1]?.match(/(?<=M)\d+ -?\d+/g) ?? []
+
+test('the plot places operations by call time and the logarithm of their latency, under the faults', () => {
+  const page = formatPage({ ...nothing, faults: [fault({})] }, [
+    operation({ callMs: 0, returnMs: 1 }),
+    operation({ callMs: 2_000, returnMs: 2_010 }),
+    operation({ callMs: 5_000, returnMs: 15_000, type: 'fail' }),
+    operation({ callMs: 10_000, returnMs: null, type: 'info' }),
+  ])
+  expect(markersOf(page, 'ok')).toEqual(['108 260', '268 195'])
+  expect(markersOf(page, 'fail')).toEqual(['508 0'])
+  expect(markersOf(page, 'info')).toEqual(['908 -20'])
+  expect(page).toMatch(/crash \(n1\)<\/title><rect class="shade" x="268" y="-50" width="160"/)
+  expect(textOf(page)).toMatch(/1 ms 10 ms 100 ms 1 s 10 s .* no answer 2 ok 1 failed 1 unknown/)
+})
+
+test('the plot has room for a latency of zero, and for a call after the end of the run', () => {
+  const page = formatPage(
+    nothing,
+    [10_000, 20_000].map((callMs) => operation({ callMs, returnMs: callMs })),
+  )
+  expect(markersOf(page, 'ok')).toEqual(['508 260', '908 260'])
+})
+
+test('the plot thins dense operations, but keeps an outlier and a failure among them', () => {
+  const page = formatPage(nothing, [
+    ...Array.from({ length: 10_000 }, (_, callMs) => operation({ callMs, returnMs: callMs + 1 })),
+    operation({ callMs: 5_000, returnMs: 6_000 }),
+    operation({ callMs: 5_000, returnMs: 5_001, type: 'fail' }),
+  ])
+  expect(markersOf(page, 'ok').length).toBeLessThan(500)
+  expect(markersOf(page, 'ok')).toContain('508 0')
+  expect(markersOf(page, 'fail')).toEqual(['508 260'])
 })
 
 test('a finding shows its operations, and marks the operation that cannot be linearized', () => {

@@ -128,6 +128,6 @@ function drawBar({ from, to, label, title, marks = [] }: Bar, lane: number, scal
   )
 }
 
-function shorten(text: string, characters: number): string {
+export function shorten(text: string, characters: number): string {
   return text.length <= characters ? text : `${text.slice(0, characters - 1)}…`
 }

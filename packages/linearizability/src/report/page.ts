@@ -4,6 +4,7 @@ import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
 import { linearScale } from './lane-scale.ts'
 import { type Bar, drawBars, drawLanes, type DrawnOperation } from './lanes.ts'
+import { drawLatencies, type PlottedOperation } from './latency-plot.ts'
 import { style } from './style.ts'
 
 /** Plain text, or a highlighted word such as a verdict or `suspect`. `href` makes the word a link. */
@@ -11,7 +12,7 @@ export type Cell = string | { readonly text: string; readonly mark: string; read
 
 export type Block =
   | { readonly kind: 'heading'; readonly text: string; readonly verdict?: string }
-  | { readonly kind: 'paragraph' | 'code'; readonly text: string }
+  | { readonly kind: 'summary' | 'paragraph' | 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: Readonly<Record<string, string>> }
   /** A table without rows is not rendered. */
   | {
@@ -24,6 +25,12 @@ export type Block =
       readonly kind: 'timeline'
       readonly caption: string
       readonly bars: readonly Bar[]
+      readonly faults: readonly Fault[]
+      readonly until: number
+    }
+  | {
+      readonly kind: 'latencies'
+      readonly operations: readonly PlottedOperation[]
       readonly faults: readonly Fault[]
       readonly until: number
     }
@@ -62,6 +69,8 @@ function renderBlock(block: Block): string {
   switch (block.kind) {
     case 'heading':
       return `<h2>${renderTitle(block.text, block.verdict)}</h2>`
+    case 'summary':
+      return `<p class="summary">${escapeHtml(block.text)}</p>`
     case 'paragraph':
       return `<p>${escapeHtml(block.text)}</p>`
     case 'code':
@@ -76,6 +85,11 @@ function renderBlock(block: Block): string {
       return renderTable(block.caption, block.heads, block.rows)
     case 'timeline':
       return renderRegion(block.caption, drawBars(block.bars, block.faults, linearScale(0, block.until)))
+    case 'latencies':
+      return renderRegion(
+        'Latency of each operation',
+        drawLatencies(block.operations, block.faults, block.until),
+      )
     case 'operations':
       return renderOperations(block.evidence, block.nearby, block.faults)
   }

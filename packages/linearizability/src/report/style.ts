@@ -6,13 +6,13 @@ export const palette = `
   color-scheme: light dark;
   --paper: #fff; --ink: #1c2128; --quiet: #57606a; --line: #d0d7de; --faint: #eaeef2;
   --ok: #1a7f37; --illegal: #b42318; --unknown: #9a6700;
-  --bar: #cfe5ff; --evidence: #ffd98a; --suspect: #f5a299; --fault: #7a4fc4; --fault-ink: #5b3a9b
+  --dot: #1f6fc5; --bar: #cfe5ff; --evidence: #ffd98a; --suspect: #f5a299; --fault: #7a4fc4; --fault-ink: #5b3a9b
 }
 @media screen and (prefers-color-scheme: dark) {
   :root {
     --paper: #15181d; --ink: #e4e8ee; --quiet: #9aa5b1; --line: #3a424c; --faint: #262c34;
     --ok: #2f9e4f; --illegal: #d8493c; --unknown: #b98314;
-    --bar: #27486b; --evidence: #7d5b12; --suspect: #a3392f; --fault: #a98be0; --fault-ink: #c9b5f0
+    --dot: #6cb2ff; --bar: #27486b; --evidence: #7d5b12; --suspect: #a3392f; --fault: #a98be0; --fault-ink: #c9b5f0
   }
 }
 `
@@ -30,11 +30,22 @@ export const laneStyle = `
 .lanes .fault rect { fill: var(--fault); fill-opacity: .14 } .lanes .fault text { fill: var(--fault-ink) }
 `
 
-export const style: string = `${palette}${laneStyle}
+const plotStyle = `
+.plot { display: block; min-width: 42rem; max-width: 66rem; margin: .5em 0; font-size: 13px; fill: var(--ink) }
+.plot text { dominant-baseline: central } .plot line { stroke: var(--line) }
+.plot .tick { fill: var(--quiet) } .plot .kind { fill: var(--fault-ink) }
+.period rect { fill: var(--fault) } .period .shade { fill-opacity: .1 } .period text { fill: var(--paper); font-size: 11px }
+.plot path { fill: none; stroke-width: 1.5; stroke-linecap: round }
+.plot .ok { stroke: var(--dot); stroke-width: 2.6; stroke-opacity: .7 } .plot .key.ok { stroke-width: 5 }
+.plot .fail { stroke: var(--illegal) } .plot .info { stroke: var(--unknown) }
+`
+
+export const style: string = `${palette}${laneStyle}${plotStyle}
 body { font: 15px/1.5 system-ui, sans-serif; margin: 0; color: var(--ink); background: var(--paper) }
 main { max-width: 82rem; margin: auto; padding: 1.5rem }
-h1 { font-size: 1.9rem; margin: 0 0 .6rem } h2 { font-size: 1.25rem; margin: 2rem 0 .6rem } h3 { font-size: 1rem; margin: 1.2rem 0 0 }
+h1 { font-size: 1.5rem; margin: 0 0 .6rem } h2 { font-size: 1.25rem; margin: 2rem 0 .6rem } h3 { font-size: 1rem; margin: 1.2rem 0 0 }
 h1, h2, p, dd, pre { overflow-wrap: anywhere } p { margin: .6em 0; max-width: 52rem }
+.summary { font-size: 1.25rem; font-weight: 600; margin-bottom: 0 }
 pre { white-space: pre-wrap; background: var(--faint); padding: .3em .6em; border-radius: .3em }
 dl { display: flex; flex-wrap: wrap; gap: .1rem 1.6rem; margin: .6em 0 } dl div { display: flex; gap: .5rem }
 dt { color: var(--quiet) } dd { margin: 0 }

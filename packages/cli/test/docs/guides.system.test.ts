@@ -6,7 +6,7 @@
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { pathToFileURL } from 'node:url'
@@ -22,7 +22,11 @@ const directory = path.join(root, 'node_modules', '.cache', `quorate-guides-${pr
 
 /** The blocks of this page change their cluster and build on each other, so they have a test of their own. */
 const GROWTH_PAGE = 'docs/operations/grow-and-shrink.md'
-const blocks = docBlocks('js', 'ts', 'console').filter(({ name }) => !name.startsWith(GROWTH_PAGE))
+/** The README's commands build on each other too. */
+const readmeBlocks = docBlocks('sh', 'console').filter(({ name }) => name.startsWith('README.md'))
+const blocks = docBlocks('js', 'ts', 'console').filter(
+  ({ name }) => !name.startsWith(GROWTH_PAGE) && readmeBlocks.every((block) => block.name !== name),
+)
 
 let cluster: DevCluster
 beforeAll(async () => {
@@ -172,20 +176,45 @@ test(`the commands of ${GROWTH_PAGE} grow a full cache, and shrink it again`, as
   expect([...new Set(sizes)]).toEqual(['48 MiB on 4', '96 MiB on 4', '48 MiB on 3'])
 }, 300_000)
 
+test('the commands of the README read a value, give a fourth node replicas, and drain and remove it', async () => {
+  // The installation and the fault test call npm, and have their tests in the harness.
+  const texts = readmeBlocks.map(({ text }) => text).filter((text) => !/^(?:\$ )?npm /.test(text))
+  expect(texts).toHaveLength(3)
+  const [read = '', join = '', rebalance = ''] = texts
+  const [exported = ''] = /export .*/.exec(read) ?? []
+  const found = await run('sh', '-c', `cd '${root}' && ${exported} && command -v quorate`)
+  expect(found.trim()).toBe(path.join(root, join.split(' ')[0] ?? ''))
+
+  await checkConsole(read)
+  await joinNode(join, cluster)
+  const drainAt = rebalance.indexOf('$ quorate node drain')
+  await checkConsole(rebalance.slice(0, drainAt))
+  const grown = await cluster.cache.admin.view()
+  expect(grown.nodes.find(({ name }) => name === 'n4')?.replicas).toBeGreaterThan(0)
+  await checkConsole(rebalance.slice(drainAt))
+}, 300_000)
+
+test("the README shows the fault test that the harness's tests run from its own page", () => {
+  const [command, output] = docBlocks('sh', 'text').filter(({ name }) =>
+    name.startsWith('docs/contributing/harness.md'),
+  )
+  expect(readmeBlocks.map(({ text }) => text)).toContain(`$ ${command?.text}...\n${output?.text}`)
+})
+
 /** Runs a `quorate serve --join` with this machine's addresses and directory, and waits until `quorate nodes` lists the node. */
 async function joinNode(command: string, place: DevCluster): Promise<void> {
   const [member] = await place.cache.status()
   const local: Readonly<Record<string, string>> = {
-    '/var/lib/quorate': path.join(directory, 'n4'),
-    '10.0.0.4:7400': `127.0.0.1:${await freePort()}`,
-    '10.0.0.4:7500': `127.0.0.1:${await freePort()}`,
-    '10.0.0.1:7500': member?.status?.['peerAddress'] as string,
+    '--data': mkdtempSync(path.join(directory, 'n4-')),
+    '--listen': `127.0.0.1:${await freePort()}`,
+    '--peer-listen': `127.0.0.1:${await freePort()}`,
+    '--join': member?.status?.['peerAddress'] as string,
   }
   const [, ...words] = command.trim().split(' ')
   expect(words).toEqual(expect.arrayContaining(Object.keys(local)))
-  const node = spawn(process.execPath, [binPath, ...words.map((word) => local[word] ?? word)], {
-    stdio: 'ignore',
-  })
+  expect(command).toMatch(/--join \S+:7500$/m)
+  const args = words.map((word, at) => local[words[at - 1] ?? ''] ?? word)
+  const node = spawn(process.execPath, [binPath, ...args], { stdio: 'ignore' })
   const closed = once(node, 'close')
   onTestFinished(async () => {
     node.kill('SIGKILL')

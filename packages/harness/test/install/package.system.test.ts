@@ -35,7 +35,7 @@ if (process.env['REGISTRY_CA_CERTS'] !== undefined)
 let cluster: DevCluster
 beforeAll(async () => {
   mkdirSync(project)
-  const commands = fromReadme('sh').trimEnd().split('\n')
+  const commands = fromReadme('Use it in your project').trimEnd().split('\n')
   expect(commands.pop()).toBe('npx quorate dev')
   for (const command of commands) {
     const typed = command.replace('/path/to/quorate', `'${checkout}'`)
@@ -51,10 +51,10 @@ afterAll(async () => {
   rmSync(directory, { recursive: true })
 })
 
-/** Returns the first block in a language. */
-function fromReadme(language: string): string {
+/** Returns the first block of code after a heading. */
+function fromReadme(heading: string): string {
   const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8')
-  return new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'ms').exec(readme)?.[1] ?? ''
+  return new RegExp(`^## ${heading}$.*?^\`\`\`\\w+\\n(.*?)^\`\`\``, 'ms').exec(readme)?.[1] ?? ''
 }
 
 /** Writes a program into a folder, and returns what it prints. */
@@ -81,7 +81,10 @@ node.start().then(use).then(() => node.stop())
 `
 
 test('the example program of the README prints the documented output', async () => {
-  const program = fromReadme('js').replace(/quorate:\/\/[\d.:,]+/, `quorate://${cluster.endpoints.join(',')}`)
+  const program = fromReadme('The client').replace(
+    /quorate:\/\/[\d.:,]+/,
+    `quorate://${cluster.endpoints.join(',')}`,
+  )
   expect(program).toContain(cluster.endpoints[0])
   expect(await run(project, 'first.mjs', program)).toBe("{ name: 'Ada' }\n")
 })

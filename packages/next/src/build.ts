@@ -1,5 +1,4 @@
-// Describes the build that this process serves. Next.js passes a handler only the build's folder (packages/next/README.md, "Stored
-// entries").
+// Describes the build that this process serves. Next.js passes a handler only the build's folder (docs/internals/adapters.md, "Next.js").
 import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-// Stores tagged values that may exceed one row of 1 MiB, by compressing and splitting them (packages/next/README.md, "Stored entries").
+// Stores tagged values that may exceed one row of 1 MiB, by compressing and splitting them (docs/internals/adapters.md, "Next.js").
 import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import { brotliCompress, brotliDecompress, constants } from 'node:zlib'

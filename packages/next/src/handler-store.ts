@@ -1,4 +1,4 @@
-// The reads, writes and invalidations that both handlers share. None of them rejects (packages/next/README.md, "Stored entries").
+// The reads, writes and invalidations that both handlers share. None of them rejects (docs/internals/adapters.md, "Next.js").
 import { AsyncLocalStorage } from 'node:async_hooks'
 import type { Cache, Entry, Moment, Tagging } from '@quorate/client'
 import { KeySet } from '@quorate/protocol'

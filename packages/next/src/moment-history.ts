@@ -1,5 +1,5 @@
 // Records in the cluster when moments were known. A build may run without the cluster, so its pages have only a time, and need a moment
-// from before that time (packages/next/README.md, "Stored entries").
+// from before that time (docs/internals/adapters.md, "Next.js").
 import type { Cache, Keyspace, Moment, Tagging } from '@quorate/client'
 import { tagStatePrefix } from '@quorate/protocol'
 

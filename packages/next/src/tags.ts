@@ -1,4 +1,4 @@
-// Translates the tags of Next.js into those of the client, and carries moments in them (packages/next/README.md, "Stored entries").
+// Translates the tags of Next.js into those of the client, and carries moments in them (docs/internals/adapters.md, "Next.js").
 import { createHash } from 'node:crypto'
 import type { Moment } from '@quorate/client'
 

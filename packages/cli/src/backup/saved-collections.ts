@@ -1,4 +1,4 @@
-// Finds the Redis collections in a backup, and joins each head with its pages (packages/cli/README.md, "The backup format").
+// Finds the Redis collections in a backup, and joins each head with its pages (docs/operations/backup-format.md).
 import {
   type CollectionHeader,
   collectionIdOf,

@@ -1,5 +1,5 @@
 // Keeps a connection from running commands whose meaning an earlier refusal has changed, or that its client is going to send again
-// (packages/redis/README.md, "Errors and pushes of the Redis port"). The port cannot see where a pipeline ends, so any later command may
+// (docs/internals/redis-errors.md). The port cannot see where a pipeline ends, so any later command may
 // have been sent before the client saw the refusal.
 import { EMPTY_BUFFER, ErrorReply, keywordOf, lowerCaseOf } from '@quorate/commands'
 import { isolated, isolatedFailure } from '../cluster/failure-detector.ts'

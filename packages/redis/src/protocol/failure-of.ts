@@ -67,7 +67,7 @@ export function failureOfSome(failed: readonly ErrorReply[], all: number): Error
 
 /**
  * The code is never CLUSTERDOWN, TRYAGAIN or another that invites a retry: go-redis would send the whole pipeline again, including the
- * writes that succeeded (packages/redis/README.md, "Errors and pushes of the Redis port").
+ * writes that succeeded (docs/internals/redis-errors.md).
  */
 function errorTextOf({ code, message, hint }: QuorateError): string {
   if (code === 'NOT_ALLOWED') return `NOPERM ${message}`

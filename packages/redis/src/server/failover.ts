@@ -3,7 +3,7 @@
 // An election does not isolate a node, nor does one dead shard among several. An isolated node answers PING (except from a subscriber)
 // and CLUSTER SLOTS, SHARDS and NODES with CLUSTERDOWN, so that a cluster client asks another node. INFO, ROLE and HELLO show a replica
 // whose master is down, CLUSTER INFO says `cluster_state:fail`, and SENTINEL names no master. The node still accepts connections, and
-// AUTH, HELLO, INFO and pub/sub go on. Commands on keys fail with ERR (packages/redis/README.md, "Errors and pushes of the Redis port").
+// AUTH, HELLO, INFO and pub/sub go on. Commands on keys fail with ERR (docs/internals/redis-errors.md).
 //
 // After seven seconds of a node's silence, each other node sends `+switch-master` to the subscribers of that exact channel. It cannot tell
 // which node a subscriber uses. Some libraries, such as ioredis, therefore reconnect even if their own node is healthy.

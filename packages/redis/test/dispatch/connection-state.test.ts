@@ -1,5 +1,4 @@
-// No command runs with another meaning because an earlier command of its pipeline was refused (packages/redis/README.md, "Errors and pushes
-// of the Redis port").
+// No command runs with another meaning because an earlier command of its pipeline was refused (docs/internals/redis-errors.md).
 import { QuorateError } from '@quorate/client'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClientPool } from '../../src/state/client-pool.ts'

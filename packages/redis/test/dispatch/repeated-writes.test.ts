@@ -1,4 +1,4 @@
-// No reply makes a client repeat a write that was applied (packages/redis/README.md, "Errors and pushes of the Redis port").
+// No reply makes a client repeat a write that was applied (docs/internals/redis-errors.md).
 import { describe, expect, it } from 'vitest'
 import { assignSlots, type Topology } from '../../src/cluster/topology.ts'
 import { tryAgain } from '../../src/keyspace/retry.ts'

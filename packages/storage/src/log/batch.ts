@@ -1,5 +1,5 @@
-// A batch is a block-aligned set of records written together, with a header that lists their replicas (packages/storage/README.md, "Log
-// format").
+// A batch is a block-aligned set of records written together, with a header that lists their replicas
+// (docs/internals/storage-formats.md, "Log format").
 import assert from 'node:assert/strict'
 import { checksum, seedAt } from './checksum.ts'
 import { BLOCK_BYTES, KEPT_BUFFER_BYTES_MAX } from './limits.ts'

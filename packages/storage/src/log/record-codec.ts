@@ -1,4 +1,5 @@
-// Encodes and decodes log records: `checksum | length | kind | group | incarnation | payload` (packages/storage/README.md, "Log format").
+// Encodes and decodes log records: `checksum | length | kind | group | incarnation | payload`
+// (docs/internals/storage-formats.md, "Log format").
 import assert from 'node:assert/strict'
 import { checksum } from './checksum.ts'
 import { RECORD_BYTES_MAX } from './limits.ts'

@@ -175,3 +175,15 @@ test.each([
 ])('in the text %j, the pointers to sources are %j', (text, pointers) => {
   expect(sourcePointers(text)).toEqual(pointers)
 })
+
+test('the troubleshooting page lists exactly the checks of /readyz', () => {
+  const code = ['node/src', 'protocol/src', 'cli/src/serve']
+    .flatMap((folder) => filesIn(`packages/${folder}`))
+    .map((file) => texts.get(file))
+    .join('\n')
+  const names = [...code.matchAll(/healthCheck\(\s*'([^']+)'/g)].map(([, name]) => name)
+  const section = read('operations/troubleshooting.md').split('\n## Health\n')[1]?.split('\n## ')[0] ?? ''
+  const listed = section.match(/(?<=^\* (?:`[^`]+`, )*`)[^`]+/gm)
+  // The name of a shard's check is computed.
+  expect(new Set(listed)).toEqual(new Set([...names, 'shard N']))
+})

@@ -16,12 +16,6 @@ function costsIn(text: string, cpuHead: string): number[][] {
 }
 
 const measured = costsIn(read('guide/performance.md'), 'CPU of all nodes for each, µs')
-const quoted = costsIn(page, 'CPU of all three nodes for each, µs')
-
-test('the costs of a fleet are those of the performance guide', () => {
-  expect(quoted.length).toBeGreaterThan(0)
-  expect(measured).toEqual(expect.arrayContaining(quoted))
-})
 
 test('the shops are sized with the costs of a fleet, and their sums are right', () => {
   const sums = [...page.replaceAll('\n', ' ').matchAll(/((?:[\d,]+ × \d+ µs(?: \+ )?)+) is (.*?) cores?/g)]

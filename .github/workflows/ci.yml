@@ -7,13 +7,27 @@ permissions:
   contents: read
 jobs:
   test:
+    name: ${{ matrix.tier }}, Node ${{ matrix.node }}
+    strategy:
+      # One run shows the failures of all tiers.
+      fail-fast: false
+      matrix:
+        include:
+          - { tier: quick, node: 20, script: test }
+          - { tier: quick, node: 24, script: test }
+          - { tier: slow, node: 20, script: 'test:slow' }
+          - { tier: long, node: 20, script: 'test:long' }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests install Debian packages, and need root for network namespaces and disk images.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The harness builds earlier releases from their commits.
+          fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: bash .ci/run
+      # Each script installs and builds first. GitHub sets CI, so a skipped test is a failure.
+      - run: npm run ${{ matrix.script }}

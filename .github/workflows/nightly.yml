@@ -15,6 +15,9 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
+        with:
+          # The harness builds earlier releases from their commits.
+          fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run test:nightly -- --minutes 270 --out nightly
       - if: failure()

@@ -26,7 +26,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The harness builds earlier releases from their commits.
+          # The run `upgrade` can build an earlier release from its commit.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Each script installs and builds first. GitHub sets CI, so a skipped test is a failure.

@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The harness builds earlier releases from their commits.
+          # The run `upgrade` can build an earlier release from its commit.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: npm run test:nightly -- --minutes 270 --out nightly

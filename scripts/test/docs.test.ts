@@ -181,7 +181,7 @@ test('the troubleshooting page lists exactly the checks of /readyz', () => {
     .flatMap((folder) => filesIn(`packages/${folder}`))
     .map((file) => texts.get(file))
     .join('\n')
-  const names = [...code.matchAll(/healthCheck\(\s*'([^']+)'/g)].map(([, name]) => name)
+  const names = code.match(/(?<=healthCheck\(\s*')[^']+|(?<=name: ')[^']+(?=',\s+ok\b)/g) ?? []
   const section = read('operations/troubleshooting.md').split('\n## Health\n')[1]?.split('\n## ')[0] ?? ''
   const listed = section.match(/(?<=^\* (?:`[^`]+`, )*`)[^`]+/gm)
   // The name of a shard's check is computed.

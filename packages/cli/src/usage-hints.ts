@@ -1,8 +1,8 @@
 // Hints for common command-line mistakes: an uppercase command, a command after its key, a command name from another data store, or
 // unquoted text.
+import { closestMatch } from '@quorate/protocol'
 import type { Command, CommanderError } from 'commander'
 import { shellCommand } from './bin-path.ts'
-import { closestMatch } from './config/closest-match.ts'
 import { UsageError } from './exit-code.ts'
 
 /** Maps each command to the names that other data stores use for it. */

@@ -4,7 +4,7 @@ import { type Change as WireChange, type KeyCommandBody, KEEPS_LARGE_HEAD } from
 import { existed, touched, transacted, written } from './answer-decoder.ts'
 import { conditionOf } from './api/condition.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags } from './api/foreign-options.ts'
+import { warnOfIgnoredTags, warnOfMisspelledOptions } from './api/foreign-options.ts'
 import type {
   DelOptions,
   GetEntryOptions,
@@ -32,6 +32,13 @@ import type { Codec } from './values/codec.ts'
 /** Shared default, so that a call without options allocates nothing. */
 export const none = {} as const
 
+/**
+ * Checking the names of options would slow every hit, so only the first reads and a sample of later ones are checked. The interval is
+ * prime, so that a repeating sequence of reads has each of its reads checked in turn.
+ */
+const FIRST_READS_CHECKED = 100
+const READ_CHECK_INTERVAL = 1_009
+
 export class KeyCalls {
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -41,6 +48,7 @@ export class KeyCalls {
   /** The preallocated body of a read without options. A near cache hit is so cheap that one more allocation would be noticeable. */
   readonly #defaultRead: ReadBody
   readonly #keepsHead: boolean
+  #readsWithOptions = 0
 
   constructor(options: QuorateCacheOptions, reads: TaggedReads, tagged: TaggedWrites) {
     this.#options = options
@@ -83,6 +91,11 @@ export class KeyCalls {
     kind: ReadKind,
     body: ReadBody = options === none ? this.#defaultRead : this.#readBody(options),
   ): Promise<unknown> {
+    if (options !== none) {
+      this.#readsWithOptions += 1
+      const count = this.#readsWithOptions
+      if (count <= FIRST_READS_CHECKED || count % READ_CHECK_INTERVAL === 0) warnOfMisspelledOptions(options)
+    }
     if (options.tags !== undefined || options.allowStale !== undefined || this.#options.tags !== undefined)
       return this.#reads.read(kind, key, body, options)
     const map = this.#reads[kind]

@@ -6,7 +6,7 @@ import type { Admin } from './api/admin.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags } from './api/foreign-options.ts'
+import { warnOfIgnoredTags, warnOfMisspelledOptions } from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -155,18 +155,21 @@ export class QuorateCache extends RawCache implements Cache {
   del(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   del<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   del(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    warnOfMisspelledOptions(options)
     return traceCall('del', key, () => this.#keys.del(key, options))
   }
 
   touch(key: Key, ttl: Duration, options?: UnconditionalOptions<Duration>): Promise<boolean>
   touch<V = unknown>(key: Key, ttl: Duration, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   touch(key: Key, ttl: Duration, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    warnOfMisspelledOptions(options)
     return traceCall('touch', key, () => this.#keys.touch(key, ttl, options))
   }
 
   persist(key: Key, options?: UnconditionalOptions<Duration>): Promise<boolean>
   persist<V = unknown>(key: Key, options: DelOptions<Duration>): Promise<ConditionalResult<V>>
   persist(key: Key, options: DelOptions<Duration> = none): Promise<boolean | ConditionalResult> {
+    warnOfMisspelledOptions(options)
     return traceCall('persist', key, () => this.#keys.persist(key, options))
   }
 
@@ -174,6 +177,7 @@ export class QuorateCache extends RawCache implements Cache {
     changes: Iterable<Change<unknown, Duration>>,
     options: OperationOptions<Duration> = none,
   ): Promise<Transacted> {
+    warnOfMisspelledOptions(options)
     return traceCall('transact', undefined, () => this.#keys.transact(changes, options))
   }
 
@@ -205,6 +209,7 @@ export class QuorateCache extends RawCache implements Cache {
     keys: Iterable<K>,
     options: OperationOptions<Duration> = {},
   ): Promise<Map<K, boolean | QuorateError>> {
+    warnOfMisspelledOptions(options)
     return traceCall('delMany', undefined, () => this.#delMany(keys, options))
   }
 
@@ -230,6 +235,7 @@ export class QuorateCache extends RawCache implements Cache {
     prefix: Key = '',
     options: ScanOptions<Duration> = {},
   ): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
+    warnOfMisspelledOptions(options)
     const entries = scanValues(this.#options, this.#reads, prefix, options)
     return callChannel.hasSubscribers ? traceScan(prefix, entries) : entries
   }
@@ -237,6 +243,7 @@ export class QuorateCache extends RawCache implements Cache {
   watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
   watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
   watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
+    warnOfMisspelledOptions(options)
     return this.#options.watches.open(target, options, this.#reads)
   }
 
@@ -285,10 +292,12 @@ export class QuorateCache extends RawCache implements Cache {
     second?: LockOptions<Duration> | LockedWork<unknown>,
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
+    warnOfMisspelledOptions(second)
     return traceCall('lock', name, (trace) => this.#options.locks.lock(name, second, third, trace))
   }
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions<Duration>): Promise<void> {
+    warnOfMisspelledOptions(options)
     return this.#options.locks.lead(name, work, options)
   }
 
@@ -325,12 +334,14 @@ export class QuorateCache extends RawCache implements Cache {
   clearPrefix(prefix: Uint8Array, options: OperationOptions<Duration> = none): Promise<number> {
     assert(prefix.length > 0, 'a keyspace has an empty prefix')
     const cache = { scanKeys: this.scanKeys.bind(this), delMany: this.#delMany }
+    warnOfMisspelledOptions(options)
     return traceCall('clear', prefix, () =>
       clearKeys(cache, prefix, options, checkedTimeout(options.timeout, this.#options.timeoutMs)),
     )
   }
 
   health(options: OperationOptions<Duration> = {}): Promise<Health> {
+    warnOfMisspelledOptions(options)
     return traceCall('health', undefined, async () =>
       healthOf(await this.#status(options), this.#options.topology),
     )
@@ -345,18 +356,22 @@ export class QuorateCache extends RawCache implements Cache {
   }
 
   invalidate(tags: string | readonly string[], options: InvalidateOptions<Duration> = none): Promise<void> {
+    warnOfMisspelledOptions(options)
     return traceCall('invalidate', undefined, () => this.#tagged.invalidate(tags, options))
   }
 
   invalidateAll(options: OperationOptions<Duration> = none): Promise<void> {
+    warnOfMisspelledOptions(options)
     return traceCall('invalidateAll', undefined, () => this.#tagged.invalidateAll(options))
   }
 
   moment(options: OperationOptions<Duration> = none): Promise<Moment> {
+    warnOfMisspelledOptions(options)
     return traceCall('moment', undefined, () => this.#tagged.moment(options))
   }
 
   status(options: OperationOptions<Duration> = {}): Promise<readonly NodeReport[]> {
+    warnOfMisspelledOptions(options)
     return traceCall('status', undefined, () => this.#status(options))
   }
 
@@ -368,7 +383,9 @@ export class QuorateCache extends RawCache implements Cache {
     return queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options)
   }
 
-  async close({ timeout }: CloseOptions<Duration> = none): Promise<void> {
+  async close(options: CloseOptions<Duration> = none): Promise<void> {
+    warnOfMisspelledOptions(options)
+    const { timeout } = options
     if (timeout !== undefined && this.#closing === null) {
       const { scopes, retries, runtime, timeoutMs } = this.#options
       const maxMs = checkedTimeout(timeout, timeoutMs)

@@ -1,10 +1,10 @@
 // Reads a YAML config file. Unknown keys are rejected with their line number.
+import { closestMatch } from '@quorate/protocol'
 import { decodeText, messageOf } from '@quorate/runtime'
 import { readFileSync, statSync } from 'node:fs'
 import { InvalidArgumentError } from 'commander'
 import { type Document, LineCounter, parseDocument } from 'yaml'
 import { UsageError } from '../exit-code.ts'
-import { closestMatch } from './closest-match.ts'
 import { parserOf, type Setting } from './setting.ts'
 import { entriesOf, type Entry } from './yaml-entries.ts'
 

@@ -1,8 +1,7 @@
 // Resolves user input: node names (case-insensitively), shards and labels.
 import type { ClusterView, NodeView, ShardMap } from '@quorate/client'
-import { META_GROUP } from '@quorate/protocol'
+import { closestMatch, META_GROUP } from '@quorate/protocol'
 import { InvalidArgumentError } from 'commander'
-import { closestMatch } from '../config/closest-match.ts'
 import { UsageError } from '../exit-code.ts'
 
 /** @throws UsageError if there is no such node, with the closest name as a suggestion. */

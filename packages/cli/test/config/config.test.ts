@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { closestMatch } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { closestMatch } from '../../src/config/closest-match.ts'
 import { openTerminal } from '../support/fake-cache.ts'
 
 let directory: string

@@ -10,6 +10,7 @@ import {
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { type Duration, durationMs } from '../api/duration.ts'
+import { warnOfMisspelledOptions } from '../api/foreign-options.ts'
 import { checkedTimeout } from '../api/options.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
@@ -103,6 +104,7 @@ export class ClusterAdmin implements Admin {
     if (!Number.isSafeInteger(shard) || shard < 0)
       throw argumentInvalid(`shard must be a non-negative integer, got ${String(shard)}`)
     const to = node === undefined ? {} : { to: checkedNode(node) }
+    warnOfMisspelledOptions(options)
     await this.#rpc.operate({ do: 'transfer', group: shard, ...to }, options)
   }
 
@@ -121,13 +123,16 @@ export class ClusterAdmin implements Admin {
     return this.apply({ tokens: { revoke: [name] } }, options)
   }
 
-  async settled({ signal, timeout, onProgress }: SettledOptions<Duration> = {}): Promise<ClusterView> {
+  async settled(options: SettledOptions<Duration> = {}): Promise<ClusterView> {
+    warnOfMisspelledOptions(options)
+    const { signal, timeout, onProgress } = options
     const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : durationMs(timeout, 'timeout')
     if (!(timeoutMs > 0)) throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
     return this.#context.scopes.run({ timeoutMs, signal }, (scope) => this.#untilSettled(scope, onProgress))
   }
 
   async #requestView(operation: Operation, options: AdminOptions<Duration>): Promise<ClusterView> {
+    warnOfMisspelledOptions(options)
     const view = await this.#rpc.operate(operation, options)
     if (view !== null) return view
     const outcome = operation.do === 'view' ? 'not-done' : 'unknown'

@@ -2,7 +2,7 @@
 import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { Duration } from './duration.ts'
-import { warnOfIgnoredTags } from './foreign-options.ts'
+import { warnOfIgnoredTags, warnOfMisspelledOptions } from './foreign-options.ts'
 import type { IncrOptions, Key, OperationOptions } from './options.ts'
 import type { CommandSequence } from './command-sequence.ts'
 import {
@@ -67,6 +67,7 @@ export abstract class CountingCache implements Counting {
 }
 
 function limitRate(runner: CommandRunner, key: Key, options: LimitOptions): Promise<LimitResult> {
+  warnOfMisspelledOptions(options)
   const command = limitCommand(options)
   const whenAway = checkedWhenAway(options.whenAway)
   const result = runner.run(key, command, options, limitResultOf)

@@ -1,4 +1,6 @@
-// Warns of options that belong to other cache libraries. They are not errors, because programs that pass them must keep working.
+// Warns of misspelled names, and of other libraries' options. They are not errors, because programs that pass them must keep working.
+import { closestMatch } from '@quorate/protocol'
+import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS } from './known-names.ts'
 
 /** Maps the options of node-redis, Upstash, Deno KV, Workers KV, node-cache, lru-cache, cachified and Bentocache to those here. */
 const counterparts = new Map(
@@ -17,6 +19,13 @@ const unsupported = new Set(['forceFresh', 'graceBackoff', 'onFactoryError', 'sk
 
 const timeOptions = new Set(['ttl', 'staleWhileRevalidate', 'timeout'])
 
+/** The most unknown names that a process examines, and their greatest length. They bound memory if a program passes data as options. */
+const UNKNOWN_NAMES_MAX = 1_000
+const NAME_LENGTH_MAX = 64
+
+/** The unknown names whose nearest name has been searched for. */
+const examined = new Set<string>()
+
 /** The mistakes that this process has reported: at most the names above, three operations, and the types that are not objects. */
 const reported = new Set<string>()
 
@@ -31,9 +40,12 @@ export function warnOfForeignOptions(options: unknown): void {
   }
   const given = options as Readonly<Record<string, unknown>>
   for (const name in given) {
+    // `maxAge` is an option of reads, but other libraries use it in writes.
+    if (name !== 'maxAge' && CALL_OPTIONS.has(name)) continue
     if (unsupported.has(name) && given[name] !== undefined)
       warnOnce(name, `Quorate ignores the option "${name}", and has none like it`)
     const own = counterparts.get(name)
+    if (own === undefined) warnIfMisspelled(name, CALL_OPTIONS)
     // An object with both names is meant for several libraries, or for reads too.
     if (own === undefined || given[name] === undefined || given[own] !== undefined) continue
     const unit = timeOptions.has(own) ? ", in ms or as in '10m'" : ''
@@ -45,6 +57,38 @@ export function warnOfForeignOptions(options: unknown): void {
 export function warnOfIgnoredTags(options: object, operation: 'incr' | 'update' | 'transact'): void {
   if ((options as { readonly tags?: unknown }).tags === undefined) return
   warnOnce(operation, `Quorate ignores the option "tags" in ${operation}: use set, setMany or getOrSet`)
+}
+
+/** Warns once per process of each option that resembles one of `known`. Other fields may be the application's own. */
+export function warnOfMisspelledOptions(options: unknown, known: ReadonlySet<string> = CALL_OPTIONS): void {
+  if (typeof options !== 'object') return
+  for (const name in options) if (!CALL_OPTIONS.has(name)) warnIfMisspelled(name, known)
+}
+
+export function warnOfUnknownEvent(type: unknown): void {
+  if (typeof type !== 'string' || EVENTS.has(type) || !markExamined(`event ${type}`)) return
+  const nearest = closestMatch(type, [...EVENTS])
+  const advice = nearest === null ? `the events are ${[...EVENTS].join(', ')}` : `did you mean "${nearest}"?`
+  warnOnce(`event ${type}`, `Quorate never emits the event "${type}": ${advice}`)
+}
+
+function warnIfMisspelled(name: string, known: ReadonlySet<string>): void {
+  if (CONNECT_OPTIONS.has(name) || !markExamined(name)) return
+  // Short words are near many others, as `id` is near `op`. A misspelling rarely changes the first letter.
+  const initial = name.charAt(0).toLowerCase()
+  const nearest = closestMatch(
+    name,
+    [...known].filter((own) => own.startsWith(initial)),
+  )
+  if (nearest === null) return
+  warnOnce(name, `Quorate ignores the option "${name}": did you mean "${nearest}"?`)
+}
+
+/** Returns false if the name has been examined before, or exceeds the limits. */
+function markExamined(name: string): boolean {
+  if (examined.has(name) || examined.size >= UNKNOWN_NAMES_MAX || name.length > NAME_LENGTH_MAX) return false
+  examined.add(name)
+  return true
 }
 
 function warnOnce(mistake: string, message: string): void {

@@ -4,6 +4,8 @@ import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
+import { warnOfMisspelledOptions } from '../api/foreign-options.ts'
+import { CONNECT_OPTIONS } from '../api/known-names.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
@@ -77,6 +79,7 @@ async function connectTo(
   { addresses, ...wanted }: ConnectTarget,
   options: ConnectOptions<Duration>,
 ): Promise<Cache> {
+  warnOfMisspelledOptions(options, CONNECT_OPTIONS)
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const events = new Events()

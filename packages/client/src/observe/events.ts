@@ -2,6 +2,7 @@
 import process from 'node:process'
 import type { QuorateError } from '@quorate/protocol'
 import type { ClientEvents, Listener } from '../api/cluster.ts'
+import { warnOfUnknownEvent } from '../api/foreign-options.ts'
 import { withoutContext } from './async-context.ts'
 import { connectChannel, leaderChannel, topologyChannel } from './channels.ts'
 
@@ -16,6 +17,7 @@ export class Events {
 
   /** Adds a listener. Returns a function that removes it. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void {
+    warnOfUnknownEvent(type)
     // Wrap the listener, so that the same function can be added twice and each registration removed separately.
     const registered = (event: ClientEvents[Type]): void => listener(event)
     const listeners = this.#listeners.get(type) ?? new Set()

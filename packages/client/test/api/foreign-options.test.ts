@@ -27,6 +27,12 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
     '"tags" in transact',
     (cache) => cache.transact([{ op: 'set', key: 'key', value: 1, tags: ['a'] } as never]),
   ],
+  ['"tag": did you mean "tags"', (cache) => cache.getOrSet('key', () => 1, { tag: ['a'] } as never)],
+  ['"tll": did you mean "ttl"', (cache) => cache.set('key', 1, { tll: 1 } as never)],
+  ['"maxage": did you mean "maxAge"', (cache) => cache.get('key', { maxage: 1 } as never)],
+  ['"ifversion": did you mean "ifVersion"', (cache) => cache.del('key', { ifversion: 1 } as never)],
+  ['"frozn": did you mean "frozen"', (cache) => cache.keyspace('k', { frozn: true } as never).get('ey')],
+  ['"awy": did you mean "away"', (cache) => Promise.resolve(cache.on('awy' as never, () => {}))],
   ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
 ])('a call with a misplaced option succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
@@ -35,6 +41,13 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
 test('options that include the right name, or the application’s own fields, cause no warning', async () => {
   const options = { ttl: 1_000, maxAge: 500, owner: 'billing', xx: undefined }
   expect(await warningsOf((cache) => cache.set('key', 1, options))).toEqual([])
+})
+
+test('one object with the options of several calls causes no warning', async () => {
+  const options = { ttl: 1_000, timeout: 1_000, tls: false, token: 'secret', lease: 100, id: 1 }
+  expect(
+    await warningsOf((cache) => cache.set('key', 1, options).then(() => cache.get('key', options))),
+  ).toEqual([])
 })
 
 test.each([50, 'EX', null])(

@@ -34,6 +34,10 @@ it('the first command finds a cluster linearizable under faults, and leaves a re
   removeWorkDirectory(path.dirname(page))
 })
 
+it('the README shows the same command and output', () => {
+  expect(readPage('README.md')).toContain(`$ ${blockOf(guide, 'sh')}...\n${blockOf(guide, 'text')}`)
+})
+
 it('the next commands take a nemesis, a workload, a duration and a relative path', async () => {
   installPrograms()
   const script = blockOf(guide.slice(guide.indexOf('## Choosing the faults')), 'sh')

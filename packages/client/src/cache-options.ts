@@ -6,7 +6,6 @@ import type { UpdateQueue } from './compound/update-queue.ts'
 import type { CallDispatcher } from './dispatch/call-dispatcher.ts'
 import type { NearCacheReader } from './dispatch/near-cache-reader.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
-import type { Revalidations } from './fill/revalidate.ts'
 import type { Waiters } from './fill/waiters.ts'
 import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
@@ -27,7 +26,6 @@ export interface QuorateCacheOptions extends ValueSettings {
   readonly operations: UserOperations
   readonly events: Events
   readonly scopes: DeadlineScopes
-  readonly revalidations: Revalidations
   readonly waiters: Waiters
   readonly locks: Locks
   readonly queue: UpdateQueue

@@ -72,7 +72,7 @@ export class ReadThrough {
     body: ReadBody,
     known: readonly string[],
   ): Promise<FillResult<V>> {
-    const { scopes, revalidations, waiters, events, tagScope } = this.#options
+    const { scopes, waiters, events, tagScope } = this.#options
     // Without a lease key there is no background reload, so a softly invalidated value would never be replaced.
     const leaseKey = times.staleMs > 0 ? leaseKeyOf(key) : null
     const read = this.#reads.stateRead({ consistency: body.how?.consistency ?? 'linearizable' })
@@ -96,10 +96,10 @@ export class ReadThrough {
     const fill = {
       key,
       waiters,
-      revalidations,
       scopes,
       events,
       access,
+      leaseKey,
       leaseAccess,
       codec,
       loader,

@@ -16,7 +16,6 @@ import { LargeValues } from '../dispatch/large-values.ts'
 import { NearCacheReader } from '../dispatch/near-cache-reader.ts'
 import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
-import { Revalidations } from '../fill/revalidate.ts'
 import { Locks } from '../locks/locks.ts'
 import { NearCache } from '../near/near-cache.ts'
 import { Events } from '../observe/events.ts'
@@ -122,7 +121,6 @@ async function connectTo(
     operations,
     events,
     scopes,
-    revalidations: new Revalidations(scopes, events, waiters),
     waiters,
     locks: new Locks({ runtime, topology, links: calls.links, events, timeoutMs, holder }),
     queue: new UpdateQueue(),

@@ -6,17 +6,16 @@ import type { Events } from '../observe/events.ts'
 import type { Prefetched } from '../tags/tag-scope.ts'
 import type { Codec } from '../values/codec.ts'
 import type { FillTags } from './load-metadata.ts'
-import type { Revalidations } from './revalidate.ts'
 import type { Waiters } from './waiters.ts'
 
 export interface Fill<V> {
   readonly key: Uint8Array
   readonly waiters: Waiters
-  readonly revalidations: Revalidations
   readonly scopes: DeadlineScopes
   readonly events: Events
   readonly access: KeyHandle<V>
-  /** Returns the handle of the key that has the lease while a stale value stays; null if there is no such key. */
+  /** The key that has the lease while a stale value stays, and its handle; null if there is no such key. */
+  readonly leaseKey: Uint8Array | null
   readonly leaseAccess: (() => KeyHandle) | null
   /** The codec as reads use it, for copies of a value that was not stored. */
   readonly codec: Codec
@@ -46,10 +45,25 @@ export function isServable(seen: KeyState, times: FillTimes): boolean {
   return revalidateMs > 0 && (seen.expiresAt === 0 || seen.t < seen.expiresAt - staleMs + revalidateMs)
 }
 
-/** Returns a servable value, and starts its reload in the background if it is stale. */
-export function serve<V>(fill: Fill<V>, seen: KeyState<V>, outcome: 'hit' | 'waited'): FillResult<V> {
-  const value = seen.value as V
-  if (!isStale(seen, fill.times)) return { outcome, value }
-  if (fill.leaseAccess !== null) fill.revalidations.start(seen, { ...fill, lease: fill.leaseAccess() })
-  return { outcome: 'stale', value }
+/** What a caller has read of a key that needs a load. */
+export interface Observation<V> {
+  readonly entry: KeyState<V>
+  /** The entry that holds the key's lease, if it has one. That is `entry` itself, unless a stale value must stay there. */
+  readonly lease: KeyState
+  readonly leaseAccess: KeyHandle
+  /** When the reads began, in monotonic ms. The duration of a new lease is measured from then. */
+  readonly readAt: number
+}
+
+/** `lease` is the entry under the lease key, if that was read. If not, it is guessed to be absent, which saves a round trip. */
+export function observationOf<V>(
+  { access, leaseAccess }: Fill<V>,
+  entry: KeyState<V>,
+  lease: KeyState | null,
+  readAt: number,
+): Observation<V> {
+  if (entry.value === undefined || leaseAccess === null)
+    return { entry, lease: entry, leaseAccess: access, readAt }
+  const absent = { version: 0, value: undefined, stored: null, expiresAt: 0, t: entry.t }
+  return { entry, lease: lease ?? absent, leaseAccess: leaseAccess(), readAt }
 }

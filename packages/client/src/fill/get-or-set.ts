@@ -3,9 +3,10 @@ import { promiseTry } from '../api/promise-try.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import { FILL_FAILED_FRACTION } from '../limits.ts'
 import { Budget } from './budget.ts'
-import { type Fill, type FillResult, isServable, isStale, serve } from './fill.ts'
+import { type Fill, type FillResult, isServable, isStale } from './fill.ts'
 import { Miss } from './miss.ts'
 import { checkNotRecursive } from './recursion-guard.ts'
+import { serve } from './revalidate.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 
 /** Resolves with the key's value, loading it on a miss. */

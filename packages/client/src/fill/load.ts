@@ -1,15 +1,18 @@
 // One run of a loader, shared by all callers in this client that are waiting for the key. If the caller that supplied the loader gives up,
 // the load continues for the others.
+import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
 import { isUnavailable } from '../api/unavailable.ts'
-import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
+import type { DeadlineScope } from '../compound/deadline-scope.ts'
+import type { KeyState } from '../compound/key-handle.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Budget } from './budget.ts'
 import { callLoader } from './call-loader.ts'
-import type { Fill, FillResult } from './fill.ts'
+import type { Fill, FillResult, Observation } from './fill.ts'
 import { acquireLease, ExistingEntry, type Fence, type FillLease } from './lease.ts'
 import { LoadMetadata } from './load-metadata.ts'
+import { type LoadState, NEXT_STATES } from './load-state.ts'
 import { whileLoading } from './recursion-guard.ts'
 import { type Replay, shareError, shareValue } from './shared-result.ts'
 import { storeValue } from './store-value.ts'
@@ -17,26 +20,20 @@ import { loaderTimeout } from './timeout-errors.ts'
 import type { RunningLoad, Waiter } from './waiter.ts'
 
 export interface LoadDeps<V> extends Fill<V> {
-  /** The waiter and the budget of the caller that supplied the loader. */
+  /** The waiter, the budget and the scope of the caller that supplied the loader. */
   readonly waiter: Waiter
   readonly budget: Budget
-  readonly isAborted: () => boolean
+  readonly scope: DeadlineScope
 }
 
-/** What a caller has read of a key that needs a load. */
-export interface Observation<V> {
-  readonly entry: KeyState<V>
-  /** The entry that holds the key's lease, if it has one. That is `entry` itself, unless a stale value must stay there. */
-  readonly lease: KeyState
-  readonly leaseAccess: KeyHandle
-  /** When the reads began, in monotonic ms. The duration of a new lease is measured from then. */
-  readonly readAt: number
-}
+/** Why a load ran no loader: it `lost` the lease to another client, the stale entry was `outdated`, or the cluster is `away`. */
+type NoLease = 'lost' | 'outdated' | 'away'
 
 export class Load<V> implements RunningLoad {
-  kind: RunningLoad['kind'] = 'leased'
-  heldAt: number = Number.POSITIVE_INFINITY
-  number = 0
+  /** The error of the write, which fails no call. */
+  writeFailure: { readonly error: unknown } | null = null
+  /** Invariant: only `#become` changes the state. */
+  #state: LoadState = { name: 'created' }
   readonly #deps: LoadDeps<V>
   readonly #metadata: LoadMetadata
   readonly #controller = new AbortController()
@@ -48,50 +45,69 @@ export class Load<V> implements RunningLoad {
     this.#metadata = new LoadMetadata(deps)
   }
 
+  get state(): LoadState {
+    return this.#state
+  }
+
   abort(reason: unknown): void {
     this.#controller.abort(reason)
   }
 
-  /**
-   * Acquires the lease that `seen` found free, and runs the loader. The loader does not run if the lease is `lost`, or if the cluster is
-   * `away`. `timeoutMs` is that of each request for the lease.
-   */
-  withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | 'lost' | 'away'> {
+  /** Acquires the lease that `seen` found free, and runs the loader. `timeoutMs` is that of each request for the lease. */
+  withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | NoLease> {
+    this.#become({ name: 'acquiring' })
     return this.#track(this.#withLease(seen, timeoutMs))
   }
 
   /** Runs the loader. Its value is stored only in place of the `marker` of an uncacheable value. Never rejects. */
   withoutLease(marker: KeyState<V> | null): Promise<FillResult<V>> {
-    this.kind = marker === null ? 'unstored' : 'marked'
-    if (marker === null) return this.#track(this.#load(null, null))
-    const { access, prefetched } = this.#deps
-    return this.#track(
-      this.#load(new ExistingEntry(access, marker), this.#metadata.takeMoment(marker, prefetched)),
-    )
+    const { waiters, access, prefetched } = this.#deps
+    this.#become({ name: marker === null ? 'unstored' : 'marked', number: waiters.nextLoadNumber() })
+    const fence = marker && new ExistingEntry(access, marker)
+    return this.#track(this.#load(fence, marker && this.#metadata.takeMoment(marker, prefetched)))
   }
 
+  #become(next: LoadState): void {
+    const { name } = this.#state
+    if (!NEXT_STATES[name].includes(next.name)) assert.fail(`a load cannot go from ${name} to ${next.name}`)
+    this.#state = next
+  }
+
+  get #number(): number {
+    assert('number' in this.#state, 'only a running load has a result to share')
+    return this.#state.number
+  }
+
+  /** Registers the load until `work` settles, so that other callers wait for it, and abort it if none of them needs it any more. */
   #track<T>(work: Promise<T>): Promise<T> {
     const { waiters, waiter } = this.#deps
-    const end = waiters.held(waiter.trackLoad(this, work))
-    // Avoid an unhandled rejection, because all callers may have stopped waiting.
-    end.catch(ignore)
-    return end
+    const end = (): void => {
+      waiter.loads.delete(this)
+      // The end of a failed acquisition is no news. Callers would only hurry to lose the next race.
+      if (this.#state.name !== 'acquiring') waiter.wakeAll()
+      this.#become({ name: 'ended' })
+    }
+    waiter.loads.add(this)
+    work.then(end, end)
+    return waiters.held(work)
   }
 
-  async #withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | 'lost' | 'away'> {
+  async #withLease(seen: Observation<V>, timeoutMs: number): Promise<FillResult<V> | NoLease> {
     const { waiters, waiter, access, budget, prefetched } = this.#deps
     const acquiring = this.#acquire(seen, timeoutMs)
     const moment = this.#metadata.takeMoment(seen.entry, prefetched)
     moment.catch(ignore)
     const lease = await budget.within(acquiring)
-    if (lease === 'lost') return lease
+    if (typeof lease === 'string') return lease
     if (lease === null || (await this.#missesMoment(moment))) {
       // Nobody should wait for a load that cannot store its value. A lease that arrives after the loader has started is no fence for it,
       // because a deletion may have come in between.
-      this.#wakeAfter(acquiring.then((late) => (late === 'lost' ? undefined : late.release()), ignore))
+      this.#wakeAfter(
+        acquiring.then((late) => (typeof late === 'string' ? undefined : late.release()), ignore),
+      )
       return 'away'
     }
-    this.heldAt = waiters.runtime.clock.monotonicMs()
+    this.#become({ name: 'leased', number: waiters.nextLoadNumber(), heldAt: this.#deps.scope.now })
     waiter.sawLease(lease.loadId)
     const fence = seen.leaseAccess === access ? lease : new ExistingEntry(access, seen.entry, lease)
     return this.#load(fence, moment).finally(() => waiter.leaseEnded(lease.loadId))
@@ -107,7 +123,7 @@ export class Load<V> implements RunningLoad {
     )
   }
 
-  async #acquire(seen: Observation<V>, timeout: number): Promise<FillLease | 'lost'> {
+  async #acquire(seen: Observation<V>, timeout: number): Promise<FillLease | NoLease> {
     const { waiters, access, times } = this.#deps
     const lease = await acquireLease(seen.leaseAccess, seen.lease, { times, timeout }, waiters.runtime)
     if (lease === null) return 'lost'
@@ -118,9 +134,12 @@ export class Load<V> implements RunningLoad {
     } finally {
       if (!isCurrent) this.#wakeAfter(lease.release())
     }
+    if (!isCurrent) return 'outdated'
     // If the lease has expired on its way, another client may already be loading.
-    if (isCurrent && waiters.runtime.clock.monotonicMs() - seen.readAt < times.leaseMs) return lease
-    await lease.end()
+    if (waiters.runtime.clock.monotonicMs() - seen.readAt < times.leaseMs) return lease
+    // The next attempt overwrites a lease at the key, but a revalidation expects the lease key to be absent.
+    if (seen.leaseAccess === access) await lease.end()
+    else this.#wakeAfter(lease.release())
     return 'lost'
   }
 
@@ -129,17 +148,16 @@ export class Load<V> implements RunningLoad {
    * Never rejects.
    */
   async #load(fence: Fence | null, moment: Promise<void> | null): Promise<FillResult<V>> {
-    const { waiters, waiter, budget, codec } = this.#deps
-    this.number = waiters.nextLoadNumber()
+    const { waiter, budget, codec } = this.#deps
     try {
       if (moment !== null) await budget.within(moment)
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
-      waiter.ended(this.number, shareValue(value, codec))
+      waiter.ended(this.#number, shareValue(value, codec))
       this.#wakeAfter(fence?.clear())
       return { outcome: 'not-stored', value }
     } catch (error) {
-      if (this.#isShared(error)) waiter.ended(this.number, shareError(error))
+      if (this.#isShared(error)) waiter.ended(this.#number, shareError(error))
       this.#wakeAfter(fence?.release())
       return { outcome: 'failed', error }
     }
@@ -160,12 +178,12 @@ export class Load<V> implements RunningLoad {
     const write = Promise.race([waiters.held(this.#write(fence, value)), writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
     const copy: Replay = (callerCodec) => shareValue(value, codec)(callerCodec)
-    const stored = await waiter.writing(this.number, copy, write)
+    const stored = await waiter.writing(this.#number, copy, write)
     this.#limit?.cancel()
     const isStored = stored !== null && stored !== 'unfinished'
     // Sharing encodes the value once more, which a miss without other callers should not pay for. A newer value they must read themselves.
     if (!isStored || (stored.outcome === 'loaded' && waiter.hasOthers))
-      waiter.ended(this.number, shareValue(value, codec))
+      waiter.ended(this.#number, shareValue(value, codec))
     if (isStored) return stored
     return { outcome: 'not-stored', value: stored === null ? value : (copy(codec) as V) }
   }
@@ -182,7 +200,8 @@ export class Load<V> implements RunningLoad {
       this.#wakeAfter(fence.afterWrite(isTouched))
       if (stored?.applied === true) return { outcome: 'loaded', value }
       if (stored?.value !== undefined) return { outcome: 'not-stored', value: stored.value as V }
-    } catch {
+    } catch (error) {
+      this.writeFailure = { error }
       this.#wakeAfter(fence.release())
     }
     return null
@@ -193,7 +212,7 @@ export class Load<V> implements RunningLoad {
    * the key from being cached.
    */
   async #runLoader(): Promise<V> {
-    const { key, waiters, waiter, loader } = this.#deps
+    const { waiters, waiter, loader } = this.#deps
     const { clock, timers } = waiters.runtime
     const startedAt = clock.monotonicMs()
     const checkDeadline = (): void => {
@@ -204,7 +223,7 @@ export class Load<V> implements RunningLoad {
     }
     checkDeadline()
     try {
-      return await whileLoading(waiters, key, () =>
+      return await whileLoading(waiters, waiter.name, () =>
         callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
       )
     } finally {
@@ -219,7 +238,7 @@ export class Load<V> implements RunningLoad {
    */
   #isShared(error: unknown): boolean {
     if (!this.#metadata.hasLoaderStarted && isUnavailable(error)) return false
-    return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)
+    return !this.#controller.signal.aborted && !this.#deps.scope.isAborted && !isAbort(error)
   }
 
   /** Lets the other callers read again once the lease is gone. */

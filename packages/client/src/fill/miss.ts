@@ -4,15 +4,17 @@
 // A caller gets its value from a linearizable read of its own, or from a load that started after its call. A call that starts after a
 // deletion therefore never gets a value loaded before that deletion. Deleting or writing the key replaces the lease, so a load that is
 // already running does not store its value (the leases of Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, 3.2.1).
+import assert from 'node:assert/strict'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { KeyState } from '../compound/key-handle.ts'
 import type { Prefetched } from '../tags/tag-scope.ts'
 import { Budget } from './budget.ts'
-import { type Fill, type FillResult, isServable, serve } from './fill.ts'
+import { type Fill, type FillResult, isServable, type Observation, observationOf } from './fill.ts'
 import { isMarkedUncacheable, leaseUntilOf, loadIdOf } from './lease.ts'
-import { Load, type Observation } from './load.ts'
+import { Load } from './load.ts'
+import { afterRead, nextStep, NO_LEASES, type SeenLeases, type Situation } from './next-step.ts'
+import { serve } from './revalidate.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
-import { WaitPolicy } from './wait-policy.ts'
 import type { Waiter } from './waiter.ts'
 
 export class Miss<V> {
@@ -20,7 +22,7 @@ export class Miss<V> {
   readonly #scope: DeadlineScope
   readonly #waiter: Waiter
   readonly #budget: Budget
-  readonly #policy: WaitPolicy
+  #leases: SeenLeases = NO_LEASES
   /** Undefined once the call has waited, because the tags may have been invalidated meanwhile. */
   #prefetched: Prefetched | undefined
 
@@ -31,7 +33,6 @@ export class Miss<V> {
     this.#scope = scope
     this.#waiter = waiters.join(key, times.timeoutMs, knownLoads)
     this.#budget = new Budget(scope, times, waiters.runtime.timers)
-    this.#policy = new WaitPolicy(times)
     this.#prefetched = prefetched
   }
 
@@ -39,9 +40,9 @@ export class Miss<V> {
   async run(entry: KeyState<V> | null, readAt: number): Promise<FillResult<V>> {
     let failure: unknown
     try {
-      const seen = entry && this.#observationOf(entry, null, readAt)
+      const seen = entry && observationOf(this.#fill, entry, null, readAt)
       const isGuessWrong = seen !== null && seen.lease !== entry && this.#waiter.seesLease
-      const result = await this.#resolve(isGuessWrong ? await this.#read(seen) : seen)
+      const result = await this.#resolve(isGuessWrong ? await this.#read(seen) : seen && this.#note(seen))
       if (result.outcome === 'failed') failure = result.error
       return result
     } catch (error) {
@@ -55,74 +56,93 @@ export class Miss<V> {
     }
   }
 
-  /** Reads the key until it has a value, or until the call loads. `seen` is null once the cluster is away. */
+  /** Carries out the steps that `nextStep` decides. `seen` is null once the call does without the cluster. */
   async #resolve(seen: Observation<V> | null): Promise<FillResult<V>> {
-    const { times } = this.#fill
-    const [waiter, policy, budget] = [this.#waiter, this.#policy, this.#budget]
-    while (seen !== null) {
-      const result = this.#cachedResult(seen) ?? this.#sharedResult(false)
-      if (result !== null) return result
-      const leaseAgeMs = this.#observe(seen)
-      if (leaseAgeMs !== null) {
-        if (!policy.waits) return this.#loadBesideLease(seen)
-      } else if (isMarkedUncacheable(seen.entry)) {
-        // Take no lease. Other clients would wait for this load, and then have to load the value themselves anyway.
-        if (this.#untilTurnMs() <= 0) return this.#run(this.#newLoad().withoutLease(seen.entry))
-      } else if (!policy.acquires || budget.remainingMs === 0) break
-      else if (waiter.mayAcquire(seen.readAt, times.loadsIfUnavailable)) {
-        const { timeout } = this.#scope.callOptions(times.requestTimeoutMs)
-        const end = await this.#run(this.#newLoad().withLease(seen, timeout))
-        if (end === 'away') break
-        if (end !== 'lost') return end
-        policy.lostRace()
+    for (;;) {
+      const step = nextStep(this.#situation(seen))
+      switch (step.name) {
+        case 'serve':
+          return serve(this.#fill, required(seen).entry, 'waited')
+        case 'share':
+          return required(this.#sharedResult(false))
+        case 'load-without-lease':
+          return this.#run(this.#newLoad().withoutLease(seen?.entry ?? null))
+        case 'load-beside-lease':
+          return this.#loadBesideLease(required(seen))
+        case 'acquire': {
+          const { timeout } = this.#scope.callOptions(this.#fill.times.requestTimeoutMs)
+          const end = await this.#run(this.#newLoad().withLease(required(seen), timeout))
+          if (typeof end !== 'string') return end
+          this.#leases = { ...this.#leases, lostRaces: this.#leases.lostRaces + 1 }
+          seen = end === 'away' ? null : await this.#pause(required(seen))
+          break
+        }
+        case 'wait-for-lease':
+          seen = await this.#waitForLease(required(seen), this.#leases.ageMs)
+          break
+        case 'pause':
+          seen = await this.#pause(required(seen))
+          break
+        case 'wait-for-turn':
+          await this.#wait(this.#waiter.nextEnd(step.ms))
+          break
+        case 'give-up':
+          seen = null
       }
-      // Only the wait for a lease is free. Any other pause counts against the budget, and ends with it.
-      await this.#wait(
-        waiter.nextPoll(leaseAgeMs ?? budget.usedMs, leaseAgeMs === null ? budget.remainingMs : Infinity),
-      )
-      if (leaseAgeMs !== null) budget.restart()
-      if (waiter.sharedResult(false) === null) seen = await this.#read(seen)
     }
-    return this.#loadAlone()
   }
 
-  /** Shares a load of this client, or starts one when it is the call's turn. The cluster is asked nothing, and nothing is stored. */
-  async #loadAlone(): Promise<FillResult<V>> {
-    for (;;) {
-      const result = this.#sharedResult(false)
-      if (result !== null) return result
-      const waitMs = this.#untilTurnMs()
-      if (waitMs <= 0) return this.#run(this.#newLoad().withoutLease(null))
-      await this.#wait(this.#waiter.nextEnd(waitMs))
+  #situation(seen: Observation<V> | null): Situation {
+    return {
+      times: this.#fill.times,
+      found: this.#found(seen),
+      readAt: seen?.readAt ?? 0,
+      leases: this.#leases,
+      local: this.#waiter.localLoads,
+      elapsedMs: this.#budget.elapsedMs,
+      budgetMs: this.#budget.remainingMs,
     }
+  }
+
+  #found(seen: Observation<V> | null): Situation['found'] {
+    if (seen === null) return 'away'
+    if (isServable(seen.entry, this.#fill.times)) return 'value'
+    // Both times are on the log clock, so lease expiry never depends on a client's clock.
+    if (leaseUntilOf(seen.lease) > seen.lease.t) return 'lease'
+    return isMarkedUncacheable(seen.entry) ? 'marker' : 'nothing'
+  }
+
+  /** Waits and reads again. Only this wait does not count against the budget. */
+  async #waitForLease(seen: Observation<V>, ageMs: number): Promise<Observation<V> | null> {
+    await this.#wait(this.#waiter.nextPoll(ageMs, Infinity))
+    this.#budget.restart()
+    return this.#read(seen)
+  }
+
+  /** Waits within the budget, and reads again. */
+  async #pause(seen: Observation<V>): Promise<Observation<V> | null> {
+    await this.#wait(this.#waiter.nextPoll(this.#budget.usedMs, this.#budget.remainingMs))
+    return this.#read(seen)
   }
 
   /** The holder of the lease may still be quicker than the call's own loader, so the call keeps reading while there is a holder. */
   async #loadBesideLease(first: Observation<V>): Promise<FillResult<V>> {
     const readUntilValue = async (): Promise<FillResult<V> | null> => {
       let seen: Observation<V> | null = first
-      while (seen !== null && this.#observe(seen) !== null) {
-        await this.#wait(this.#waiter.nextPoll(Infinity, Infinity))
-        this.#budget.restart()
-        seen = await this.#read(seen)
+      while (seen !== null && this.#found(seen) === 'lease') {
+        seen = await this.#waitForLease(seen, Infinity)
         // The own loader may have ended the call during the read. Another pause would then last until the deadline, even after `close`.
         this.#scope.check()
       }
-      return seen && this.#cachedResult(seen)
+      return this.#found(seen) === 'value' ? this.#resolve(seen) : null
     }
-    const loading = this.#loadAlone()
+    const loading = this.#resolve(null)
     try {
       return (await Promise.race([loading, readUntilValue().catch(() => null)])) ?? (await loading)
     } finally {
       // The other of the two must not go on to read, or to start a loader.
       this.#scope.end('ABORTED', 'the call has its result')
     }
-  }
-
-  #cachedResult({ entry }: Observation<V>): FillResult<V> | null {
-    if (!isServable(entry, this.#fill.times)) return null
-    this.#waiter.sawLease(null)
-    return serve(this.#fill, entry, 'waited')
   }
 
   /** Returns the result of a load that began after the call, or null. A value that is being written counts only with `acceptsUnwritten`. */
@@ -137,32 +157,27 @@ export class Miss<V> {
     }
   }
 
-  /** Takes note of the lease. Returns for how long the client has seen its load run, in ms; null if the lease is free. */
-  #observe({ lease }: Observation<V>): number | null {
-    const until = leaseUntilOf(lease)
-    // Both times are on the log clock, so lease expiry never depends on a client's clock.
-    const ageMs = this.#waiter.sawLease(until > lease.t ? loadIdOf(until) : null)
-    this.#policy.observe(ageMs === null ? null : { until, ageMs }, lease.t)
+  /** Records the lease that a read found, and returns the read. */
+  #note(seen: Observation<V>): Observation<V> {
+    const until = this.#found(seen) === 'lease' ? leaseUntilOf(seen.lease) : 0
+    // The lease may belong to a load of this client that has ended during the read, and must not be remembered as running.
+    if (until > 0 && this.#waiter.sharedResult(false) !== null) return seen
+    const ageMs = this.#waiter.sawLease(until > 0 ? loadIdOf(until) : null) ?? 0
+    this.#leases = afterRead(this.#leases, { until, ageMs, t: seen.lease.t }, this.#fill.times)
     // A call that has waited in vain has no time to spare for the lease, unless its wait was short.
-    if (!this.#policy.waits) this.#budget.undoRestarts()
-    return ageMs
-  }
-
-  /** Returns how long the call must still wait before it starts a load without a lease, in ms. */
-  #untilTurnMs(): number {
-    return this.#waiter.turnMs(this.#fill.times) - this.#budget.elapsedMs
+    if (this.#leases.hasWaitedInVain) this.#budget.undoRestarts()
+    return seen
   }
 
   #newLoad(): Load<V> {
     // The last read may have ended after the deadline, for example in a paused process. This then throws TIMEOUT.
     this.#scope.check()
-    const isAborted = (): boolean => this.#scope.isAborted
     return new Load({
       ...this.#fill,
       prefetched: this.#prefetched,
       waiter: this.#waiter,
       budget: this.#budget,
-      isAborted,
+      scope: this.#scope,
     })
   }
 
@@ -193,22 +208,19 @@ export class Miss<V> {
     return this.#scope.race(woken, () => waiterTimeout(this.#fill.times.timeoutMs))
   }
 
-  /** Reads the key again. Resolves with null if the cluster is away. */
+  /** Reads the key again. Resolves with null if the cluster is away, or if a shared result makes the read unnecessary. */
   async #read({ leaseAccess }: Observation<V>): Promise<Observation<V> | null> {
+    if (this.#waiter.sharedResult(false) !== null) return null
     const { access } = this.#fill
     const readAt = this.#scope.now
     // A holder writes the value before it releases a lease under another key. In the opposite order, the reads could miss both.
     const lease = leaseAccess === access ? undefined : await this.#budget.read(leaseAccess)
     const entry = lease === null ? null : await this.#budget.read(access)
-    return entry && this.#observationOf(entry, lease ?? null, readAt)
+    return entry && this.#note(observationOf(this.#fill, entry, lease ?? null, readAt))
   }
+}
 
-  /** `lease` is the entry under the lease key, if that was read. If not, it is guessed to be absent, which saves a round trip. */
-  #observationOf(entry: KeyState<V>, lease: KeyState | null, readAt: number): Observation<V> {
-    const { access, leaseAccess } = this.#fill
-    if (entry.value === undefined || leaseAccess === null)
-      return { entry, lease: entry, leaseAccess: access, readAt }
-    const absent = { version: 0, value: undefined, stored: null, expiresAt: 0, t: entry.t }
-    return { entry, lease: lease ?? absent, leaseAccess: leaseAccess(), readAt }
-  }
+function required<T>(value: T | null): T {
+  assert(value !== null, 'a step lacks the read or the result from which it was decided')
+  return value
 }

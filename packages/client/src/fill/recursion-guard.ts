@@ -16,8 +16,8 @@ const storage = new AsyncLocalStorage<Loading>()
 let running = 0
 
 /** Runs a key's loader in an async context, so that `checkNotRecursive` can recognize calls made from inside it. */
-export async function whileLoading<T>(client: object, key: Uint8Array, load: () => Promise<T>): Promise<T> {
-  const loading = { client, name: keyName(key), outer: storage.getStore(), isOver: false }
+export async function whileLoading<T>(client: object, name: string, load: () => Promise<T>): Promise<T> {
+  const loading = { client, name, outer: storage.getStore(), isOver: false }
   running += 1
   try {
     return await storage.run(loading, load)

@@ -1,24 +1,16 @@
-// The callers of one key in a client: when they read again, when they start a load, and which load's result they may share.
-//
-// A load without a lease serves only the calls that began before it, because the application's data may have changed since. A later caller
-// cannot know how long that load will take, so it starts its own after a tenth of its timeout. Starting at once would run a loader for
-// every call during an outage. Waiting for the end would fail every late caller of a loader that needs over half of the timeout.
+// The callers of one key in a client: when they read again, and which load's result they may share.
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import type { FillTimes } from '../api/get-or-set-options.ts'
-import { FILL_LOADS_MAX, FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN, FILL_SLOWDOWN } from '../limits.ts'
+import { FILL_PAUSE_MS_MAX, FILL_PAUSE_MS_MIN } from '../limits.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { type LoadState, startedAfter } from './load-state.ts'
+import type { LocalLoads } from './next-step.ts'
 import type { Replay } from './shared-result.ts'
 
 /** A load that this client runs for the callers of a key. */
 export interface RunningLoad {
-  /** Whether the load has or is acquiring a lease, may replace the marker of an uncacheable value, or can store nothing. */
-  readonly kind: 'leased' | 'marked' | 'unstored'
-  /** When the fill lease was confirmed, in monotonic ms. Infinity until then. */
-  readonly heldAt: number
-  /** The sequence number of the load within the client. It is 0 while the load acquires its lease, so no call counts on it yet. */
-  readonly number: number
+  readonly state: LoadState
   abort(reason: unknown): void
 }
 
@@ -80,6 +72,20 @@ export class Waiter {
     this.knownLoads = knownLoads
   }
 
+  get name(): string {
+    return this.#waited.name
+  }
+
+  get loads(): Set<RunningLoad> {
+    return this.#waited.loads
+  }
+
+  get localLoads(): LocalLoads {
+    const { loads, loaderMs, ended, unwritten } = this.#waited
+    const result = this.#mayUse(ended) ? 'ready' : this.#mayUse(unwritten) ? 'unwritten' : 'none'
+    return { running: [...loads].map(({ state }) => state), knownLoads: this.knownLoads, result, loaderMs }
+  }
+
   /** The longest `timeout` among this key's callers, in ms. */
   get maxMs(): number {
     return this.#waited.maxMs
@@ -137,47 +143,8 @@ export class Waiter {
     if (this.#waited.seenLoad?.id === id) this.#waited.seenLoad = null
   }
 
-  /**
-   * Whether the caller should acquire the lease that its read at `readAt` found free. That read may have missed a lease of this client that
-   * was confirmed later, or is still unconfirmed. Without `mayOverlap`, the caller also waits for every load that has no lease.
-   */
-  mayAcquire(readAt: number, mayOverlap: boolean): boolean {
-    for (const { kind, heldAt, number } of this.#waited.loads)
-      if (kind === 'leased' ? heldAt > readAt : number > this.knownLoads || !mayOverlap) return false
-    return !this.#mayUse(this.#waited.unwritten)
-  }
-
-  /** Returns how long after its call the caller may start a load without a lease, in ms. Infinity if it has to wait for a load to end. */
-  turnMs({ timeoutMs, loadsIfUnavailable }: FillTimes): number {
-    const { loads, loaderMs } = this.#waited
-    if (!loadsIfUnavailable) return loads.size === 0 ? 0 : Infinity
-    let unleased = 0
-    for (const { kind, number } of loads) {
-      if (number > this.knownLoads) return Infinity
-      if (kind !== 'leased') unleased += 1
-    }
-    if (unleased === 0) return 0
-    if (unleased >= FILL_LOADS_MAX) return Infinity
-    const leastMs = timeoutMs / FILL_LOADS_MAX
-    const expectedMs = FILL_SLOWDOWN * loaderMs
-    // If the loader is known to fit into the timeout twice, the caller has time to let the running load end first.
-    return 2 * expectedMs <= timeoutMs ? Math.max(leastMs, expectedMs) : leastMs
-  }
-
   loaderTook(ms: number): void {
     this.#waited.loaderMs = ms
-  }
-
-  /** Registers the load until `work` settles, so that it is aborted if no caller needs it any more. */
-  async trackLoad<T>(load: RunningLoad, work: Promise<T>): Promise<T> {
-    this.#waited.loads.add(load)
-    try {
-      return await work
-    } finally {
-      this.#waited.loads.delete(load)
-      // The end of a failed acquisition is no news. Callers would only hurry to lose the next race.
-      if (load.number > 0) this.wakeAll()
-    }
   }
 
   /** Records the result of a load, unless a later load has ended first: more callers may use that one. */
@@ -217,14 +184,14 @@ export class Waiter {
     assert(callers.delete(this), 'a caller has left twice')
     // A load that may store its value serves later callers too.
     for (const load of loads)
-      if (callers.size === 0 || (load.kind === 'unstored' && !isSharedByAny(load, callers)))
+      if (callers.size === 0 || (load.state.name === 'unstored' && !isSharedByAny(load, callers)))
         load.abort(reason ?? abandonedError())
     if (callers.size === 0) this.#keys.forget(waited)
   }
 }
 
-function isSharedByAny({ number }: RunningLoad, callers: ReadonlySet<Waiter>): boolean {
-  for (const { knownLoads } of callers) if (number > knownLoads) return true
+function isSharedByAny({ state }: RunningLoad, callers: ReadonlySet<Waiter>): boolean {
+  for (const { knownLoads } of callers) if (startedAfter(state, knownLoads)) return true
   return false
 }
 

@@ -269,6 +269,9 @@ catalogs:
     pino-pretty:
       specifier: 13.2.0
       version: 13.2.0
+    playwright-core:
+      specifier: 1.66.1
+      version: 1.66.1
     preact:
       specifier: 11.3.0
       version: 11.3.0
@@ -663,9 +666,6 @@ importers:
       '@quorate/testing':
         specifier: workspace:*
         version: link:../testing
-      '@types/ws':
-        specifier: 'catalog:'
-        version: 8.18.2
       axe-core:
         specifier: 'catalog:'
         version: 4.14.1
@@ -684,6 +684,9 @@ importers:
       keyv:
         specifier: 'catalog:'
         version: 5.6.0
+      playwright-core:
+        specifier: 'catalog:'
+        version: 1.66.1
       rate-limit-redis:
         specifier: 'catalog:'
         version: 6.0.1
@@ -702,9 +705,6 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.9.1)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(happy-dom@21.0.4)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
-      ws:
-        specifier: 'catalog:'
-        version: 8.23.4
 
   packages/keyv:
     dependencies:
@@ -3259,6 +3259,11 @@ packages:
     resolution: {integrity: sha512-bk1ZMTwG/Vymx+zPoa28MhNzucFvXJWp3csrSuxuHPSMeUettaCoQ5Jvg07mtC4JGNpcfTwz41oVCnNgBK9+vA==}
     hasBin: true
 
+  playwright-core@1.66.1:
+    resolution: {integrity: sha512-lP5efAl+gYWinAxY57w9Nmrx84KG5xTxwNkMp+wygEFVXHLLjSIoVqRqW0DgJlLcTdr4qOKjyiyMb3tLHxJBAg==}
+    engines: {node: '>=20'}
+    hasBin: true
+
   pluralize@8.0.0:
     resolution: {integrity: sha512-Nc3IT5yHzflTfbjgqWcCPpo7DaKy4FnpB0l/zCAW0Tc7jxAiuqSxHasntB3D7887LSrA93kDJ9IXovxJYxyLCA==}
     engines: {node: '>=4'}
@@ -5757,6 +5762,8 @@ snapshots:
       safe-stable-stringify: 2.5.0
       sonic-boom: 4.2.1
       thread-stream: 4.2.1
+
+  playwright-core@1.66.1: {}
 
   pluralize@8.0.0: {}
 

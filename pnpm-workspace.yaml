@@ -68,6 +68,7 @@ catalog:
   oxlint-tsgolint: 7.0.2007
   pino: 10.4.0
   pino-pretty: 13.2.0
+  playwright-core: 1.66.1
   preact: 11.3.0
   prom-client: 15.1.3
   rate-limit-redis: 6.0.1

@@ -10,13 +10,13 @@ import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   amount,
+  Browser,
   browserPackages,
   checkRun,
   count,
   cpuMsOf,
   desktop,
   type DevCluster,
-  DevTools,
   type NamedRun,
   nodeUrlAt,
   percentile,
@@ -61,7 +61,7 @@ export const pageCost: NamedRun = checkRun({
     const dev = await startDev(directory, [])
     const wanted = only.split(',')
     if (wanted.includes('cpu')) await measureCpu(dev, runs, seconds)
-    const browser = await DevTools.open(directory)
+    const browser = await Browser.open()
     if (wanted.includes('time')) await measureTime(browser, dev, runs)
     const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser, dev))
     await browser.close()
@@ -91,7 +91,7 @@ new PerformanceObserver((list) => (window.firstSight ??= list.getEntries()[0].st
 const bytesLoaded = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)`
 
 /** Each run uses a new browser window with empty caches. In the first run, the server also has yet to connect to the nodes. */
-async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWanted: number): Promise<void> {
+async function measureTime(browser: Browser, { pageUrl }: DevCluster, runsWanted: number): Promise<void> {
   for (const [name, url] of Object.entries({ 'quorate dev': pageUrl, 'a node': nodeUrl })) {
     const times: number[] = []
     let bytes = 0
@@ -199,7 +199,7 @@ async function waitForLeadersToGather({ pageUrl }: DevCluster): Promise<void> {
  * Opens a node's page in 20 browser windows and starts hot key sampling in each, which keeps connections busy. Returns whether all health
  * probes were answered meanwhile.
  */
-async function probeBesideViewers(browser: DevTools, dev: DevCluster): Promise<boolean> {
+async function probeBesideViewers(browser: Browser, dev: DevCluster): Promise<boolean> {
   await waitForLeadersToGather(dev)
   const end = new AbortController()
   const times: number[] = []

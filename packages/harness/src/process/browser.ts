@@ -1,67 +1,146 @@
-// Runs headless Chromium.
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
-import path from 'node:path'
+// Drives the system's Chromium through Playwright, which downloads no browser of its own.
+import { writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type * as playwright from 'playwright-core'
+import { waitFor } from '../lab/wait-for.ts'
 import { reboundHost } from './web-page.ts'
 
-const chromium = '/usr/bin/chromium'
+const CHROMIUM = '/usr/bin/chromium'
+const TIMEOUT_MS = 30_000
+
 /** The required Debian packages, each with a program that it installs. Browser runs need `ip` to set up their network namespace. */
-export const browserPackages: Readonly<Record<string, string>> = { chromium, iproute2: 'ip' }
+export const browserPackages: Readonly<Record<string, string>> = { chromium: CHROMIUM, iproute2: 'ip' }
 
-const running = new Set<ChildProcess>()
-process.on('exit', () => {
-  for (const child of running) killBrowser(child)
-})
-
-/** How long to wait for a page to report its result. */
-const VISIT_TIMEOUT_MS = 30_000
-
-/** Starts a browser that stores all its data in the `profile` directory. It is killed when this process exits. */
-export function startBrowser(profile: string, url: string): ChildProcess {
-  const child = spawn(
-    chromium,
-    [
-      '--headless=new',
-      // Chromium's sandbox does not work for root. Disabling it is safe, because the browser only loads the test's own page.
-      '--no-sandbox',
-      '--no-first-run',
-      '--disable-background-networking',
-      '--disable-gpu',
-      // Without a debugging port, the browser would exit as soon as the page has loaded.
-      '--remote-debugging-port=0',
-      `--user-data-dir=${profile}`,
-      `--host-resolver-rules=MAP ${reboundHost} 127.0.0.1`,
-      url,
-    ],
-    // Use a separate process group, so that all the browser's processes can be killed together.
-    { stdio: 'ignore', detached: true },
-  )
-  running.add(child)
-  child.once('exit', () => running.delete(child))
-  return child
+export interface Screen {
+  readonly width: number
+  readonly height: number
+  readonly colors: 'light' | 'dark'
+  /** Emulates a mobile device with a high-density screen. */
+  readonly isPhone?: boolean
 }
 
-/** Opens a page, waits for `done` to settle, and closes the browser. Returns the result of `done`. */
-export async function visit<T>(url: string, directory: string, done: Promise<T>): Promise<T> {
-  const child = startBrowser(path.join(directory, 'browser'), url)
-  const exit = once(child, 'exit')
-  const early = exit.then(([code]) => {
-    throw new Error(`the browser exited with ${String(code)}`)
-  })
-  try {
-    return await Promise.race([done, early, visitTimeout()])
-  } finally {
-    killBrowser(child)
-    await exit
+export const desktop: Screen = { width: 1440, height: 900, colors: 'light' }
+
+export class Browser {
+  /** The exceptions and errors that pages have logged, such as violations of their Content Security Policy. */
+  readonly errors: string[] = []
+  readonly #browser: playwright.Browser
+
+  private constructor(browser: playwright.Browser) {
+    this.#browser = browser
+  }
+
+  /** Starts a headless browser, which ends with this process at the latest. */
+  static async open(): Promise<Browser> {
+    // Playwright is slow to load, and few runs need a browser.
+    const { chromium } = await import('playwright-core')
+    const browser = await chromium.launch({
+      executablePath: CHROMIUM,
+      args: ['--disable-gpu', `--host-resolver-rules=MAP ${reboundHost} 127.0.0.1`],
+      // Playwright's handlers would close the browser and leave this process running.
+      handleSIGTERM: false,
+      handleSIGHUP: false,
+    })
+    return new Browser(browser)
+  }
+
+  /** Opens a page with its own cache and connections. `script` runs before the page's own scripts. */
+  async page(url: string, screen: Screen, script = ''): Promise<BrowserPage> {
+    // Animations are off, so that a picture never catches one halfway.
+    const tab = await this.#browser.newPage({ viewport: null, reducedMotion: 'reduce' })
+    tab.on('pageerror', (error) => this.errors.push(String(error)))
+    tab.on('console', (message) => {
+      if (message.type() === 'error') this.errors.push(`${message.text()} at ${message.location().url}`)
+    })
+    if (script !== '') await tab.addInitScript(script)
+    const page = new BrowserPage(tab, await tab.context().newCDPSession(tab))
+    await page.emulate(screen)
+    await page.navigate(url)
+    return page
+  }
+
+  /** Keeps a page open until `report` resolves, and returns the report. */
+  async visit<T>(url: string, report: Promise<T>): Promise<T> {
+    const page = await this.page(url, desktop)
+    const timeout = sleep(TIMEOUT_MS, undefined, { ref: false }).then(() => {
+      throw new Error(`the page did not report back within ${TIMEOUT_MS} ms`)
+    })
+    return Promise.race([report, timeout]).finally(() => page.close())
+  }
+
+  close(): Promise<void> {
+    return this.#browser.close()
   }
 }
 
-async function visitTimeout(): Promise<never> {
-  await sleep(VISIT_TIMEOUT_MS, undefined, { ref: false })
-  throw new Error(`the page did not report back within ${VISIT_TIMEOUT_MS} ms`)
-}
+export class BrowserPage {
+  readonly #page: playwright.Page
+  /** Playwright fixes a page's device when the page opens, but pictures show one live page on several devices. */
+  readonly #session: playwright.CDPSession
 
-export function killBrowser({ pid, exitCode, signalCode }: ChildProcess): void {
-  if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, 'SIGKILL')
+  constructor(page: playwright.Page, session: playwright.CDPSession) {
+    this.#page = page
+    this.#session = session
+  }
+
+  /** Resolves once the new document has loaded. */
+  async navigate(url: string): Promise<void> {
+    await this.#page.goto(url)
+  }
+
+  async disableCache(): Promise<void> {
+    await this.#session.send('Network.enable')
+    await this.#session.send('Network.setCacheDisabled', { cacheDisabled: true })
+  }
+
+  /** Resolves once the page has been painted for this screen. */
+  async emulate({ width, height, colors, isPhone = false }: Screen): Promise<void> {
+    await this.#page.emulateMedia({ colorScheme: colors })
+    const device = { width, height, deviceScaleFactor: isPhone ? 2 : 1, mobile: isPhone }
+    await this.#session.send('Emulation.setDeviceMetricsOverride', device)
+    await this.value('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+  }
+
+  /** Goes to an address within the page, and waits for its text. */
+  async follow(hash: string, text: RegExp): Promise<void> {
+    await this.value(`location.assign(${JSON.stringify(hash)})`)
+    await this.waitForText(text)
+  }
+
+  /** Returns the value of an expression in the page, after waiting for it if it is a promise. */
+  value(expression: string): Promise<unknown> {
+    return this.#page.evaluate(expression)
+  }
+
+  /** Waits until an expression is true. Polls from outside, because the dashboard's Content Security Policy forbids `eval`. */
+  async waitForCondition(condition: string): Promise<void> {
+    const isMet = await waitFor(async () => (await this.value(condition)) === true || null, TIMEOUT_MS)
+    if (isMet === null) throw new Error(`timed out waiting until ${condition}`)
+  }
+
+  /** Waits until the page's visible text matches the pattern. */
+  async waitForText(text: RegExp): Promise<void> {
+    const read = (): Promise<string> => this.#page.locator('body').innerText()
+    const isShown = await waitFor(async () => text.test(await read()) || null, TIMEOUT_MS)
+    if (isShown === null) throw new Error(`timed out waiting for ${String(text)} in:\n${await read()}`)
+  }
+
+  type(selector: string, text: string): Promise<void> {
+    return this.#page.locator(selector).first().fill(text)
+  }
+
+  /** Clicks without scrolling or moving the mouse, either of which would show in the next picture. */
+  click(selector: string): Promise<void> {
+    return this.#page.locator(selector).first().dispatchEvent('click')
+  }
+
+  /** Takes a screenshot of the full page on the emulated device. */
+  async screenshot(file: string): Promise<void> {
+    const { data } = await this.#session.send('Page.captureScreenshot', { captureBeyondViewport: true })
+    writeFileSync(file, data, 'base64')
+  }
+
+  close(): Promise<void> {
+    return this.#page.close()
+  }
 }

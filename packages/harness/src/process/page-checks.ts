@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type DevCluster, nodeUrlAt, fetchOverview } from './dev-cluster.ts'
-import { desktop, type DevTools } from './devtools.ts'
+import { desktop, type Browser } from './browser.ts'
 import type { PageCamera } from './page-camera.ts'
 import { printLine } from './report.ts'
 
@@ -17,7 +17,7 @@ const markup = (name: string): string => `<marquee>${name}</marquee>`
 
 /** Checks that a node's web page escapes HTML and direction marks in a key, in its value and in an event. */
 export async function checkHtmlEscaping(
-  browser: DevTools,
+  browser: Browser,
   { url, pageUrl }: DevCluster,
   camera: PageCamera,
 ): Promise<void> {
@@ -72,7 +72,7 @@ const reportFrameUrlScript = `
  * Checks that a page served from another port cannot embed the dev and node pages in a frame, or fetch their data. As a control, both
  * actions must succeed against the server of the embedding page.
  */
-export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster): Promise<void> {
+export async function checkCrossOriginBlocked(browser: Browser, dev: DevCluster): Promise<void> {
   const server = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>Quorate</title>'),
   ).listen(0, '127.0.0.1')
@@ -97,7 +97,7 @@ export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster
 }
 
 export async function checkTokenRequired(
-  browser: DevTools,
+  browser: Browser,
   { pageUrl, data }: DevCluster,
   camera: PageCamera,
 ): Promise<void> {

@@ -4,7 +4,7 @@ import { connect } from '@quorate/client'
 import { checkRun } from '../command/check-run.ts'
 import { location, optional } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { browserPackages, visit } from '../process/browser.ts'
+import { Browser, browserPackages } from '../process/browser.ts'
 import { freePorts } from '../os/free-ports.ts'
 import { printLine } from '../process/report.ts'
 import { type Attempt, reboundHost, servePage } from '../process/web-page.ts'
@@ -37,12 +37,14 @@ export const browser: NamedRun = checkRun({
       [`http://${reboundHost}:${port}`, []],
     ])
     if (launcher === undefined) mayReach.set(allowed, ['clients', 'peers', 'metrics'])
+    const chromium = await Browser.open()
     const wrong: string[] = []
     for (const [url, expected] of mayReach) {
-      const reached = listOf(await visit(url, directory, server.nextReport()))
+      const reached = listOf(await chromium.visit(url, server.nextReport()))
       printLine(`a page from ${url} reached: ${reached}`)
       if (reached !== listOf(expected)) wrong.push(`a page from ${url} should reach ${listOf(expected)}`)
     }
+    await chromium.close()
     await cluster.stop()
     return wrong
   },

@@ -11,9 +11,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
 import { text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { browserPackages } from '../process/browser.ts'
+import { Browser, browserPackages, type BrowserPage, desktop } from '../process/browser.ts'
 import { fetchOverview, startDev } from '../process/dev-cluster.ts'
-import { type BrowserPage, desktop, DevTools } from '../process/devtools.ts'
 import { PageCamera } from '../process/page-camera.ts'
 import { checkCrossOriginBlocked, checkHtmlEscaping, checkTokenRequired } from '../process/page-checks.ts'
 import { mockScript, withFullDisk, withManyNodes } from '../process/page-mocks.ts'
@@ -36,7 +35,7 @@ export const pageScreenshots: NamedRun = checkRun({
     const dev = await startDev(directory, ['--nodes', '4', '--shards', '6', '--max-bytes', '96MiB'])
     mkdirSync(out, { recursive: true })
     const camera = new PageCamera(out)
-    const browser = await DevTools.open(directory)
+    const browser = await Browser.open()
     const wanted = new Set(only.split(','))
     const open = (view: string): Promise<BrowserPage> => browser.page(`${dev.pageUrl}#/${view}`, desktop)
     const cache = await openShop(dev.url)
@@ -160,7 +159,7 @@ async function showKeys(page: BrowserPage, camera: PageCamera): Promise<void> {
 }
 
 async function showMockStates(
-  browser: DevTools,
+  browser: Browser,
   url: string,
   camera: PageCamera,
   healthy: ClusterOverview,

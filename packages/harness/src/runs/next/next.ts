@@ -7,8 +7,7 @@ import { checkRun } from '../../command/check-run.ts'
 import { text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { packPackage } from '../../install/package.ts'
-import { browserPackages } from '../../process/browser.ts'
-import { desktop, DevTools } from '../../process/devtools.ts'
+import { Browser, browserPackages, desktop } from '../../process/browser.ts'
 import { freePorts } from '../../os/free-ports.ts'
 import { printLine } from '../../process/report.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
@@ -25,7 +24,7 @@ export const nextJs: NamedRun = checkRun({
   network: 'loopback',
   prepare: async ({ next }, directory) => installDependencies(directory, await packPackage(directory), next),
   check: async (_, directory) => {
-    const browser = await DevTools.open(directory)
+    const browser = await Browser.open()
     try {
       const failures: string[] = []
       for (const mode of Object.keys(modes) as Mode[])
@@ -37,7 +36,7 @@ export const nextJs: NamedRun = checkRun({
   },
 })
 
-async function checkMode(mode: Mode, browser: DevTools, directory: string): Promise<string[]> {
+async function checkMode(mode: Mode, browser: Browser, directory: string): Promise<string[]> {
   const [folder, nodesFolder] = [path.join(directory, mode), path.join(directory, `${mode}-nodes`)]
   mkdirSync(nodesFolder)
   const cluster = await QuorateCluster.open({ nodes: 3, shards: 4, directory: nodesFolder })
@@ -62,7 +61,7 @@ async function checkMode(mode: Mode, browser: DevTools, directory: string): Prom
   }
 }
 
-async function startAndVisit(server: NextServer, browser: DevTools): Promise<Visitor> {
+async function startAndVisit(server: NextServer, browser: Browser): Promise<Visitor> {
   server.start()
   const tab = await browser.page('about:blank', desktop)
   // Next.js allows a browser to show a page from its own cache while it revalidates.

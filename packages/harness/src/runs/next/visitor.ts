@@ -1,7 +1,7 @@
 // Visits one process of the application, in a browser tab of its own.
 import assert from 'node:assert/strict'
 import { waitFor } from '../../lab/wait-for.ts'
-import type { BrowserPage } from '../../process/devtools.ts'
+import type { BrowserPage } from '../../process/browser.ts'
 
 export const TIMEOUT_MS = 60_000
 
@@ -20,10 +20,7 @@ export class Visitor {
 
   /** Loads the page once, and returns its headline. */
   async headline(path: string): Promise<unknown> {
-    // Mark the current document, so that it can be distinguished from the new one.
-    await this.tab.value('window.isPrevious = true')
     await this.tab.navigate(this.#url + path)
-    await this.tab.waitForCondition('!window.isPrevious && document.readyState === "complete"')
     return this.tab.value('document.querySelector("h1")?.textContent')
   }
 

@@ -150,6 +150,11 @@ export const FILL_LOAD_MS = 20_000
 export const FILL_TIMEOUT_DIVISOR = 3
 /** The default `awayAfter` as a fraction of the `timeout`. It leaves half for the loader, and a margin for timers that fire late. */
 export const FILL_AWAY_FRACTION = 0.45
+/** The calls inside a loader may always wait for this fraction of its `timeout`, so that they try the cluster. */
+export const FILL_NESTED_FRACTION_MIN = 0.02
+/** A nested call's wait uses no budget of the loader up to this fraction of the loader's `timeout` and `FILL_QUICK_MS_MAX`. */
+export const FILL_QUICK_FRACTION = 0.005
+export const FILL_QUICK_MS_MAX = 25
 /** A call that may load without a lease waits for at most this many leases, and tries to acquire one at most this often in a row. */
 export const FILL_LEASES_MAX = 2
 /** For how many keys without callers a client remembers since when their load runs. */

@@ -5,18 +5,27 @@ import { isUnavailable } from '../api/unavailable.ts'
 import type { DeadlineScope } from '../compound/deadline-scope.ts'
 import type { KeyState, KeyHandle } from '../compound/key-handle.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { NestedBudget, type NestedWait } from './nested-budget.ts'
 
 /** All times are ms since the call. They follow from the scope's deadline, which moves if the process stalls right after the call. */
 export class Budget {
   readonly #scope: DeadlineScope
   readonly #times: FillTimes
   readonly #timers: ClientRuntime['timers']
+  /** The budget of the loader that made this call, if any. */
+  readonly #outer: NestedBudget | null
   #startMs = 0
 
-  constructor(scope: DeadlineScope, times: FillTimes, timers: ClientRuntime['timers']) {
+  constructor(
+    scope: DeadlineScope,
+    times: FillTimes,
+    timers: ClientRuntime['timers'],
+    outer: NestedBudget | null,
+  ) {
     this.#scope = scope
     this.#times = times
     this.#timers = timers
+    this.#outer = outer
   }
 
   get elapsedMs(): number {
@@ -28,7 +37,16 @@ export class Budget {
   }
 
   get remainingMs(): number {
-    return Math.max(0, this.#times.awayAfterMs - this.usedMs)
+    return this.isOuterSpent ? 0 : Math.max(0, this.#times.awayAfterMs - this.usedMs)
+  }
+
+  get isOuterSpent(): boolean {
+    return this.#outer !== null && this.#times.loadsIfUnavailable && this.#outer.isSpent
+  }
+
+  /** Returns the budget for the calls inside this call's loader, which starts now. */
+  forLoader(): NestedBudget {
+    return new NestedBudget(this.#scope, this.#times, this.usedMs, this.#outer)
   }
 
   /** Grants the whole budget again, after the call has waited for a load and not for the cluster. */
@@ -48,25 +66,45 @@ export class Budget {
     if (remainingMs === 0) return Promise.resolve(null)
     const reading = access.read(options)
     // An ordinary first read times out within the budget, so a hit needs no timer.
-    return options.timeout <= remainingMs ? reading.catch((error) => this.#away(error)) : this.within(reading)
+    return options.timeout <= remainingMs
+      ? this.withinOuter(reading, null).catch((error) => this.#away(error))
+      : this.within(reading)
   }
 
   /** Resolves with null if the budget ends before the requests, which go on, or if they find the cluster unavailable. */
   within<T>(requests: Promise<T>): Promise<T | null> {
-    return this.until(this.#startMs + this.#times.awayAfterMs, requests).catch((error) => this.#away(error))
+    const waiting = this.until(this.#startMs + this.#times.awayAfterMs, requests)
+    return this.withinOuter(waiting, null).catch((error) => this.#away(error))
+  }
+
+  /** Counts a wait against the budgets of the enclosing loaders. Resolves with `fallback` if one of them ends first. */
+  withinOuter<T, const F>(waiting: Promise<T>, fallback: F): Promise<T | F> {
+    return this.#outer === null ? waiting : this.#nested(this.#outer.startWait(), waiting, fallback)
+  }
+
+  #nested<T, F>(wait: NestedWait, waiting: Promise<T>, fallback: F): Promise<T | F> {
+    const startedAt = this.#scope.now
+    const waitedMs = (): number => this.#scope.now - startedAt
+    const remainingMs = (): number => (this.#times.loadsIfUnavailable ? wait.maxMs() - waitedMs() : Infinity)
+    return this.#race(waiting, remainingMs, fallback).finally(() => wait.end(waitedMs()))
   }
 
   /** Settles as `promise` does, or resolves with null at `atMs`. */
   until<T>(atMs: number, promise: Promise<T>): Promise<T | null> {
     // The deadline ends all waits, and it must be the one to do so.
     if (atMs >= this.#times.timeoutMs) return promise
+    return this.#race(promise, () => atMs - this.elapsedMs, null)
+  }
+
+  #race<T, F>(promise: Promise<T>, leftMs: () => number, fallback: F): Promise<T | F> {
     return new Promise((resolve, reject) => {
       let timer: Timer | null = null
       const check = (): void => {
-        const remainingMs = atMs - this.elapsedMs
+        const remainingMs = leftMs()
+        if (remainingMs === Infinity) return
         // A timer may fire up to 1 ms early.
         if (remainingMs >= 1 || timer === null) timer = this.#timers.after(Math.max(0, remainingMs), check)
-        else resolve(null)
+        else resolve(fallback)
       }
       check()
       promise.finally(() => timer?.cancel()).then(resolve, reject)

@@ -5,7 +5,7 @@ import { FILL_FAILED_FRACTION } from '../limits.ts'
 import { Budget } from './budget.ts'
 import { type Fill, type FillResult, isServable, isStale } from './fill.ts'
 import { Miss } from './miss.ts'
-import { checkNotRecursive } from './recursion-guard.ts'
+import { checkNotRecursive, outerBudget } from './recursion-guard.ts'
 import { serve } from './revalidate.ts'
 import { loaderTimeout } from './timeout-errors.ts'
 
@@ -14,7 +14,7 @@ export async function getOrSet<V>(fill: Fill<V>, scope: DeadlineScope): Promise<
   const { key, waiters, access, times, scopes, signal } = fill
   const knownLoads = waiters.loads
   const readAt = scope.now
-  const entry = await new Budget(scope, times, waiters.runtime.timers).read(access)
+  const entry = await new Budget(scope, times, waiters.runtime.timers, outerBudget()).read(access)
   if (entry !== null && isServable(entry, times)) return serve(fill, entry, 'hit')
   checkNotRecursive(waiters, key)
   const miss = (own: DeadlineScope): Promise<FillResult<V>> =>
@@ -35,7 +35,7 @@ async function orStaleValue<V>(
   reload: Promise<FillResult<V>>,
 ): Promise<FillResult<V>> {
   const { waiters, access, times, events } = fill
-  const budget = new Budget(scope, times, waiters.runtime.timers)
+  const budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
   const failsAfterMs = times.timeoutMs * FILL_FAILED_FRACTION
   const result = await budget.until(failsAfterMs, reload)
   if (result !== null && result.outcome !== 'failed') return result

@@ -168,7 +168,7 @@ export class Load<V> implements RunningLoad {
    * is usable even if the write fails.
    */
   async #store(fence: Fence, value: V): Promise<FillResult<V>> {
-    const { waiters, waiter, times, codec } = this.#deps
+    const { waiters, waiter, budget, times, codec } = this.#deps
     // Limit the wait, because a lease renewal may have to finish before the write. After the timeout the write continues in the background,
     // still guarded by its version condition.
     const writeTimeout = new Promise<'unfinished'>((resolve) => {
@@ -178,7 +178,7 @@ export class Load<V> implements RunningLoad {
     const write = Promise.race([waiters.held(this.#write(fence, value)), writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
     const copy: Replay = (callerCodec) => shareValue(value, codec)(callerCodec)
-    const stored = await waiter.writing(this.#number, copy, write)
+    const stored = await waiter.writing(this.#number, copy, budget.withinOuter(write, 'unfinished'))
     this.#limit?.cancel()
     const isStored = stored !== null && stored !== 'unfinished'
     // Sharing encodes the value once more, which a miss without other callers should not pay for. A newer value they must read themselves.
@@ -212,7 +212,7 @@ export class Load<V> implements RunningLoad {
    * the key from being cached.
    */
   async #runLoader(): Promise<V> {
-    const { waiters, waiter, loader } = this.#deps
+    const { waiters, waiter, budget, loader } = this.#deps
     const { clock, timers } = waiters.runtime
     const startedAt = clock.monotonicMs()
     const checkDeadline = (): void => {
@@ -223,7 +223,7 @@ export class Load<V> implements RunningLoad {
     }
     checkDeadline()
     try {
-      return await whileLoading(waiters, waiter.name, () =>
+      return await whileLoading(waiters, waiter.name, budget.forLoader(), () =>
         callLoader(loader, this.#metadata.startLoader(this.#controller.signal)),
       )
     } finally {

@@ -13,6 +13,7 @@ import { type Fill, type FillResult, isServable, type Observation, observationOf
 import { isMarkedUncacheable, leaseUntilOf, loadIdOf } from './lease.ts'
 import { Load } from './load.ts'
 import { afterRead, nextStep, NO_LEASES, type SeenLeases, type Situation } from './next-step.ts'
+import { outerBudget } from './recursion-guard.ts'
 import { serve } from './revalidate.ts'
 import { loaderTimeout, waiterTimeout } from './timeout-errors.ts'
 import type { Waiter } from './waiter.ts'
@@ -32,7 +33,7 @@ export class Miss<V> {
     this.#fill = fill
     this.#scope = scope
     this.#waiter = waiters.join(key, times.timeoutMs, knownLoads)
-    this.#budget = new Budget(scope, times, waiters.runtime.timers)
+    this.#budget = new Budget(scope, times, waiters.runtime.timers, outerBudget())
     this.#prefetched = prefetched
   }
 
@@ -84,7 +85,7 @@ export class Miss<V> {
           seen = await this.#pause(required(seen))
           break
         case 'wait-for-turn':
-          await this.#wait(this.#waiter.nextEnd(step.ms))
+          await this.#waitForTurn(step.ms)
           break
         case 'give-up':
           seen = null
@@ -100,6 +101,7 @@ export class Miss<V> {
       leases: this.#leases,
       local: this.#waiter.localLoads,
       elapsedMs: this.#budget.elapsedMs,
+      isOuterSpent: this.#budget.isOuterSpent,
       budgetMs: this.#budget.remainingMs,
     }
   }
@@ -121,8 +123,22 @@ export class Miss<V> {
 
   /** Waits within the budget, and reads again. */
   async #pause(seen: Observation<V>): Promise<Observation<V> | null> {
-    await this.#wait(this.#waiter.nextPoll(this.#budget.usedMs, this.#budget.remainingMs))
+    const pause = this.#waiter.nextPoll(this.#budget.usedMs, this.#budget.remainingMs)
+    // At a marker, the call waits for a loader and not for the cluster.
+    await (isMarkedUncacheable(seen.entry) ? this.#wait(pause) : this.#waitWithinOuter(pause))
     return this.#read(seen)
+  }
+
+  /** An enclosing loader can shorten the wait, unless a load has to end first. */
+  #waitForTurn(ms: number): Promise<void> {
+    const turn = this.#waiter.nextEnd(ms)
+    return ms === Infinity ? this.#wait(turn) : this.#waitWithinOuter(turn)
+  }
+
+  async #waitWithinOuter(woken: Promise<void>): Promise<void> {
+    const end = await this.#budget.withinOuter(this.#wait(woken), 'spent')
+    // The abandoned wait would otherwise keep its timer until the deadline.
+    if (end === 'spent') this.#waiter.wakeAll()
   }
 
   /** The holder of the lease may still be quicker than the call's own loader, so the call keeps reading while there is a holder. */

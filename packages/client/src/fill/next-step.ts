@@ -40,6 +40,8 @@ export interface Situation {
   readonly elapsedMs: number
   /** How much longer the call may wait for the cluster. */
   readonly budgetMs: number
+  /** Whether the call runs inside a loader that has no time left for waiting. */
+  readonly isOuterSpent: boolean
 }
 
 export type Step =
@@ -102,12 +104,12 @@ function mayAcquire({ times, readAt, local }: Situation): boolean {
  * earlier load, so it starts its own after a tenth of its timeout. Starting at once would run a loader for every call during an outage.
  * Waiting for the end would fail every late caller of a loader that needs over half of the timeout.
  */
-function untilTurnMs({ times, local, elapsedMs }: Situation): number {
+function untilTurnMs({ times, local, elapsedMs, isOuterSpent }: Situation): number {
   const { running, knownLoads, loaderMs } = local
   if (!times.loadsIfUnavailable) return running.length === 0 ? 0 : Infinity
   const unleased = running.filter(({ name }) => name === 'marked' || name === 'unstored').length
   if (unleased >= FILL_LOADS_MAX || running.some((load) => startedAfter(load, knownLoads))) return Infinity
-  if (unleased === 0) return 0
+  if (unleased === 0 || isOuterSpent) return 0
   const leastMs = times.timeoutMs / FILL_LOADS_MAX
   const expectedMs = FILL_SLOWDOWN * loaderMs
   // If the loader is known to fit into the timeout twice, the caller has time to let the running load end first.

@@ -1,12 +1,14 @@
-// Detects a loader that calls `getOrSet` for the key that it is loading, which would deadlock until the timeout.
+// Finds the loaders that enclose a call. A loader that called `getOrSet` for its own key would deadlock until the timeout.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyName } from '../api/key.ts'
+import type { NestedBudget } from './nested-budget.ts'
 
 /** A running loader. */
 interface Loading {
   readonly client: object
   readonly name: string
+  readonly budget: NestedBudget
   /** The enclosing loader that requested this key, if any. */
   readonly outer: Loading | undefined
   isOver: boolean
@@ -16,14 +18,20 @@ const storage = new AsyncLocalStorage<Loading>()
 let running = 0
 
 /** Runs a key's loader in an async context, so that `checkNotRecursive` can recognize calls made from inside it. */
-export async function whileLoading<T>(client: object, name: string, load: () => Promise<T>): Promise<T> {
-  const loading = { client, name, outer: storage.getStore(), isOver: false }
+export async function whileLoading<T>(
+  client: object,
+  name: string,
+  budget: NestedBudget,
+  load: () => Promise<T>,
+): Promise<T> {
+  const loading = { client, name, budget, outer: storage.getStore(), isOver: false }
   running += 1
   try {
     return await storage.run(loading, load)
   } finally {
     // Background work that the loader started may outlive it, and is then allowed to request the key.
     loading.isOver = true
+    budget.loaderEnded()
     running -= 1
     // Before Node 24, an enabled `AsyncLocalStorage` makes every promise in the process two to three times slower.
     if (running === 0) storage.disable()
@@ -40,6 +48,11 @@ export function checkNotRecursive(client: object, key: Uint8Array): void {
         `the loader of ${JSON.stringify(Buffer.from(key).toString())} calls getOrSet for the same key, and would wait for itself`,
         'query the data source directly in the loader, or use a different key',
       )
+}
+
+/** Returns the budget of the loader, of any client, in which the caller runs; null outside a loader. */
+export function outerBudget(): NestedBudget | null {
+  return running === 0 ? null : (storage.getStore()?.budget ?? null)
 }
 
 /** Whether the caller runs inside a loader of any client. */

@@ -49,7 +49,8 @@ async function reload<V>(
     awayAfterMs: Infinity,
     requestTimeoutMs: fill.times.timeoutMs,
   }
-  const budget = new Budget(scope, times, fill.waiters.runtime.timers)
+  // An enclosing loader does not wait for a revalidation, so the two share no budget.
+  const budget = new Budget(scope, times, fill.waiters.runtime.timers, null)
   const load = new Load({ ...fill, times, prefetched: undefined, waiter, budget, scope })
   const loading = load.withLease(observationOf(fill, seen, null, scope.now), timeout)
   scope.race(loading, () => loaderTimeout(waiter.maxMs)).catch((error: unknown) => load.abort(error))

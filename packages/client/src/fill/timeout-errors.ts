@@ -2,7 +2,8 @@
 import { QuorateError } from '@quorate/protocol'
 
 const HINT =
-  'the timeout covers the loader: give getOrSet a timeout that is longer than its loader takes, up to 60,000 ms'
+  'the timeout covers the loader: give getOrSet a timeout that is longer than its loader takes, up to 60,000 ms, ' +
+  'or set keepLoading, so that the load continues and stores its value for later calls'
 
 /** Returns the error for a caller whose own loader timed out. */
 export function loaderTimeout(timeoutMs: number): QuorateError {

@@ -28,6 +28,7 @@ function stepOf(given: Given): Step {
     readAt: 50,
     elapsedMs: 10,
     budgetMs: 440,
+    isOuterSpent: false,
     local,
     leases,
     ...given,
@@ -53,6 +54,7 @@ test.each<[string, Step['name'], Given]>([
   ['a marker', 'load-without-lease', { found: 'marker', times: strict }],
   ['a marker and an earlier load', 'pause', { found: 'marker', running: [earlier] }],
   ['an outage', 'load-without-lease', { found: 'away', running: [leasedAt(0)] }],
+  ['no time in its loader', 'load-without-lease', { found: 'away', running: [earlier], isOuterSpent: true }],
   ['its turn', 'load-without-lease', { found: 'away', running: [earlier], elapsedMs: 100 }],
 ])('with %s, the next step of a call is %s', (_, name, given) => {
   expect(stepOf(given)).toEqual({ name })

@@ -1,0 +1,92 @@
+// The calls inside a loader share its time for a slow cluster (docs/correctness.md, rule 47).
+import * as fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Cache } from '../../src/index.ts'
+import { inVirtualTime, setRoundTrip, sleep, slow } from '../support/loaders.ts'
+import { ending } from '../support/scripted.ts'
+
+const row = () => 'row'
+
+async function loadRows(cache: Cache, count: number, prefix = 'row'): Promise<void> {
+  for (let index = 0; index < count; index += 1) await cache.getOrSet(`${prefix}:${index}`, row)
+}
+
+test('a loader that needs half of the timeout ends in time, however its calls are nested', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.integer({ min: 26, max: 2_000 }), fc.boolean(), (roundTripMs, isParallel) =>
+      inVirtualTime(async ({ cluster, cache, other }) => {
+        setRoundTrip(cluster, roundTripMs)
+        const part = (key: string) => other.getOrSet(key, () => loadRows(cache, 3, key).then(row))
+        const page = async () => {
+          const parts = isParallel
+            ? await Promise.all([part('a'), part('b')])
+            : [await part('a'), await part('b')]
+          await sleep(cluster, 2_500)
+          return parts
+        }
+        expect(await cache.getOrSet('page', page)).toEqual(['row', 'row'])
+      }),
+    ),
+    {
+      numRuns: 10,
+      examples: [
+        [150, false],
+        [600, true],
+      ],
+    },
+  )
+})
+
+test('parallel waits count once', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    setRoundTrip(cluster, 200)
+    const keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j']
+    await cache.getOrSet('page', () => Promise.all(keys.map((key) => cache.getOrSet(key, row))))
+    expect((await cache.getMany(keys)).size).toBe(keys.length)
+  }))
+
+test('on a healthy cluster, the last of many inner calls still stores and hits', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    setRoundTrip(cluster, 6)
+    const page = () => loadRows(cache, 200).then(() => cache.getOrSet('row:199', () => 'loaded again'))
+    expect(await cache.getOrSet('page', page)).toBe('row')
+  }))
+
+test('once the budget is spent, only an inner call with whenAway fail waits for the cluster', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('key', 'cached')
+    setRoundTrip(cluster, 600)
+    const page = async () => {
+      await loadRows(cache, 2)
+      return [await cache.getOrSet('key', row), await cache.getOrSet('key', row, { whenAway: 'fail' })]
+    }
+    expect(await cache.getOrSet('page', page)).toEqual(['row', 'cached'])
+  }))
+
+test('work that outlives its loader is not limited', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('key', 'cached')
+    setRoundTrip(cluster, 1_000)
+    let inner: Promise<string> | undefined
+    await cache.getOrSet('page', () => void (inner = cache.getOrSet('key', row)))
+    expect(await inner).toBe('cached')
+  }))
+
+test('a load that keepLoading continues after the deadline uses the cluster again', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    await cache.set('key', 'cached')
+    setRoundTrip(cluster, 600)
+    let loading: Promise<string> | undefined
+    const page = async () => {
+      await Promise.all([loadRows(cache, 2), sleep(cluster, 5_000)])
+      return cache.getOrSet('key', row)
+    }
+    await ending(cache.getOrSet('page', () => (loading = page()), { keepLoading: '1m' }))
+    expect(await loading).toBe('cached')
+  }))
+
+test('the hint for a slow loader names keepLoading', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const call = cache.getOrSet('key', slow(cluster, 'row', 200).loader, { timeout: 100 })
+    await expect(call).rejects.toHaveProperty('hint', expect.stringContaining('keepLoading'))
+  }))

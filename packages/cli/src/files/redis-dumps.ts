@@ -5,8 +5,14 @@ import { textOf } from './fields.ts'
 type Members = Readonly<Record<string, unknown>>
 
 const COLLECTION_TYPES = new Set(['hash', 'list', 'set', 'zset', 'stream'])
-/** The last two are the types of the modules RedisJSON and RedisTimeSeries. */
-const REDIS_TYPES = new Set([...COLLECTION_TYPES, 'string', 'rejson-rl', 'tsdb-type'])
+/** The types of RedisJSON and RedisTimeSeries, as Redis and some versions of RIOT spell them. */
+const MODULE_TYPES = new Set(['ReJSON-RL', 'TSDB-TYPE', 'JSON', 'TIMESERIES'])
+const REDIS_TYPES = new Set(
+  [...COLLECTION_TYPES, ...MODULE_TYPES, 'string'].map((type) => type.toLowerCase()),
+)
+const RIOT_MEMBERS = new Set(
+  'key type value ttl absoluteTTL mem memoryUsage time timestamp event operation'.split(' '),
+)
 const ADVICE = 'use "quorate copy" with the running Redis'
 
 /** @throws InvalidEntryError if the line was dumped from a database other than 0. */
@@ -18,9 +24,13 @@ export function refuseOtherDatabase(members: Members): void {
     )
 }
 
-/** @throws InvalidEntryError if the line is a dumped collection. */
+/** @throws InvalidEntryError if the line is a dumped collection, or has the type of a module. */
 export function refuseDumpedCollection(members: Members): void {
   const type = dumpedTypeOf(members)
+  if (type !== '' && MODULE_TYPES.has(textOf(members['type'])))
+    throw new InvalidEntryError(
+      `the line has the type "${textOf(members['type'])}" of a Redis module, which Quorate lacks; to import its value as a string, remove "type"`,
+    )
   if (COLLECTION_TYPES.has(type) && typeof members['value'] === 'object')
     throw new InvalidEntryError(
       `the line holds a Redis ${type}, which an import would turn into a string; ${ADVICE}`,
@@ -29,9 +39,14 @@ export function refuseDumpedCollection(members: Members): void {
 
 /**
  * Returns the type of a dumped line in lower case, or an empty string for any other line. An application's own rows can have a `type` such
- * as `list`, so a line must also have a second member that these tools write.
+ * as `list`, so a line must have a second member that these tools write, or only members of RIOT. Some versions of RIOT write `ttl` as a
+ * date, and omit it if the key does not expire.
  */
-function dumpedTypeOf({ type, ttl, db, event }: Members): string {
-  const isDumped = typeof ttl === 'number' || typeof db === 'number' || event === 'scan'
-  return isDumped && typeof type === 'string' ? type.toLowerCase() : ''
+function dumpedTypeOf(members: Members): string {
+  const { type, ttl, db, event } = members
+  if (typeof type !== 'string') return ''
+  const hasRiotTtl = ttl === undefined || (typeof ttl === 'string' && ttl.endsWith('Z'))
+  const isRiot = hasRiotTtl && Object.keys(members).every((name) => RIOT_MEMBERS.has(name))
+  const isDumped = isRiot || typeof ttl === 'number' || typeof db === 'number' || event === 'scan'
+  return isDumped ? type.toLowerCase() : ''
 }

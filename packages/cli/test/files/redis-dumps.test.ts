@@ -11,6 +11,8 @@ async function importLines(lines: object[], ...flags: string[]) {
 test.each([
   { type: 'HASH', ttl: -1, value: { name: 'Ada' } },
   { type: 'list', ttl: 1_893_456_000_000, value: ['a'] },
+  { type: 'hash', value: { name: 'Ada' } },
+  { type: 'list', ttl: '2030-01-01T00:00:00Z', memoryUsage: 72, value: ['a'] },
   { type: 'set', db: 0, value: ['a'] },
   { type: 'zset', ttl: -1, value: [{ value: 'a', score: 1 }] },
   { type: 'stream', event: 'scan', timestamp: 1, value: [{ id: '1-0', body: { a: 'b' } }] },
@@ -19,6 +21,16 @@ test.each([
   expect([code, [...kept.keys()]]).toEqual([1, ['text']])
   expect(err).toContain(`a Redis ${line.type.toLowerCase()}`)
   expect(err).toContain('quorate copy')
+})
+
+test.each([
+  { type: 'ReJSON-RL', value: '{"a":1}' },
+  { type: 'JSON', ttl: -1, value: '{"a":1}' },
+  { type: 'TSDB-TYPE', ttl: -1, value: [{ timestamp: 1, value: 2 }] },
+])('an import refuses the module type $type', async (line) => {
+  const { code, err, kept } = await importLines([line])
+  expect([code, kept.size]).toEqual([1, 0])
+  expect(err).toContain('of a Redis module')
 })
 
 test('--except leaves out a dumped collection without a refusal', async () => {
@@ -36,7 +48,8 @@ test.each([
 })
 
 test.each([
-  { type: 'list', value: ['milk'] },
+  { type: 'list', owner: 'Ada', value: ['milk'] },
+  { type: 'json', value: {} },
   { type: 'set', ttl: '1h', value: { pieces: 3 } },
   { type: 'hash', ttl: -1, value: '9f86d081' },
   { type: 'product', ttl: -1, value: {} },

@@ -27,7 +27,12 @@ const TLS_VARIABLES = {
 export async function connectFromHere(
   environment: Environment,
   endpoints: readonly string[],
-  { members = [], ...options }: ConnectOptions & KnownMembers,
+  // Commands pass the options of their calls, but `connect` takes no signal and would warn of it.
+  {
+    members = [],
+    signal: _signal,
+    ...options
+  }: ConnectOptions & KnownMembers & { readonly signal?: unknown },
 ): Promise<Cache> {
   const { tls, token = null, ...others } = options
   const flags = ownNodeIn(environment)

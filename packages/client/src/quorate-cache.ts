@@ -6,7 +6,7 @@ import type { Admin } from './api/admin.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import type { Duration } from './api/duration.ts'
-import { warnOfIgnoredTags, warnOfMisspelledOptions } from './api/foreign-options.ts'
+import { warnOfIgnoredTags, warnOfMisspelledOptions, warnOfUnknownOptions } from './api/foreign-options.ts'
 import type { GetOrSetOptions, LoadContext, Loader } from './api/get-or-set-options.ts'
 import { keyBytes, keyName } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -304,7 +304,8 @@ export class QuorateCache extends RawCache implements Cache {
   keyspace<V>(prefix: string, options: KeyspaceOptions<Duration> = {}): Keyspace<V> {
     checkedPrefix(prefix)
     const { consistency, near = true, frozen = false, tags, tagScope } = options
-    const ttl = ttlOf(options) || undefined
+    warnOfUnknownOptions(options, 'keyspace')
+    const ttl = ttlOf({ ttl: options.ttl }) || undefined
     const inherited = this.#options.retryInvalidations
     // The entries of another scope may lack the client's overflow tag.
     const isSameScope = tagScope === undefined || tagScope === this.#options.tagScope.name

@@ -1,6 +1,7 @@
 // Warns of misspelled names, and of other libraries' options. They are not errors, because programs that pass them must keep working.
 import { closestMatch } from '@quorate/protocol'
-import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS } from './known-names.ts'
+import { intendedOption } from './intended-option.ts'
+import { CALL_OPTIONS, CONNECT_OPTIONS, EVENTS, KEYSPACE_OPTIONS } from './known-names.ts'
 
 /** Maps the options of node-redis, Upstash, Deno KV, Workers KV, node-cache, lru-cache, cachified and Bentocache to those here. */
 const counterparts = new Map(
@@ -26,7 +27,7 @@ const NAME_LENGTH_MAX = 64
 /** The unknown names whose nearest name has been searched for. */
 const examined = new Set<string>()
 
-/** The mistakes that this process has reported: at most the names above, three operations, and the types that are not objects. */
+/** The mistakes that this process has reported: at most the listed and the examined names, three operations, and the types that are not objects. */
 const reported = new Set<string>()
 
 /** Warns once per process of each mistake in the options of a write. Correct options cause no allocation. */
@@ -45,11 +46,10 @@ export function warnOfForeignOptions(options: unknown): void {
     if (unsupported.has(name) && given[name] !== undefined)
       warnOnce(name, `Quorate ignores the option "${name}", and has none like it`)
     const own = counterparts.get(name)
-    if (own === undefined) warnIfMisspelled(name, CALL_OPTIONS)
+    if (own === undefined) warnIfMisspelled(name)
     // An object with both names is meant for several libraries, or for reads too.
     if (own === undefined || given[name] === undefined || given[own] !== undefined) continue
-    const unit = timeOptions.has(own) ? ", in ms or as in '10m'" : ''
-    warnOnce(name, `Quorate ignores the option "${name}": use "${own}"${unit}`)
+    warnOnce(name, `Quorate ignores the option "${name}": ${adviceToUse(own)}`)
   }
 }
 
@@ -59,10 +59,38 @@ export function warnOfIgnoredTags(options: object, operation: 'incr' | 'update' 
   warnOnce(operation, `Quorate ignores the option "tags" in ${operation}: use set, setMany or getOrSet`)
 }
 
-/** Warns once per process of each option that resembles one of `known`. Other fields may be the application's own. */
-export function warnOfMisspelledOptions(options: unknown, known: ReadonlySet<string> = CALL_OPTIONS): void {
+/** Warns once per process of each field that resembles an option. Other fields may be the application's own. */
+export function warnOfMisspelledOptions(options: unknown): void {
   if (typeof options !== 'object') return
-  for (const name in options) if (!CALL_OPTIONS.has(name)) warnIfMisspelled(name, known)
+  for (const name in options) if (!CALL_OPTIONS.has(name)) warnIfMisspelled(name)
+}
+
+/** Warns once per process of every field that `call` ignores. The warning omits the value, which may be a password. */
+export function warnOfUnknownOptions(options: unknown, call: 'connect' | 'keyspace'): void {
+  if (typeof options !== 'object') {
+    if (call === 'keyspace') warnOfForeignOptions(options)
+    return
+  }
+  const known = call === 'connect' ? CONNECT_OPTIONS : KEYSPACE_OPTIONS
+  const given = options as Readonly<Record<string, unknown>>
+  for (const name in given) {
+    if (known.has(name) || given[name] === undefined || !markExamined(`${call} ${name}`)) continue
+    const advice = adviceFor(name, known) ?? `the options of ${call} are ${[...known].join(', ')}`
+    warnOnce(`${call} ${name}`, `Quorate ignores the option "${name}": ${advice}`)
+  }
+}
+
+function adviceFor(name: string, known: ReadonlySet<string>): string | null {
+  // An option of another call is misplaced, not misspelled: `ttl` does not stand for `tls`.
+  if (CALL_OPTIONS.has(name) || CONNECT_OPTIONS.has(name)) return null
+  const own = counterparts.get(name)
+  if (own !== undefined) return known.has(own) ? adviceToUse(own) : null
+  const nearest = intendedOption(name, known)
+  return nearest === null ? null : `did you mean "${nearest}"?`
+}
+
+function adviceToUse(own: string): string {
+  return `use "${own}"${timeOptions.has(own) ? ", in ms or as in '10m'" : ''}`
 }
 
 export function warnOfUnknownEvent(type: unknown): void {
@@ -72,14 +100,9 @@ export function warnOfUnknownEvent(type: unknown): void {
   warnOnce(`event ${type}`, `Quorate never emits the event "${type}": ${advice}`)
 }
 
-function warnIfMisspelled(name: string, known: ReadonlySet<string>): void {
+function warnIfMisspelled(name: string): void {
   if (CONNECT_OPTIONS.has(name) || !markExamined(name)) return
-  // Short words are near many others, as `id` is near `op`. A misspelling rarely changes the first letter.
-  const initial = name.charAt(0).toLowerCase()
-  const nearest = closestMatch(
-    name,
-    [...known].filter((own) => own.startsWith(initial)),
-  )
+  const nearest = intendedOption(name, CALL_OPTIONS)
   if (nearest === null) return
   warnOnce(name, `Quorate ignores the option "${name}": did you mean "${nearest}"?`)
 }

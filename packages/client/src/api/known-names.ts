@@ -112,6 +112,19 @@ export const CONNECT_OPTIONS: ReadonlySet<string> = namesOf<ConnectOptions>({
   token: true,
 })
 
+export const KEYSPACE_OPTIONS: ReadonlySet<string> = namesOf<KeyspaceOptions>({
+  ttl: true,
+  tags: true,
+  bytes: true,
+  classes: true,
+  codec: true,
+  consistency: true,
+  frozen: true,
+  near: true,
+  retryInvalidations: true,
+  tagScope: true,
+})
+
 export const EVENTS: ReadonlySet<string> = namesOf<ClientEvents>({
   away: true,
   back: true,

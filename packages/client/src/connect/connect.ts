@@ -4,8 +4,7 @@ import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache } from '../api/cache.ts'
 import type { Duration } from '../api/duration.ts'
-import { warnOfMisspelledOptions } from '../api/foreign-options.ts'
-import { CONNECT_OPTIONS } from '../api/known-names.ts'
+import { warnOfUnknownOptions } from '../api/foreign-options.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { checkedConsistency } from '../api/read-options.ts'
 import { checkedRetryInvalidations, checkedTagScope } from '../api/tags.ts'
@@ -78,7 +77,7 @@ async function connectTo(
   { addresses, ...wanted }: ConnectTarget,
   options: ConnectOptions<Duration>,
 ): Promise<Cache> {
-  warnOfMisspelledOptions(options, CONNECT_OPTIONS)
+  warnOfUnknownOptions(options, 'connect')
   const topology = new Topology(addresses)
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const events = new Events()

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { Cache } from '../../src/index.ts'
+import { type Cache, connect } from '../../src/index.ts'
 import { createScripted } from '../support/scripted.ts'
 
 async function warningsOf(call: (cache: Cache) => Promise<unknown>): Promise<unknown[]> {
@@ -33,9 +33,58 @@ test.each<[string, (cache: Cache) => Promise<unknown>]>([
   ['"ifversion": did you mean "ifVersion"', (cache) => cache.del('key', { ifversion: 1 } as never)],
   ['"frozn": did you mean "frozen"', (cache) => cache.keyspace('k', { frozn: true } as never).get('ey')],
   ['"awy": did you mean "away"', (cache) => Promise.resolve(cache.on('awy' as never, () => {}))],
+  ['"expire": did you mean "ttl"', (cache) => cache.set('key', 1, { expire: 1 } as never)],
+  ['"timeoutMs": did you mean "timeout"', (cache) => cache.set('key', 1, { timeoutMs: 1 } as never)],
+  ['"cacheTags": did you mean "tags"', (cache) => cache.set('key', 1, { cacheTags: 1 } as never)],
+  ['"rags": did you mean "tags"', (cache) => cache.set('key', 1, { rags: 1 } as never)],
+  ['"ofAbsent": did you mean "ifAbsent"', (cache) => cache.set('key', 1, { ofAbsent: 1 } as never)],
+  ['"colour": the options of keyspace', (cache) => cache.keyspace('k', { colour: 1 } as never).get('ey')],
+  [
+    '"whenAway": the options of keyspace',
+    (cache) => cache.keyspace('k', { whenAway: 'load' } as never).get('ey'),
+  ],
   ['a number in place of the options', (cache) => cache.getOrSet('key', () => 1, 50 as never)],
 ])('a call with a misplaced option succeeds, and warns once: %s', async (message, call) => {
   expect(await warningsOf(call)).toEqual([expect.stringContaining(message)])
+})
+
+test.each<[string, (cache: Cache, options: never) => unknown]>([
+  ['holdr', (cache, options) => cache.lock('job', options, () => 1)],
+  ['cots', (cache, options) => cache.limit('key', options)],
+  ['curent', (cache, options) => cache.watch({ key: 'key' }, options)],
+  ['signl', (cache, options) => cache.admin.view(options)],
+])('lock, limit, watch and admin warn of a misspelled option, even if they fail: %s', async (name, call) => {
+  const options = { [name]: 1, signal: AbortSignal.abort() } as never
+  const warnings = await warningsOf((cache) =>
+    Promise.allSettled([Promise.resolve().then(() => call(cache, options))]),
+  )
+  expect(warnings).toEqual([expect.stringContaining(`"${name}": did you mean`)])
+})
+
+test.each([
+  ['password', 'the options of connect are'],
+  ['ttl', 'the options of connect are'],
+  ['tokn', 'did you mean "token"'],
+])('connect warns once of %s, without its value', async (name, advice) => {
+  const { cluster } = await createScripted()
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  onTestFinished(() => warn.mockRestore())
+  const options = { runtime: cluster.runtime, [name]: 'secret', unset: undefined }
+  await cluster.time.until(
+    Promise.all([connect(cluster.addresses, options), connect(cluster.addresses, options)]),
+  )
+  expect(warn.mock.calls.map(([message]) => message)).toEqual([
+    expect.stringContaining(`"${name}": ${advice}`),
+  ])
+  expect(JSON.stringify(warn.mock.calls)).not.toContain('secret')
+})
+
+test('a client checks only a sample of its later reads', async () => {
+  const warnings = await warningsOf((cache) => {
+    const read = (length: number, options: object) => Array.from({ length }, () => cache.get('key', options))
+    return Promise.all([...read(100, {}), ...read(1, { maxAg: 1 }), ...read(500, { consistncy: 1 })])
+  })
+  expect(warnings).toEqual([expect.stringContaining('"consistncy"')])
 })
 
 test('options that include the right name, or the application’s own fields, cause no warning', async () => {
@@ -44,7 +93,16 @@ test('options that include the right name, or the application’s own fields, ca
 })
 
 test('one object with the options of several calls causes no warning', async () => {
-  const options = { ttl: 1_000, timeout: 1_000, tls: false, token: 'secret', lease: 100, id: 1 }
+  const options = {
+    ttl: 1_000,
+    timeout: 1_000,
+    tls: false,
+    token: 'secret',
+    lease: 100,
+    id: 1,
+    host: 'a',
+    flags: 1,
+  }
   expect(
     await warningsOf((cache) => cache.set('key', 1, options).then(() => cache.get('key', options))),
   ).toEqual([])

@@ -45,7 +45,7 @@ export async function createScripted(options: FakeClusterOptions & ConnectOption
     connect(cluster.addresses, {
       runtime: cluster.runtime,
       observer: (event) => events.push(event),
-      ...options,
+      ...Object.fromEntries(Object.entries(options).filter(([name]) => CONNECT_OPTIONS.has(name))),
     }),
   )
   // From here on the leader is known and a session is open, so only what the test says happens.

@@ -189,6 +189,7 @@ export const longUnitTests: readonly string[] = [
   'commands/test/large-work.test.ts',
   'harness/test/end-to-end/clients-of-moving-slots.test.ts',
   'harness/test/end-to-end/drain.test.ts',
+  'harness/test/end-to-end/nested-loads.test.ts',
   'harness/test/simulation/virtual-lab.test.ts',
   'linearizability/test/minimise.test.ts',
   'node/test/control/hosting/node-removal.test.ts',

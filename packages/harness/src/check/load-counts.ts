@@ -4,6 +4,7 @@ import {
   describeCall,
   describeLoad,
   isLeased,
+  isWithinOuterBudget,
   type KeyHistory,
   type LoaderRun,
   type LoadHistory,
@@ -39,6 +40,7 @@ function whyNeedless(
   load: LoaderRun,
   other: LoaderRun,
 ): string | null {
+  if (![load, other].every(({ call, fromMs }) => isWithinOuterBudget(history, call, fromMs))) return null
   // A call that began before the other load may have seen an earlier lease end without a value, and then waits no longer.
   if (other !== key.loads[0] && !(isLeased(history, other) && load.call.fromMs > other.fromMs)) return null
   const isOverdue = load.fromMs >= other.fromMs + history.timeoutMs - SETTLE_MS

@@ -2,7 +2,7 @@
 //
 // A call whose loader needs at most half of the timeout gets a value or a loader's error. A timeout is excused only if a single other load
 // took the time that the call needed for its loader, or for a later load of its client that it shares. A load excuses nothing once the
-// call's client has seen it run for a whole timeout.
+// call's client has seen it run for a whole timeout. A call is also excused if another load was in the way of one of its nested calls.
 import {
   describeCall,
   type Interval,
@@ -36,7 +36,7 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
   // A call that times out during a request has the code of that request, such as NO_LEADER.
   if (toMs - fromMs < timeoutMs - TIMER_SLACK_MS)
     return `${describeCall(key, call)} failed early with ${outcome.code}`
-  if (!isPromised(history, call)) return null
+  if (!isPromised(history, call) || hasNestedWait(history, call)) return null
   const slowest = slowestMs(history, fromMs, toMs)
   // A call that has seen a lease cannot know that its next read will be slow, so it may give up on the cluster a second `awayAfter` later.
   const sawLease = key.leaseReads.some((read) => read.call === call)
@@ -63,6 +63,17 @@ export function checkAwayAfter(history: LoadHistory, key: KeyHistory, call: Load
   if (loadsSeenBy(history, key, call).some((seen) => overlaps(seen, fromMs, fromMs + waitedMs))) return null
   return `${describeCall(key, call)} waited ${waitedMs.toFixed(0)} ms for the cluster, with an awayAfter of ${awayAfterMs} ms`
 }
+
+/** Returns whether a call in the loader of `outer`, at any depth, may have waited for another load. */
+const hasNestedWait = (history: LoadHistory, outer: LoadCall): boolean =>
+  history.keys.some((key) =>
+    key.calls.some(
+      (call) =>
+        call.outer === outer &&
+        (longestWaitMs(history, key, call, Math.min(call.toMs, outer.toMs)) !== null ||
+          hasNestedWait(history, call)),
+    ),
+  )
 
 /** Another load, from the first time that a client saw it until the last. */
 interface SeenLoad extends Interval {

@@ -6,7 +6,7 @@ export interface Interval {
   toMs: number
 }
 
-/** What a loader does unless it is aborted. `afterMs` is Infinity for a loader that hangs. */
+/** What a loader does unless it is aborted. `afterMs` is Infinity for a loader that hangs. It includes nested loaders. */
 export interface LoaderPlan {
   readonly ends: 'value' | 'nothing' | 'error'
   readonly afterMs: number
@@ -17,6 +17,8 @@ export interface LoadCall extends Interval {
   readonly client: string
   readonly loader: LoaderPlan
   readonly awayAfterMs?: number | undefined
+  /** The call whose loader made this call. */
+  readonly outer?: LoadCall | undefined
   outcome?: CallOutcome
 }
 
@@ -107,8 +109,14 @@ export const wasQuick = (history: LoadHistory, fromMs: number, toMs: number): bo
 export const SETTLE_MS: number = PROBE_PAUSE_MS + 4 * QUICK_MS
 
 /** Returns whether the call certainly still waited for the cluster at this time, and so used an answer that arrived then. */
-export const isWithinBudget = ({ timeoutMs }: LoadHistory, call: LoadCall, atMs: number): boolean =>
-  atMs < call.toMs && atMs - call.fromMs < 0.9 * (call.awayAfterMs ?? timeoutMs / 3)
+export const isWithinBudget = (history: LoadHistory, call: LoadCall, atMs: number): boolean =>
+  atMs < call.toMs &&
+  atMs - call.fromMs < 0.9 * (call.awayAfterMs ?? history.timeoutMs / 3) &&
+  isWithinOuterBudget(history, call, atMs)
+
+/** A nested call may give up on the cluster as soon as an enclosing call has waited long enough. */
+export const isWithinOuterBudget = (history: LoadHistory, { outer }: LoadCall, atMs: number): boolean =>
+  outer === undefined || isWithinBudget(history, outer, atMs)
 
 /** Returns whether the load certainly ran under its lease. A call that runs out of time for the cluster gives its lease back. */
 export const isLeased = (history: LoadHistory, { hasLease, fromMs, call }: LoaderRun): boolean =>

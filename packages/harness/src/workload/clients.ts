@@ -1,5 +1,6 @@
 // The load driver of all workloads: a group of clients, each repeating a step until the workload ends. A `ClientWorld`, real or simulated,
 // supplies the processes in which they run.
+import { AsyncResource } from 'node:async_hooks'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../seeded-random.ts'
 import { type BurstOptions, Bursts } from './bursts.ts'
@@ -238,7 +239,10 @@ export class ClientGroup implements Clients {
       random: client.process.random,
       run: (operation, execute) => this.#run(client, name, operation, execute),
       record: (operation) => this.#record(operation),
-      crashAfter: (delayMs) => this.#reportFailureOf(this.#crashAfter(client, delayMs)),
+      // A loader may call this. The next client must not inherit that loader's async context, or all its calls would count as nested.
+      crashAfter: AsyncResource.bind((delayMs: number) =>
+        this.#reportFailureOf(this.#crashAfter(client, delayMs)),
+      ),
     }
   }
 

@@ -8,7 +8,9 @@ const HALF_MS = TIMEOUT_MS / 2
 /** Returns the loader of a row's next call. `loads` is the number of the row's loads so far. */
 type Loaders = (random: SeededRandom, loads: number) => LoaderPlan
 
-const quickMs = (random: SeededRandom): number => random.between(1, 30)
+export const QUICK_LOADER_MS_MAX = 30
+
+const quickMs = (random: SeededRandom): number => random.between(1, QUICK_LOADER_MS_MAX)
 /** A quarter of the slow loaders need the most that the promise allows. */
 const slowMs = (random: SeededRandom): number =>
   random.chance(0.25) ? HALF_MS : random.between(100, HALF_MS)

@@ -3,7 +3,7 @@ import type { Keyspace, LoadContext, OperationEvent } from '@quorate/client'
 import { isPlaceholder, PLACEHOLDER_MARK, QuorateError } from '@quorate/protocol'
 import type { CallOutcome, KeyHistory, LoadCall, LoaderRun, Probe } from '../check/load-history.ts'
 import { cacheOf } from './cache-of.ts'
-import { loadersOf, type RowPlan, TIMEOUT_MS } from './load-plan.ts'
+import { loadersOf, QUICK_LOADER_MS_MAX, type RowPlan, TIMEOUT_MS } from './load-plan.ts'
 import type { Worker } from './worker.ts'
 
 /** All entries share one slot and all tag state another, so that two probes measure every shard that a call needs. */
@@ -16,6 +16,8 @@ const AWAY_AFTER_MS = 250
 const AWAY_AFTER_PROBABILITY = 0.2
 /** The probability that a client crashes during a load with a lease. */
 const CRASH_PROBABILITY = 0.03
+/** Rule 47 counts waits of up to a 200th of the timeout as the loader's own time. A nested call waits for up to four requests. */
+const QUICK_WAITS_MS = (4 * TIMEOUT_MS) / 200
 
 class LoaderError extends Error {
   readonly load: LoaderRun
@@ -24,6 +26,24 @@ class LoaderError extends Error {
     super('the loader failed')
     this.load = load
   }
+}
+
+/** The calls that a loader makes before its own query. Their rows must be of the kind `quick`. */
+export interface Nesting {
+  readonly isParallel: boolean
+  readonly reads: readonly { readonly row: LoadRow; readonly nesting?: Nesting | undefined }[]
+}
+
+/** Returns the longest time of the nested calls that counts as their outer loader's own. */
+function nestedMs(nesting: Nesting | undefined): number {
+  if (nesting === undefined) return 0
+  const times = nesting.reads.map((read) => QUICK_LOADER_MS_MAX + QUICK_WAITS_MS + nestedMs(read.nesting))
+  return nesting.isParallel ? Math.max(...times) : times.reduce((sum, ms) => sum + ms, 0)
+}
+
+async function readNested(worker: Worker, { isParallel, reads }: Nesting, outer: LoadCall): Promise<void> {
+  if (isParallel) await Promise.all(reads.map(({ row, nesting }) => row.read(worker, nesting, outer)))
+  else for (const { row, nesting } of reads) await row.read(worker, nesting, outer)
 }
 
 export class LoadRow {
@@ -57,17 +77,19 @@ export class LoadRow {
     }
   }
 
-  async read(worker: Worker): Promise<void> {
+  async read(worker: Worker, nesting?: Nesting, outer?: LoadCall): Promise<void> {
     const { name: client, clock, random } = worker
+    const { ends, afterMs } = loadersOf[this.plan.kind](random, this.history.loads.length)
     const call: LoadCall = {
       client,
-      loader: loadersOf[this.plan.kind](random, this.history.loads.length),
+      outer,
+      loader: { ends, afterMs: Math.max(afterMs, nestedMs(nesting)) },
       awayAfterMs: random.chance(AWAY_AFTER_PROBABILITY) ? AWAY_AFTER_MS : undefined,
       fromMs: clock.nowMs(),
       toMs: Infinity,
     }
     this.history.calls.push(call)
-    const outcome = await this.#getOrSet(worker, call)
+    const outcome = await this.#getOrSet(worker, call, nesting)
     if (worker.host?.isKilled === true) return
     call.outcome = outcome
     call.toMs = clock.nowMs()
@@ -80,7 +102,7 @@ export class LoadRow {
     for (const load of loads) if (load.call.client === client) load.toMs = Math.min(load.toMs, atMs)
   }
 
-  async #getOrSet(worker: Worker, call: LoadCall): Promise<CallOutcome> {
+  async #getOrSet(worker: Worker, call: LoadCall, nesting: Nesting | undefined): Promise<CallOutcome> {
     const { key, ttlMs, hasStaleIfError, loads } = this.history
     const { tagging } = this.plan
     let hasLease = false
@@ -94,7 +116,7 @@ export class LoadRow {
     }
     // The client looks for the word `tag` in a loader's source, so the loader of the other rows must not contain it.
     const plain = ({ signal }: LoadContext): Promise<number | undefined> =>
-      this.#load(worker, call, hasLease, signal)
+      this.#load(worker, call, { hasLease, signal, nesting })
     const adding = async (context: LoadContext): Promise<number | undefined> => {
       const value = await plain(context)
       context.tag(TAG)
@@ -125,8 +147,7 @@ export class LoadRow {
   async #load(
     worker: Worker,
     call: LoadCall,
-    hasLease: boolean,
-    signal: AbortSignal,
+    { hasLease, signal, nesting }: { hasLease: boolean; signal: AbortSignal; nesting: Nesting | undefined },
   ): Promise<number | undefined> {
     const { clock, random } = worker
     const { ends, afterMs } = call.loader
@@ -136,7 +157,8 @@ export class LoadRow {
     signal.addEventListener('abort', end)
     if (hasLease && random.chance(CRASH_PROBABILITY))
       worker.crashAfter(random.between(0, Math.min(afterMs, TIMEOUT_MS)))
-    await (afterMs === Infinity ? new Promise(() => {}) : clock.sleep(afterMs))
+    if (nesting !== undefined) await readNested(worker, nesting, call)
+    await (afterMs === Infinity ? new Promise(() => {}) : clock.sleep(afterMs - nestedMs(nesting)))
     end()
     if (ends === 'error') throw new LoaderError(load)
     return ends === 'value' ? index : undefined

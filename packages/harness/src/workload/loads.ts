@@ -2,7 +2,8 @@
 //
 // The run has rounds. Each round has new rows, whose loaders are quick, slow, hung, failing or empty, and a cluster that is healthy, slow,
 // starting or away for some or all clients. The run's faults come on top. Calls arrive whether or not earlier ones have ended, as the
-// requests of a service do. Each client also probes the cluster, so that check/loads.ts knows when the cluster was quick.
+// requests of a service do. Each client also probes the cluster, so that check/loads.ts knows when the cluster was quick. Some
+// loaders call `getOrSet` themselves, as the loader of a page does for its rows.
 import { isPromised, TIMER_SLACK_MS } from '../check/load-deadlines.ts'
 import { type LoadHistory, type Probe, PROBE_PAUSE_MS, wasQuick } from '../check/load-history.ts'
 import { isExpired } from '../check/load-results.ts'
@@ -10,7 +11,7 @@ import { checkLoads } from '../check/loads.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { FaultHandle } from '../lab/network.ts'
 import { deal, drawRoundTripMs, drawRow, REACHES, ROW_KINDS, type RowKind, TIMEOUT_MS } from './load-plan.ts'
-import { ENTRY_PREFIX, LoadRow, SCOPE_PREFIX } from './load-row.ts'
+import { ENTRY_PREFIX, LoadRow, type Nesting, SCOPE_PREFIX } from './load-row.ts'
 import type { Worker } from './worker.ts'
 import { requireCoverage, type Tally, type Workload, type WorkloadContext } from './workload.ts'
 
@@ -21,6 +22,8 @@ const ROWS_PER_ROUND = 3
 const GAP_MS_MAX = 160
 /** The probability that a call reads a row of its own, so that no other load can excuse its timeout. */
 const SOLE_PROBABILITY = 0.08
+/** The probability that a client also makes a call with nested calls. */
+const NESTING_PROBABILITY = 0.08
 /** The probability of a burst of calls, which exceeds the limit of loads without a lease. */
 const BURST_PROBABILITY = 0.01
 const BURST_CALLS = 12
@@ -75,6 +78,8 @@ class LoadRun {
   readonly #clients = new Map<Worker, Client>()
   readonly #errors: unknown[] = []
   readonly #loops: Promise<unknown>
+  /** The nested calls of a round share this row, so that they meet hits, changes and the loads of other calls. */
+  #nestedRow: LoadRow | null = null
   #roundRows: readonly LoadRow[] = []
   /** Impairs a client that starts during an outage. Null while there is none. */
   #impairNewClient: ((host: ClientHost) => void) | null = null
@@ -97,6 +102,7 @@ class LoadRun {
       else
         for (let left = random.chance(BURST_PROBABILITY) ? BURST_CALLS : 1; left > 0; left -= 1)
           this.#track(client, row.read(worker))
+      if (random.chance(NESTING_PROBABILITY)) this.#track(client, this.#readWithNesting(worker))
     }
     await clock.sleep(random.between(1, GAP_MS_MAX))
   }
@@ -138,11 +144,27 @@ class LoadRun {
     return row
   }
 
+  async #readWithNesting(worker: Worker): Promise<void> {
+    const { random } = worker
+    const shared = (this.#nestedRow ??= this.#newRow('quick'))
+    const draw = (depth: number): Nesting => ({
+      isParallel: random.chance(0.3),
+      reads: Array.from({ length: 1 + random.below(3) }, () =>
+        random.chance(0.35)
+          ? { row: shared }
+          : { row: this.#newRow('quick'), nesting: depth > 1 ? draw(depth - 1) : undefined },
+      ),
+    })
+    await this.#newRow('slow').read(worker, draw(random.pick([1, 1, 2])))
+    if (random.chance(0.3)) await shared.change(worker)
+  }
+
   async #runRounds(): Promise<void> {
     const { random } = this.#context
     const [kinds, reaches] = [deal(ROW_KINDS, random), deal(REACHES, random)]
     while (!this.#isStopped) {
       this.#roundRows = Array.from({ length: ROWS_PER_ROUND }, () => this.#newRow(kinds.next().value))
+      this.#nestedRow = null
       const reach = reaches.next().value
       const healthyMs = reach === 'healthy' ? ROUND_MS : random.pick([0, random.between(0, TIMEOUT_MS)])
       await this.#sleep(healthyMs)
@@ -232,12 +254,20 @@ function tallyOf(history: LoadHistory): Tally {
       (call) => call.outcome?.type === 'value' && isExpired(history, key, call.outcome.load, call),
     ),
   )
+  const outers = new Set(calls.map(({ outer }) => outer))
   return {
     'promised calls': promised.length,
     'promised calls on a quick cluster': promised.filter(({ fromMs, toMs }) =>
       wasQuick(history, fromMs, toMs),
     ).length,
     'promised calls that timed out': promised.filter(({ outcome }) => outcome?.type === 'rejected').length,
+    'promised calls with nested calls on a slow cluster': promised.filter(
+      (call) => outers.has(call) && !wasQuick(history, call.fromMs, call.toMs),
+    ).length,
+    'nested calls that hit': calls.filter(
+      ({ outer, outcome, fromMs }) =>
+        outer !== undefined && outcome?.type === 'value' && outcome.load.toMs < fromMs,
+    ).length,
     'loads with a lease': runs.filter(({ hasLease }) => hasLease).length,
     'loads without a lease': runs.filter(({ hasLease }) => !hasLease).length,
     'expired values served after a failure': expired.length,

@@ -77,6 +77,17 @@ class Script {
 }
 
 describe('deadlines', () => {
+  it('a nested call excuses the timeout of its outer call only if another load was in its way', () => {
+    const [page, row] = [new Script(), new Script()]
+    page.history.keys.push(row.key)
+    page.isSlow(0, 900)
+    const outer = page.timesOut('a', 0, value(100))
+    Object.assign(row.loads('a', 400, value(10), { waitMs: 440 }).call, { outer })
+    expect(page.verdict).toContain('timed out, but had to wait for no other load')
+    row.sees('a', 1, 450, 800)
+    expect(page.verdict).toBe('')
+  })
+
   it('a slow cluster excuses no timeout of a loader that needs half of the timeout', () => {
     const script = new Script()
     script.isSlow(0, 900)

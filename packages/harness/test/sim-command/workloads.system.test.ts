@@ -64,7 +64,13 @@ const groups: Readonly<Record<string, readonly Seed[]>> = {
       shards: 2,
       // The loaders are only counted on a quick cluster, so no fault may hit the second round, in which this seed's clients are healthy.
       schedule: '0.3 partition-one node=n2 for=800',
-      counts: ['promised calls on a quick cluster', 'loads with a lease', 'loads without a lease'],
+      counts: [
+        'promised calls on a quick cluster',
+        'loads with a lease',
+        'loads without a lease',
+        'promised calls with nested calls on a slow cluster',
+        'nested calls that hit',
+      ],
     },
     {
       seed: 3,

@@ -1,4 +1,4 @@
-// One loader runs for a key in the whole cluster, whatever happens to it.
+// The callers of a key in all clients wait for one loader, and another takes over if that loader fails.
 import { getEventListeners } from 'node:events'
 import { expect, test } from 'vitest'
 import type { QuorateError } from '../../src/index.ts'

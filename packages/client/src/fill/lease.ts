@@ -28,8 +28,8 @@ export interface Fence {
   prolong(ms: number): Promise<void>
   /** Deletes the entry after a failed load, unless it is a value. Never rejects. */
   release(): Promise<void>
-  /** Deletes the entry, because the source has no value. Never rejects. */
-  clear(): Promise<void>
+  /** Deletes the entry, because the source has no value. Never rejects, but calls `onError` if an existing entry may remain. */
+  clear(onError: (error: unknown) => void): Promise<void>
   /**
    * Releases a lease that the write has not replaced, and returns undefined if there is none. With `mayBeTouched`, the write found another
    * version of a placeholder, perhaps only because of a `touch` or `persist`. Never rejects.
@@ -63,11 +63,11 @@ export class ExistingEntry implements Fence {
   }
 
   async release(): Promise<void> {
-    await (this.isValue ? this.#lease?.release() : this.clear())
+    await (this.isValue ? this.#lease?.release() : this.clear(() => undefined))
   }
 
-  async clear(): Promise<void> {
-    await this.#access.remove(this.#version).catch(() => undefined)
+  async clear(onError: (error: unknown) => void): Promise<void> {
+    await this.#access.remove(this.#version).catch(onError)
     await this.#lease?.release()
   }
 

@@ -30,8 +30,9 @@ export interface LoadDeps<V> extends Fill<V> {
 type NoLease = 'lost' | 'outdated' | 'away'
 
 export class Load<V> implements RunningLoad {
-  /** The error of the write, which fails no call. */
-  writeFailure: { readonly error: unknown } | null = null
+  /** The write or deletion after the loader, which may outlast the load. Never rejects. */
+  #writing: Promise<unknown> | undefined
+  #writeFailure: { readonly error: unknown } | null = null
   /** Invariant: only `#become` changes the state. */
   #state: LoadState = { name: 'created' }
   readonly #deps: LoadDeps<V>
@@ -51,6 +52,12 @@ export class Load<V> implements RunningLoad {
 
   abort(reason: unknown): void {
     this.#controller.abort(reason)
+  }
+
+  /** Waits for the write or deletion of a load that has ended. Resolves with its error, which fails no call, or with null. */
+  async writeFailure(): Promise<{ readonly error: unknown } | null> {
+    await this.#writing
+    return this.#writeFailure
   }
 
   /** Acquires the lease that `seen` found free, and runs the loader. `timeoutMs` is that of each request for the lease. */
@@ -154,7 +161,9 @@ export class Load<V> implements RunningLoad {
       const value = await this.#runLoader()
       if (value !== undefined && fence !== null) return await this.#store(fence, value)
       waiter.ended(this.#number, shareValue(value, codec))
-      this.#wakeAfter(fence?.clear())
+      const clearing = fence?.clear((error) => void (this.#writeFailure = { error }))
+      this.#writing = clearing
+      this.#wakeAfter(clearing)
       return { outcome: 'not-stored', value }
     } catch (error) {
       if (this.#isShared(error)) waiter.ended(this.#number, shareError(error))
@@ -175,7 +184,9 @@ export class Load<V> implements RunningLoad {
       const maxMs = Math.min(times.requestTimeoutMs, times.awayAfterMs)
       this.#limit = waiters.runtime.timers.after(maxMs, () => resolve('unfinished'))
     })
-    const write = Promise.race([waiters.held(this.#write(fence, value)), writeTimeout])
+    const writing = waiters.held(this.#write(fence, value))
+    this.#writing = writing
+    const write = Promise.race([writing, writeTimeout])
     // No caller gets the loaded object itself until the write has ended, because the write would store that caller's changes.
     const copy: Replay = (callerCodec) => shareValue(value, codec)(callerCodec)
     const stored = await waiter.writing(this.#number, copy, budget.withinOuter(write, 'unfinished'))
@@ -201,7 +212,7 @@ export class Load<V> implements RunningLoad {
       if (stored?.applied === true) return { outcome: 'loaded', value }
       if (stored?.value !== undefined) return { outcome: 'not-stored', value: stored.value as V }
     } catch (error) {
-      this.writeFailure = { error }
+      this.#writeFailure = { error }
       this.#wakeAfter(fence.release())
     }
     return null

@@ -79,7 +79,8 @@ export class Miss<V> {
           break
         }
         case 'wait-for-lease':
-          seen = await this.#waitForLease(required(seen), this.#leases.ageMs)
+          await this.#waitForLease(this.#leases.ageMs)
+          seen = await this.#readUnlessShared(required(seen))
           break
         case 'pause':
           seen = await this.#pause(required(seen))
@@ -114,11 +115,10 @@ export class Miss<V> {
     return isMarkedUncacheable(seen.entry) ? 'marker' : 'nothing'
   }
 
-  /** Waits and reads again. Only this wait does not count against the budget. */
-  async #waitForLease(seen: Observation<V>, ageMs: number): Promise<Observation<V> | null> {
+  /** Only this wait does not count against the budget. */
+  async #waitForLease(ageMs: number): Promise<void> {
     await this.#wait(this.#waiter.nextPoll(ageMs, Infinity))
     this.#budget.restart()
-    return this.#read(seen)
   }
 
   /** Waits within the budget, and reads again. */
@@ -126,7 +126,7 @@ export class Miss<V> {
     const pause = this.#waiter.nextPoll(this.#budget.usedMs, this.#budget.remainingMs)
     // At a marker, the call waits for a loader and not for the cluster.
     await (isMarkedUncacheable(seen.entry) ? this.#wait(pause) : this.#waitWithinOuter(pause))
-    return this.#read(seen)
+    return this.#readUnlessShared(seen)
   }
 
   /** An enclosing loader can shorten the wait, unless a load has to end first. */
@@ -146,7 +146,8 @@ export class Miss<V> {
     const readUntilValue = async (): Promise<FillResult<V> | null> => {
       let seen: Observation<V> | null = first
       while (seen !== null && this.#found(seen) === 'lease') {
-        seen = await this.#waitForLease(seen, Infinity)
+        await this.#waitForLease(Infinity)
+        seen = await this.#read(seen)
         // The own loader may have ended the call during the read. Another pause would then last until the deadline, even after `close`.
         this.#scope.check()
       }
@@ -224,9 +225,13 @@ export class Miss<V> {
     return this.#scope.race(woken, () => waiterTimeout(this.#fill.times.timeoutMs))
   }
 
-  /** Reads the key again. Resolves with null if the cluster is away, or if a shared result makes the read unnecessary. */
+  /** Resolves with null if a shared result makes the read unnecessary. */
+  #readUnlessShared(seen: Observation<V>): Promise<Observation<V> | null> {
+    return this.#waiter.sharedResult(false) === null ? this.#read(seen) : Promise.resolve(null)
+  }
+
+  /** Reads the key again. Resolves with null if the cluster is away. */
   async #read({ leaseAccess }: Observation<V>): Promise<Observation<V> | null> {
-    if (this.#waiter.sharedResult(false) !== null) return null
     const { access } = this.#fill
     const readAt = this.#scope.now
     // A holder writes the value before it releases a lease under another key. In the opposite order, the reads could miss both.

@@ -19,7 +19,7 @@ export class NestedBudget {
   readonly #scope: DeadlineScope
   readonly #times: FillTimes
   /** The budget of the enclosing loader, which waits for this loader's calls too. */
-  readonly #outer: NestedBudget | null
+  #outer: NestedBudget | null
   /** Invariant: never grows, and is 0 or at least 1. */
   #leftMs: number
   #isOver = false
@@ -45,6 +45,8 @@ export class NestedBudget {
 
   loaderEnded(): void {
     this.#isOver = true
+    // Loaders that each start the next one would otherwise build an endless chain.
+    this.#outer = null
   }
 
   startWait(): NestedWait {

@@ -10,7 +10,7 @@ interface Loading {
   readonly name: string
   readonly budget: NestedBudget
   /** The enclosing loader that requested this key, if any. */
-  readonly outer: Loading | undefined
+  outer: Loading | undefined
   isOver: boolean
 }
 
@@ -32,6 +32,8 @@ export async function whileLoading<T>(
     // Background work that the loader started may outlive it, and is then allowed to request the key.
     loading.isOver = true
     budget.loaderEnded()
+    // A loader that schedules its own refresh would otherwise retain all its earlier runs.
+    while (loading.outer?.isOver === true) loading.outer = loading.outer.outer
     running -= 1
     // Before Node 24, an enabled `AsyncLocalStorage` makes every promise in the process two to three times slower.
     if (running === 0) storage.disable()
@@ -52,7 +54,8 @@ export function checkNotRecursive(client: object, key: Uint8Array): void {
 
 /** Returns the budget of the loader, of any client, in which the caller runs; null outside a loader. */
 export function outerBudget(): NestedBudget | null {
-  return running === 0 ? null : (storage.getStore()?.budget ?? null)
+  const loading = running === 0 ? undefined : storage.getStore()
+  return loading === undefined || loading.isOver ? null : loading.budget
 }
 
 /** Whether the caller runs inside a loader of any client. */

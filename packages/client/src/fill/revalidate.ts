@@ -56,7 +56,7 @@ async function reload<V>(
   scope.race(loading, () => loaderTimeout(waiter.maxMs)).catch((error: unknown) => load.abort(error))
   const end = await loading.catch((error: unknown) => ({ outcome: 'failed', error }) as const)
   if (typeof end === 'string') return end === 'outdated'
-  const failure = end.outcome === 'failed' ? end : load.writeFailure
+  const failure = end.outcome === 'failed' ? end : await load.writeFailure()
   if (failure === null) return true
   const { error } = failure
   // Closing the client is not a failure, so emit no event for it.

@@ -1,6 +1,7 @@
 // The calls inside a loader share its time for a slow cluster (docs/correctness.md, rule 47).
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { outerBudget } from '../../src/fill/recursion-guard.ts'
 import type { Cache } from '../../src/index.ts'
 import { inVirtualTime, setRoundTrip, sleep, slow } from '../support/loaders.ts'
 import { ending } from '../support/scripted.ts'
@@ -89,4 +90,13 @@ test('the hint for a slow loader names keepLoading', () =>
   inVirtualTime(async ({ cluster, cache }) => {
     const call = cache.getOrSet('key', slow(cluster, 'row', 200).loader, { timeout: 100 })
     await expect(call).rejects.toHaveProperty('hint', expect.stringContaining('keepLoading'))
+  }))
+
+test('work that outlives its loader has no budget, so repeated refreshes build no chain of budgets', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const unrelated = cache.getOrSet('unrelated', slow(cluster, 'row', 500).loader)
+    const budgets: Promise<unknown>[] = []
+    await cache.getOrSet('page', () => budgets.push(sleep(cluster, 100).then(outerBudget)))
+    expect(await Promise.all(budgets)).toEqual([null])
+    await unrelated
   }))

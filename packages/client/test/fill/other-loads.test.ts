@@ -185,3 +185,18 @@ test('a call that has loaded beside a lease leaves no timer that would outlive i
     await sleep(cluster, 5_000)
     expect(fired).not.toHaveBeenCalled()
   }))
+
+test('a call that loads beside a lease keeps reading after the load of a later call has ended', () =>
+  inVirtualTime(async ({ cluster, cache, other }) => {
+    const holder = other.getOrSet('key', slow(cluster, 'held', 1_600).loader)
+    await sleep(cluster, 20)
+    const call = (value: string, ms: number) =>
+      timed(cluster, () => cache.getOrSet('key', slow(cluster, value, ms).loader, { timeout: 1_000 }))
+    // After this call, the client takes the holder's load for hung.
+    await call('first', 5_000)
+    await sleep(cluster, 50)
+    const beside = call('slow', 5_000)
+    await sleep(cluster, 20)
+    expect(await call('quick', 10)).toMatchObject({ end: 'quick' })
+    expect(await beside).toMatchObject({ end: await holder })
+  }))

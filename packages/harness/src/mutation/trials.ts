@@ -59,7 +59,8 @@ function layerOf(packages: string, test: string): Layer {
   for (const file of reached)
     for (const [, name = ''] of readFileSync(file, 'utf8').matchAll(/ from '([^']+)'/g)) {
       if (name === 'fast-check') return 'property'
-      if (name.startsWith('.')) reached.add(path.resolve(path.dirname(file), name))
+      // Our modules import `.ts` files. Any other name is part of a program that the file holds as text.
+      if (name.startsWith('.') && name.endsWith('.ts')) reached.add(path.resolve(path.dirname(file), name))
     }
   return 'scripted'
 }

@@ -65,7 +65,11 @@ export class Browser {
     const timeout = sleep(TIMEOUT_MS, undefined, { ref: false }).then(() => {
       throw new Error(`the page did not report back within ${TIMEOUT_MS} ms`)
     })
-    return Promise.race([report, timeout]).finally(() => page.close())
+    try {
+      return await Promise.race([report, timeout])
+    } finally {
+      await page.close()
+    }
   }
 
   close(): Promise<void> {

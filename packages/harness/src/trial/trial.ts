@@ -107,9 +107,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const endedMs = now()
   progress(`${history.length} operations; checking the history`)
 
-  const violations: Violation[] = []
-  for (const load of loads) violations.push(...(await load.judge()))
-  violations.push(...((await store.settle?.(machines, SETTLE_TIMEOUT_MS)) ?? []))
+  const violations = await violationsOf(loads, plan)
   const counts = countHistory(history)
   const seen = { faults: [...faults.records, ...steps.records], leaders: await leaders.end() }
   const missed =
@@ -132,6 +130,12 @@ export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
     findings: [...violations.map((violation) => toFinding(violation, startedAtMs)), ...unmet],
   }
   return { result, history: history.map((operation) => shifted(operation, startedAtMs)) }
+}
+
+async function violationsOf(loads: readonly Load[], { store, lab }: TrialPlan): Promise<Violation[]> {
+  const violations: Violation[] = []
+  for (const load of loads) violations.push(...(await load.judge()))
+  return [...violations, ...((await store.settle?.(lab.machines, SETTLE_TIMEOUT_MS)) ?? [])]
 }
 
 /** Returns the part of the result that is known before the trial begins. */

@@ -247,7 +247,7 @@ export const swizzle: Fault = fault({
     // Prevent an unhandled rejection. `proof` rethrows the error.
     clogged.catch(() => {})
     return {
-      what: `${victims.join(', ')} lose their links one after another`,
+      what: `the links of ${victims.join(', ')} are cut one after another`,
       machines: victims,
       proof: async () => (await clogged).find((evidence) => evidence !== null) ?? null,
       heal: () => {},

@@ -1,5 +1,6 @@
 // A client of a fake cluster, with a script that answers its writes one after the other.
 import type { ClientReply } from '@quorate/protocol'
+import { CONNECT_OPTIONS } from '../../src/api/known-names.ts'
 import {
   type Cache,
   type ConnectOptions,

@@ -77,7 +77,7 @@ async function simulate(seed: number): Promise<{ old: string[]; hits: number; fa
     }
   }
   const workers = [reader, ...writers, ...writers].map(async (cache) => {
-    for (let step = 0; step < 30; step += 1) {
+    for (let step = 0; step < 60; step += 1) {
       const row = pick(rows)
       if (cache !== reader && random.next() < 0.2) await change(cache, row)
       else await ending(read(cache, row, row.floors.get(cache), pick(Object.keys(reads))))

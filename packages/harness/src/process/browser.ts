@@ -53,7 +53,7 @@ export class Browser {
       if (message.type() === 'error') this.errors.push(`${message.text()} at ${message.location().url}`)
     })
     if (script !== '') await tab.addInitScript(script)
-    const page = new BrowserPage(tab, await tab.context().newCDPSession(tab))
+    const page = new PlaywrightPage(tab, await tab.context().newCDPSession(tab))
     await page.emulate(screen)
     await page.navigate(url)
     return page
@@ -77,7 +77,30 @@ export class Browser {
   }
 }
 
-export class BrowserPage {
+/** Keeps Playwright's types out of the harness's declarations, because they need the types of the DOM. */
+export interface BrowserPage {
+  /** Resolves once the new document has loaded. */
+  navigate(url: string): Promise<void>
+  disableCache(): Promise<void>
+  /** Resolves once the page has been painted for this screen. */
+  emulate(screen: Screen): Promise<void>
+  /** Goes to an address within the page, and waits for its text. */
+  follow(hash: string, text: RegExp): Promise<void>
+  /** Returns the value of an expression in the page, after waiting for it if it is a promise. */
+  value(expression: string): Promise<unknown>
+  /** Waits until an expression is true. Polls from outside, because the dashboard's Content Security Policy forbids `eval`. */
+  waitForCondition(condition: string): Promise<void>
+  /** Waits until the page's visible text matches the pattern. */
+  waitForText(text: RegExp): Promise<void>
+  type(selector: string, text: string): Promise<void>
+  /** Clicks without scrolling or moving the mouse, either of which would show in the next picture. */
+  click(selector: string): Promise<void>
+  /** Takes a screenshot of the full page on the emulated device. */
+  screenshot(file: string): Promise<void>
+  close(): Promise<void>
+}
+
+class PlaywrightPage implements BrowserPage {
   readonly #page: playwright.Page
   /** Playwright fixes a page's device when the page opens, but pictures show one live page on several devices. */
   readonly #session: playwright.CDPSession
@@ -87,7 +110,6 @@ export class BrowserPage {
     this.#session = session
   }
 
-  /** Resolves once the new document has loaded. */
   async navigate(url: string): Promise<void> {
     await this.#page.goto(url)
   }
@@ -97,7 +119,6 @@ export class BrowserPage {
     await this.#session.send('Network.setCacheDisabled', { cacheDisabled: true })
   }
 
-  /** Resolves once the page has been painted for this screen. */
   async emulate({ width, height, colors, isPhone = false }: Screen): Promise<void> {
     await this.#page.emulateMedia({ colorScheme: colors })
     const device = { width, height, deviceScaleFactor: isPhone ? 2 : 1, mobile: isPhone }
@@ -105,24 +126,20 @@ export class BrowserPage {
     await this.value('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
   }
 
-  /** Goes to an address within the page, and waits for its text. */
   async follow(hash: string, text: RegExp): Promise<void> {
     await this.value(`location.assign(${JSON.stringify(hash)})`)
     await this.waitForText(text)
   }
 
-  /** Returns the value of an expression in the page, after waiting for it if it is a promise. */
   value(expression: string): Promise<unknown> {
     return this.#page.evaluate(expression)
   }
 
-  /** Waits until an expression is true. Polls from outside, because the dashboard's Content Security Policy forbids `eval`. */
   async waitForCondition(condition: string): Promise<void> {
     const isMet = await waitFor(async () => (await this.value(condition)) === true || null, TIMEOUT_MS)
     if (isMet === null) throw new Error(`timed out waiting until ${condition}`)
   }
 
-  /** Waits until the page's visible text matches the pattern. */
   async waitForText(text: RegExp): Promise<void> {
     const read = (): Promise<string> => this.#page.locator('body').innerText()
     const isShown = await waitFor(async () => text.test(await read()) || null, TIMEOUT_MS)
@@ -133,12 +150,10 @@ export class BrowserPage {
     return this.#page.locator(selector).first().fill(text)
   }
 
-  /** Clicks without scrolling or moving the mouse, either of which would show in the next picture. */
   click(selector: string): Promise<void> {
     return this.#page.locator(selector).first().dispatchEvent('click')
   }
 
-  /** Takes a screenshot of the full page on the emulated device. */
   async screenshot(file: string): Promise<void> {
     const { data } = await this.#session.send('Page.captureScreenshot', { captureBeyondViewport: true })
     writeFileSync(file, data, 'base64')

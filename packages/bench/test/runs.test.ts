@@ -35,6 +35,8 @@ it('the harness forwards the flags, the output and the exit code of a benchmark 
   expect(start('harness', 'run', 'locks', '--waiters', '0')).toEqual({
     status: 2,
     stdout: '',
-    stderr: '--waiters must be positive integers, such as 10,100\n',
+    stderr:
+      'locks is a named run; for the workload, type: npm run harness -- run --workload locks\n' +
+      '--waiters must be positive integers, such as 10,100\n',
   })
 })

@@ -2,13 +2,14 @@
 //
 // A call whose loader needs at most half of the timeout gets a value or a loader's error. A timeout is excused only if a single other load
 // took the time that the call needed for its loader, or for a later load of its client that it shares. A load excuses nothing once the
-// call's client has seen it run for a whole timeout. A call is also excused if another load was in the way of one of its nested calls.
+// call's client has seen it run for a whole timeout. The time for which nested calls wait for other loads counts as the loader's.
 import {
   describeCall,
   type Interval,
   isWithinBudget,
   type KeyHistory,
   type LoadCall,
+  type LoaderRun,
   type LoadHistory,
   overlaps,
   PROBE_PAUSE_MS,
@@ -36,44 +37,82 @@ export function checkDeadline(history: LoadHistory, key: KeyHistory, call: LoadC
   // A call that times out during a request has the code of that request, such as NO_LEADER.
   if (toMs - fromMs < timeoutMs - TIMER_SLACK_MS)
     return `${describeCall(key, call)} failed early with ${outcome.code}`
-  if (!isPromised(history, call) || hasNestedWait(history, call)) return null
+  const nested = nestedCalls(history, call)
+  const nestedWaits = nested.flatMap((inner) => waitsForLoads(history, inner.key, inner.call))
+  const nestedWaitMs = coveredMs(nestedWaits, toMs)
+  const loaderMs = loader.afterMs + nestedWaitMs
+  if (loaderMs > timeoutMs / 2) return null
   const slowest = slowestMs(history, fromMs, toMs)
   // A call that has seen a lease cannot know that its next read will be slow, so it may give up on the cluster a second `awayAfter` later.
   const sawLease = key.leaseReads.some((read) => read.call === call)
   const clusterMsMax = sawLease ? timeoutMs : timeoutMs / 2
-  const clusterMs = Math.min(clusterMsMax, POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest)
+  const requestsMs = POLL_MS + PROBE_PAUSE_MS + ROUND_TRIPS * slowest
+  const clusterMs = Math.min(clusterMsMax, (1 + nested.length) * requestsMs)
   const waitedMs = longestWaitMs(history, key, call, toMs)
-  if (waitedMs !== null && waitedMs + clusterMs + loader.afterMs >= timeoutMs) return null
-  for (const load of key.loads) {
-    if (load.call === call || load.call.client !== client || load.fromMs < fromMs) continue
-    if (load.fromMs > toMs || load.toMs < toMs) continue
-    // The call shares this load instead of running its own loader.
-    if ((longestWaitMs(history, key, call, load.fromMs) ?? 0) + clusterMs >= load.fromMs - fromMs) return null
-  }
+  if (waitedMs !== null && waitedMs + clusterMs + loaderMs >= timeoutMs) return null
+  // A load that the call shares takes the place of its own loader.
+  const isSharing = shareableLoads(key, call, toMs).some(
+    (load) =>
+      load.toMs >= toMs &&
+      (longestWaitMs(history, key, call, load.fromMs) ?? 0) + clusterMs >= load.fromMs - fromMs,
+  )
+  if (isSharing) return null
   const wait = waitedMs === null ? 'no other load' : `no other load for more than ${waitedMs.toFixed(0)} ms`
-  return `${describeCall(key, call)} timed out, but had to wait for ${wait}; the slowest probe took ${slowest.toFixed(0)} ms`
+  const nestedWait =
+    nested.length === 0
+      ? ''
+      : `; its nested calls waited at most ${nestedWaitMs.toFixed(0)} ms for other loads`
+  return `${describeCall(key, call)} timed out, but had to wait for ${wait}${nestedWait}; the slowest probe took ${slowest.toFixed(0)} ms`
 }
 
 /** Returns a message if a call with `awayAfter` and no other load in its way started its loader later than that, or else null. */
 export function checkAwayAfter(history: LoadHistory, key: KeyHistory, call: LoadCall): string | null {
   const { client, fromMs, toMs, awayAfterMs } = call
   if (awayAfterMs === undefined || wasStalled(history, client, fromMs, toMs)) return null
-  const waitedMs = (key.loads.find((load) => load.call === call)?.fromMs ?? toMs) - fromMs
+  const waitedMs = waitEndMs(key, call) - fromMs
   if (waitedMs <= awayAfterMs + TIMER_SLACK_MS) return null
   if (loadsSeenBy(history, key, call).some((seen) => overlaps(seen, fromMs, fromMs + waitedMs))) return null
   return `${describeCall(key, call)} waited ${waitedMs.toFixed(0)} ms for the cluster, with an awayAfter of ${awayAfterMs} ms`
 }
 
-/** Returns whether a call in the loader of `outer`, at any depth, may have waited for another load. */
-const hasNestedWait = (history: LoadHistory, outer: LoadCall): boolean =>
-  history.keys.some((key) =>
-    key.calls.some(
-      (call) =>
-        call.outer === outer &&
-        (longestWaitMs(history, key, call, Math.min(call.toMs, outer.toMs)) !== null ||
-          hasNestedWait(history, call)),
-    ),
+/** Returns when the call started its loader, or when it ended if it ran no loader. */
+const waitEndMs = ({ loads }: KeyHistory, call: LoadCall): number =>
+  loads.find((load) => load.call === call)?.fromMs ?? call.toMs
+
+/** Returns the loads that other calls of the same client started between the start of the call and `untilMs`. */
+const shareableLoads = ({ loads }: KeyHistory, call: LoadCall, untilMs: number): LoaderRun[] =>
+  loads.filter(
+    ({ call: owner, fromMs }) =>
+      owner !== call && owner.client === call.client && fromMs >= call.fromMs && fromMs <= untilMs,
   )
+
+/** Returns the calls in the loader of `outer`, at any depth. */
+const nestedCalls = (history: LoadHistory, outer: LoadCall): { key: KeyHistory; call: LoadCall }[] =>
+  history.keys.flatMap((key) =>
+    key.calls.flatMap((call) => (call.outer === outer ? [{ key, call }, ...nestedCalls(history, call)] : [])),
+  )
+
+/** Returns the times in which the call may have waited for other loads. They may overlap. */
+function waitsForLoads(history: LoadHistory, key: KeyHistory, call: LoadCall): Interval[] {
+  const { fromMs } = call
+  const toMs = waitEndMs(key, call)
+  // A shared load with a lease also reads its tags before the loader, and writes its value afterwards. The history has neither time.
+  if (shareableLoads(key, call, toMs).some(({ hasLease }) => hasLease)) return [{ fromMs, toMs }]
+  return loadsSeenBy(history, key, call)
+    .filter((seen) => overlaps(seen, fromMs, toMs))
+    .map((seen) => ({ fromMs: Math.max(seen.fromMs, fromMs), toMs: Math.min(seen.toMs + POLL_MS, toMs) }))
+}
+
+/** Returns the time before `untilMs` that at least one of the intervals covers, so that parallel waits count once. */
+function coveredMs(intervals: readonly Interval[], untilMs: number): number {
+  let totalMs = 0
+  let countedUntilMs = -Infinity
+  for (const { fromMs, toMs } of intervals.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    totalMs += Math.max(0, Math.min(toMs, untilMs) - Math.max(fromMs, countedUntilMs))
+    countedUntilMs = Math.max(countedUntilMs, toMs)
+  }
+  return totalMs
+}
 
 /** Another load, from the first time that a client saw it until the last. */
 interface SeenLoad extends Interval {

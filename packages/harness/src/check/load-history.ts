@@ -6,9 +6,10 @@ export interface Interval {
   toMs: number
 }
 
-/** What a loader does unless it is aborted. `afterMs` is Infinity for a loader that hangs. It includes nested loaders. */
+/** What a loader does unless it is aborted. */
 export interface LoaderPlan {
   readonly ends: 'value' | 'nothing' | 'error'
+  /** Infinity for a loader that hangs. With nested calls, this is an upper bound on the time that rule 47 counts as the loader's own. */
   readonly afterMs: number
 }
 
@@ -114,7 +115,7 @@ export const isWithinBudget = (history: LoadHistory, call: LoadCall, atMs: numbe
   atMs - call.fromMs < 0.9 * (call.awayAfterMs ?? history.timeoutMs / 3) &&
   isWithinOuterBudget(history, call, atMs)
 
-/** A nested call may give up on the cluster as soon as an enclosing call has waited long enough. */
+/** Returns whether all enclosing calls certainly had time left for the cluster. Otherwise a nested call may skip the cache. */
 export const isWithinOuterBudget = (history: LoadHistory, { outer }: LoadCall, atMs: number): boolean =>
   outer === undefined || isWithinBudget(history, outer, atMs)
 

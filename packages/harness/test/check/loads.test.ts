@@ -77,17 +77,6 @@ class Script {
 }
 
 describe('deadlines', () => {
-  it('a nested call excuses the timeout of its outer call only if another load was in its way', () => {
-    const [page, row] = [new Script(), new Script()]
-    page.history.keys.push(row.key)
-    page.isSlow(0, 900)
-    const outer = page.timesOut('a', 0, value(100))
-    Object.assign(row.loads('a', 400, value(10), { waitMs: 440 }).call, { outer })
-    expect(page.verdict).toContain('timed out, but had to wait for no other load')
-    row.sees('a', 1, 450, 800)
-    expect(page.verdict).toBe('')
-  })
-
   it('a slow cluster excuses no timeout of a loader that needs half of the timeout', () => {
     const script = new Script()
     script.isSlow(0, 900)
@@ -169,6 +158,66 @@ describe('deadlines', () => {
     script.sees('a', 0.1, 5, 300)
     expect(script.verdict).toBe('')
   })
+})
+
+describe('a timeout on a slow cluster, with nested calls and a loader of 200 ms', () => {
+  function timedOutPage(): { page: Script; outer: LoadCall } {
+    const page = new Script()
+    page.isSlow(0, 900)
+    return { page, outer: page.timesOut('a', 0, value(200)) }
+  }
+
+  /** Adds a row whose call begins at `fromMs`, and starts its loader at `loadsAtMs`. */
+  function addRow(
+    page: Script,
+    outer: LoadCall,
+    fromMs: number,
+    loadsAtMs: number,
+  ): { row: Script; call: LoadCall } {
+    const row = new Script()
+    page.history.keys.push(row.key)
+    const { call } = row.loads('a', fromMs, value(10), { waitMs: loadsAtMs - fromMs })
+    return { row, call: Object.assign(call, { outer }) }
+  }
+
+  it.each([
+    ['a lease that was gone before the nested call', 100, 390, 0],
+    ['a short wait', 450, 500, 110],
+    ['a lease that outlasts the start of the nested loader', 800, 1_200, 40],
+  ])('is not excused by %s', (_, fromMs, toMs, waitedMs) => {
+    const { page, outer } = timedOutPage()
+    addRow(page, outer, 400, 840).row.sees('a', 0.1, fromMs, toMs)
+    expect(page.verdict).toContain(`its nested calls waited at most ${waitedMs} ms`)
+  })
+
+  it('is excused by a long wait at any depth', () => {
+    const { page, outer } = timedOutPage()
+    const { call } = addRow(page, outer, 390, 400)
+    addRow(page, call, 400, 840).row.sees('a', 0.1, 450, 800)
+    expect(page.verdict).toBe('')
+  })
+
+  it('is excused by waits in series, but parallel waits count once and waits after the timeout do not count', () => {
+    const { page, outer } = timedOutPage()
+    const waits = (fromMs: number): void =>
+      addRow(page, outer, fromMs, fromMs + 200).row.sees('a', 0.1, fromMs, fromMs + 200)
+    for (const fromMs of [400, 410, 990]) waits(fromMs)
+    expect(page.verdict).toContain('its nested calls waited at most 220 ms')
+    waits(700)
+    expect(page.verdict).toBe('')
+  })
+
+  it.each([true, false])(
+    'is excused by the write of a shared load only if that has a lease (%s)',
+    (hasLease) => {
+      const { page, outer } = timedOutPage()
+      const row = new Script()
+      page.history.keys.push(row.key)
+      const { call } = row.loads('a', 100, value(10), { waitMs: 310, hasLease })
+      row.key.calls.push({ ...call, outer, fromMs: 400, toMs: 750 })
+      expect(page.verdict.replace(/.*waited | for other.*/g, '')).toBe(hasLease ? '' : 'at most 70 ms')
+    },
+  )
 })
 
 describe('the number of loaders', () => {

@@ -73,7 +73,13 @@ function describe(
   if (verdict.verdict === 'illegal') {
     const { parts, suspects } = verdict.evidence
     const rows = parts.map(({ row }) => row)
-    return [{ ...violation('is not linearizable', rows), suspects: operationsAt(suspects) }]
+    return [
+      {
+        ...violation('is not linearizable', rows),
+        suspects: operationsAt(suspects),
+        refutesLinearizability: true,
+      },
+    ]
   }
   if (verdict.verdict === 'unknown')
     return [{ ...violation(`could not be checked: ${verdict.reason}`, []), isUndecided: true }]

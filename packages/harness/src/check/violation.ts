@@ -9,6 +9,8 @@ export interface Violation {
   readonly suspects?: readonly Operation[]
   /** Set if the checker could prove the history neither valid nor invalid. */
   readonly isUndecided?: true
+  /** Set if no order of the operations explains their answers. */
+  readonly refutesLinearizability?: true
 }
 
 /** Returns a function that creates violations for the named checker. */
@@ -34,6 +36,8 @@ export interface Finding {
   readonly operations: readonly string[]
   /** The same operations as data, with timestamps as in the history. Absent if there are none. */
   readonly evidence?: readonly Evidence[]
+  /** As in `Violation`. The results of 0.7.0 and earlier never have it. */
+  readonly refutesLinearizability?: true
 }
 
 export type Evidence = Operation & {

@@ -8,7 +8,7 @@ export function describeLinearizability(
   history: readonly Operation[],
 ): string | null {
   // Other findings, such as a wrong version or a late expiry, can occur in a linearizable history.
-  if (findings.some(({ message }) => message.endsWith(' is not linearizable')))
+  if (findings.some((finding) => finding.refutesLinearizability === true))
     return 'the history is not linearizable'
   if (linearizable.length === 0 || history.length === 0) return null
   const scope = linearizable.length < workloads.length ? ` of ${linearizable.join(', ')}` : ''

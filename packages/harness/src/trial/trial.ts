@@ -215,12 +215,19 @@ function verdictOf(violations: readonly Violation[], failed: readonly Finding[])
   return failed.length > 0 ? 'failed' : 'ok'
 }
 
-function toFinding({ checker, message, operations, suspects = [] }: Violation, startedAtMs: number): Finding {
+export function toFinding(violation: Violation, startedAtMs: number): Finding {
+  const { checker, message, operations, suspects = [], refutesLinearizability } = violation
   const evidence = operations.map((operation): Evidence => {
     const own = shifted(operation, startedAtMs)
     return suspects.includes(operation) ? { ...own, isSuspect: true } : own
   })
-  return { by: checker, message, operations: evidence.map((one) => describeOperation(one)), evidence }
+  return {
+    by: checker,
+    message,
+    operations: evidence.map((one) => describeOperation(one)),
+    evidence,
+    ...(refutesLinearizability === true && { refutesLinearizability }),
+  }
 }
 
 /** Returns the operation with its times relative to the start of the workloads. */

@@ -7,6 +7,7 @@ import { formatDuration, formatTimestamp } from '../../src/page/numbers.ts'
 import { formatPage, leadershipBars } from '../../src/page/page.ts'
 import { formatSeedPage, type TracedSeed } from '../../src/page/seed-page.ts'
 import type { TrialResult } from '../../src/trial/result.ts'
+import { toFinding } from '../../src/trial/trial.ts'
 import type { FaultRecord } from '../../src/history/run-events.ts'
 import type { Operation } from '../../src/history/history.ts'
 
@@ -159,11 +160,9 @@ test('the report page calls a history linearizable only as far as the run has ch
   for (const verdict of ['ok', 'illegal', 'unknown'] as const)
     expect(summaryOf({ verdict, linearizable: [] })).toBeUndefined()
   const unwritten = [{ ...read, seen: { value: 'never written', version: 1 } }]
-  const findings = checkLinearizable(new Map([[read.key, unwritten]])).map((violation) => ({
-    by: violation.checker,
-    message: violation.message,
-    operations: [],
-  }))
+  const findings = checkLinearizable(new Map([[read.key, unwritten]])).map((violation) =>
+    toFinding({ ...violation, message: 'any wording' }, 0),
+  )
   expect(summaryOf({ verdict: 'illegal', findings }, unwritten)).toBe('The history is not linearizable.')
 })
 

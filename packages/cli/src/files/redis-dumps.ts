@@ -33,7 +33,7 @@ export function refuseDumpedCollection(members: Members): void {
     )
   if (COLLECTION_TYPES.has(type) && typeof members['value'] === 'object')
     throw new InvalidEntryError(
-      `the line holds a Redis ${type}, which an import would turn into a string; ${ADVICE}`,
+      `the line holds a Redis ${type}, which an import would turn into a string; ${ADVICE}, or remove "type" if the line is not from Redis`,
     )
 }
 

@@ -20,7 +20,7 @@ test.each([
   const { code, err, kept } = await importLines([line, { key: 'text', type: 'string', ttl: -1, value: 'a' }])
   expect([code, [...kept.keys()]]).toEqual([1, ['text']])
   expect(err).toContain(`a Redis ${line.type.toLowerCase()}`)
-  expect(err).toContain('quorate copy')
+  expect(err).toMatch(/quorate copy.*or remove "type"/)
 })
 
 test.each([

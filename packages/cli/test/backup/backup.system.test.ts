@@ -15,6 +15,7 @@ import { withClusterRpc } from '../../src/backup/cluster-rpc.ts'
 import { emptyBackupCounts, writeBackup } from '../../src/backup/write-backup.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { binPath } from '../../src/bin-path.ts'
+import { connectFromHere } from '../../src/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import { exitCodes } from '../../src/exit-code.ts'
 import { run } from '../../src/run.ts'
@@ -44,7 +45,7 @@ async function typedUntil(
     drainOutput: async () => true,
     signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
-    connect: (addresses, options) => connect(addresses, { codec: anyCodec, ...options }),
+    connect: (addresses, options) => connectFromHere({}, addresses, { codec: anyCodec, ...options }),
   })
   return { code, out, err }
 }

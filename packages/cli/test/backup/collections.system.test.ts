@@ -30,6 +30,7 @@ import { CollectionWriter } from '../../src/backup/collection-writer.ts'
 import { addToTotals, EMPTY_TOTALS } from '../../src/backup/format.ts'
 import { headerOf } from '../../src/backup/saved-collections.ts'
 import { emptySlotBitmap } from '../../src/backup/slot-bitmap.ts'
+import { connectFromHere } from '../../src/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import { run } from '../../src/run.ts'
 
@@ -68,7 +69,7 @@ async function typedAt(
     signal: new AbortController().signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
     connect: async (addresses, options) => {
-      const client = await connect(addresses, { codec: anyCodec, ...options })
+      const client = await connectFromHere({}, addresses, { codec: anyCodec, ...options })
       const transact = client.transact.bind(client)
       client.transact = async (changes, call) => {
         await beforeTransaction()

@@ -11,6 +11,7 @@ import { QuorateSessionStore } from '../../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../../keyv/src/index.ts'
 import { type ScannedCache, scanSelected } from '../../src/backup/scan-selected.ts'
 import { binPath } from '../../src/bin-path.ts'
+import { connectFromHere } from '../../src/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import { run } from '../../src/run.ts'
 import { freeDevPort, type Running, start, until } from '../support/shell.ts'
@@ -36,7 +37,7 @@ async function typedAs(
     drainOutput: async () => true,
     signal: new AbortController().signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
-    connect,
+    connect: (addresses, options) => connectFromHere({}, addresses, options),
   })
   return { code, out, err }
 }

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { text } from 'node:stream/consumers'
-import { connect } from '@quorate/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { anyCodec } from '../../src/any-codec.ts'
 import { BackupReader } from '../../src/backup/backup-reader.ts'
 import { binPath } from '../../src/bin-path.ts'
+import { connectFromHere } from '../../src/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import { run } from '../../src/run.ts'
 import { freeDevPort, type Running, start, until } from '../support/shell.ts'
@@ -40,7 +40,7 @@ async function typed(...args: string[]): Promise<string> {
     drainOutput: async () => true,
     signal: new AbortController().signal,
     screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
-    connect: (addresses, options) => connect(addresses, { codec: anyCodec, ...options }),
+    connect: (addresses, options) => connectFromHere({}, addresses, { codec: anyCodec, ...options }),
   })
   return out
 }

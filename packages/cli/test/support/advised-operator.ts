@@ -1,6 +1,5 @@
 // An operator who knows only what `quorate doctor` prints. Commands run through the real command line, against real nodes in virtual time.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { connect } from '@quorate/client'
 import type { NodeOptions } from '@quorate/node'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect } from 'vitest'
@@ -8,6 +7,7 @@ import type { TestCluster } from '../../../node/test/support/cluster.ts'
 import { clientAddress, type Machine } from '../../../node/test/support/machine.ts'
 import { anyCodec } from '../../src/any-codec.ts'
 import { parseDuration } from '../../src/arguments.ts'
+import { connectFromHere } from '../../src/container-client.ts'
 import type { CliContext } from '../../src/context.ts'
 import type { Diagnosis } from '../../src/doctor/examine.ts'
 import { run } from '../../src/run.ts'
@@ -66,7 +66,7 @@ export class AdvisedOperator {
     const random = createSeededRandom(this.#clients)
     const network = hub.networkFor(`client${this.#clients}`)
     const runtime = { clock: time.clock, timers: time.timers, random, network }
-    return connect(endpoints, { codec: anyCodec, ...options, runtime })
+    return connectFromHere({}, endpoints, { codec: anyCodec, ...options, runtime })
   }
 
   get endpoints(): string[] {

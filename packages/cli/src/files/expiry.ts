@@ -51,6 +51,11 @@ function parseTtlField(field: Field, text: string, unit: string): number {
     const ms = parseMilliseconds(text, unit)
     return parseTtl(ms === null ? text.replace(' ', '') : `${Math.round(ms)}ms`)
   } catch {
+    // RIOT writes a key's deadline as its `ttl`.
+    if (field === 'ttl' && (Number(text) >= DEADLINE_MS_MIN || TIME.test(text)))
+      throw new InvalidEntryError(
+        `ttl ${quoted(text)} is not a duration; if it is a deadline, rename the field to expiresAt`,
+      )
     const form =
       unit === ''
         ? 'needs a unit, as in 60s, 5m, 12h or 7d (ttlSeconds and ttlMs take bare numbers)'

@@ -1,6 +1,6 @@
 // Refuses the lines of RIOT and redis-dump that an import would misread (docs/operations/files.md, "JSON lines").
 import { InvalidEntryError, quoted } from './entry.ts'
-import { textOf } from './fields.ts'
+import { isMissing, textOf } from './fields.ts'
 
 type Members = Readonly<Record<string, unknown>>
 
@@ -17,10 +17,10 @@ const ADVICE = 'use "quorate copy" with the running Redis'
 
 /** @throws InvalidEntryError if the line was dumped from a database other than 0. */
 export function refuseOtherDatabase(members: Members): void {
-  const { db, key } = members
-  if (typeof db === 'number' && db !== 0 && REDIS_TYPES.has(dumpedTypeOf(members)))
+  const db = numberOf(members['db'])
+  if (db !== null && db !== 0 && REDIS_TYPES.has(dumpedTypeOf(members)))
     throw new InvalidEntryError(
-      `the key ${quoted(textOf(key))} belongs to Redis database ${db}, but an import would write it to database 0; ${ADVICE}`,
+      `the key ${quoted(textOf(members['key']))} belongs to Redis database ${db}, but an import would write it to database 0; ${ADVICE}`,
     )
 }
 
@@ -45,8 +45,14 @@ export function refuseDumpedCollection(members: Members): void {
 function dumpedTypeOf(members: Members): string {
   const { type, ttl, db, event } = members
   if (typeof type !== 'string') return ''
-  const hasRiotTtl = ttl === undefined || (typeof ttl === 'string' && ttl.endsWith('Z'))
+  const hasRiotTtl = isMissing(ttl) || (typeof ttl === 'string' && ttl.endsWith('Z'))
   const isRiot = hasRiotTtl && Object.keys(members).every((name) => RIOT_MEMBERS.has(name))
-  const isDumped = isRiot || typeof ttl === 'number' || typeof db === 'number' || event === 'scan'
+  const isDumped = isRiot || numberOf(ttl) !== null || numberOf(db) !== null || event === 'scan'
   return isDumped ? type.toLowerCase() : ''
+}
+
+/** Also accepts a quoted integer, because a file that was converted from a table may have only strings. */
+function numberOf(member: unknown): number | null {
+  if (typeof member === 'number') return member
+  return typeof member === 'string' && /^-?\d+$/.test(member) ? Number(member) : null
 }

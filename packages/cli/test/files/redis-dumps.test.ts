@@ -13,6 +13,8 @@ test.each([
   { type: 'list', ttl: 1_893_456_000_000, value: ['a'] },
   { type: 'hash', value: { name: 'Ada' } },
   { type: 'list', ttl: '2030-01-01T00:00:00Z', memoryUsage: 72, value: ['a'] },
+  { type: 'hash', ttl: '-1', value: { name: 'Ada' } },
+  { type: 'hash', ttl: null, value: { name: 'Ada' } },
   { type: 'set', db: 0, value: ['a'] },
   { type: 'zset', ttl: -1, value: [{ value: 'a', score: 1 }] },
   { type: 'stream', event: 'scan', timestamp: 1, value: [{ id: '1-0', body: { a: 'b' } }] },
@@ -33,6 +35,15 @@ test.each([
   expect(err).toContain('of a Redis module')
 })
 
+test.each([1_893_456_000_000, '2030-01-01T00:00:00Z'])(
+  'the refusal of the ttl %s names expiresAt',
+  async (ttl) => {
+    const { code, err, kept } = await importLines([{ type: 'string', ttl, value: 'a' }])
+    expect([code, kept.size]).toEqual([1, 0])
+    expect(err).toContain('rename the field to expiresAt')
+  },
+)
+
 test('--except leaves out a dumped collection without a refusal', async () => {
   const { code, kept } = await importLines([{ type: 'set', ttl: -1, value: ['a'] }], '--except', 'k')
   expect([code, kept.size]).toEqual([0, 0])
@@ -40,6 +51,7 @@ test('--except leaves out a dumped collection without a refusal', async () => {
 
 test.each([
   { db: 2, type: 'string', ttl: -1, value: 2 },
+  { db: '2', type: 'string', value: 2 },
   { db: 2, type: 'list', ttl: -1, value: ['a'] },
 ])('a $type of database 2 is refused, and does not supersede the key of database 0', async (line) => {
   const { code, err, kept } = await importLines([{ db: 0, type: 'string', ttl: -1, value: 7 }, line])

@@ -1,6 +1,7 @@
 // A revalidation that cannot change the entry emits `error`, because no caller would notice the failure.
+import { slotOf, tagStatePrefix } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { inVirtualTime, sleep } from '../support/loaders.ts'
+import { inVirtualTime, sleep, slow } from '../support/loaders.ts'
 
 const options = { ttl: 100, staleWhileRevalidate: '1m', timeout: 500 } as const
 
@@ -22,3 +23,24 @@ test.each([
     expect(errors).toMatchObject([{ code: 'TIMEOUT' }])
   }),
 )
+
+test('a revalidation that cannot reach the shard of its tags is reported, and keeps the stale value', () =>
+  inVirtualTime(async ({ cluster, cache }) => {
+    const errors: unknown[] = []
+    cache.on('error', ({ error }) => errors.push(error))
+    const tagged = { ...options, tags: ['user:1'] }
+    await cache.getOrSet('key', () => 'old', tagged)
+    await sleep(cluster, 100)
+    const source = slow(cluster, 'new')
+    expect(await cache.getOrSet('key', source.loader, tagged)).toBe('old')
+
+    const { serves } = cluster
+    cluster.serves = (_, slot) => slot !== slotOf(Buffer.from(tagStatePrefix('')))
+    await sleep(cluster, 5_000)
+    expect([source.calls, errors.length]).toEqual([0, 1])
+
+    cluster.serves = serves
+    expect(await cache.getOrSet('key', source.loader, tagged)).toBe('old')
+    await sleep(cluster, 500)
+    expect(await cache.get('key')).toBe('new')
+  }))

@@ -31,7 +31,8 @@ export class ProxiesNetwork implements Network {
 
   /** Listens on `port`, and forwards each connection to the machine's port. */
   async open(port: number, machine: string, machinePort: number): Promise<void> {
-    const server = createServer({ pauseOnConnect: true }, (socket) => {
+    // Nagle's algorithm would hold small frames for up to 40 ms, until the delayed acknowledgement arrives.
+    const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
       // Ignore socket errors, because the connecting process may already have exited.
       socket.on('error', () => {})
       void this.#join(socket, port, machine, machinePort)
@@ -84,7 +85,7 @@ export class ProxiesNetwork implements Network {
     const from = await this.#originOf(incoming.remotePort ?? 0, port)
     // The peer gave up while its origin was being looked up.
     if (incoming.destroyed) return
-    const upstream = connect(machinePort, LOOPBACK)
+    const upstream = connect({ host: LOOPBACK, port: machinePort, noDelay: true })
     const pipes = [
       this.#pipe({ from, to }, incoming, upstream),
       this.#pipe({ from: to, to: from }, upstream, incoming),

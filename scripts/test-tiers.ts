@@ -131,6 +131,7 @@ export const slowUnitTests: readonly string[] = [
   'redis/test/peers/scan-cursors.test.ts',
   'redis/test/programs/absolute-times.test.ts',
   'redis/test/programs/long-reads.test.ts',
+  'redis/test/programs/many-members.test.ts',
   'redis/test/programs/script-limits.test.ts',
   'redis/test/server/failover.test.ts',
   'redis/test/server/large-calls.test.ts',

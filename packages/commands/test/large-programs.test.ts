@@ -1,7 +1,7 @@
 // Which limits end a program as too large, and what a large program does instead. Small pages and limits stand in for real sizes.
 import fc from 'fast-check'
 import { largeProgramLimits } from '@quorate/protocol'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { ErrorReply, isLiftedWhenLarge, limitOf, programLimitError } from '../src/index.ts'
 import { exceededLimit, MemoryHost } from './memory-host.ts'
 
@@ -120,20 +120,4 @@ it('a program has the same reply and effects as a large one, unless it is too la
     { numRuns: 30 },
   )
   expect([...seen].toSorted()).toEqual(['ran', 'tooLarge'])
-})
-
-it.each([
-  ['sadd', (member: string) => [member]],
-  ['hset', (member: string) => [member, 'value']],
-  ['zadd', (member: string) => ['1', member]],
-])('%s of over 10,000 members asks for a large program before it looks them up', (name, wordsOf) => {
-  const command = (members: number) => [name, '{a}', ...range(members).flatMap(wordsOf)]
-  const host = new MemoryHost()
-  expect(host.send(...command(1))).toBe(1)
-  expect(host.send(...command(10_000))).toBe(9_999)
-  const read = vi.spyOn(host, 'read')
-  expect(exceededLimit(host.run([command(10_001)]))).toBe('command_work')
-  expect(read).toHaveBeenCalledOnce()
-  read.mockRestore()
-  expect(host.enlarge().send(...command(10_001))).toBe(1)
 })

@@ -15,7 +15,7 @@ import {
   trailerOf,
 } from '../formats/head.ts'
 import type { CollectionHost } from './host.ts'
-import { checkCollectionSize, checkHeadSize, checkMembersWritten } from './limits.ts'
+import { checkCollectionSize, checkHeadSize } from './limits.ts'
 import { StoredPages } from './stored-pages.ts'
 import { heightOf, type Item, itemBytes, itemOf } from '../formats/page.ts'
 import { Tree } from './tree/tree.ts'
@@ -113,10 +113,6 @@ export class Collection {
 
   reserveMembers(count: number): void {
     this.#host.reserveMembers(count)
-  }
-
-  checkMembersWritten(count: number): void {
-    checkMembersWritten(count, this.#host.largeLimits)
   }
 
   randomBelow(end: number): number {

@@ -49,11 +49,6 @@ export class Dictionary {
 
   /** Sets members, whose names are the items' keys. Returns the number of new members. */
   set(members: readonly Item[]): number {
-    this.collection.checkMembersWritten(members.length)
-    return this.#set(members)
-  }
-
-  #set(members: readonly Item[]): number {
     const { collection, tree, length } = this
     const edits: Edit[] = []
     let growth = 0
@@ -73,7 +68,7 @@ export class Dictionary {
       const existing = tree.slice(0, length, itemOf)
       tree.remove(0, length)
       collection.startHashing()
-      this.#set([...existing, ...members])
+      this.set([...existing, ...members])
     }
     return tree.length - length
   }

@@ -20,11 +20,6 @@ const NAME_BYTES_MAX = 65_536
 const PAGES_READ_MAX = 4_096
 /** The work of one command, in estimated microseconds. A command cannot yield, so this must stay well below the election timeout. */
 const COMMAND_WORK_MAX = 100_000
-/**
- * The members of a hash, set or sorted set that one command of an ordinary program may write. Deduplicating and sorting them takes several
- * times the estimated work until V8 has optimised that code. A leader could thus lose its term, and so could the next one at the retry.
- */
-const MEMBERS_WRITTEN_MAX = 10_000
 /** A command that can return a partial result stops at this fraction of the two limits. */
 const PARTIAL_FRACTION = 0.95
 
@@ -88,17 +83,6 @@ export function checkWork(work: number, large: LargeProgramLimits | undefined): 
       limitError(
         'command_work',
         `ERR the command would block its ${large === undefined ? 'node' : 'shard'} for more than ${workMax / 1000} ms: ${ADVICE}`,
-      ),
-    )
-}
-
-/** Call this before any work on the members, so that a refusal is cheap. */
-export function checkMembersWritten(members: number, large: LargeProgramLimits | undefined): void {
-  if (large === undefined && members > MEMBERS_WRITTEN_MAX)
-    throw new TooLarge(
-      limitError(
-        'command_work',
-        `ERR writing more than ${MEMBERS_WRITTEN_MAX} members would block the node: write fewer at a time`,
       ),
     )
 }

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { ErrorReply } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import { runAllAtLeader } from '../programs/leader.ts'
+import { addsManyMembers } from '../programs/many-members.ts'
 import { type PortProgram, type PreparedCommand, programOf } from '../programs/prepare.ts'
 import { isWorthProbing } from '../programs/probe.ts'
 import { isAddition, startAddition } from './additions.ts'
@@ -47,7 +48,8 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
     const commands = preparedOf(job).filter(isCommand)
     if (commands.length === 0) break
     const isTransaction = job.transaction !== null
-    if (open !== null && !isTransaction && !(isNativeWrite(job) && open.jobs.some(({ writes }) => writes))) {
+    const mayShare = !isTransaction && !addsManyMembers(commands)
+    if (open !== null && mayShare && !(isNativeWrite(job) && open.jobs.some(({ writes }) => writes))) {
       open.jobs.push(job)
       open.commands.push(...commands)
       continue
@@ -62,6 +64,7 @@ function partsOf(jobs: CallJobs, context: Context, owner: JobOwner): Part[] {
 }
 
 /** A transaction has no slot if all its commands with keys have already failed. */
-const leavesAlone = ({ program }: Part): boolean => program.key === null || isWorthProbing(program)
+const leavesAlone = ({ program }: Part): boolean =>
+  program.key === null || isWorthProbing(program) || addsManyMembers(program.commands)
 
 const isCommand = (one: PreparedCommand | ErrorReply): one is PreparedCommand => !(one instanceof ErrorReply)

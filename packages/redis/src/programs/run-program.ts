@@ -11,6 +11,7 @@ import type { Context, Request } from '../context.ts'
 import type { CommandReply } from '../protocol/reply.ts'
 import type { PortProgramReply, TooLarge } from './decode-reply.ts'
 import { runAsLarge, runAtLeader } from './leader.ts'
+import { addsManyMembers, runAsLargeFirst, tooManyMembers } from './many-members.ts'
 import { onlyReads, type PortProgram, prepareCommand, programOf } from './prepare.ts'
 import { isWorthProbing, probe } from './probe.ts'
 import { readAtPort, runWithoutKeys } from './run-at-port.ts'
@@ -63,7 +64,7 @@ export async function runProgram(
   for (let changes = 0; ;) {
     let reply: PortProgramReply
     try {
-      reply = await (program === given && sent !== null ? sent : runOrdinary(context, program))
+      reply = await (program === given && sent !== null ? sent : runFirstAttempt(context, program))
       if (reply.type === 'tooLarge' && !isDivisible(program))
         reply = await runOversized(context, program, reply)
     } catch (error) {
@@ -100,8 +101,10 @@ function countHotKeys({ server }: Context, { commands }: PortProgram, ran: numbe
   for (const key of firstKeys.slice(1)) counts.add(key)
 }
 
-function runOrdinary(context: Context, program: PortProgram): Promise<PortProgramReply> {
+function runFirstAttempt(context: Context, program: PortProgram): Promise<PortProgramReply> {
   if (program.key === null) return runWithoutKeys(context, program)
+  if (addsManyMembers(program.commands))
+    return isDivisible(program) ? Promise.resolve(tooManyMembers) : runAsLargeFirst(context, program)
   const options = { isReadOnly: onlyReads(program) }
   if (!isWorthProbing(program)) return runAtLeader(context, program, options)
   return probe(context, program).then((reply) =>

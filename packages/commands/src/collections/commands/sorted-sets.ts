@@ -51,7 +51,6 @@ const add =
   (args, host) => {
     const { flags, members } = parseAdd(args, implied)
     const set = openSortedSet(host, args[0])
-    set.collection.checkMembersWritten(members.length)
     const stored = set.scoresOf(members.map(({ name }) => name))
     // A name may occur more than once, and each occurrence sees the score that the one before has set.
     const changes = new Map<string, ScoreChange>()

@@ -1,6 +1,6 @@
 // Keeps a command with many members off the leader's main thread (docs/internals/redis-port.md, "Large calls"). Until V8 has optimised its
 // code, such a command takes several times its estimated work. The leader could lose its term, and so could the next one at the retry.
-import { ErrorReply, limitOf } from '@quorate/commands'
+import { commandNameOf, ErrorReply, limitOf } from '@quorate/commands'
 import type { Context } from '../context.ts'
 import type { PortProgramReply, TooLarge } from './decode-reply.ts'
 import { runAsLarge, runAtLeader } from './leader.ts'
@@ -23,7 +23,7 @@ export const addsManyMembers = (commands: readonly PreparedCommand[]): boolean =
 
 function hasManyMembers({ argv }: PreparedCommand): boolean {
   if (argv.length <= MEMBERS_MAX) return false
-  const words = WORDS_PER_MEMBER.get(argv[0]?.toString('latin1').toLowerCase() ?? '')
+  const words = WORDS_PER_MEMBER.get(commandNameOf(argv))
   return words !== undefined && argv.length > OTHER_WORDS_MAX + words * MEMBERS_MAX
 }
 

@@ -28,7 +28,8 @@ test('a revalidation that cannot reach the shard of its tags is reported, and ke
   inVirtualTime(async ({ cluster, cache }) => {
     const errors: unknown[] = []
     cache.on('error', ({ error }) => errors.push(error))
-    const tagged = { ...options, tags: ['user:1'] }
+    // Without `keepLoading`, the deadline of the whole revalidation would cause the error too.
+    const tagged = { ...options, tags: ['user:1'], keepLoading: 2_000 }
     await cache.getOrSet('key', () => 'old', tagged)
     await sleep(cluster, 100)
     const source = slow(cluster, 'new')

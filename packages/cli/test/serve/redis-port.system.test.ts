@@ -14,6 +14,8 @@ import { claimPeriod } from '../../src/lock/claim-period.ts'
 import { openRedisPort, type RedisPortDeps } from '../../src/serve/redis-port.ts'
 import { freePort } from '../support/shell.ts'
 
+const QUIT_REPLY = '+OK\r\n'
+
 const ends: (() => unknown)[] = []
 afterEach(async () => {
   for (const end of ends.splice(0).toReversed()) await end()
@@ -56,10 +58,15 @@ async function open(
   return { port: Number(redisServer.address.split(':').at(-1)), node, events }
 }
 
-/** Sends typed commands, and returns their answers as they came. */
+/**
+ * Sends inline commands, and returns their replies. It ends with QUIT instead of closing its side, because the port drops the commands
+ * of a client that leaves while they wait for the new cluster's first election (docs/correctness.md, rule 53).
+ */
 async function sendCommands(socket: Socket, ...lines: readonly string[]): Promise<string> {
-  socket.end(`${lines.join('\r\n')}\r\n`)
-  return text(socket).catch(({ message }: Error) => message)
+  socket.write(`${lines.join('\r\n')}\r\nQUIT\r\n`)
+  const replies = await text(socket)
+  expect(replies.slice(-QUIT_REPLY.length)).toBe(QUIT_REPLY)
+  return replies.slice(0, -QUIT_REPLY.length)
 }
 
 const authority = await createAuthority({ name: 'test', days: 2 })
@@ -73,9 +80,8 @@ test('with optional TLS, the Redis port serves both TLS clients and plain client
   const host = '127.0.0.1'
   expect(await sendCommands(dial({ port, host }), 'SET a plain')).toBe('+OK\r\n')
   expect(await sendCommands(dialSecure({ port, host, ca: authority.cert }), 'GET a')).toBe('$5\r\nplain\r\n')
-  expect(await sendCommands(dial({ port, host }), '\u0016 is how TLS begins, and this is none')).not.toMatch(
-    /OK/,
-  )
+  const malformed = dial({ port, host }).end('\u0016 is how TLS begins, and this is none\r\nPING\r\n')
+  expect(await text(malformed).catch(String)).not.toContain('PONG')
   await expect.poll(() => events.map(({ code }) => code)).toContain('handshake_refused')
 })
 
@@ -86,8 +92,8 @@ test('the Redis port reaches its own node in process, without a socket', async (
   const write = vi.spyOn(Socket.prototype, 'write')
   ends.push(() => write.mockRestore())
   expect(await sendCommands(dial({ port, host }), 'GET a')).toBe('$1\r\n1\r\n')
-  // `sendCommands` sends with `end`, so the only write is the answer to the Redis client.
-  expect(write.mock.calls.map(([bytes]) => Buffer.from(bytes).toString())).toEqual(['$1\r\n1\r\n'])
+  const written = write.mock.calls.map(([bytes]) => Buffer.from(bytes).toString()).join('')
+  expect(written).toBe(`GET a\r\nQUIT\r\n$1\r\n1\r\n${QUIT_REPLY}`)
 })
 
 test('CLUSTER SLOTS returns the advertised Redis address, or else the address that the client connected to', async () => {

@@ -145,12 +145,16 @@ const formatEffects = (after: OperatorOverview, change: PlanChange, sentences: r
     .join('')
 
 export function explainMoves({ view, sizes }: OperatorOverview): string[] {
-  const { next, paused, slots, waits } = view
+  const { next, paused, slots, waits, awaitedNodes } = view
   const slotsLeft = slots?.left ?? 0
   const parts = [
     summaryOf(next, sizes) ?? [],
     slotsLeft === 0 ? [] : `${pluralize(slotsLeft, 'slot')} will move to other shards`,
   ].flat()
+  if (parts.length === 0 && awaitedNodes !== undefined)
+    parts.push(
+      `replicas will move once ${awaitedNodes.join(', ')} ${awaitedNodes.length === 1 ? 'is' : 'are'} ready`,
+    )
   const summary = parts.join('; ') || NO_MOVES
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
   return waits === null ? [summary] : [summary, `some moves are blocked: ${waits}`]

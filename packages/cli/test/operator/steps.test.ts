@@ -20,6 +20,16 @@ test.each(['node add n4', 'node join', 'add node', 'cluster meet'])(
   },
 )
 
+test.each<[Partial<ClusterView>, string]>([
+  [{}, 'nothing will move'],
+  [{ next: [moveView(1)] }, '1 shard will change nodes'],
+  [{ awaitedNodes: ['n4'] }, 'replicas will move once n4 is ready'],
+  [{ awaitedNodes: ['n4', 'n5'] }, 'replicas will move once n4, n5 are ready'],
+])('node undrain says what will move, also while a node is late (%#)', async (fields, sentence) => {
+  const { type } = clusterWith({ nodes: [nodeView('n1'), nodeView('n4', { drained: true })], ...fields })
+  expect((await type('node undrain n4 --yes')).err).toContain(sentence)
+})
+
 test('node remove takes several nodes, checks all of them first, and repeats a lost request', async () => {
   const { admin, type } = clusterWith({
     nodes: [nodeView('n1', { replicas: 0 }), nodeView('n2', { replicas: 0 }), nodeView('n3')],

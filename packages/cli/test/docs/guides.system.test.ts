@@ -6,7 +6,7 @@
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { pathToFileURL } from 'node:url'
@@ -17,7 +17,7 @@ import { docBlocks } from '../support/doc-blocks.ts'
 import { freePort } from '../support/shell.ts'
 
 const root = path.resolve(import.meta.dirname, '../../../..')
-/** Lies in the checkout, so that programs find `quorate` as if it were installed. */
+/** Lies in the checkout, so that programs find the libraries that they import. */
 const directory = path.join(root, 'node_modules', '.cache', `quorate-guides-${process.pid}`)
 
 /** The blocks of this page change their cluster and build on each other, so they have a test of their own. */
@@ -30,7 +30,9 @@ const blocks = docBlocks('js', 'ts', 'console').filter(
 
 let cluster: DevCluster
 beforeAll(async () => {
-  mkdirSync(directory, { recursive: true })
+  // `quorate` is the bundle that users install. The workspace's module of that name loads hundreds of files for each program.
+  mkdirSync(path.join(directory, 'node_modules'), { recursive: true })
+  symlinkSync(root, path.join(directory, 'node_modules/quorate'))
   for (const [name, line] of [
     ['quorate', `exec '${process.execPath}' '${binPath}' "$@"`],
     ['npx', 'exec "$@"'],
@@ -126,8 +128,12 @@ async function runProgram(file: string): Promise<void> {
 async function checkConsole(text: string, place: DevCluster = cluster): Promise<void> {
   for (const part of text.split(/^ *\$ /m).slice(1)) {
     const [command = '', ...lines] = part.trimEnd().split('\n')
-    const shown = (await runAt(place, 'sh', '-c', `(${command}) 2>&1`)).trim()
-    expect(shown, command).toMatch(patternOf(lines.join('\n').trim()))
+    const check = async (): Promise<void> => {
+      const shown = (await runAt(place, 'sh', '-c', `(${command}) 2>&1`)).trim()
+      expect(shown, command).toMatch(patternOf(lines.join('\n').trim()))
+    }
+    // Leaders are balanced after replicas have moved, and `doctor` gives no advice on room while a shard has none.
+    await (command === 'quorate doctor' ? vi.waitFor(check, { timeout: 60_000 }) : check())
   }
 }
 

@@ -10,6 +10,7 @@ import {
   META_GROUP,
   type ShardMap,
 } from '@quorate/protocol'
+import assert from 'node:assert/strict'
 import { expect } from 'vitest'
 import { changeMembers } from '../src/change-members.ts'
 import { type PlacementPlan, type PlacementViews, type PlannedMove, planPlacement } from '../src/index.ts'
@@ -152,17 +153,18 @@ export class PlacementWorld {
     const isLive = (node: DirId): boolean => !this.#isSilent(node) && !this.#isQuarantined(id, node)
     const coming = nodes.filter((node) => !hosts.includes(node))
     const label = `shard ${id} from ${hosts.join()} to ${nodes.join()}, ${why}`
-    expect(hosts.filter(isLive).length * 2, label).toBeGreaterThan(hosts.length)
-    expect(nodes.filter(isLive).length * 2, label).toBeGreaterThan(nodes.length)
+    // Properties make so many moves that `expect` would take most of their time.
+    assert(hosts.filter(isLive).length * 2 > hosts.length, `${label}: no live majority before`)
+    assert(nodes.filter(isLive).length * 2 > nodes.length, `${label}: no live majority after`)
     for (const node of coming) {
       const room = this.room.get(node)
       if (room !== undefined) this.room.set(node, room - 1)
-      expect(this.views.mayJoin(node), label).toBe(true)
-      expect(this.plan.drained, label).not.toContain(node)
+      assert(this.views.mayJoin(node), `${label}: the node may not join`)
+      assert(!this.plan.drained.includes(node), `${label}: the node is drained`)
       const [newest, ...others] = this.map.nodes.filter(
         ({ dirId: one, peerAddress }) => nodes.includes(one) && peerAddress === this.#addressOf(node),
       )
-      expect([newest?.dirId, others], `${label}: beside its old directory`).toEqual([node, []])
+      assert.deepEqual([newest?.dirId, others], [node, []], `${label}: beside its old directory`)
     }
     this.copied += coming.length
     this.copiedBytes += coming.length * this.#sizeOf(id)

@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { getPriority, setPriority } from 'node:os'
+import { getPriority, setPriority, totalmem } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -22,9 +22,10 @@ const BACKGROUND_NICE = 7
 export const ONE_CHECKER = ['--checkers', '1']
 
 // The compiler and the linter's type checker are Go programs, which by default collect garbage whenever their heap has doubled. With these
-// settings they collect less often, until they approach the limit.
+// settings they collect less often, until they approach the limit. The lint of all files can use 4 GiB, and is much slower with 2.
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
 process.env.GOGC ??= '400'
-process.env.GOMEMLIMIT ??= '2GiB'
+process.env.GOMEMLIMIT ??= `${Math.max(2, Math.round(memoryBytes / 4 / 2 ** 30))}GiB`
 
 /** Runs a tool of this workspace, with its output passed through. Returns the exit code. */
 export function runTool(name, ...args) {

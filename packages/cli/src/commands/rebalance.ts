@@ -20,7 +20,7 @@ import {
 } from '../operator/change.ts'
 import { explainCancel } from '../operator/cancel.ts'
 import { waitForMoves } from '../operator/follow.ts'
-import { leftToMove, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
+import { hasPendingMoves, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { resolveNode, parseMove } from '../operator/names.ts'
 import { parsePreference } from '../operator/preferred-leaders.ts'
 import { explainSlots } from '../operator/slots.ts'
@@ -99,8 +99,7 @@ const addPlan: AddCommand = (group, context, finish) => {
           const { change, explain } = await buildMoveRequest(context, before, options, cache, call)
           const after = { ...before, view: await cache.admin.plan(change, call) }
           await printPlan(context, options, after, change, explain(after))
-          const isIdle = leftToMove(after.view) === 0
-          return isIdle ? exitCodes.done : exitCodes.changes
+          return hasPendingMoves(after.view) ? exitCodes.changes : exitCodes.done
         }),
       )
     })

@@ -14,7 +14,7 @@ import { explainEvictions } from './evictions.ts'
 import { waitForMoves } from './follow.ts'
 import {
   labelText,
-  leftToMove,
+  hasPendingMoves,
   type OperatorOverview,
   fetchOverview,
   moveTable,
@@ -86,7 +86,7 @@ export function changeCluster(
     const sentences = explained.map(escapeLine)
     if (options.dryRun) {
       await printPlan(context, options, after, change, sentences)
-      return isNew || leftToMove(after.view) > 0 ? exitCodes.changes : exitCodes.done
+      return isNew || hasPendingMoves(after.view) ? exitCodes.changes : exitCodes.done
     }
     requireAdmin(before.view)
     if (options.output === 'table') context.err(formatEffects(after, change, sentences))
@@ -151,13 +151,14 @@ export function explainMoves({ view, sizes }: OperatorOverview): string[] {
     summaryOf(next, sizes) ?? [],
     slotsLeft === 0 ? [] : `${pluralize(slotsLeft, 'slot')} will move to other shards`,
   ].flat()
-  if (parts.length === 0 && awaitedNodes !== undefined)
+  const allMovesWait = parts.length === 0 && awaitedNodes !== undefined
+  if (allMovesWait)
     parts.push(
       `replicas will move once ${awaitedNodes.join(', ')} ${awaitedNodes.length === 1 ? 'is' : 'are'} ready`,
     )
   const summary = parts.join('; ') || NO_MOVES
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
-  return waits === null ? [summary] : [summary, `some moves are blocked: ${waits}`]
+  return waits === null || allMovesWait ? [summary] : [summary, `some moves are blocked: ${waits}`]
 }
 
 /** Points out moves that the change calls for but that will not happen, because `--replace-after 0` disables automatic replica moves. */

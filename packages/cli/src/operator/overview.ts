@@ -41,9 +41,9 @@ export function moveRecords({ view, nodes, sizes }: OperatorOverview): MoveRecor
   ]
 }
 
-/** Returns the number of pending replica moves plus the number of slots still to move. */
-export const leftToMove = ({ next, slots }: Pick<ClusterView, 'next' | 'slots'>): number =>
-  next.length + (slots?.left ?? 0)
+/** Moves that wait for a node to become ready are not listed in `next` yet. */
+export const hasPendingMoves = ({ next, slots, awaitedNodes }: ClusterView): boolean =>
+  next.length > 0 || (slots?.left ?? 0) > 0 || awaitedNodes !== undefined
 
 const signed = (names: readonly string[], sign: string): string[] => names.map((name) => `${sign}${name}`)
 

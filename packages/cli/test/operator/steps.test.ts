@@ -30,6 +30,14 @@ test.each<[Partial<ClusterView>, string]>([
   expect((await type('node undrain n4 --yes')).err).toContain(sentence)
 })
 
+test.each(['rebalance plan', 'node undrain n1 --dry-run'])(
+  '"%s" exits 10 while moves await a node',
+  async (line) => {
+    const { type } = clusterWith({ awaitedNodes: ['n4'], waits: 'waiting for n4 to become ready' })
+    expect(await type(line)).toMatchObject({ code: 10, out: 'replicas will move once n4 is ready\n' })
+  },
+)
+
 test('node remove takes several nodes, checks all of them first, and repeats a lost request', async () => {
   const { admin, type } = clusterWith({
     nodes: [nodeView('n1', { replicas: 0 }), nodeView('n2', { replicas: 0 }), nodeView('n3')],

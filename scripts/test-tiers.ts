@@ -5,7 +5,7 @@ export type Tier = 'quick' | 'slow' | 'long'
 
 /**
  * Unit tests that compute for more than about two seconds. A few such files stay quick because they guard a main promise: those of Raft,
- * of sessions and of durability, and the property of linearizability in `harness/test/end-to-end/cluster.test.ts`.
+ * of sessions, of tags and of durability, and the property of linearizability in `harness/test/end-to-end/cluster.test.ts`.
  */
 export const slowUnitTests: readonly string[] = [
   'cli/test/backup/backup-format.test.ts',
@@ -20,7 +20,6 @@ export const slowUnitTests: readonly string[] = [
   'client/test/link/hostile-node.test.ts',
   'client/test/route/moving-slots.test.ts',
   'client/test/tags/failed-invalidations-property.test.ts',
-  'client/test/tags/tags-property.test.ts',
   'client/test/values/extended-values.test.ts',
   'client/test/values/values.test.ts',
   'cluster/test/membership-steps.test.ts',

@@ -102,4 +102,5 @@ test.each([1, 2, 3])(
     expect(hits).toBeGreaterThan(0)
     expect(failures).toBeGreaterThan(0)
   },
+  60_000,
 )

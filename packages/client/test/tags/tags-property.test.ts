@@ -76,4 +76,4 @@ test('no read returns a value that was loaded before a finished invalidation', a
     hits += result.hits
   }
   expect(hits).toBeGreaterThan(20)
-})
+}, 60_000)

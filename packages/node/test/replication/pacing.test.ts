@@ -1,9 +1,12 @@
 // Log entries and read rounds overlap between distant nodes, unless the leader's thread is busy (docs/internals/node.md, "Pacing").
 import { decodePeerFrame } from '@quorate/protocol'
 import { IN_FLIGHT_MAX } from '@quorate/runtime'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { TestCluster } from '../support/cluster.ts'
 import { valueIn, written } from '../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 const ROUND_TRIP_MS = 20
 

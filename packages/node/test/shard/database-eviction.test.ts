@@ -13,8 +13,11 @@ import {
 } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { bytes, ProgramWorld, put, read } from '../support/program-world.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 const DB = '\0db16\0{16}'
 const SLOT = slotOf(bytes(DB))

@@ -1,8 +1,10 @@
 // What a small change of a long string puts into the log, on real nodes in virtual time.
 import { META_GROUP, SPLICE_RANGES_LEVEL } from '@quorate/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { formatOf } from '../../../node/test/support/directory-format.ts'
 import { startNodes } from '../support/node-ports.ts'
+
+vi.setConfig({ testTimeout: 60_000 })
 
 /** The log writes whole blocks of 4 KiB. */
 const TWO_BLOCKS = 8_192

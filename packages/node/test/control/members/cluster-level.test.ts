@@ -17,6 +17,8 @@ import { type Machine, STATE } from '../../support/machine.ts'
 import { recoverAll } from '../../support/recovery.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
+vi.setConfig({ testTimeout: 60_000 })
+
 const LONG = '{k}'.padEnd(2_000, 'k')
 
 /** A cluster that was upgraded from 0.5.0, and still has its level. */

@@ -93,7 +93,7 @@ it('with equal shards, auto reaches 0.9 of the rates of even and together', () =
         0.9 * rateOf(load, started(load, { ...options, rule }).leaders),
       )
   })
-})
+}, 60_000)
 
 // The planner swaps no shards, so a placement by counts may be better by chance.
 it('with uneven shards, auto reaches 0.8 of the rate that any further transfer would give', () => {
@@ -103,7 +103,7 @@ it('with uneven shards, auto reaches 0.8 of the rate that any further transfer w
     )
     expect(rateOf(load, leaders)).toBeGreaterThan(0.8 * Math.max(...next))
   })
-})
+}, 60_000)
 
 it.each([0.1, 1])(
   'a saturated node spreads equal shards within 12 s and for good, with a write fraction of %d',

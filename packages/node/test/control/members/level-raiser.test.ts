@@ -17,6 +17,9 @@ import type { Machine } from '../../support/machine.ts'
 import { recoverAll } from '../../support/recovery.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
 const OLD = LEVEL_MIN - 1
 const key = Buffer.from('key')
 

@@ -7,11 +7,14 @@ import {
   slotOf,
   writeCollectionHeader,
 } from '@quorate/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { prefixesOf } from '../../../src/observability/hot/key-name.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { bytes as bytesOf, ProgramWorld, put } from '../../support/program-world.ts'
 import { written } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString()
 

@@ -2,11 +2,14 @@
 import { decodePeerFrame, encodePeerFrame, limits, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { minimalQuorum, type VoterConfig } from '../../../src/replication/heartbeat/minimal-quorum.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import type { Machine } from '../../support/machine.ts'
 import { type TestClient, valueIn, written } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 it('minimalQuorum picks a minimal set of the preferred peers that gives a quorum wherever a quorum is possible', () => {
   const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', null)

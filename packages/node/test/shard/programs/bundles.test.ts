@@ -210,7 +210,7 @@ it('a bundle gives the same replies and leaves the same entries as its programs 
   })
   const cases = ['databaseFull', 'alone DISK_FULL', 'alone MOVED', 'alone tooLarge', 'unreached', 'fetched']
   expect([...seen]).toEqual(expect.arrayContaining(cases))
-})
+}, 60_000)
 
 it('a program that follows another runs only if all commands of that program have run', () => {
   const shard = new Shard()

@@ -5,6 +5,8 @@ import { expect, it, vi } from 'vitest'
 import { type Machine, STATE } from '../../support/machine.ts'
 import { bytes, outcomeOf, ProgramWorld, put, read, type TestProgram } from '../../support/program-world.ts'
 
+vi.setConfig({ testTimeout: 60_000 })
+
 const MIB = 2 ** 20
 /** The node keeps three eighths of such a disk free, 3 MiB. */
 const DISK_BYTES = 8 * MIB

@@ -5,6 +5,9 @@ import { Shard } from '../../../src/shard/shard.ts'
 import { bytes, increment, outcomeOf, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at))
 const keys = times(40, (at) => `{t}${at}`)

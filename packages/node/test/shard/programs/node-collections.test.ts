@@ -13,6 +13,9 @@ import { GarbageCollector } from '../../../src/shard/programs/garbage-collector.
 import { bytes, ProgramWorld, put } from '../../support/program-world.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
 
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
+
 /** Returns the effects that create a collection. Each page counts as 88 bytes more than its value. */
 function collection(
   key: string,

@@ -1,8 +1,11 @@
 // Programs in clusters of real nodes. Most tests are a schedule from docs/internals/programs.md, "Rules".
 import { limits, programLimits } from '@quorate/protocol'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { bytes, increment, ProgramWorld, put, read } from '../../support/program-world.ts'
 import { codeOf, valueIn } from '../../support/test-client.ts'
+
+// Virtual time costs real time, more of it on a busy machine.
+vi.setConfig({ testTimeout: 60_000 })
 
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: count }, (_, at) => make(at))

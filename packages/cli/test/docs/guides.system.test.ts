@@ -128,12 +128,8 @@ async function runProgram(file: string): Promise<void> {
 async function checkConsole(text: string, place: DevCluster = cluster): Promise<void> {
   for (const part of text.split(/^ *\$ /m).slice(1)) {
     const [command = '', ...lines] = part.trimEnd().split('\n')
-    const check = async (): Promise<void> => {
-      const shown = (await runAt(place, 'sh', '-c', `(${command}) 2>&1`)).trim()
-      expect(shown, command).toMatch(patternOf(lines.join('\n').trim()))
-    }
-    // Leaders are balanced after replicas have moved, and `doctor` gives no advice on room while a shard has none.
-    await (command === 'quorate doctor' ? vi.waitFor(check, { timeout: 60_000 }) : check())
+    const shown = (await runAt(place, 'sh', '-c', `(${command}) 2>&1`)).trim()
+    expect(shown, command).toMatch(patternOf(lines.join('\n').trim()))
   }
 }
 

@@ -44,23 +44,6 @@ interface Direction {
   readonly kinds: number
 }
 
-/** A node sends these frames only to a peer whose hello has their feature bit, because the last release refuses them. */
-function needsFeature(frame: object | null): boolean {
-  const { type, hasExpiredCertificate } = (frame ?? {}) as { type?: string; hasExpiredCertificate?: true }
-  const { time } = (frame ?? {}) as { time?: { work?: unknown } | null }
-  return type === 'space' || time?.work !== undefined || hasExpiredCertificate === true
-}
-
-/** A node reports such a position only to a peer with `PEER_LONG_LOGS`, and does not work beside other peers once its hello has one. */
-function hasLongLog(frame: object | null): boolean {
-  const {
-    syncedLog = 0,
-    recoveredLog = 0,
-    earlierRuns = [],
-  } = (frame ?? {}) as Partial<protocol.PeerHello> & { syncedLog?: number }
-  return Math.max(syncedLog, recoveredLog, ...earlierRuns.map((run) => run[2])) > Number.MAX_SAFE_INTEGER
-}
-
 const directions: readonly Direction[] = [
   {
     name: 'client frames',
@@ -79,10 +62,10 @@ const directions: readonly Direction[] = [
   {
     name: 'peer frames',
     // Some slot requests would otherwise be too rare to appear under every seed.
-    frames: fc.oneof(peerFrame, slotFrame).filter((frame) => !needsFeature(frame)),
+    frames: fc.oneof(peerFrame, slotFrame),
     encode: (codecs, frame) => codecs.encodePeerFrame(frame),
     decode: 'decodePeerFrame',
-    kinds: 36,
+    kinds: 37,
   },
 ]
 
@@ -165,8 +148,6 @@ describe.each(directions)('$name', ({ frames, encode, decode, kinds }) => {
   function assertDecodedAlike(bytes: Uint8Array): boolean {
     const before = unlessRefused<object>(released[decode], bytes)
     const now = unlessRefused<object>(current[decode], bytes)
-    if (before === null && needsFeature(now)) return true
-    if (before === null && hasLongLog(now)) return true
     // `assert.deepEqual` would take minutes to print the difference between two long frames.
     if (!isDeepStrictEqual(now, before))
       assert.fail(`the release read ${inspect(before, SHORT)}, and this build reads ${inspect(now, SHORT)}`)

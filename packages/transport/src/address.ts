@@ -1,5 +1,5 @@
 // Addresses as text: `host:port`, with an IPv6 host in brackets.
-import { NetworkError } from '@quorate/runtime'
+import { NetworkError, redactAddress } from '@quorate/runtime'
 
 export interface HostAndPort {
   /** The host without brackets. */
@@ -13,7 +13,10 @@ export function parseAddress(address: string): HostAndPort {
   const host = match?.groups?.['six'] ?? match?.groups?.['name']
   const port = Number(match?.groups?.['port'])
   if (host === undefined || !(port <= 65_535)) {
-    throw new NetworkError('EINVAL', `not an address of the form host:port: ${JSON.stringify(address)}`)
+    throw new NetworkError(
+      'EINVAL',
+      `not an address of the form host:port: ${JSON.stringify(redactAddress(address))}`,
+    )
   }
   return { host, port }
 }
